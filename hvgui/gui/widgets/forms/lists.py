@@ -163,7 +163,9 @@ def row_checks(
         Slices("list more rows", tree, steps=1).begin(add_remaining_rows(), at_once=False)
     field = Field(name, "", tree, (read, show), (tree.itemChanged,), spoken=spoken)
     if len(items) >= _FILTERED_FROM:
-        field.put_above(RowFilter(tree, spoken))
+        row_filter = RowFilter(tree, spoken)
+        field.put_above(row_filter)
+        field.setFocusProxy(row_filter)  # Otherwise the Tab key skips from the field to the list.
     return field
 
 

@@ -218,8 +218,8 @@ class MaintenanceForm(QWidget):
                 spacing=6,
             )
         )
-        stops = [field.control for field in self._fields[:-1]]
-        place = stops.index(self.at_once.control)
+        stops: list[QWidget] = list(self._fields[:-1])
+        place = stops.index(self.at_once)
         stops[place:place] = [self.last_night, self.transcript]
         stops += [every, none, self._owners.list, self._owners.up, self._owners.down]
         for before, after in pairwise(stops):
@@ -355,7 +355,7 @@ class MaintenanceForm(QWidget):
         remove = tool_button("x", tr("Remove: {what}", what=text), f"remove {name}", partial(self._remove, name))
         row.setLayout(hbox((WrappedLabel(text, name=name), 1), remove, margins=0))
         self._others.addWidget(row)
-        QWidget.setTabOrder(self.unmovable.control, remove)
+        QWidget.setTabOrder(self.unmovable, remove)
         return row
 
     def _why_not_move_back(self) -> str:
@@ -397,7 +397,7 @@ class MaintenanceForm(QWidget):
         self.protection_list = ProtectionList(self._cluster, self._protection, self)
         self.protection_list.chosen.connect(self._protect)
         self._lists.addWidget(self.protection_list)
-        QWidget.setTabOrder(self.protected.control, self.protection_list.filter)
+        QWidget.setTabOrder(self.protected, self.protection_list.filter)
         QWidget.setTabOrder(self.protection_list.filter, self.protection_list.list)
 
     def _close_protection_list(self) -> None:
