@@ -17,6 +17,7 @@ from measuring import say, sized
 from PySide6.QtWidgets import QApplication
 
 from hvgui.cluster.values.units import GIB
+from hvgui.gui.commands.opens import built
 from hvgui.gui.features.new_lab.create_lab.dialog import CreateLabDialog
 from hvgui.lab.health.planned_lab import preview_lab
 
@@ -41,6 +42,7 @@ def main() -> None:
     """Prints the figures."""
     application = QApplication(sys.argv[:1])
     dialog = CreateLabDialog(None)
+    built(dialog.build())
     dialog.show()
     application.processEvents()
     dialog.form.basics.nodes.value = sized(64, 2)

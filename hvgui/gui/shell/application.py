@@ -116,6 +116,9 @@ _PRELOADED_DIALOGS = (
     "hvgui.gui.settings.cluster_pages.quorum_pages",
     "hvgui.gui.settings.cluster_pages.balancing_page",
     "hvgui.gui.widgets.question",
+    "hvgui.gui.widgets.runbook_dialog",
+    "hvgui.gui.features.new_lab.import_cluster",
+    "hvgui.gui.features.new_lab.create_lab.dialog",
 )
 _PRELOADED_TABS = (
     "hvgui.gui.features.vms.checkpoints.tab",

@@ -15,7 +15,7 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.commands.command import Command
-from hvgui.gui.commands.opens import OpenMode, import_named, open_in_steps
+from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, import_named, open_in_steps
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.help.context_help import DialogHelp, topic_of_dialog, topic_of_page
 from hvgui.gui.shell.opening import TOUR_SAMPLE, WhatToOpen
@@ -174,15 +174,19 @@ class WindowServices(QObject):
 
     def create_lab(self) -> None:
         """Open the dialog that creates a lab. The current lab stays open until the new one is ready."""
+        finish_assemblies()
+        open_in_steps(self._window.context, self._create_lab_dialog(), OpenMode.BESIDE, ())
+
+    def _create_lab_dialog(self) -> Steps:
         from hvgui.gui.features.new_lab.create_lab.dialog import CreateLabDialog  # noqa: PLC0415  not before it is wanted
 
         dialog = self._window.findChild(CreateLabDialog)
         if dialog is None:
             dialog = CreateLabDialog(self._window)
             dialog.planned.connect(self._create)
-        dialog.show()
-        dialog.raise_()
-        dialog.activateWindow()
+            yield dialog
+            yield from dialog.build()
+        return dialog
 
     def _create(self, plan: LabPlan) -> None:
         self.open_requested.emit(WhatToOpen(plan=plan))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from concurrent.futures import Future
 from functools import partial
 from typing import Any
@@ -40,7 +41,7 @@ _PATIENCE_MS = 200
 
 
 class CreateLabDialog(FormDialog):
-    """Plans a lab. Its caller creates it."""
+    """Plans a lab. Its caller creates it. Call `build` first."""
 
     planned = Signal(object)
     """Emitted with the LabPlan to create and open."""
@@ -57,8 +58,6 @@ class CreateLabDialog(FormDialog):
         self._creates_when_validated = False
         self.form = LabForm(page)
         page.column.insertWidget(0, self.form)
-        for fold in self.form.folds:
-            fold.opened.connect(self._scroll_to)
         self.cards.cursor_moved.connect(self._scroll_to_card)
         self._wiring_link = link_button(tr("Show the wiring"), "show wiring", self._switch_picture)
         self.answer.details.row.addWidget(self._wiring_link)
@@ -71,6 +70,12 @@ class CreateLabDialog(FormDialog):
         self._patience.setObjectName("wait for lab preview")
         self._patience.setSingleShot(True)
         self._patience.timeout.connect(self._show_waiting)
+
+    def build(self) -> Iterator[None]:
+        """Create the form in steps, and ask for the first preview."""
+        yield from self.form.build()
+        for fold in self.form.folds:
+            fold.opened.connect(self._scroll_to)
         self.form.changed.connect(self._follow_form)
         self._show_waiting()
         self._follow_form()

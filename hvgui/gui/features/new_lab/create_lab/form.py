@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 from msgspec.structs import replace
@@ -39,6 +40,7 @@ class LabForm(QWidget):
     changed = Signal()
 
     def __init__(self, parent: QWidget) -> None:
+        """Call `build` next."""
         super().__init__(parent)
         self.plan = FIRST_PLAN
         self.mistakes: dict[Field[Any], str] = {}
@@ -47,16 +49,27 @@ class LabForm(QWidget):
         self._drafts: dict[LabPlan, LabPlan] = {}
         """What the user has made of each starting point, so that a look at the other one loses nothing."""
         self._proposed_volumes = FIRST_PLAN.nodes
+
+    def build(self) -> Iterator[None]:
+        """Create the fields in steps."""
         self.basics = BasicsSection()
+        yield
         self.servers = ServersSection()
+        yield
         self.networks = NetworksSection()
+        yield from self.networks.build()
         self.storage = StorageSection()
+        yield
         self.domain = DomainSection()
         self.vm_types = VmTypesSection()
+        yield
         folded = (self.servers, self.networks, self.storage, self.domain, self.vm_types)
         self.sections: tuple[PlanSection, ...] = (self.basics, *folded)
         self.basics.setParent(self)  # Before the folds, for the order of the Tab key.
-        self.folds = [Fold(section, self) for section in folded]
+        self.folds: list[Fold] = []
+        for section in folded:
+            self.folds.append(Fold(section, self))
+            yield
         self.setLayout(vbox(self.basics, Gap(12), *self.folds, spring(), margins=0, spacing=4))
         self._show_plan(FIRST_PLAN)
         self._take_change()

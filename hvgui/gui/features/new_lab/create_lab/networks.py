@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import partial
 from typing import Any
 
@@ -74,9 +75,14 @@ class NetworksSection(PlanSection):
     def __init__(self) -> None:
         advice = tr("With two or more networks, the cluster keeps running if one fails.")
         super().__init__(tr("Networks"), "networks", (Explanation(advice),))
-        # Unused rows are hidden. Rows that were created later would come last in the order of the Tab key.
-        self._all_rows = [NetworkRow(f"network {position}", self) for position in range(MAX_NETWORKS)]
+        self._all_rows: list[NetworkRow] = []
         self.rows: list[NetworkRow] = []
+
+    def build(self) -> Iterator[None]:
+        """Create all rows, in steps. Rows that were created later would come last in the order of the Tab key."""
+        for position in range(MAX_NETWORKS):
+            self._all_rows.append(NetworkRow(f"network {position}", self))
+            yield
         self.add = push_button(tr("Add network"), "add network", self._add_network, self)
         self.form.addRow(vbox(*self._all_rows, hbox(self.add, spring()), spacing=14))
 
