@@ -56,6 +56,7 @@ class _RulesPage(SettingsPage[Any]):
         self._new_title = new_title
         self._pick: str | _Pick = _Pick.NOTHING
         """What the cards are about. In a large cluster, they follow the list a few turns later."""
+        self._is_building = False
         self._vm_rows: dict[VmId, ListedRow] = {}
         self._selected_vms = tuple(ref.vm for ref in subject.refs if ref.kind is Kind.VM)
         self.picker: Field[str | _Pick] = choice(
@@ -78,8 +79,8 @@ class _RulesPage(SettingsPage[Any]):
         """Return what a rule does."""
         raise NotImplementedError
 
-    def add_fields(self, rule: Any) -> None:
-        """Add the cards for a rule. None stands for a new one."""
+    def add_fields(self, rule: Any) -> Iterator[None]:
+        """Add the cards for a rule, in steps. None stands for a new one."""
         raise NotImplementedError
 
     def _own_rules(self) -> list[AffinityRule | GroupSet]:
@@ -119,7 +120,7 @@ class _RulesPage(SettingsPage[Any]):
         if pick is not _Pick.NOTHING:
             yield from self._list_vms()
         self._pick = pick
-        self.build_anew()
+        yield from self._rebuild()
         self.changed.emit()
 
     def _list_vms(self) -> Iterator[None]:
@@ -159,16 +160,18 @@ class _RulesPage(SettingsPage[Any]):
     def shape(self) -> object:
         return tuple(self.rules())
 
-    def build(self) -> None:
+    def build(self) -> Iterator[None]:
         self.picker.offer(self._choices())
         self.fields += (self.picker,)
         if self.rule is None and not self.is_new:
             self._pick = _Pick.NOTHING
             return
-        self.add_fields(self.rule)
+        self._is_building = True
+        yield from self.add_fields(self.rule)
         self.deletes = check_box("delete", tr("De&lete it"), False)
         if not self.is_new:
             self.card("", self.deletes)
+        self._is_building = False
 
     def refresh(self) -> None:
         super().refresh()
@@ -176,6 +179,8 @@ class _RulesPage(SettingsPage[Any]):
             self._list.refresh()
 
     def changes(self) -> tuple[str, ...]:
+        if self._is_building:
+            return ()
         if self.is_new:
             return (self._new_title.lower(),)
         return super().changes()
@@ -228,17 +233,21 @@ class AffinityRulesPage(_RulesPage):
     def describe(self, rule: AffinityRule) -> str:
         return rule_text(self.cluster, rule)
 
-    def add_fields(self, rule: AffinityRule | None) -> None:
+    def add_fields(self, rule: AffinityRule | None) -> Iterator[None]:
         cluster = self.cluster
         rule = rule or AffinityRule(free_rule_name(cluster), AffinityKind.SAME_NODE, self._selected_vms)
         self.name = self.name_field("rule name", rule.name)
         kinds = {kind: tr(words) for kind, words in KINDS.items()}
         self.kind = choice("rule type", tr("&Keep them"), rule.kind, kinds)
         self.enabled = check_box("rule enabled", tr("&Turned on"), rule.enabled, shown=lambda: not self.is_new)
+        yield
         self.vms = self.vm_check_list("rule vms", rule.vms)
+        yield
         self.volumes = _volume_ticks(cluster, rule.volumes)
         self.card("", self.name, self.kind, self.enabled)
+        yield
         self.card(tr("Virtual machines"), self.vms)
+        yield
         if cluster.volumes:
             self.card(tr("Coordinators of Cluster Shared Volumes"), self.volumes)
 
@@ -277,11 +286,13 @@ class StartOrderPage(_RulesPage):
     def describe(self, rule: GroupSet) -> str:
         return set_text(self.cluster, rule)
 
-    def add_fields(self, rule: GroupSet | None) -> None:
+    def add_fields(self, rule: GroupSet | None) -> Iterator[None]:
         group_set = rule or GroupSet(free_set_name(self.cluster), self._selected_vms)
         self.name = self.name_field("set name", group_set.name)
         self.is_global = check_box("set global", tr("Start &before all other sets"), group_set.is_global)
+        yield
         self.vms = self.vm_check_list("set vms", group_set.vms)
+        yield
         self.after = _set_ticks(self.cluster, group_set)
         self.count = number("set count", tr("&Wait until"), group_set.startup_count, (0, 8_000), least=tr("all VMs"))
         startups = {startup: tr(words) for startup, words in _STARTUPS.items()}
@@ -289,7 +300,9 @@ class StartOrderPage(_RulesPage):
         self.delay = quantity("set delay", tr("&Delay after that"), group_set.startup_delay_seconds, DURATION)
         self.explain(tr("After a failure, the VMs in a set start in order of priority. Later sets wait for them."))
         self.card("", self.name, self.is_global)
+        yield
         self.card(tr("Virtual machines"), self.vms)
+        yield
         if any(other.name != group_set.name for other in self.rules()):
             self.card(tr("Start after these sets"), self.after)
         self.card(tr("Before the next sets start"), self.count, self.startup, self.delay)
