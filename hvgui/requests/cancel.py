@@ -22,4 +22,6 @@ class CancelRequest(Request, frozen=True):
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         task = cluster.tasks.get(self.task)
-        return () if task is not None and task.kind in self.cancels else (Problem("no-such-task", self.over),)
+        if task is not None and task.kind in self.cancels:
+            return ()
+        return (Problem("no-such-task", self.over),)

@@ -16,15 +16,17 @@ class AddReadings(Request, frozen=True, tag="add-readings"):
     cmdlet = "# Readings are only kept in the lab."
 
     def title(self, cluster: Cluster) -> str:
-        added = [one for one in self.readings.by_date if one.collected != self.readings.origin]
-        new = [one for one in added if not cluster.readings.has(one)] or self.readings.by_date
-        return f"Add the reading of {new[0].name}" if len(new) == 1 else f"Add {len(new):,} readings"
+        added = [reading for reading in self.readings.by_date if reading.collected != self.readings.origin]
+        new = [reading for reading in added if not cluster.readings.has(reading)] or self.readings.by_date
+        if len(new) == 1:
+            return f"Add the reading of {new[0].name}"
+        return f"Add {len(new):,} readings"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         if not self.readings.is_of(cluster.name, cluster.domain):
             text = f"Can't add readings of {self.readings.cluster} because this lab is of {cluster.name}."
             return (Problem("other-cluster", text),)
         if all(map(cluster.readings.has, self.readings.by_date)):
-            these = "this reading" if len(self.readings.by_date) == 1 else "these readings"
-            return (Problem("so-already", f"The lab already has {these}."),)
+            readings_text = "this reading" if len(self.readings.by_date) == 1 else "these readings"
+            return (Problem("so-already", f"The lab already has {readings_text}."),)
         return ()

@@ -1,1 +1,4 @@
-"""Requests on load balancing and power optimization, and the rating of nodes as hosts."""
+"""Requests on load balancing and power optimization (`load_balancing.py`), and the rating of nodes as hosts.
+
+Begin with `host_rating.py`, which gives each target its stars.
+"""

@@ -155,8 +155,8 @@ class HostRatings:
     def each_for_new(self, machine: VirtualMachine) -> Iterator[Target]:
         """Yield the targets of `for_new` one by one, unsorted."""
         for node in self._cluster.nodes.values():
-            found = (*self._rules(machine, node), *self._scarce(machine, node))
-            target = self._rated(machine, node.id, found)
+            problems = (*self._placement_problems(machine, node), *self._shortage_warnings(machine, node))
+            target = self._rated(machine, node.id, problems)
             if target.is_suitable and _macs_of(machine) and self.macs[node.id] < _FEW_MACS:
                 text = f"{target.explanation}, {self.macs[node.id]} MAC addresses available"
                 target = replace(target, explanation=text)
@@ -168,7 +168,7 @@ class HostRatings:
         doubted = self._doubted_for(vm)
 
         def rank(node: NodeId) -> tuple[bool, tuple[bool, ...], float, float, NodeId]:
-            left_share = min(left.share for left in self._main(vm, node))
+            left_share = min(left.share for left in self._main_resources_left(vm, node))
             is_cut_off = bool(self._outages.network(vm, node))
             drawbacks = check.of(node, left_share, may_fail=node in doubted)
             return is_cut_off, drawbacks.rank, -stars_of(left_share, self.policy), _place(left_share, self.policy), node
@@ -183,7 +183,7 @@ class HostRatings:
         doubted = self._doubted_for(machine)
 
         def rank(node: NodeId) -> tuple[float, float, NodeId]:
-            left = min(one.share for one in self._main(machine, node))
+            left = min(resource.share for resource in self._main_resources_left(machine, node))
             stars = stars_of(left, self.policy) - APART_STARS * hosts_anti_affined(self._cluster, machine, node)
             if self._outages.network(machine, node):
                 stars = -math.inf
@@ -197,11 +197,13 @@ class HostRatings:
         self, machine: VirtualMachine, node: NodeId, problems: tuple[Problem, ...], *, leaves: bool = False
     ) -> Target:
         cluster = self._cluster
-        lefts = tuple(sorted(self._lefts(machine, node), key=lambda one: one.share))
-        scarcest, stopped_by = lefts[0], blockers(problems)
+        lefts = tuple(sorted(self._all_resources_left(machine, node), key=lambda resource: resource.share))
+        scarcest = lefts[0]
+        stopped_by = blockers(problems)
         left = max(0.0, scarcest.share)
         if stopped_by:
-            code, why = stopped_by[0].code, str(stopped_by[0])
+            code = stopped_by[0].code
+            why = str(stopped_by[0])
             return Target(node, 0.0, problems, why, code, left, lefts, policy=self.policy)
         for problem in problems:
             if isinstance(problem, NotKnown):
@@ -210,7 +212,8 @@ class HostRatings:
                 return Target(
                     node, MIN_STARS, problems, why, resource, left, lefts, policy=self.policy, is_cover_known=False
                 )
-        stars, explanation = stars_of(scarcest.share, self.policy), _headroom_text(lefts)
+        stars = stars_of(scarcest.share, self.policy)
+        explanation = _headroom_text(lefts)
         if hosts_anti_affined(cluster, replace(machine, owner=node), node):
             stars -= APART_STARS
             text = f"{machine.name} should be on a different node than a virtual machine on {cluster.nodes[node].name}."
@@ -221,23 +224,26 @@ class HostRatings:
             explanation += ", but it hosts a virtual machine with the same anti-affinity class"
         after, verdicts = self._cover.verdicts_with(_moved(machine, node), node, leaves=leaves)
         changed = self._cover.changes_in(verdicts)
-        uncovered = tuple(one for one, answer in changed.items() if answer == "no")
+        uncovered = tuple(failing for failing, answer in changed.items() if answer == "no")
         if uncovered:
             stars -= COVER_STARS
-            names = ", ".join(node_name(cluster, one) for one in uncovered[:3])
+            names = ", ".join(node_name(cluster, failing) for failing in uncovered[:3])
             explanation += f", but the other nodes could no longer host all virtual machines of {names} if it failed"
         for problem in problems:
             if problem.code == NUMA:
-                stars, explanation = MIN_STARS, problem.message.removesuffix(".")
+                stars = MIN_STARS
+                explanation = problem.message.removesuffix(".")
         if finding := self._findings_against(machine).get(node):
             stars, explanation = MIN_STARS, finding.title
         if gap := self._unread.get(node):
-            stars, explanation = MIN_STARS, f"It isn't known what would be left, because {gap_clause(cluster, gap)}"
-            if not any(one.code == "not-read" for one in problems):
+            stars = MIN_STARS
+            explanation = f"It isn't known what would be left, because {gap_clause(cluster, gap)}"
+            if not any(problem.code == "not-read" for problem in problems):
                 problems = (*problems, warning("not-read", f"{explanation}.", gap_remedy(cluster, gap)))
         if cause := self._outages.cause(machine, node):
-            stars, explanation = MIN_STARS, f"{cause}, so the virtual machine would have no connection to it"
-            if not any(one.code == _NETWORK_DOWN for one in problems):
+            stars = MIN_STARS
+            explanation = f"{cause}, so the virtual machine would have no connection to it"
+            if not any(problem.code == _NETWORK_DOWN for problem in problems):
                 remedy = "Restore the network, or select another node."
                 problems = (*problems, warning(_NETWORK_DOWN, f"{explanation}.", remedy))
         stars = max(MIN_STARS, stars)
@@ -257,38 +263,41 @@ class HostRatings:
 
     # Remaining capacity
 
-    def _main(self, machine: VirtualMachine, node: NodeId) -> list[Left]:
+    def _main_resources_left(self, machine: VirtualMachine, node: NodeId) -> list[Left]:
         record = self._cluster.nodes[node]
-        found = [Left(Resource.MEMORY, self._memory[node] - machine.memory_bytes, max(1, record.memory_for_vms_bytes))]
+        resources = [
+            Left(Resource.MEMORY, self._memory[node] - machine.memory_bytes, max(1, record.memory_for_vms_bytes))
+        ]
         if self._knows_cpu:
             logical = self._cluster.logical_processors_of(node)
             idle = 1.0 - self._cpu[node] - _cpu_share(machine, record)
-            found.append(Left(Resource.PROCESSORS, idle * logical, logical))
-        return found
+            resources.append(Left(Resource.PROCESSORS, idle * logical, logical))
+        return resources
 
-    def _lefts(self, machine: VirtualMachine, node: NodeId) -> list[Left]:
-        cluster, found = self._cluster, self._main(machine, node)
+    def _all_resources_left(self, machine: VirtualMachine, node: NodeId) -> list[Left]:
+        cluster = self._cluster
+        resources = self._main_resources_left(machine, node)
         carried = self._carried.get(node)
         if carried is None:
             carried = self._carried[node] = _carried(cluster, node)
         guests = [vm for vm in carried.guests if vm.id != machine.id]
         most = max_vcpus(cluster, cluster.nodes[node], [*guests, machine])
         vcpus = most - sum([vm.vcpus for vm in guests]) - machine.vcpus
-        found.append(Left(Resource.VIRTUAL_PROCESSORS, vcpus, most))
+        resources.append(Left(Resource.VIRTUAL_PROCESSORS, vcpus, most))
         is_there = len(guests) < len(carried.guests)
         talks, writes = (0.0, 0.0) if is_there else _usual(machine)
         if carried.network > 0.0:
-            found.append(Left(Resource.NETWORK, carried.network - carried.talks - talks, carried.network))
+            resources.append(Left(Resource.NETWORK, carried.network - carried.talks - talks, carried.network))
         if carried.disk > 0.0:
-            found.append(Left(Resource.DISK, carried.disk - carried.writes - writes, carried.disk))
-        return found
+            resources.append(Left(Resource.DISK, carried.disk - carried.writes - writes, carried.disk))
+        return resources
 
     # New machines, one after the other
 
     def best(self, machine: VirtualMachine) -> NodeId | None:
         """Return the best node for a VM that doesn't exist yet. That is the one with the most stars. None: no node can
         host it."""
-        return next((one.node for one in self.for_new(machine) if one.is_suitable), None)
+        return next((target.node for target in self.for_new(machine) if target.is_suitable), None)
 
     def spread(self, machine: VirtualMachine, count: int) -> tuple[NodeId | None, ...]:
         """Return the best node for each of several identical VMs, one after the other. None: no node can host it."""
@@ -310,7 +319,7 @@ class HostRatings:
 
     def _able(self, machine: VirtualMachine) -> list[Node]:
         nodes = self._cluster.nodes.values()
-        return [node for node in nodes if not blockers(tuple(self._rules(machine, node)))]
+        return [node for node in nodes if not blockers(tuple(self._placement_problems(machine, node)))]
 
     def _best(self, machine: VirtualMachine, able: Iterable[Node]) -> NodeId | None:
         wanted = _macs_of(machine)
@@ -318,7 +327,7 @@ class HostRatings:
         fitting = [node for node in fitting if not self._outages.network(machine, node)] or fitting
         if self.policy is Policy.SPREAD:
             return self._least_given(machine, fitting)
-        left = {node: min(one.share for one in self._main(machine, node)) for node in fitting}
+        left = {node: min(resource.share for resource in self._main_resources_left(machine, node)) for node in fitting}
         return max(fitting, key=lambda node: (stars_of(left[node], Policy.PACK), -left[node], -node), default=None)
 
     def _least_given(self, machine: VirtualMachine, nodes: Iterable[NodeId]) -> NodeId | None:
@@ -336,43 +345,43 @@ class HostRatings:
             for vm in self._cluster.vms.values():
                 if not vm.state.holds_memory and vm.can_run:
                     self._resting_bytes[vm.owner] += vm.memory_bytes
-        memory, *others = self._main(machine, node)
+        memory, *others = self._main_resources_left(machine, node)
         resting = self._resting_bytes[node] / max(1, self._cluster.nodes[node].memory_for_vms_bytes)
-        return min(memory.share - resting, *(one.share for one in others), 1.0)
+        return min(memory.share - resting, *(resource.share for resource in others), 1.0)
 
-    def _scarce(self, machine: VirtualMachine, node: Node) -> list[Problem]:
+    def _shortage_warnings(self, machine: VirtualMachine, node: Node) -> list[Problem]:
         """Return the problems that the node has too few free MAC addresses, or too little free memory to start the
         VM."""
-        found = []
+        problems = []
         if self.macs[node.id] < _macs_of(machine):
-            found.append(no_mac(self._cluster, replace(machine, owner=node.id), _macs_of(machine)))
+            problems.append(no_mac(self._cluster, replace(machine, owner=node.id), _macs_of(machine)))
         if self._memory[node.id] < machine.memory_bytes:
             free = format_bytes(max(0, self._memory[node.id]))
             text = f"{node.name} has {free} of memory available, so the virtual machine can't start there now."
-            found.append(warning("memory", text, "Free memory on this node first."))
-        return found
+            problems.append(warning("memory", text, "Free memory on this node first."))
+        return problems
 
-    def _rules(self, machine: VirtualMachine, node: Node) -> list[Problem]:
+    def _placement_problems(self, machine: VirtualMachine, node: Node) -> list[Problem]:
         """Return the problems that a node has with the VM whatever its free capacity. What the request itself would be
         refused for comes first."""
         there = _moved(machine, node.id)
-        found = list(owner_problems(self._cluster, there)) or list(reach_problems(self._cluster, there))
+        problems = list(owner_problems(self._cluster, there)) or list(reach_problems(self._cluster, there))
         if node.state is NodeState.PAUSED:
-            found.append(
+            problems.append(
                 Problem(
                     "node-paused", f"{node.name} can't host virtual machines because it is paused.", "Resume the node."
                 )
             )
         if machine.possible_owners is not None and node.id not in machine.possible_owners:
             text = f"{node.name} isn't a possible owner."
-            found.append(Problem("not-possible-owner", text, "Select another node."))
+            problems.append(Problem("not-possible-owner", text, "Select another node."))
         if node.is_up and not node.hardware_virtualisation:
             text = f"{node.name} has no hardware virtualization, so the virtual machine can't start there."
-            found.append(warning("no-virtualisation", text, "Select another node, or replace its processors."))
+            problems.append(warning("no-virtualisation", text, "Select another node, or replace its processors."))
         if hosts_anti_affined(self._cluster, replace(machine, id=_NOBODY), node.id):
             text = f"{node.name} hosts a virtual machine with the same anti-affinity class."
-            found.append(warning("anti-affinity", text, "Select another node to keep them apart."))
-        return found
+            problems.append(warning("anti-affinity", text, "Select another node to keep them apart."))
+        return problems
 
 
 class _Carried(msgspec.Struct, frozen=True):
@@ -399,8 +408,8 @@ def _carried(cluster: Cluster, node: NodeId) -> _Carried:
         guests,
         sum(line.goodput_bytes_per_second for line in lines if line is not None),
         sum(ways),
-        sum([one[0] for one in usual]),
-        sum([one[1] for one in usual]),
+        sum([load[0] for load in usual]),
+        sum([load[1] for load in usual]),
     )
 
 
@@ -447,7 +456,9 @@ _WHERE_SCARCE = {
 def _headroom_text(lefts: tuple[Left, ...]) -> str:
     """Return the free capacity in words: always memory and processors, another resource only if it decides."""
     by_resource = {left.resource: format_percent(max(0.0, left.share)) for left in lefts}
-    text = ", ".join(words.format(by_resource[one]) for one, words in _WORDS.items() if one in by_resource)
+    text = ", ".join(
+        words.format(by_resource[resource]) for resource, words in _WORDS.items() if resource in by_resource
+    )
     scarcest = lefts[0]
     if scarcest.resource in _WORDS:
         return text

@@ -25,7 +25,8 @@ from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import Request, node_name, vm_name
 from hvgui.requests.migration.live_migration import LiveMigrate
 
-MIN_WINDOW_SECONDS, MAX_WINDOW_SECONDS = 60, 86_400
+MIN_WINDOW_SECONDS = 60
+MAX_WINDOW_SECONDS = 86_400
 MIN_REST_SECONDS = 300
 """Minimum time that a node stays off, or on, after power optimization has switched it."""
 MAX_NODES, MAX_WATTS = 10_000, 100_000.0
@@ -50,11 +51,11 @@ class SetLoadWatch(Request, frozen=True, tag="set-load-watch"):
         return f"Set load balancing of {cluster.name} to {label(now.mode)}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        found = (*impossible(self.load_watch), *_doubtful(self.load_watch))
+        problems = (*impossible(self.load_watch), *_doubtful_setting_problems(self.load_watch))
         if not (self.load_watch.power.is_on and cluster.pool.exists):
-            return found
+            return problems
         text = "Power optimization turns no nodes off, because Storage Spaces Direct needs their drives."
-        return (*found, warning("power-with-pool", text))
+        return (*problems, warning("power-with-pool", text))
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The cluster's own balancing is another setting: `SetAutoBalancer`."""
@@ -80,10 +81,10 @@ def _optimization_by_hand(watch: LoadWatch) -> Iterator[str]:
 
 def impossible(watch: LoadWatch) -> tuple[Problem, ...]:
     """Return the problems with these settings that prevent their use."""
-    return tuple(_beyond(watch))
+    return tuple(_range_problems(watch))
 
 
-def _doubtful(watch: LoadWatch) -> Iterator[Problem]:
+def _doubtful_setting_problems(watch: LoadWatch) -> Iterator[Problem]:
     if watch.quiet_from_hour is not None and watch.quiet_from_hour == watch.quiet_until_hour:
         text = "The migration hours start and end together, so no virtual machines are ever moved."
         yield warning("no-quiet-hours", text, "Set a later end, or remove the hours.")
@@ -99,7 +100,7 @@ def _doubtful(watch: LoadWatch) -> Iterator[Problem]:
         yield warning("no-power-hours", text, "Set a later end, or remove the hours.")
 
 
-def _beyond(watch: LoadWatch) -> Iterator[Problem]:
+def _range_problems(watch: LoadWatch) -> Iterator[Problem]:
     if watch.aggressiveness not in PATIENCE:
         text = f"{watch.aggressiveness} isn't a valid aggressiveness level."
         yield Problem("aggressiveness", text, "Enter 1 (very conservative) to 5 (very aggressive).")
@@ -163,12 +164,16 @@ class ImplementTip(TipRequest, frozen=True, tag="implement-tip"):
 
     def title(self, cluster: Cluster) -> str:
         move = self.migration(cluster)
-        return f"Implement recommendation: {move.title(cluster)}" if move is not None else "Implement recommendation"
+        if move is not None:
+            return f"Implement recommendation: {move.title(cluster)}"
+        return "Implement recommendation"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        found, tip, move = super().check(cluster), self.found(cluster), self.migration(cluster)
+        problems = super().check(cluster)
+        tip = self.found(cluster)
+        move = self.migration(cluster)
         if tip is None:
-            return found
+            return problems
         if move is None:
             text = (
                 f"Moving a single virtual machine away from {node_name(cluster, tip.node)} wouldn't solve the problem."

@@ -1,1 +1,5 @@
-"""Checks that several requests and the engine share: can a VM start, migrate or fail over, and does N-1 hold?"""
+"""Checks that several requests and the engine share, such as whether a VM can start or migrate.
+
+Each returns `Problem`s. Begin with `start_checks.py` and `migration_checks.py`. `assumptions.py` and `unread_facts.py`
+say what isn't known about an imported cluster.
+"""

@@ -21,10 +21,10 @@ def protection_problems(plan: DiskPlan, *, replicates: bool) -> Iterator[Problem
     """Yield how the planned disks and the VM's protection get in each other's way."""
     if not plan.disks:
         return
-    yield from _busy_files(plan.cluster, plan.vm)
+    yield from _busy_file_problems(plan.cluster, plan.vm)
     yield from _replication_problems(plan, replicates=replicates)
-    yield from _older_checkpoints(plan)
-    yield from _shared_files(plan)
+    yield from _older_checkpoint_problems(plan)
+    yield from _shared_file_problems(plan)
 
 
 def is_replicated(vm: VirtualMachine) -> bool:
@@ -42,7 +42,7 @@ def _disk_names(plan: DiskPlan) -> str:
     return list_names([disk.name for disk in plan.disks], 2)
 
 
-def _busy_files(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+def _busy_file_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     if vm.protection.is_backing_up:
         text = f"{vm.name} was being backed up when it was read, and Hyper-V may refuse a disk meanwhile."
         yield warning("backing-up", text, "Wait until the backup has finished.")
@@ -68,7 +68,7 @@ def _replication_problems(plan: DiskPlan, *, replicates: bool) -> Iterator[Probl
         yield warning("unreplicated-disk", f"The replica of {vm.name} won't have {names}.", remedy)
 
 
-def _older_checkpoints(plan: DiskPlan) -> Iterator[Problem]:
+def _older_checkpoint_problems(plan: DiskPlan) -> Iterator[Problem]:
     purposes = {checkpoint.purpose for checkpoint in shown(plan.vm.snapshots)}
     # Those of backups and of Replica go away by themselves.
     if purposes <= {CheckpointPurpose.BACKUP, CheckpointPurpose.RECOVERY_POINT}:
@@ -78,7 +78,7 @@ def _older_checkpoints(plan: DiskPlan) -> Iterator[Problem]:
     yield warning("older-checkpoints", text, "If you apply one, attach the file again.")
 
 
-def _shared_files(plan: DiskPlan) -> Iterator[Problem]:
+def _shared_file_problems(plan: DiskPlan) -> Iterator[Problem]:
     names = [disk.name for disk in plan.disks if is_shared_vhdx(disk)]
     if not names:
         return

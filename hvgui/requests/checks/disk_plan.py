@@ -113,7 +113,9 @@ DiskToAdd = NewDisk | ExistingDisk | PassThroughDisk
 
 def extension(cluster: Cluster) -> str:
     """Return the file extension of new disks: `vhdx` if the platform supports it, else `vhd`."""
-    return "vhd" if cluster.profile.limits.vhd_bytes <= MAX_VHD_BYTES else "vhdx"
+    if cluster.profile.limits.vhd_bytes <= MAX_VHD_BYTES:
+        return "vhd"
+    return "vhdx"
 
 
 def first_file_bytes(kind: DiskKind, size_bytes: int) -> int:
@@ -151,7 +153,8 @@ class DiskPlan:
         self, cluster: Cluster, vm: VirtualMachine, wanted: tuple[DiskToAdd, ...], controllers: int = 0
     ) -> None:
         """`controllers`: how many SCSI controllers the VM gets first."""
-        self.cluster, self.controllers = cluster, controllers
+        self.cluster = cluster
+        self.controllers = controllers
         self.vm = replace(vm, scsi_controllers=vm.scsi_controller_count + controllers) if controllers else vm
         self.disks: list[VirtualDisk] = []
         """One for each wanted disk, as far as it can be worked out."""
@@ -163,8 +166,8 @@ class DiskPlan:
         self._keys: set[DiskKey] = set()
         self._made: set[DiskKey] = set()
         self._need: dict[Home, int] = {}
-        for one in wanted:
-            self._add(one)
+        for to_add in wanted:
+            self._add(to_add)
 
     @property
     def problems(self) -> list[Problem]:
@@ -219,21 +222,21 @@ class DiskPlan:
         """Return what a task keeps of the plan."""
         return AddedDisks(tuple(self.disks), self.made, self.controllers, formats and bool(self.blank))
 
-    def _add(self, one: DiskToAdd) -> None:
-        match one:
+    def _add(self, to_add: DiskToAdd) -> None:
+        match to_add:
             case NewDisk():
-                disk, found = self._new(one)
+                disk, problems = self._plan_new_disk(to_add)
             case ExistingDisk():
-                disk, found = self._existing(one)
+                disk, problems = self._plan_existing_disk(to_add)
             case PassThroughDisk():
-                disk, found = self._pass_through(one)
-        self._disk_problems.extend(found)
+                disk, problems = self._plan_pass_through_disk(to_add)
+        self._disk_problems.extend(problems)
         if disk is None:
             return
         if disk.key in self._keys:
             self._disk_problems.append(Problem("twice", f"{disk.name} is in the list twice.", "Remove one of them."))
         self._keys.add(disk.key)
-        placed = self._placed(disk, one.slot)
+        placed = self._placed(disk, to_add.slot)
         if placed is not None:
             self.disks.append(placed)
         if self.binds_to_node(disk):
@@ -244,7 +247,9 @@ class DiskPlan:
 
     def local_parents(self, disk: VirtualDisk) -> list[LocalFile]:
         """Return the detached disks on the VM's node that a disk builds on."""
-        detached, node, parents = self.cluster.detached_disks, self.vm.owner, []
+        detached = self.cluster.detached_disks
+        node = self.vm.owner
+        parents = []
         for _ in detached:  # No chain is longer, unless it refers to itself.
             below = detached.get((node, disk.parent.lower())) or detached.get((None, disk.parent.lower()))
             if not disk.parent or below is None:
@@ -258,7 +263,7 @@ class DiskPlan:
         cluster, vm = self.cluster, self.vm
         chosen = slot or next_free(cluster, vm, self._taken | self._chosen_slots)
         if chosen is None:
-            self._disk_problems.append(self._no_place())
+            self._disk_problems.append(self._no_slot_problem())
             return None
         problem = place_problem(cluster, vm, chosen, self._taken)
         problem = problem or sharing_problem(cluster, vm, disk, chosen)
@@ -271,7 +276,7 @@ class DiskPlan:
         self._taken.add(chosen)
         return replace(disk, controller=chosen[0], controller_number=chosen[1], controller_location=chosen[2])
 
-    def _no_place(self) -> Problem:
+    def _no_slot_problem(self) -> Problem:
         vm = self.vm
         if self.disks:
             text = f"{vm.name} has free locations for {len(self.disks)} of these {self._wanted_count} disks."
@@ -285,19 +290,19 @@ class DiskPlan:
 
     # The three kinds
 
-    def _new(self, new: NewDisk) -> tuple[VirtualDisk | None, list[Problem]]:
-        found = [*self._name_problems(new), *self._home_problems(new), *self._option_problems(new)]
-        parent = self._parent(new, found) if new.kind is DiskKind.DIFFERENCING else None
+    def _plan_new_disk(self, new: NewDisk) -> tuple[VirtualDisk | None, list[Problem]]:
+        problems = [*self._name_problems(new), *self._home_problems(new), *self._option_problems(new)]
+        parent = self._parent(new, problems) if new.kind is DiskKind.DIFFERENCING else None
         size = parent.size_bytes if parent is not None else new.size_bytes
         if new.kind is DiskKind.PHYSICAL:
-            found.append(
+            problems.append(
                 Problem("kind", "A new disk must have a fixed size, or be dynamically expanding or differencing.")
             )
         elif new.kind is not DiskKind.DIFFERENCING:
-            found.extend(self._size_problems(new, size))
+            problems.extend(self._size_problems(new, size))
             size += -size % _SECTOR_BYTES  # A disk has whole sectors.
-        if blockers(tuple(found)):
-            return None, found
+        if blockers(tuple(problems)):
+            return None, problems
         file_name = f"{new.name}.{extension(self.cluster)}"
         if new.vhd_set:
             file_name = f"{new.name}.vhds"
@@ -318,15 +323,15 @@ class DiskPlan:
             return None, [Problem("file-exists", f"The file {disk.path} already exists.", "Enter another name.")]
         self._made.add(disk.key)
         self._need[(disk.volume, disk.lun)] = self._need.get((disk.volume, disk.lun), 0) + disk.file_bytes
-        return disk, found
+        return disk, problems
 
-    def _existing(self, existing: ExistingDisk) -> tuple[VirtualDisk | None, list[Problem]]:
+    def _plan_existing_disk(self, existing: ExistingDisk) -> tuple[VirtualDisk | None, list[Problem]]:
         detached = self.cluster.detached_disks.get(existing.key)
         other = shared_disk(self.cluster, existing.key) if detached is None else None
         if other is not None:
-            return self._of_others(other)
+            return self._plan_disk_of_other_vm(other)
         if detached is None:
-            return None, [self._unavailable_file(existing.key)]
+            return None, [self._unavailable_file_problem(existing.key)]
         disk = detached.disk
         children = children_of(self.cluster, disk.path)
         if children:
@@ -337,40 +342,45 @@ class DiskPlan:
             return None, [Problem("is-parent", text, "Create a differencing disk based on it instead.")]
         # On a real cluster, two VMs can name one file, and only one of them may have given it up.
         if other_users(self.cluster, disk.key, None):
-            return None, [self._unavailable_file(disk.key)]
+            return None, [self._unavailable_file_problem(disk.key)]
         return replace(disk, shared=existing.shared), self._reach_problems(disk)
 
-    def _unavailable_file(self, key: DiskKey) -> Problem:
+    def _unavailable_file_problem(self, key: DiskKey) -> Problem:
         if users := other_users(self.cluster, key, None):
             text = f"Can't attach {one_line(key[1])} because {users[0].name} uses it."
             return Problem("no-such-disk", text, "Use a copy of it, or select another disk.")
         return Problem("no-such-disk", f"The detached disk {one_line(key[1])} wasn't found.", "Select another disk.")
 
-    def _of_others(self, disk: VirtualDisk) -> tuple[VirtualDisk | None, list[Problem]]:
-        if any(one.key == disk.key for one in self.vm.disks):
+    def _plan_disk_of_other_vm(self, disk: VirtualDisk) -> tuple[VirtualDisk | None, list[Problem]]:
+        if any(attached.key == disk.key for attached in self.vm.disks):
             return None, [Problem("attached-already", f"{self.vm.name} already has the shared disk {disk.name}.")]
         return replace(disk, away=False), self._reach_problems(disk)
 
-    def _pass_through(self, wanted: PassThroughDisk) -> tuple[VirtualDisk | None, list[Problem]]:
+    def _plan_pass_through_disk(self, wanted: PassThroughDisk) -> tuple[VirtualDisk | None, list[Problem]]:
         lun = self.cluster.luns.get(wanted.lun)
         if lun is None:
             return None, [Problem("no-such-lun", f"{lun_name(self.cluster, wanted.lun)} wasn't found in this cluster.")]
-        found = [*available_problems(self.cluster, lun)]
+        problems = [*available_problems(self.cluster, lun)]
         if any(disk.disk.lun == lun.id for disk in self.cluster.detached_disks.values()):
             text = f"Can't use {lun.name} as a pass-through disk because it contains virtual disk files."
-            found.append(Problem("holds-files", text, "Delete the files, or select another LUN."))
+            problems.append(Problem("holds-files", text, "Delete the files, or select another LUN."))
         disk = VirtualDisk(lun.name, lun.size_bytes, DiskKind.PHYSICAL, lun=lun.id, contents=lun.contents or NEW_DISK)
         then = self.cluster.fork()
         then.put(replace(lun, use=LunUse.VM, owner=self.vm.owner))
-        if not found and not disk_access(then, self.vm.owner, disk).is_there:
-            found.append(self._no_way(disk))
-        return (None, found) if found else (disk, [])
+        if not problems and not disk_access(then, self.vm.owner, disk).is_there:
+            problems.append(self._access_problems(disk))
+        return (None, problems) if problems else (disk, [])
 
     # Problems
 
     def _name_problems(self, new: NewDisk) -> Iterator[Problem]:
         name = new.name
-        if not name.strip() or name != one_line(name) or len(name) > 120 or any(one in name for one in '<>:"/\\|?*'):
+        if (
+            not name.strip()
+            or name != one_line(name)
+            or len(name) > 120
+            or any(character in name for character in '<>:"/\\|?*')
+        ):
             text = f"Can't use '{one_line(name)[:60]}' as a file name."
             yield Problem("name", text, 'Enter 1 to 120 characters without < > : " / \\ | ? *.')
         elif is_device_name(name):
@@ -405,10 +415,13 @@ class DiskPlan:
             yield from self._reach_problems(home)
 
     def _reach_problems(self, disk: VirtualDisk) -> list[Problem]:
-        return [] if disk_access(self.cluster, self.vm.owner, disk).is_there else [self._no_way(disk)]
+        if disk_access(self.cluster, self.vm.owner, disk).is_there:
+            return []
+        return [self._access_problems(disk)]
 
-    def _no_way(self, disk: VirtualDisk) -> Problem:
-        cluster, owner = self.cluster, node_name(self.cluster, self.vm.owner)
+    def _access_problems(self, disk: VirtualDisk) -> Problem:
+        cluster = self.cluster
+        owner = node_name(self.cluster, self.vm.owner)
         if disk.volume is not None:
             volume = cluster.volumes[disk.volume]
             state = "" if volume.state is VolumeState.DIRECT else f" (it is {label(volume.state)})"
@@ -432,22 +445,24 @@ class DiskPlan:
             limits = f"The size of a disk must be between {format_bytes(MIN_BYTES)} and {format_bytes(most)}"
             yield Problem("size", text, f"{limits} on Windows Server {self.cluster.profile.title}.")
 
-    def _parent(self, new: NewDisk, found: list[Problem]) -> VirtualDisk | None:
+    def _parent(self, new: NewDisk, problems: list[Problem]) -> VirtualDisk | None:
         wanted = new.parent.lower()
-        parent = next((one.disk for key, one in self.cluster.detached_disks.items() if key[1] == wanted), None)
+        parent = next(
+            (detached.disk for key, detached in self.cluster.detached_disks.items() if key[1] == wanted), None
+        )
         if parent is not None and wanted:
-            found.extend(self._reach_problems(parent))
+            problems.extend(self._reach_problems(parent))
             return parent
         holder = next((vm.name for vm in self.cluster.vms.values() for disk in vm.disks if disk.key[1] == wanted), None)
         if wanted and holder is not None:
             text = f"Can't use {new.parent} as a parent disk because {holder} is writing to it."
-            found.append(
+            problems.append(
                 Problem("parent-attached", text, "Remove it from that virtual machine first, or select another parent.")
             )
         else:
             named = one_line(new.parent) or "nothing"
             text = f"{named}, the parent of {new.name}, wasn't found."
-            found.append(Problem("no-parent", text, "Select a detached disk as the parent."))
+            problems.append(Problem("no-parent", text, "Select a detached disk as the parent."))
         return None
 
     def _file_exists(self, key: DiskKey) -> bool:
@@ -468,7 +483,8 @@ class DiskPlan:
         for (volume, lun), need in self._need.items():
             if volume is None and lun is None:
                 continue
-            free, name = free_bytes(self.cluster, volume, lun), _home_name(self.cluster, volume, lun)
+            free = free_bytes(self.cluster, volume, lun)
+            name = _home_name(self.cluster, volume, lun)
             if need > free:
                 free_text, needed_text = format_compared_bytes(max(0, free), need)
                 disks_need = plural(self._wanted_count, "the disk needs", "these disks need")
@@ -500,13 +516,14 @@ def shared_file_name(cluster: Cluster, vm: VirtualMachine, added: Iterable[Virtu
 
     An export puts them all into one folder, and fails with "The file exists".
     """
-    parents = {key[1]: one.disk.parent for key, one in cluster.detached_disks.items()}
+    parents = {key[1]: detached.disk.parent for key, detached in cluster.detached_disks.items()}
     paths: dict[str, str] = {}
-    for disk in (*(one for held in vm.snapshots for one in held.disks), *vm.disks, *added):
+    for disk in (*(disk for held in vm.snapshots for disk in held.disks), *vm.disks, *added):
         path, parent = disk.path, disk.parent
         while path and path.lower() not in paths:
             paths[path.lower()] = path.rpartition("\\")[2]
-            path, parent = parent, parents.get(parent.lower(), "")
+            path = parent
+            parent = parents.get(parent.lower(), "")
     # The parents that were read from a real cluster have no records in the lab.
     known = set(map(comparable_path, paths))
     for _disk, chain in disk_chains(vm):
@@ -545,7 +562,8 @@ def free_bytes(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> 
 
 def overcommitted_text(place: str, growth_bytes: int, free_bytes: int) -> str:
     """Say that disks can outgrow their volume or LUN. If both sizes look the same, name their difference."""
-    growth, free = format_bytes(growth_bytes), format_bytes(free_bytes)
+    growth = format_bytes(growth_bytes)
+    free = format_bytes(free_bytes)
     if growth == free:
         return f"The disks on {place} can grow by {format_bytes(growth_bytes - free_bytes)} more than will be free."
     return f"The disks on {place} can grow by another {growth}, but only {free} will be free."
@@ -553,7 +571,11 @@ def overcommitted_text(place: str, growth_bytes: int, free_bytes: int) -> str:
 
 def growth_ahead_bytes(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> int:
     """Return how much the dynamically expanding and differencing disks on a volume or LUN could still grow."""
-    vms = cluster.vms_on_volume(volume) if volume is not None else cluster.vms_on_lun(lun) if lun is not None else ()
+    vms: Iterable[VmId] = ()
+    if volume is not None:
+        vms = cluster.vms_on_volume(volume)
+    elif lun is not None:
+        vms = cluster.vms_on_lun(lun)
     growth_bytes = 0
     # The file of a shared disk exists once.
     shared_growth_bytes: dict[DiskKey, int] = {}
@@ -599,8 +621,8 @@ def _disks_of_all_vms(cluster: Cluster) -> list[VirtualDisk]:
 def _files_of(vm: VirtualMachine) -> Iterator[VirtualDisk]:
     """Return a VM's disks, with those that belong to its snapshots."""
     yield from vm.disks
-    for one in vm.snapshots:
-        yield from one.disks
+    for snapshot in vm.snapshots:
+        yield from snapshot.disks
 
 
 def children_of(cluster: Cluster, path: str) -> tuple[str, ...]:
@@ -609,7 +631,7 @@ def children_of(cluster: Cluster, path: str) -> tuple[str, ...]:
     if not wanted:
         return ()
     attached = [d.name for vm in cluster.vms.values() for d in _files_of(vm) if d.parent.lower() == wanted]
-    loose = [one.disk.name for one in cluster.detached_disks.values() if one.disk.parent.lower() == wanted]
+    loose = [disk.disk.name for disk in cluster.detached_disks.values() if disk.disk.parent.lower() == wanted]
     return (*attached, *loose)
 
 
@@ -706,7 +728,9 @@ def bus_problem(vm: VirtualMachine, kind: Controller) -> Problem | None:
 
 def sharing_problem(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slot: Slot) -> Problem | None:
     """Return why a VM can't have this disk as a shared one. None: it can, or the disk isn't to be shared."""
-    return next(_problems(cluster, vm, disk, slot), None) if disk.shared else None
+    if disk.shared:
+        return next(_problems(cluster, vm, disk, slot), None)
+    return None
 
 
 def _problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slot: Slot) -> Iterator[Problem]:
@@ -759,7 +783,7 @@ def with_frozen_files(
         for vm in cluster.vms.values()
         if any(
             disk.volume == volume if volume is not None else disk.lun == lun
-            for one in vm.snapshots
-            for disk in one.disks
+            for snapshot in vm.snapshots
+            for disk in snapshot.disks
         )
     )

@@ -11,6 +11,7 @@ from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.live_migration import move_type_threshold
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.host_needs import local_file_problems, need_problems, needs_key
 from hvgui.requests.checks.host_rules import (
     affinity_problems,
@@ -48,7 +49,7 @@ def why_it_stays(cluster: Cluster, vm: VirtualMachine, absent: Collection[NodeId
         return stay_for(cluster, vm, StayCode.NOT_RUNNING)
     obstacles: dict[str, list[NodeId]] = {}
     for node in _others(cluster, vm):
-        problem = _in_the_way(cluster, vm, node)
+        problem = _first_obstacle(cluster, vm, node)
         if node in absent:
             obstacles.setdefault("node-down", []).append(node)
         elif problem is None:
@@ -71,11 +72,11 @@ def stay_texts(cluster: Cluster, vms: Sequence[VirtualMachine], absent: Collecti
 
 def stay_lines(cluster: Cluster, vms: Sequence[VirtualMachine], absent: Collection[NodeId] = ()) -> list[str]:
     """Return the reason of each VM. Only the first ones are named if there are many."""
-    told = [stay_text(cluster, vm, why_it_stays(cluster, vm, absent)) for vm in vms[:MAX_NAMED]]
+    lines = [stay_text(cluster, vm, why_it_stays(cluster, vm, absent)) for vm in vms[:MAX_NAMED]]
     more = len(vms) - MAX_NAMED
     if more > 0:
-        told.append(f"{more} more {'virtual machine stays' if more == 1 else 'virtual machines stay'} there.")
-    return told
+        lines.append(f"{more} more {'virtual machine stays' if more == 1 else 'virtual machines stay'} there.")
+    return lines
 
 
 def still_there(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
@@ -107,14 +108,14 @@ def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
     Reasons are possible owners, processors, virtual switches, local files, affinity rules and the nodes' releases.
     This is fast, because checks call it repeatedly.
     """
-    found: dict[VmId, Stay] = {}
+    bound: dict[VmId, Stay] = {}
     known: dict[object, Stay | None] = {}
     is_hard = cluster.profile.failures.hard_affinity_rules
     for vm_id in cluster.vms_on(node):
         vm = cluster.vms[vm_id]
         if not vm.highly_available or not vm.state.holds_memory:
             continue
-        switches = tuple((one.switch, one.network) for one in vm.adapters)
+        switches = tuple((adapter.switch, adapter.network) for adapter in vm.adapters)
         alike = (
             vm.possible_owners,
             vm.seen_features,
@@ -133,8 +134,8 @@ def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
             known[alike] = _bound(cluster, vm) or _bound_by_others(cluster, vm)
         stay = known[alike]
         if stay is not None:
-            found[vm_id] = stay
-    return found
+            bound[vm_id] = stay
+    return bound
 
 
 def _others(cluster: Cluster, vm: VirtualMachine) -> list[NodeId]:
@@ -195,17 +196,19 @@ def _has_local_disk(vm: VirtualMachine) -> bool:
 def _live_only_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
     """Return what fails every live migration of a VM, unless a drain moves the VM in another way."""
     problems = inner_switch_problems(cluster, vm) or excluded_network_problems(cluster, vm)
-    return problems if problems and not (vm.devices or is_saved_by_drains(cluster, vm)) else ()
+    if problems and not (vm.devices or is_saved_by_drains(cluster, vm)):
+        return problems
+    return ()
 
 
 def _rule_problems(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[Problem, ...]:
     """Return the affinity rule that keeps a VM from a node. Drains break those that aren't hard."""
     if not cluster.affinity.rules or not cluster.profile.failures.hard_affinity_rules:
         return ()
-    return tuple(one for one in affinity_problems(cluster, vm, node) if one.code == "affinity")
+    return tuple(problem for problem in affinity_problems(cluster, vm, node) if problem.code == "affinity")
 
 
-def _in_the_way(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Problem | None:
+def _first_obstacle(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Problem | None:
     """Return the first reason why a node can't host a running VM. None: it can."""
     checks: tuple[Callable[[Cluster, VirtualMachine, NodeId], tuple[Problem, ...]], ...] = (
         target_problems,
@@ -216,7 +219,7 @@ def _in_the_way(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Problem |
     )
     if restarts_to_move(vm):
         checks = tuple(check for check in checks if check is not processor_problems)
-    firsts = (found[0] for check in checks if (found := blockers(tuple(check(cluster, vm, node)))))
+    firsts = (refusals[0] for check in checks if (refusals := blockers(tuple(check(cluster, vm, node)))))
     return next(chain(firsts, _live_only_problems(cluster, vm)), None)
 
 
@@ -224,17 +227,19 @@ def pool_problems(cluster: Cluster) -> tuple[Problem, ...]:
     """Warn that the lab can't tell what a pool does without a node, if it's assumed or not simulated."""
     remedy = "On the real cluster, wait until every virtual disk is healthy before you take out a node."
     code = "pool-assumed" if cluster.pool.exists else "pool-not-simulated"
-    return (warning(code, cluster.pool_doubt, remedy),) if cluster.pool_doubt else ()
+    if cluster.pool_doubt:
+        return (warning(code, cluster.pool_doubt, remedy),)
+    return ()
 
 
 def bound_vm_problems(
     cluster: Cluster, node: NodeId, stays: Mapping[VmId, Stay], *, service_stops: bool = False, saves: bool = False
 ) -> Iterator[Problem]:
     """Warn about VMs that can never leave the node. Those with the same reason share a warning."""
-    found: dict[Stay, list[VmId]] = {}
+    vms_by_stay: dict[Stay, list[VmId]] = {}
     for vm, stay in stays.items():
-        found.setdefault(stay, []).append(vm)
-    for stay, vms in found.items():
+        vms_by_stay.setdefault(stay, []).append(vm)
+    for stay, vms in vms_by_stay.items():
         text = f"{vm_names(cluster, vms)} can't leave {node_name(cluster, node)} because {stay.reason}."
         if saves:
             then = (
@@ -269,17 +274,21 @@ def saved_problems(cluster: Cluster, vms: Sequence[VmId]) -> Iterator[Problem]:
         )
         yield warning("saved-by-drain", text, "To keep them connected, change which VMs a drain quick-migrates.")
     elif vms:
-        one = len(vms) == 1
-        text = f"{vm_names(cluster, vms)} {'has' if one else 'have'} low priority, so {'it' if one else 'they'}"
-        text = f"{text} will be saved, moved and restored: clients may lose their connections."
-        yield warning("saved-by-drain", text, f"Raise {'its' if one else 'their'} priority to keep them connected.")
+        count = len(vms)
+        text = (
+            f"{vm_names(cluster, vms)} {plural(count, 'has', 'have')} low priority, so {plural(count, 'it', 'they')} "
+            "will be saved, moved and restored: clients may lose their connections."
+        )
+        yield warning("saved-by-drain", text, f"Raise {plural(count, 'its', 'their')} priority to keep them connected.")
 
 
 def drain_restart_problems(cluster: Cluster, node: NodeId, stays: Mapping[VmId, Stay]) -> Iterator[Problem]:
     """Warn about VMs that are shut down and restarted elsewhere because they have exclusive use of a host device."""
     vms = [vm.id for vm in still_there(cluster, node) if vm.id not in stays and restarts_to_move(vm)]
     if vms:
-        one = len(vms) == 1
-        text = f"{vm_names(cluster, vms)} {'uses a GPU' if one else 'use GPUs'} of {node_name(cluster, node)}, so"
-        text = f"{text} {'it is' if one else 'they are'} shut down and started on another node."
+        count = len(vms)
+        text = (
+            f"{vm_names(cluster, vms)} {plural(count, 'uses a GPU', 'use GPUs')} of {node_name(cluster, node)}, so "
+            f"{plural(count, 'it is', 'they are')} shut down and started on another node."
+        )
         yield warning("restarted-by-drain", text)

@@ -61,7 +61,9 @@ def size_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
 
 def release_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
     """Check that the node's Windows release can run the VM, and supports the node's processor."""
-    node, version, release = cluster.nodes[to], version_of(cluster, vm), release_of(cluster, to)
+    node = cluster.nodes[to]
+    version = version_of(cluster, vm)
+    release = release_of(cluster, to)
     # Labs of older versions run VMs on any processor, as they always have.
     if cluster.profile.functional_level and needs_slat(release) and not node.processor.slat:
         text = f"{node.name} can't run {vm.name} because its processor lacks second level address translation."
@@ -77,7 +79,7 @@ def release_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterat
 def device_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Check whether a device of the node prevents the VM from being migrated or saved."""
     if restarts_to_move(vm):
-        held = next(one for one in vm.devices if one.kind is DeviceKind.ASSIGNED)
+        held = next(device for device in vm.devices if device.kind is DeviceKind.ASSIGNED)
         owner = cluster.nodes[vm.owner].name
         text = f"{vm.name} can't migrate or be saved because it uses a device of {owner}: {held.name}."
         is_bound = binding_device(cluster, vm) is not None
@@ -93,7 +95,7 @@ def restarts_to_move(vm: VirtualMachine) -> bool:
     """Return whether a VM can only be shut down and started elsewhere, because it has exclusive use of a device of its
     node.
     """
-    return bool(vm.devices) and any(one.kind is DeviceKind.ASSIGNED for one in vm.devices)
+    return bool(vm.devices) and any(device.kind is DeviceKind.ASSIGNED for device in vm.devices)
 
 
 def is_held(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -135,21 +137,23 @@ def affinity_conflict(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, alone
 def _against(cluster: Cluster, rule: AffinityRule, vm: VirtualMachine, to: NodeId, *, alone: bool) -> Conflict | None:
     """Return the first of the rule's other running VMs or volumes that is in a forbidden location."""
     domains = _domains(cluster, rule)
-    for one in rule.vms:
-        if one == vm.id or not _runs(cluster, one):
+    for member in rule.vms:
+        if member == vm.id or not _runs(cluster, member):
             continue
-        place = domains[place_of_vm(cluster, one)]
+        place = domains[place_of_vm(cluster, member)]
         if rule.kind.keeps_apart:
             if place == domains[to]:
-                return Conflict(rule, one)
+                return Conflict(rule, member)
         elif place != domains[to] and (alone or place != domains[vm.owner]):
             # VMs that are still on the VM's node move with it.
-            return Conflict(rule, one)
+            return Conflict(rule, member)
     if not rule.kind.keeps_apart or vm.id not in rule.vms:
         # A coordinator moves without an interruption, so it always comes along.
         return None
     near = (
-        one for one in rule.volumes if one in cluster.volumes and domains[_coordinator(cluster, one)] == domains[to]
+        volume
+        for volume in rule.volumes
+        if volume in cluster.volumes and domains[_coordinator(cluster, volume)] == domains[to]
     )
     volume = next(near, None)
     return None if volume is None else Conflict(rule, None, volume)
@@ -164,7 +168,9 @@ def _runs(cluster: Cluster, vm: VmId) -> bool:
 
 
 def _domains(cluster: Cluster, rule: AffinityRule) -> Mapping[NodeId, object]:
-    return fault_domains(cluster) if rule.kind.is_by_domain else {node: node for node in cluster.nodes}
+    if rule.kind.is_by_domain:
+        return fault_domains(cluster)
+    return {node: node for node in cluster.nodes}
 
 
 def _coordinator(cluster: Cluster, volume: VolumeId) -> NodeId:
@@ -176,12 +182,12 @@ def coordinator_conflict(cluster: Cluster, volume: VolumeId, to: NodeId) -> Conf
     """Return the first affinity rule that a volume's coordinator breaks on a node, given where the VMs are now."""
     for rule in cluster.affinity.of_volume(volume):
         domains = _domains(cluster, rule)
-        for one in rule.vms:
-            vm = cluster.vms.get(one)
+        for member in rule.vms:
+            vm = cluster.vms.get(member)
             if vm is None or not vm.state.holds_memory:
                 continue
             if (domains[vm.owner] == domains[to]) is rule.kind.keeps_apart:
-                return Conflict(rule, one, volume)
+                return Conflict(rule, member, volume)
     return None
 
 
@@ -202,10 +208,12 @@ def place_of_vm(cluster: Cluster, vm: VmId) -> NodeId:
 def _reason(cluster: Cluster, conflict: Conflict) -> str:
     """Describe what a rule does: `keeps it on a different node from SQL02, which is on NODE2`."""
     if conflict.other is not None:
-        other, place = cluster.vms[conflict.other].name, place_of_vm(cluster, conflict.other)
+        other = cluster.vms[conflict.other].name
+        place = place_of_vm(cluster, conflict.other)
     else:
         volume = conflict.volume or VolumeId(0)
-        other, place = f"the coordinator of {cluster.volumes[volume].name}", _coordinator(cluster, volume)
+        other = f"the coordinator of {cluster.volumes[volume].name}"
+        place = _coordinator(cluster, volume)
     return f"keeps it {_PLACES[conflict.rule.kind]} {other}, which is on {cluster.nodes[place].name}"
 
 
@@ -229,9 +237,9 @@ def affinity_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple
     return (Problem("anti-affinity-conflict", text, "Select another node, or stop enforcing anti-affinity."),)
 
 
-def without_affinity_rules(found: tuple[Problem, ...]) -> tuple[Problem, ...]:
+def without_affinity_rules(problems: tuple[Problem, ...]) -> tuple[Problem, ...]:
     """Return the problems of a migration except those of affinity rules."""
-    return tuple(one for one in found if one.code != "affinity")
+    return tuple(problem for problem in problems if problem.code != "affinity")
 
 
 def ignored_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -263,14 +271,14 @@ def class_conflict(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> VmId | N
     if not cluster.affinity.enforces_classes or not vm.anti_affinity:
         return None
     there = (*cluster.vms_on(to), *(task.vm for task in cluster.tasks_on(to) if task.target == to))
-    others = (cluster.vms[one] for one in there if one != vm.id and one in cluster.vms)
+    others = (cluster.vms[other] for other in there if other != vm.id and other in cluster.vms)
     return next(
         (
-            one.id
-            for one in others
-            if (one.state.holds_memory or one.task is not None)
-            and place_of_vm(cluster, one.id) == to
-            and not set(vm.anti_affinity).isdisjoint(one.anti_affinity)
+            other.id
+            for other in others
+            if (other.state.holds_memory or other.task is not None)
+            and place_of_vm(cluster, other.id) == to
+            and not set(vm.anti_affinity).isdisjoint(other.anti_affinity)
         ),
         None,
     )
@@ -281,8 +289,9 @@ def gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[P
     if not vm.devices or not any(node.gpu_count for node in cluster.nodes.values()):
         return
     node = cluster.nodes[to]
-    for kind in dict.fromkeys(one.kind for one in vm.devices if one.is_gpu):
-        wanted, free = _count(vm.devices, kind), _there(node, kind) - _in_use(cluster, vm, to, kind)
+    for kind in dict.fromkeys(device.kind for device in vm.devices if device.is_gpu):
+        wanted = _count(vm.devices, kind)
+        free = _there(node, kind) - _in_use(cluster, vm, to, kind)
         if wanted > free:
             what = "GPU partition" if kind is DeviceKind.PARTITION else "GPU"
             text = f"{node.name} can't run {vm.name} because no {what} is free there."
@@ -291,14 +300,15 @@ def gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[P
 
 def has_gpus_for(cluster: Cluster, vm: VirtualMachine, node: Node) -> bool:
     """Return whether a node has the GPUs that a VM needs, whether or not they are free."""
-    if not vm.devices or not any(one.gpu_count for one in cluster.nodes.values()):
+    if not vm.devices or not any(node.gpu_count for node in cluster.nodes.values()):
         return True
-    return all(_count(vm.devices, kind) <= _there(node, kind) for kind in {one.kind for one in vm.devices})
+    return all(_count(vm.devices, kind) <= _there(node, kind) for kind in {device.kind for device in vm.devices})
 
 
 def other_gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
     """Check that a node has the same GPUs, so that a VM with a GPU partition can be live migrated to it."""
-    here, there = cluster.nodes[vm.owner], cluster.nodes[to]
+    here = cluster.nodes[vm.owner]
+    there = cluster.nodes[to]
     same = (here.gpu_name, here.gpu_partitions) == (there.gpu_name, there.gpu_partitions)
     if same or not there.gpu_count or not _count(vm.devices, DeviceKind.PARTITION):
         return
@@ -315,18 +325,18 @@ def _there(node: Node, kind: DeviceKind) -> int:
 def _in_use(cluster: Cluster, vm: VirtualMachine, node: NodeId, kind: DeviceKind) -> int:
     """Return what other VMs use on a node, including incoming VMs."""
     there = dict.fromkeys((*cluster.vms_on(node), *(task.vm for task in cluster.tasks_on(node))))
-    others = (cluster.vms[one] for one in there if one != vm.id and one in cluster.vms)
+    others = (cluster.vms[other] for other in there if other != vm.id and other in cluster.vms)
     return sum(
-        _count(one.devices, kind)
-        for one in others
-        if one.devices
-        and (one.state.holds_memory or one.task is not None)
-        and node in (place_of_vm(cluster, one.id), one.owner)
+        _count(other.devices, kind)
+        for other in others
+        if other.devices
+        and (other.state.holds_memory or other.task is not None)
+        and node in (place_of_vm(cluster, other.id), other.owner)
     )
 
 
 def _count(devices: tuple[HostDevice, ...], kind: DeviceKind) -> int:
-    return sum(one.kind is kind and one.is_gpu for one in devices)
+    return sum(device.kind is kind and device.is_gpu for device in devices)
 
 
 def shrinking_problems(vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:

@@ -99,7 +99,8 @@ def _folder_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[Problem
 
 def why_hyper_v_cannot(incoming: IncomingVm) -> Problem | None:
     """Return a warning if only a lab can import the VM in this way. Its script is then a step by hand."""
-    export, name = incoming.export, incoming.planned.name
+    export = incoming.export
+    name = incoming.planned.name
     if export.is_foreign:
         text = f"A real cluster can't import {name}, because its files aren't an export of Hyper-V."
         return warning("foreign-format", text, "Convert its disks, and create a new VM with them there.")

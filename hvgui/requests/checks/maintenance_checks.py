@@ -42,7 +42,7 @@ def together_problems(cluster: Cluster, batch: Sequence[NodeId]) -> Iterator[Pro
     elif cluster.has_pool or cluster.pool.exists:
         text = f"{refusal} Storage Spaces Direct only lets a node be drained while all of its volumes are healthy."
         yield Problem("batch-pool", text, ONE_AT_A_TIME)
-    elif not any(one.takes_vms and one.id not in batch for one in cluster.nodes.values()):
+    elif not any(node.takes_vms and node.id not in batch for node in cluster.nodes.values()):
         yield Problem("batch-no-other", f"{refusal} no other node can host their virtual machines.", FEWER_AT_ONCE)
 
 
@@ -52,8 +52,9 @@ def restart_problems(cluster: Cluster, batch: Sequence[NodeId]) -> Iterator[Prob
     Dynamic quorum lets a single node hand over its vote. Several nodes may stop in the same moment, so the others need
     a majority of their own, whichever node's vote has been taken away by then.
     """
-    now, is_dynamic = quorum_status(cluster), cluster.profile.features.dynamic_quorum
-    left = [one for one in now.active if one not in batch]
+    now = quorum_status(cluster)
+    is_dynamic = cluster.profile.features.dynamic_quorum
+    left = [node for node in now.active if node not in batch]
     votes = tally_of(cluster, left, with_witness=now.has_witness)
     refusal = f"Can't restart {batch_names(cluster, batch)}"
     if (too_few := votes_lost_with_witness(cluster, batch, powers_off=True)) is not None:
@@ -68,8 +69,8 @@ def restart_problems(cluster: Cluster, batch: Sequence[NodeId]) -> Iterator[Prob
             yield Problem("stops-cluster", text, remedy)
         return
     if is_dynamic and votes.has_quorum and votes.votes > 1:
-        voters = [one for one in now.active if cluster.nodes[one].may_vote]
-        votes = Tally(sum(one in left for one in voters) + now.has_witness, len(voters) + now.has_witness)
+        voters = [node for node in now.active if cluster.nodes[node].may_vote]
+        votes = Tally(sum(node in left for node in voters) + now.has_witness, len(voters) + now.has_witness)
     if not votes.has_quorum:
         text = f"{refusal} at once because the cluster would lose quorum ({votes})."
         yield Problem("batch-quorum", text, FEWER_AT_ONCE)
@@ -80,14 +81,14 @@ def is_protected(cluster: Cluster, vm: VirtualMachine) -> bool:
     plan = cluster.maintenance
     if not plan.protected or plan.present is None:
         return False
-    return any(one.id in plan.protected and one.state.holds_memory for one in (vm, *neighbours(cluster, vm)))
+    return any(member.id in plan.protected and member.state.holds_memory for member in (vm, *neighbours(cluster, vm)))
 
 
 def interruptions(
     cluster: Cluster, nodes: Collection[NodeId], protected: Collection[VmId], *, restarts: bool = True
 ) -> dict[VmId, Stay]:
     """Return those of the VMs that the turns of these nodes would save or shut down, however much memory is free."""
-    found: dict[VmId, Stay] = {}
+    interrupted: dict[VmId, Stay] = {}
     wanted = set(protected)
     for node in nodes:
         vms = [cluster.vms[vm] for vm in cluster.vms_on(node) if vm in wanted and cluster.vms[vm].state.holds_memory]
@@ -95,8 +96,8 @@ def interruptions(
         for vm in vms:
             stay = bound.get(vm.id) or _interruption(cluster, vm, restarts=restarts)
             if stay is not None:
-                found[vm.id] = stay
-    return found
+                interrupted[vm.id] = stay
+    return interrupted
 
 
 def _interruption(cluster: Cluster, vm: VirtualMachine, *, restarts: bool) -> Stay | None:
@@ -111,20 +112,22 @@ def _interruption(cluster: Cluster, vm: VirtualMachine, *, restarts: bool) -> St
     return None
 
 
-def interruption_text(cluster: Cluster, found: Mapping[VmId, Stay]) -> str:
+def interruption_text(cluster: Cluster, interrupted: Mapping[VmId, Stay]) -> str:
     """Return sentences that say why VMs that must not be interrupted would be, and what to do."""
-    told, before = list[str](), None
-    for vm in (cluster.vms[one] for one in by_priority(cluster, found)[:MAX_NAMED]):
-        stay, node = found[vm.id], node_name(cluster, vm.owner)
+    sentences = list[str]()
+    before = None
+    for vm in (cluster.vms[vm_id] for vm_id in by_priority(cluster, interrupted)[:MAX_NAMED]):
+        stay = interrupted[vm.id]
+        node = node_name(cluster, vm.owner)
         if stay == before:
-            told.append(f"The same applies to {vm.name} on {node}.")
+            sentences.append(f"The same applies to {vm.name} on {node}.")
         else:
             text = f"{vm.name} must not be interrupted, but can't leave {node} while it runs because {stay.reason}."
-            told.append(f"{text} {stay.remedy}".rstrip())
+            sentences.append(f"{text} {stay.remedy}".rstrip())
         before = stay
-    if (more := len(found) - MAX_NAMED) > 0:
-        told.append(f"{more} more would be interrupted.")
-    return " ".join(told)
+    if (more := len(interrupted) - MAX_NAMED) > 0:
+        sentences.append(f"{more} more would be interrupted.")
+    return " ".join(sentences)
 
 
 def held_by_isos(cluster: Cluster, choices: MaintenanceChoices) -> list[VmId]:

@@ -105,18 +105,18 @@ def mover_problems(cluster: Cluster, vm_id: VmId, to: NodeId) -> tuple[Problem, 
 def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     """Check that the node accepts VMs, and this one in particular."""
     node = cluster.nodes[to]
-    found: list[Problem] = []
+    problems: list[Problem] = []
     if to == vm.owner:
-        found.append(Problem("same-node", f"{vm.name} is already on {node.name}.", "Select another node."))
+        problems.append(Problem("same-node", f"{vm.name} is already on {node.name}.", "Select another node."))
     if not node.takes_vms:
-        found.append(_why_closed(node))
-    found += virtualisation_problems(node, vm)
-    found += switch_problems(cluster, vm, to)
-    found += rule_problems(cluster, vm, to)
+        problems.append(_why_closed(node))
+    problems += virtualisation_problems(node, vm)
+    problems += switch_problems(cluster, vm, to)
+    problems += rule_problems(cluster, vm, to)
     if node.numa_spanning is False and _runs_after_move(vm):
-        found += numa_problems(cluster, vm, to)
+        problems += numa_problems(cluster, vm, to)
     if vm.possible_owners is not None and to not in vm.possible_owners:
-        found.append(
+        problems.append(
             Problem(
                 "not-possible-owner",
                 f"{node.name} isn't a possible owner of {vm.name}.",
@@ -127,7 +127,7 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
     if cluster.vm_count_on(to) >= limit:
         running = sum(cluster.vms[other].state.holds_memory for other in cluster.vms_on(to))
         if running >= limit:
-            found.append(
+            problems.append(
                 Problem(
                     "too-many-vms",
                     f"{node.name} already runs {running} virtual machines, the maximum on Windows Server "
@@ -136,8 +136,8 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
                 )
             )
     if vm.scheduling.reserve_percent and to != vm.owner and _runs_after_move(vm):
-        found += joint_reserve_problems(cluster, (vm,), to)
-    return (*found, *_ratio(cluster, vm, to))
+        problems += joint_reserve_problems(cluster, (vm,), to)
+    return (*problems, *_vcpu_ratio_problems(cluster, vm, to))
 
 
 def _runs_after_move(vm: VirtualMachine) -> bool:
@@ -154,7 +154,7 @@ def _why_closed(node: Node) -> Problem:
     return Problem("service-hangs", text, "Wait until the node has restarted, or select another one.")
 
 
-def _ratio(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+def _vcpu_ratio_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     """Check that the node can run the VM's virtual processors in addition to its current ones."""
     if not vm.state.holds_memory or to == vm.owner:
         return ()
@@ -170,7 +170,8 @@ def processor_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tupl
     """Check that the node's processor has all features that the guest uses. Migration between Intel and AMD is never
     possible."""
     refusals = _processor_refusals(cluster, vm, to)
-    source, target = cluster.nodes[vm.owner], cluster.nodes[to]
+    source = cluster.nodes[vm.owner]
+    target = cluster.nodes[to]
     is_same_model = source.processor.model == target.processor.model
     if cluster.gaps.gaps and to != vm.owner and (is_model_unread(cluster, vm.owner) or is_model_unread(cluster, to)):
         is_same_model = False
@@ -197,7 +198,8 @@ def _processor_refusals(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tup
                 "Use Move, which restarts the virtual machine.",
             ),
         )
-    needed, offered = binding_features(cluster, vm), target.processor.features
+    needed = binding_features(cluster, vm)
+    offered = target.processor.features
     lacking = [] if needed == offered else [feature for feature in needed if feature not in offered]
     if lacking:
         text = f"The processor of {target.name} lacks features that {vm.name} uses: {', '.join(lacking)}."
@@ -211,7 +213,8 @@ def _processor_refusals(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tup
 
 def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     """Check that the node has enough free memory for the VM."""
-    free, wanted = cluster.free_bytes_on(to), vm.memory_bytes
+    free = cluster.free_bytes_on(to)
+    wanted = vm.memory_bytes
     if wanted <= free:
         return ()
     available, needed = format_compared_bytes(max(0, free), wanted)
@@ -222,12 +225,12 @@ def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
 
 def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     """Check that the node can access every disk, the VM's other files, and the images in its DVD drives."""
-    found = dvd_problems(cluster, vm, to) + local_file_problems(cluster, vm, to)
+    problems = dvd_problems(cluster, vm, to) + local_file_problems(cluster, vm, to)
     for disk in vm.disks:
         volume = None if disk.volume is None or disk.local_node is not None else cluster.volumes[disk.volume]
         if volume is None or volume.going is not None or not is_open_to_all(cluster, volume):
-            found += _disk_problems(cluster, vm, disk, to)
-    return tuple(dict.fromkeys(found)) if found else ()
+            problems += _disk_problems(cluster, vm, disk, to)
+    return tuple(dict.fromkeys(problems)) if problems else ()
 
 
 def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: NodeId) -> tuple[Problem, ...]:
@@ -351,10 +354,10 @@ def _in_usual_order(cluster: Cluster, prefers_faster: bool) -> tuple[Network, ..
 
 def _speeds(cluster: Cluster) -> dict[NetworkId, float]:
     """Return the speed of the fastest adapter on each network, whether or not its link is up."""
-    found: dict[NetworkId, float] = {}
+    speeds: dict[NetworkId, float] = {}
     for (_, network), link in cluster.links.items():
-        found[network] = max(found.get(network, 0.0), link.bytes_per_second)
-    return found
+        speeds[network] = max(speeds.get(network, 0.0), link.bytes_per_second)
+    return speeds
 
 
 def migration_network(
@@ -451,27 +454,29 @@ def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: N
         return (
             Problem(
                 "no-network",
-                f"{which} {_ends(cluster, vm, to)}.",
+                f"{which} {_node_pair(cluster, vm, to)}.",
                 "Restore the link, or allow cluster communication on a network.",
             ),
         )
     hosts_choose = cluster.nodes[vm.owner].migration_networks, cluster.nodes[to].migration_networks
-    found = tuple(_host_problems(cluster, vm, to, network)) if wanted is None and hosts_choose != (None, None) else ()
+    problems = (
+        tuple(_host_problems(cluster, vm, to, network)) if wanted is None and hosts_choose != (None, None) else ()
+    )
     if wanted is None and (seconds := seconds_to_find(cluster, network_order(cluster, vm), network.id)):
         text = f"The migration begins an estimated {format_seconds(seconds)} late, because the cluster tries the direct"
-        found += (warning("late-network", f"{text} networks of other nodes before {network.name}."),)
+        problems += (warning("late-network", f"{text} networks of other nodes before {network.name}."),)
     slowest = speed_between(cluster, vm.owner, to, network)
     # In a lab of one's own, the default order is part of what it shows.
     if slowest < _FAST_ENOUGH and wanted is None and (cluster.migration.networks or cluster.gaps.is_recorded):
-        found += _faster_network_problems(cluster, vm, to, network)
+        problems += _faster_network_problems(cluster, vm, to, network)
     if slowest >= SLOW_LINK:
-        return found
+        return problems
     return (
-        *found,
+        *problems,
         warning(
             "slow-network",
-            f"{network.name} connects {_ends(cluster, vm, to)} at {format_link_speed(slowest)}. At least 1 Gbit/s is "
-            "recommended for live migration.",
+            f"{network.name} connects {_node_pair(cluster, vm, to)} at {format_link_speed(slowest)}. "
+            "At least 1 Gbit/s is recommended for live migration.",
             "Select a faster network if there is one.",
         ),
     )
@@ -522,7 +527,7 @@ def _faster_network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, u
     return (warning("faster-network", text, f"Use {faster.name}, or put it first in the migration settings."),)
 
 
-def _ends(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> str:
+def _node_pair(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> str:
     return f"{node_name(cluster, vm.owner)} and {node_name(cluster, to)}"
 
 
@@ -534,8 +539,8 @@ def protected_network_problems(
     if not lost:
         return ()
     text = f"{cluster.networks[lost[0]].name}, a protected network of {vm.name}, is down on {node_name(cluster, to)}."
-    found = Problem if is_live else warning
-    return (found("network-down", text, "Restore the link, or select another node."),)
+    problems = Problem if is_live else warning
+    return (problems("network-down", text, "Restore the link, or select another node."),)
 
 
 def inner_switch_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
@@ -553,7 +558,8 @@ def inner_switch_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem
 def overridden_limit(cluster: Cluster, node: NodeId) -> str:
     """Return a sentence if the cluster allows a node fewer live migrations than the host is set to. Empty: it
     doesn't."""
-    own, most = cluster.nodes[node].live_migrations, live_migration_limit(cluster, node)
+    own = cluster.nodes[node].live_migrations
+    most = live_migration_limit(cluster, node)
     if own is None or own <= most:
         return ""
     text = f"{node_name(cluster, node)} is set to {own} simultaneous live migrations, but the cluster's number, {most},"
@@ -578,29 +584,29 @@ def free_places(cluster: Cluster, node: NodeId) -> int:
 
 def concurrency_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, may_queue: bool) -> tuple[Problem, ...]:
     """Check that neither node has reached its maximum of simultaneous live migrations."""
-    found: list[Problem] = []
-    for node in (to,) if to == vm.owner else (vm.owner, to):
+    problems: list[Problem] = []
+    for node in dict.fromkeys((vm.owner, to)):
         if free_places(cluster, node) > 0:
             continue
         busy = [task for task in cluster.running_tasks_on(node) if task.kind is TaskKind.LIVE_MIGRATION]
         names = ", ".join(vm_name(cluster, task.vm) for task in busy[:3])
-        message = f"{node_name(cluster, node)} is already involved in {_counted(len(busy))} ({names})."
+        message = f"{node_name(cluster, node)} is already involved in {_migration_count_text(len(busy))} ({names})."
         message = f"{message} {overridden_limit(cluster, node)}".rstrip()
         if may_queue:
             ours = "" if cluster.profile.features.queues_live_migrations else " (Windows Server 2008 R2 has no queue)"
-            found.append(warning("will-wait", message, f"This migration is queued until the node is free{ours}."))
+            problems.append(warning("will-wait", message, f"This migration is queued until the node is free{ours}."))
         else:
-            found.append(
+            problems.append(
                 Problem(
                     "node-busy",
                     message,
                     f"Windows Server {cluster.profile.title} can't start another one. Wait, or add it to the queue.",
                 )
             )
-    return tuple(found)
+    return tuple(problems)
 
 
-def _counted(number: int) -> str:
+def _migration_count_text(number: int) -> str:
     return "a live migration" if number == 1 else f"{number} live migrations"
 
 
@@ -618,16 +624,16 @@ def neighbours(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualMachine, ..
     """Return all VMs that have to move with this one because they share a LUN, directly or through others."""
     if not own_luns(cluster, vm):
         return ()
-    found = {vm.id: vm}
+    group = {vm.id: vm}
     waiting = [vm]
     while waiting:
         for lun in own_luns(cluster, waiting.pop()):
             for other in cluster.vms_on_lun(lun):
-                if other not in found:
-                    found[other] = cluster.vms[other]
-                    waiting.append(found[other])
-    del found[vm.id]
-    return tuple(found[other] for other in sorted(found))
+                if other not in group:
+                    group[other] = cluster.vms[other]
+                    waiting.append(group[other])
+    del group[vm.id]
+    return tuple(group[other] for other in sorted(group))
 
 
 def alone_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
@@ -652,13 +658,13 @@ def group_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Pr
     others = neighbours(cluster, vm)
     if not others or to not in cluster.nodes:
         return ()
-    found: list[Problem] = []
+    problems: list[Problem] = []
     for other in others:
-        found.extend(_companion_problems(cluster, other, to))
-    found.extend(_room_problems(cluster, vm, others, to))
+        problems.extend(_companion_problems(cluster, other, to))
+    problems.extend(_room_problems(cluster, vm, others, to))
     running = [other.id for other in others if other.state is VmState.RUNNING]
     if reserving := [other for other in others if other.is_running and other.scheduling.reserve_percent]:
-        found.extend(joint_reserve_problems(cluster, [vm, *reserving] if _runs_after_move(vm) else reserving, to))
+        problems.extend(joint_reserve_problems(cluster, [vm, *reserving] if _runs_after_move(vm) else reserving, to))
     who = vm_names(cluster, [other.id for other in others])
     shares = (
         "uses the same LUN and will also be moved" if len(others) == 1 else "use the same LUN and will also be moved"
@@ -666,14 +672,14 @@ def group_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Pr
     what = ""
     if running:
         what = f" {vm_names(cluster, running)} will be saved and restored, and unavailable meanwhile."
-    found.append(
+    problems.append(
         warning(
             "goes-along",
             f"{who} {shares}.{what}",
             "Use a dedicated LUN for each virtual machine, or a Cluster Shared Volume.",
         )
     )
-    return tuple(found)
+    return tuple(problems)
 
 
 def _companion_problems(cluster: Cluster, other: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -730,8 +736,10 @@ def target_parameters(cluster: Cluster, to: NodeId, *, ignores: bool) -> str:
 
 def move_target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ignores: bool) -> tuple[Problem, ...]:
     """Check the target of a move. With `ignores`, affinity rules don't block it."""
-    found = target_problems(cluster, vm, to)
-    return (*without_affinity_rules(found), *ignored_problems(cluster, vm, to)) if ignores and to != vm.owner else found
+    problems = target_problems(cluster, vm, to)
+    if ignores and to != vm.owner:
+        return (*without_affinity_rules(problems), *ignored_problems(cluster, vm, to))
+    return problems
 
 
 def running_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ignores: bool) -> tuple[Problem, ...]:

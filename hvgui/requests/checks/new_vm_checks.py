@@ -53,12 +53,12 @@ _CORE_GROUPS = ("Cluster Group", "Available Storage")
 def machine_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
     """Return everything that prevents the VM from being added. The basic checks come first, because later ones rely on
     them."""
-    found = [*name_problems(cluster, machine.name)] or [*_folder_name_problems(cluster, machine.name)]
-    if not found:
-        found += _role_problems(machine, taken_roles(cluster))
-    found += _shape_problems(cluster, machine)
-    if found:
-        yield from found
+    problems = [*name_problems(cluster, machine.name)] or [*_folder_name_problems(cluster, machine.name)]
+    if not problems:
+        problems += _role_problems(machine, taken_roles(cluster))
+    problems += _shape_problems(cluster, machine)
+    if problems:
+        yield from problems
         return
     yield from _identity_problems(cluster, machine)
     yield from _mac_problems(cluster, machine)
@@ -75,9 +75,9 @@ def machine_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Prob
 
 def name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
     """Check that a new VM can have this name."""
-    found = tuple(spelling_problems(name))
-    yield from found
-    if not found and any(vm.name.casefold() == name.casefold() for vm in cluster.vms.values()):
+    problems = tuple(spelling_problems(name))
+    yield from problems
+    if not problems and any(vm.name.casefold() == name.casefold() for vm in cluster.vms.values()):
         yield name_taken(name)
 
 
@@ -118,8 +118,8 @@ def spelling_problems(name: str) -> Iterator[Problem]:
         text = f"Can't use '{shown}' as the name of a virtual machine."
         yield Problem("name", text, f"Enter 1 to {LONGEST_NAME} characters on one line.")
     elif any(letter in name for letter in _NOT_IN_NAMES):
-        found = " ".join(dict.fromkeys(letter for letter in name if letter in _NOT_IN_NAMES))
-        text = f"Can't use '{shown}' as the name of a virtual machine, because it contains {found}."
+        forbidden = " ".join(dict.fromkeys(letter for letter in name if letter in _NOT_IN_NAMES))
+        text = f"Can't use '{shown}' as the name of a virtual machine, because it contains {forbidden}."
         yield Problem("name", text, 'Enter a name without < > : " / \\ | ? *.')
 
 
@@ -173,8 +173,8 @@ def _contradictions(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...
         volumes=tuple(cluster.volumes.values()),
         vms=(machine,),
     )
-    homes = {(disk.volume, disk.lun) for one in machine.snapshots for disk in one.disks}
-    gone = [one for one in homes if not _is_there(cluster, one)]
+    homes = {(disk.volume, disk.lun) for snapshot in machine.snapshots for disk in snapshot.disks}
+    gone = [home for home in homes if not _is_there(cluster, home)]
     return (
         *inconsistencies(record),
         *(
@@ -191,8 +191,8 @@ def _is_there(cluster: Cluster, home: Home) -> bool:
 
 def all_disks(machine: VirtualMachine) -> Iterator[VirtualDisk]:
     """Return the VM's disks, after those of its snapshots."""
-    for one in machine.snapshots:
-        yield from one.disks
+    for snapshot in machine.snapshots:
+        yield from snapshot.disks
     yield from machine.disks
 
 
@@ -248,7 +248,8 @@ def _mac_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem
 
 def no_mac(cluster: Cluster, machine: VirtualMachine, wanted: int) -> Problem:
     """Return the problem reported when the owner has too few free MAC addresses for the VM."""
-    node, pool = cluster.nodes[machine.owner].name, pool_of(cluster, machine.owner)
+    node = cluster.nodes[machine.owner].name
+    pool = pool_of(cluster, machine.owner)
     text = (
         f"All {len(pool)} MAC addresses of {node} ({mac_text(pool.start)} to {mac_text(pool.stop - 1)}) are in "
         f"use, and {machine.name} needs {wanted} (event 12565: Attempt to access invalid address)."
@@ -338,9 +339,9 @@ def needs_of(machine: VirtualMachine) -> dict[Home, int]:
     for disk in all_disks(machine):
         home = (disk.volume, disk.lun)
         needs[home] = needs.get(home, 0) + disk.file_bytes
-    for one in machine.snapshots:
-        for disk in one.disks[:1]:
-            needs[(disk.volume, disk.lun)] += one.memory_bytes
+    for snapshot in machine.snapshots:
+        for disk in snapshot.disks[:1]:
+            needs[(disk.volume, disk.lun)] += snapshot.memory_bytes
     return needs
 
 
@@ -370,14 +371,16 @@ def room_problems(
 ) -> Iterator[Problem]:
     """Check that the VM's files fit into a location with this much free space, and warn if its disks could outgrow
     it."""
-    need, name = needs_of(machine)[home], _home_name(cluster, home)
+    need = needs_of(machine)[home]
+    name = _home_name(cluster, home)
     if need > free_there:
         free, needed = format_compared_bytes(max(0, free_there), need)
         text = f"{name} has {free} of free space, and the files of {machine.name} need {needed}."
         refusal = Problem("no-room", text, "Free some space, or select another location.")
         yield unless_space_is_assumed(cluster, home[0], need, refusal)
         return
-    ahead, left = growth_of(machine, home) + growth_there, free_there - need
+    ahead = growth_of(machine, home) + growth_there
+    left = free_there - need
     if ahead > left:
         yield warning(
             "overcommitted",
@@ -423,30 +426,30 @@ class Arrivals:
 
     def add(self, machine: VirtualMachine) -> tuple[Problem, ...]:
         """Return the problems of a VM. If nothing prevents it, the next ones are checked as if it existed."""
-        found = tuple(dict.fromkeys((*self._own(machine), *self._common_of(machine))))
-        if not blockers(found):
+        problems = tuple(dict.fromkeys((*self._own_problems(machine), *self._common_problems(machine))))
+        if not blockers(problems):
             self._take(machine)
-        return found
+        return problems
 
-    def _common_of(self, machine: VirtualMachine) -> tuple[Problem, ...]:
+    def _common_problems(self, machine: VirtualMachine) -> tuple[Problem, ...]:
         make = (
-            tuple((one.mac, one.network) for one in machine.adapters),
+            tuple((adapter.mac, adapter.network) for adapter in machine.adapters),
             tuple((disk.volume, disk.lun, disk.size_bytes, disk.kind) for disk in machine.disks),
         )
-        found = self._common.get(make)
-        if found is None:
+        problems = self._common.get(make)
+        if problems is None:
             whole = tuple(machine_problems(self._cluster, machine))
-            found = tuple(one for one in whole if one.code not in _OF_ONE)
+            problems = tuple(problem for problem in whole if problem.code not in _OF_ONE)
             # If the name or owner is invalid, the check has stopped there.
-            if not any(one.code in _OF_OWNER | {"name", "name-taken"} for one in whole):
-                self._common[make] = found
-        return found
+            if not any(problem.code in _OF_OWNER | {"name", "name-taken"} for problem in whole):
+                self._common[make] = problems
+        return problems
 
-    def _own(self, machine: VirtualMachine) -> Iterator[Problem]:
+    def _own_problems(self, machine: VirtualMachine) -> Iterator[Problem]:
         cluster = self._cluster
-        found = tuple(spelling_problems(machine.name))
-        if found:
-            yield from found
+        problems = tuple(spelling_problems(machine.name))
+        if problems:
+            yield from problems
             return
         if machine.name.casefold() in self._names:
             yield name_taken(machine.name)
@@ -493,7 +496,7 @@ class Arrivals:
         self._names.add(machine.name.casefold())
         self._guids.add(machine.guid.lower())
         self._files.update(disk.key for disk in all_disks(machine))
-        self._macs[machine.owner] -= sum(not one.mac for one in machine.adapters)
+        self._macs[machine.owner] -= sum(not adapter.mac for adapter in machine.adapters)
         for home, need in needs_of(machine).items():
             if home[0] is None and home[1] is not None:
                 self._lun_owners[home] = machine.owner
@@ -524,14 +527,14 @@ def copies_of(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
     """Return the other VMs whose guests have the same computer name and SID, in any state."""
     if not vm.guest.identity:
         return ()
-    return tuple(one for one in cluster.same_installation(identity_of(vm)) if one != vm.id)
+    return tuple(other for other in cluster.same_installation(identity_of(vm)) if other != vm.id)
 
 
 def duplicate_guests(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
     """Return those of `copies_of` that are running in one of the VM's networks. They conflict with the VM while it is
     running."""
     own = _networks(vm)
-    return tuple(one for one in copies_of(cluster, vm) if _runs_in(cluster.vms[one], own))
+    return tuple(copy for copy in copies_of(cluster, vm) if _runs_in(cluster.vms[copy], own))
 
 
 def is_in_conflict(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -541,7 +544,7 @@ def is_in_conflict(cluster: Cluster, vm: VirtualMachine) -> bool:
         return False
     own = _networks(vm)
     known = cluster.same_installation(identity_of(vm))
-    return any(one != vm.id and _runs_in(cluster.vms[one], own) for one in known)
+    return any(other != vm.id and _runs_in(cluster.vms[other], own) for other in known)
 
 
 def _networks(vm: VirtualMachine) -> set[tuple[NetworkId | None, int]]:
@@ -550,4 +553,4 @@ def _networks(vm: VirtualMachine) -> set[tuple[NetworkId | None, int]]:
 
 
 def _runs_in(vm: VirtualMachine, networks: set[tuple[NetworkId | None, int]]) -> bool:
-    return vm.state is VmState.RUNNING and any((one.network, one.vlan) in networks for one in vm.adapters)
+    return vm.state is VmState.RUNNING and any((adapter.network, adapter.vlan) in networks for adapter in vm.adapters)

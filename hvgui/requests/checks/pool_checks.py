@@ -54,15 +54,20 @@ def drain_problems(cluster: Cluster, node: NodeId) -> tuple[Problem, ...]:
     """Refuse a drain while a volume isn't healthy, or if one can't do without the drives that it takes out."""
     if unhealthy := unhealthy_problems(cluster, (node,)):
         return unhealthy
-    return _needed_problems(cluster, node, "drain") if drain_takes_drives(cluster, node) else ()
+    if drain_takes_drives(cluster, node):
+        return _needed_problems(cluster, node, "drain")
+    return ()
 
 
 def turn_problems(cluster: Cluster, nodes: Iterable[NodeId], *, restarts: bool) -> tuple[Problem, ...]:
     """Refuse maintenance of a node without which volumes go offline, even after all repairs have finished."""
     if not cluster.pool.exists or not (restarts or cluster.profile.drained_drives.are_out):
         return ()
-    pool, repaired = cluster.pool, cluster.fork()
-    drives = (one if one.state is DriveState.OK else replace(one, state=DriveState.RETIRED) for one in pool.drives)
+    pool = cluster.pool
+    repaired = cluster.fork()
+    drives = (
+        drive if drive.state is DriveState.OK else replace(drive, state=DriveState.RETIRED) for drive in pool.drives
+    )
     volumes = (replace(volume, repairs=()) for volume in pool.volumes)
     repaired.put(replace(pool, drives=tuple(drives), volumes=tuple(volumes), in_maintenance=(), drained=()))
     return next(filter(None, (_needed_problems(repaired, node, "update") for node in nodes)), ())
@@ -91,16 +96,20 @@ def offline_cause(
     cluster: Cluster, lun: LunId, nodes: Collection[NodeId] = (), drives: Collection[DriveKey] = ()
 ) -> OfflineCause:
     """Return why a volume of the pool is offline without these nodes and drives, and what would prevent that."""
-    pool, loss = cluster.pool, PoolOutage().plus(nodes, drives)
+    pool = cluster.pool
+    loss = PoolOutage().plus(nodes, drives)
     volume = pool.volume(lun)
     if volume is None or volume.is_unprotected:
         return OfflineCause("it has no copies on other nodes", "Move its files to a volume with resiliency.")
-    whole, intact = cluster.fork(), replace(volume, repairs=())
+    whole = cluster.fork()
+    intact = replace(volume, repairs=())
     if is_online(whole, intact, loss):
         return OfflineCause(why_unhealthy(cluster, lun), _remedy(cluster))
     whole.put(replace(pool, drives=tuple(replace(drive, state=DriveState.OK) for drive in pool.drives)))
     if is_online(whole, intact, loss):
-        names = list_names([drive_name(cluster, one.key) for one in pool.drives if one.state is DriveState.RETIRED])
+        names = list_names(
+            [drive_name(cluster, drive.key) for drive in pool.drives if drive.state is DriveState.RETIRED]
+        )
         return OfflineCause(f"the pool's quorum lacks {names}, which failed", f"Replace {names}.")
     if not has_data(whole, intact, loss):
         return OfflineCause("too few copies are left", "Give the volumes more resiliency.", is_by_design=True)
@@ -133,7 +142,7 @@ def _without_drains(cluster: Cluster, nodes: Collection[NodeId]) -> Cluster:
     for node in own:
         pool = pool.without_maintenance(node)
     volumes = (
-        replace(volume, repairs=tuple(one for one in volume.repairs if one.drive or one.node not in own))
+        replace(volume, repairs=tuple(repair for repair in volume.repairs if repair.drive or repair.node not in own))
         for volume in pool.volumes
     )
     then = cluster.fork()
@@ -142,7 +151,8 @@ def _without_drains(cluster: Cluster, nodes: Collection[NodeId]) -> Cluster:
 
 
 def _remedy(cluster: Cluster) -> str:
-    outage, progress = present_outage(cluster), repair_progress(cluster.pool)
+    outage = present_outage(cluster)
+    progress = repair_progress(cluster.pool)
     if paused := [cluster.nodes[node].name for node in cluster.pool.drained if cluster.nodes[node].is_up]:
         return f"Resume {list_names(paused)}, and wait for the repair."
     if cluster.pool.in_maintenance != cluster.pool.drained:
@@ -161,7 +171,9 @@ def _remedy(cluster: Cluster) -> str:
 
 def rounded(seconds: float) -> float:
     """Return an estimated duration in whole seconds, or in whole minutes from two minutes on."""
-    return max(1.0, round(seconds)) if seconds < 120.0 else 60.0 * round(seconds / 60.0)
+    if seconds < 120.0:
+        return max(1.0, round(seconds))
+    return 60.0 * round(seconds / 60.0)
 
 
 def heals_by_itself(cluster: Cluster, leaving: Collection[NodeId] = ()) -> bool:
@@ -169,7 +181,7 @@ def heals_by_itself(cluster: Cluster, leaving: Collection[NodeId] = ()) -> bool:
     cluster = _without_drains(cluster, leaving)
     if present_outage(cluster).nodes or Health.OFFLINE in health(cluster).values():
         return False
-    is_rebuilding = any(one.is_rebuild for volume in cluster.pool.volumes for one in volume.repairs)
+    is_rebuilding = any(repair.is_rebuild for volume in cluster.pool.volumes for repair in volume.repairs)
     has_failed = any(drive.state is DriveState.FAILED and not drive.is_cache for drive in cluster.pool.drives)
     return not (is_rebuilding or has_failed) or has_room_for_repair(cluster.pool)
 
@@ -198,7 +210,7 @@ def leaving_warnings(cluster: Cluster, nodes: Collection[NodeId]) -> tuple[Probl
     offline = offline_warnings(cluster, nodes)
     if offline or not cluster.pool.exists or present_outage(cluster).nodes.issuperset(nodes):
         return offline
-    return tuple(warning(one.code, one.message, one.remedy) for one in unhealthy_problems(cluster))
+    return tuple(warning(problem.code, problem.message, problem.remedy) for problem in unhealthy_problems(cluster))
 
 
 def eviction_warnings(cluster: Cluster, node: NodeId) -> tuple[Problem, ...]:
@@ -212,7 +224,8 @@ def eviction_warnings(cluster: Cluster, node: NodeId) -> tuple[Problem, ...]:
 
 def removal_problems(cluster: Cluster, node: NodeId) -> tuple[Problem, ...]:
     """Check that the other nodes have all data of a server's drives, and room to rebuild it."""
-    pool, refusal = cluster.pool, f"Can't remove {cluster.nodes[node].name} because"
+    pool = cluster.pool
+    refusal = f"Can't remove {cluster.nodes[node].name} because"
     if node not in pool.nodes:
         return ()
     needing = [volume.lun for volume in pool.volumes if not has_data(cluster, volume, PoolOutage().plus((node,)))]
@@ -230,7 +243,7 @@ def addition_problems(cluster: Cluster, node: NodeId) -> tuple[Problem, ...]:
     pool = cluster.pool
     if not pool.exists or node in pool.nodes:
         return ()
-    if len({*pool.nodes, *(one.id for one in cluster.nodes.values() if one.is_member)}) >= MAX_POOL_NODES:
+    if len({*pool.nodes, *(node.id for node in cluster.nodes.values() if node.is_member)}) >= MAX_POOL_NODES:
         text = f"Storage Spaces Direct supports up to {MAX_POOL_NODES} nodes."
         return (Problem("too-many-nodes", text, "Evict a node and remove its server first."),)
     if nested := [volume.lun for volume in pool.volumes if volume.resiliency.is_nested]:

@@ -47,11 +47,16 @@ def start_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
                 "Move the virtual machine to another node, or bring the node up.",
             ),
         )
-    found = (*_owners(vm, node), *_disks(cluster, vm), *_memory(cluster, vm, node), *_places(cluster, vm, node))
+    of_node = (
+        *_owner_problems(vm, node),
+        *_disk_problems(cluster, vm),
+        *_memory_problems(cluster, vm, node),
+        *_limit_problems(cluster, vm, node),
+    )
     here = (*switch_problems(cluster, vm, node.id), *dvd_problems(cluster, vm, node.id))
     here = (*here, *local_file_problems(cluster, vm, node.id), *rule_problems(cluster, vm, node.id))
     storage = (*start_room_problems(cluster, vm), *slow_storage_problems(cluster, vm))
-    return (*virtualisation_problems(node, vm), *here, *found, *storage)
+    return (*virtualisation_problems(node, vm), *here, *of_node, *storage)
 
 
 def small_node_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -74,25 +79,25 @@ def virtualisation_problems(node: Node, vm: VirtualMachine) -> tuple[Problem, ..
 
 def switch_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     """Check that a node has the virtual switches of a VM, and warn about those without a connection to other nodes."""
-    node, found = cluster.nodes[to].name, []
+    node, problems = cluster.nodes[to].name, []
     for name in lacking_switches(cluster, vm, to):
         text = f"{node} has no virtual switch named {name}, which {vm.name} uses."
-        found.append(Problem("no-switch", text, "Add the switch there, or select another node."))
-    if found or to == vm.owner:
-        return tuple(found)
+        problems.append(Problem("no-switch", text, "Add the switch there, or select another node."))
+    if problems or to == vm.owner:
+        return tuple(problems)
     for switch in inner_switches(cluster, vm):
         text = (
             f"{vm.name} will lose communication with virtual machines on {cluster.nodes[vm.owner].name} that use "
             f"{switch.name}."
         )
-        found.append(
+        problems.append(
             warning(
                 "switch-stays-inside",
                 text,
                 f"{switch.name} is {label(switch.kind)}. Move these virtual machines as well.",
             )
         )
-    return tuple(found)
+    return tuple(problems)
 
 
 def dvd_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -108,7 +113,7 @@ def dvd_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Prob
     return (Problem("local-dvd", text, "Eject the disc, or insert an image on a share or a Cluster Shared Volume."),)
 
 
-def _owners(vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
+def _owner_problems(vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
     """Check that the node is a possible owner of the clustered VM."""
     if not vm.highly_available or vm.possible_owners is None or node.id in vm.possible_owners:
         return ()
@@ -118,7 +123,7 @@ def _owners(vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
     )
 
 
-def _disks(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+def _disk_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
     """Check that the node can access every disk."""
     away = [disk.name for disk in vm.disks if not disk_access(cluster, vm.owner, disk).is_there]
     leaving = [volume.name for volume in _volumes(cluster, vm) if volume.going is not None]
@@ -135,9 +140,10 @@ def _volumes(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume, ...]:
     return tuple(cluster.volumes[disk.volume] for disk in vm.disks if disk.volume is not None)
 
 
-def _memory(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
+def _memory_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
     """Check that there is enough memory. From 2012 on, VMs with dynamic memory may release some."""
-    free, wanted = cluster.free_bytes_on(node.id), vm.memory_bytes
+    free = cluster.free_bytes_on(node.id)
+    wanted = vm.memory_bytes
     if wanted <= free:
         return ()
     needed_text, free_text = format_compared_bytes(wanted, max(0, free))
@@ -154,20 +160,20 @@ def _memory(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, 
         text = f"{text} (on Windows Server {cluster.profile.title}, other virtual machines can't release memory for it)"
     elif could_give:
         text = f"{text} (its virtual machines could release {format_bytes(could_give)})"
-    refusal = Problem("memory", f"{text}.", _way_out(cluster))
+    refusal = Problem("memory", f"{text}.", _memory_remedy(cluster))
     return (with_assumed_memory(cluster, vm, node.id, wanted - free, refusal),)
 
 
-def _way_out(cluster: Cluster) -> str:
+def _memory_remedy(cluster: Cluster) -> str:
     saving = next((node.name for node in cluster.nodes.values() if node.saves_power), None)
     if saving is not None:
         return f"Power on {saving}, which was turned off by power optimization, or free memory on this node."
     return "Free memory on this node, or move the virtual machine to another one."
 
 
-def _places(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
+def _limit_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
     limits = cluster.profile.limits
-    found: list[Problem] = []
+    problems: list[Problem] = []
     if len(cluster.vms_on(node.id)) >= limits.running_vms_per_node:
         running = len(guests_on(cluster, node.id))
         if running >= limits.running_vms_per_node:
@@ -175,10 +181,10 @@ def _places(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, 
                 f"{node.name} already runs {running} virtual machines, the maximum on Windows Server "
                 f"{cluster.profile.title}."
             )
-            found.append(Problem("too-many-vms", message, "Move or shut down a virtual machine on this node first."))
-    found.extend(more_vcpus_problems(cluster, node, (vm,)))
-    found.extend(reserve_problems(cluster, vm, vm.vcpus, vm.scheduling))
-    return tuple(found)
+            problems.append(Problem("too-many-vms", message, "Move or shut down a virtual machine on this node first."))
+    problems.extend(more_vcpus_problems(cluster, node, (vm,)))
+    problems.extend(reserve_problems(cluster, vm, vm.vcpus, vm.scheduling))
+    return tuple(problems)
 
 
 def min_vcpus(cluster: Cluster, node: Node) -> int:
@@ -188,9 +194,9 @@ def min_vcpus(cluster: Cluster, node: Node) -> int:
     """
     limits = cluster.profile.limits
     ratio = limits.vcpus_per_logical_processor
-    return (
-        min(limits.vcpus_per_node, ratio * cluster.logical_processors_of(node.id)) if ratio else limits.vcpus_per_node
-    )
+    if ratio:
+        return min(limits.vcpus_per_node, ratio * cluster.logical_processors_of(node.id))
+    return limits.vcpus_per_node
 
 
 def max_vcpus(cluster: Cluster, node: Node, guests: list[VirtualMachine]) -> int:
@@ -210,7 +216,8 @@ def guests_on(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
 
 def coming_to(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     """Return the VMs that are on their way to a node and have memory reserved there."""
-    vms, tasks = cluster.vms, cluster.tasks_on(node)
+    vms = cluster.vms
+    tasks = cluster.tasks_on(node)
     return [vms[task.vm] for task in tasks if task.target == node and task.reserved_bytes and task.vm in vms]
 
 
@@ -226,7 +233,8 @@ def more_vcpus_problems(
 
 def ratio_problems(cluster: Cluster, node: Node, guests: list[VirtualMachine]) -> Iterator[Problem]:
     """Check that a node may run the virtual processors of these VMs together."""
-    vcpus, most = sum(one.vcpus for one in guests), max_vcpus(cluster, node, guests)
+    vcpus = sum(guest.vcpus for guest in guests)
+    most = max_vcpus(cluster, node, guests)
     if vcpus > most:
         logical = cluster.logical_processors_of(node.id)
         message = (
@@ -255,7 +263,8 @@ def joint_reserve_problems(cluster: Cluster, vms: Sequence[VirtualMachine], node
         return ()
     ids = {vm.id for vm in vms}
     others = {vm.id: vm for vm in (*guests_on(cluster, node), *coming_to(cluster, node)) if vm.id not in ids}
-    reserved, logical = reserved_percent(others.values()), cluster.logical_processors_of(node)
+    reserved = reserved_percent(others.values())
+    logical = cluster.logical_processors_of(node)
     if reserved + wanted <= 100 * logical:
         return ()
     names = [vm.name for vm in vms if vm.scheduling.reserve_percent]
@@ -272,10 +281,10 @@ def starts_first(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
     if not cluster.group_sets.sets or not vm.highly_available:
         return ()
     sets = list(cluster.group_sets.before(vm.id))
-    for one in sets:  # The list grows during the loop.
-        sets.extend(before for before in cluster.group_sets.before_set(one) if before not in sets)
-    found = dict.fromkeys(each for one in sets for each in one.vms if each in cluster.vms)
-    return tuple(each for each in found if _can_start(cluster.vms[each]))
+    for group_set in sets:  # The list grows during the loop.
+        sets.extend(before for before in cluster.group_sets.before_set(group_set) if before not in sets)
+    earlier_vms = dict.fromkeys(vm for group_set in sets for vm in group_set.vms if vm in cluster.vms)
+    return tuple(earlier for earlier in earlier_vms if _can_start(cluster.vms[earlier]))
 
 
 def _can_start(vm: VirtualMachine) -> bool:
@@ -287,7 +296,7 @@ def is_started_for_others(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether a VM in a group set is being started."""
     task = cluster.tasks.get(vm.task) if vm.task is not None else None
     is_starting = task is not None and task.kind is TaskKind.START
-    return is_starting and any(vm.id in one.vms for one in cluster.group_sets.sets)
+    return is_starting and any(vm.id in group_set.vms for group_set in cluster.group_sets.sets)
 
 
 class Room(msgspec.Struct, frozen=True):
@@ -325,7 +334,8 @@ def sizes_of(kind: VirtualMachine) -> tuple[int, int]:
         settings = MemorySettings(
             settings.startup_bytes, settings.startup_bytes // 2, settings.startup_bytes, dynamic=True
         )
-    curve, factor = kind.load.memory, 1.0 + settings.buffer_percent / 100.0
+    curve = kind.load.memory
+    factor = 1.0 + settings.buffer_percent / 100.0
     usual, busiest = (
         int(min(max(share * settings.startup_bytes * factor, settings.least_bytes), settings.most_bytes))
         for share in (curve.usual, curve.busiest)

@@ -162,9 +162,11 @@ def refused_stay(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> 
     if remedy := _change_of_vm(cluster, vm, obstacles):
         return Stay(reason, remedy, StayCode.REFUSED, items)
     if obstacles.keys() == {"affinity"}:
-        action, instead = f"Migrate {vm.name} and ignore affinity rules", "shut it down"
+        action = f"Migrate {vm.name} and ignore affinity rules"
+        instead = "shut it down"
     else:
-        action, instead = _help_for(cluster, vm, obstacles), f"shut {vm.name} down"
+        action = _help_for(cluster, vm, obstacles)
+        instead = f"shut {vm.name} down"
     return Stay(reason, f"{action}, or {instead}.", StayCode.REFUSED, items, f"{action}.")
 
 

@@ -32,7 +32,8 @@ GROWING = (DiskKind.DYNAMIC, DiskKind.DIFFERENCING)
 
 DISK_TIMEOUT_SECONDS = 60.0
 """How long a guest waits for its disk before it gives up: Windows' TimeOutValue as clusters set it."""
-MANUAL_START_SECONDS, MANUAL_START_FROM = 1800.0, 12
+MANUAL_START_SECONDS = 1800.0
+MANUAL_START_FROM = 12
 """On Windows Server 2025, Hyper-V gives up starting the VMs of a Cluster Shared Volume that is offline for this long
 (Microsoft, "Cluster Shared Volume goes offline after a node or storage component goes offline during active I/O")."""
 
@@ -57,7 +58,9 @@ def full_storage(cluster: Cluster, vm: VirtualMachine) -> str:
     if not cluster.profile.failures.full_volume_pauses_all:
         return ""
     place = _place_below(cluster, vm, CRITICAL_FREE_BYTES)
-    return f"{place} has less than {format_bytes(CRITICAL_FREE_BYTES)} of free space" if place else ""
+    if place:
+        return f"{place} has less than {format_bytes(CRITICAL_FREE_BYTES)} of free space"
+    return ""
 
 
 def without_room(cluster: Cluster, vm: VirtualMachine) -> str:
@@ -89,12 +92,14 @@ def _place_below(cluster: Cluster, vm: VirtualMachine, least_bytes: int) -> str:
             continue
         if disk.volume is not None:
             volume = cluster.volumes[disk.volume]
-            name, free = volume.name, room_bytes(cluster, volume)
+            name = volume.name
+            free = room_bytes(cluster, volume)
             if free < least_bytes and is_limited_by_pool(cluster, volume):
                 name = f"the pool of {name}"
         elif disk.lun is not None:
             lun = cluster.luns[disk.lun]
-            name, free = lun.name, lun.size_bytes - cluster.lun_used_bytes(lun.id)
+            name = lun.name
+            free = lun.size_bytes - cluster.lun_used_bytes(lun.id)
         else:
             continue
         if free < least_bytes:
@@ -119,12 +124,15 @@ def save_room_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, .
 
 def memory_file_room(cluster: Cluster, vm: VirtualMachine) -> tuple[str, int] | None:
     """Return where a running VM's memory file is, and how much Dynamic Memory can add to it. None: no limit."""
-    volume, lun = memory_file_volume(vm), memory_file_lun(vm)
+    volume = memory_file_volume(vm)
+    lun = memory_file_lun(vm)
     if not reserves_memory_file(cluster.profile, vm) or not (volume in cluster.volumes or lun in cluster.luns):
         return None
     place = place_of(cluster, VirtualDisk("", 0, volume=volume, lun=lun))
     # The margin is an estimate. Without it, growing memory would pause the VMs of the volume.
-    return None if place is None else (place[0], max(0, place[2] - CRITICAL_FREE_BYTES))
+    if place is None:
+        return None
+    return (place[0], max(0, place[2] - CRITICAL_FREE_BYTES))
 
 
 def manual_start_note(cluster: Cluster) -> str:
@@ -135,7 +143,8 @@ def manual_start_note(cluster: Cluster) -> str:
 
 
 def _file_problems(cluster: Cluster, vm: VirtualMachine, refusal: str, remedy: str) -> tuple[Problem, ...]:
-    volume, lun = memory_file_volume(vm), memory_file_lun(vm)
+    volume = memory_file_volume(vm)
+    lun = memory_file_lun(vm)
     is_there = volume in cluster.volumes or lun in cluster.luns
     place = place_of(cluster, VirtualDisk("", 0, volume=volume, lun=lun)) if is_there else None
     if place is None or vm.memory_bytes <= place[2]:
@@ -175,11 +184,11 @@ def vms_on_san(cluster: Cluster, san: SanId) -> tuple[VmId, ...]:
 
 def vms_above(cluster: Cluster, lun: LunId) -> tuple[VmId, ...]:
     """Return the VMs with disks on a LUN, or on its Cluster Shared Volume, by ID."""
-    found = set(cluster.vms_on_lun(lun))
+    vms = set(cluster.vms_on_lun(lun))
     for volume in cluster.volumes.values():
         if volume.lun == lun:
-            found.update(cluster.vms_on_volume(volume.id))
-    return tuple(sorted(found))
+            vms.update(cluster.vms_on_volume(volume.id))
+    return tuple(sorted(vms))
 
 
 def worst_access(cluster: Cluster, vm: VirtualMachine) -> Access:
@@ -204,7 +213,8 @@ def lost_disk(cluster: Cluster, node: NodeId, disk: VirtualDisk) -> str:
 
 
 def _lost_lun(cluster: Cluster, node: NodeId, lun_id: LunId, name: str) -> str:
-    lun, where = cluster.luns[lun_id], cluster.nodes[node].name
+    lun = cluster.luns[lun_id]
+    where = cluster.nodes[node].name
     if cluster.nodes[node].isolated_since_ns is not None:
         return f"{where} is isolated and can't access {name}"
     if not cluster.sans[lun.san].up:
@@ -212,7 +222,8 @@ def _lost_lun(cluster: Cluster, node: NodeId, lun_id: LunId, name: str) -> str:
     if not lun.up and cluster.pool.is_san(lun.san):
         return f"{name} is offline"
     if not lun.up:
-        return f"{lun.name} has failed" if name == lun.name else f"{lun.name}, which contains {name}, has failed"
+        failed = lun.name if name == lun.name else f"{lun.name}, which contains {name},"
+        return f"{failed} has failed"
     if not path_is_up(cluster, node, lun.san):
         return f"{where} has lost its path to {cluster.sans[lun.san].name}, which contains {name}"
     return f"{where} can't access {name}"
@@ -223,7 +234,7 @@ def changed_access(
 ) -> dict[Access, tuple[VmId, ...]]:
     """Return the VMs in memory whose access to storage would change if the cluster's records were changed like this."""
     then = _changed(cluster, records)
-    found: dict[Access, list[VmId]] = {}
+    vms_by_access: dict[Access, list[VmId]] = {}
     # Thousands of VMs share a few nodes and volumes, so each path is checked only once.
     known: dict[object, tuple[Access, Access]] = {}
     for vm in vms:
@@ -235,8 +246,8 @@ def changed_access(
             known[way] = worst_access(cluster, machine), worst_access(then, machine)
         before, after = known[way]
         if after is not before:
-            found.setdefault(after, []).append(vm)
-    return {access: tuple(names) for access, names in found.items()}
+            vms_by_access.setdefault(after, []).append(vm)
+    return {access: tuple(names) for access, names in vms_by_access.items()}
 
 
 def _changed(cluster: Cluster, records: tuple[San | Lun | StoragePath | Volume, ...]) -> Cluster:
@@ -253,7 +264,7 @@ def _losing_shared_disks(cluster: Cluster, then: Cluster, vms: tuple[VmId, ...])
         return ()
     return tuple(
         vm.id
-        for vm in (cluster.vms[one] for one in vms)
+        for vm in (cluster.vms[vm] for vm in vms)
         if vm.is_running
         and any(
             disk.shared
@@ -283,7 +294,8 @@ def loss_warnings(
     cluster: Cluster, vms: tuple[VmId, ...], *records: San | Lun | StoragePath | Volume
 ) -> tuple[Problem, ...]:
     """Warn before a failure of storage: which VMs would pause, and which would use redirected access."""
-    changed, found = changed_access(cluster, vms, *records), []
+    changed = changed_access(cluster, vms, *records)
+    problems = []
     if lost := changed.get(Access.NONE):
         text = f"{vm_names(cluster, lost)} will lose access to {'its' if len(lost) == 1 else 'their'} disks."
         longest = _duration_text(min(storage_pause_seconds(cluster, cluster.vms[vm]) for vm in lost))
@@ -291,16 +303,16 @@ def loss_warnings(
             "Virtual machines that lose access to a disk pause immediately, and fail if access isn't restored within "
             f"{longest}."
         )
-        found.append(warning("vms-stop", text, f"{after} {manual_start_note(cluster)}".rstrip()))
+        problems.append(warning("vms-stop", text, f"{after} {manual_start_note(cluster)}".rstrip()))
     sharing = _losing_shared_disks(cluster, _changed(cluster, records), vms)
     if sharing := tuple(vm for vm in sharing if vm not in changed.get(Access.NONE, ())):
         text = f"A shared disk will be detached from {vm_names(cluster, sharing)}."
         after = "Virtual machines keep running without a shared disk, and Hyper-V checks for it every 10 minutes."
-        found.append(warning("shared-disks-lost", text, after))
+        problems.append(warning("shared-disks-lost", text, after))
     if slower := changed.get(Access.REDIRECTED):
         text = f"{vm_names(cluster, slower)} will use redirected access through the coordinator, which is slower."
-        found.append(warning("redirected", text))
-    return tuple(found)
+        problems.append(warning("redirected", text))
+    return tuple(problems)
 
 
 def losing_storage(cluster: Cluster, vms: tuple[VmId, ...], failed: San | Lun | StoragePath) -> list[Effect]:
@@ -310,4 +322,6 @@ def losing_storage(cluster: Cluster, vms: tuple[VmId, ...], failed: San | Lun | 
 
 
 def _duration_text(seconds: float) -> str:
-    return f"{seconds:.0f} seconds" if seconds <= DISK_TIMEOUT_SECONDS else format_seconds(seconds)
+    if seconds <= DISK_TIMEOUT_SECONDS:
+        return f"{seconds:.0f} seconds"
+    return format_seconds(seconds)

@@ -21,7 +21,8 @@ MOVE_WITNESS = "Move the witness to a server outside the cluster first."
 
 def witness_fails_with(cluster: Cluster, nodes: Collection[NodeId], sans: Collection[SanId]) -> bool:
     """Return whether the witness share is lost if these nodes and SANs fail: with its node, or with its VM's disks."""
-    server, vm = witness_node(cluster), witness_vm(cluster)
+    server = witness_node(cluster)
+    vm = witness_vm(cluster)
     if server is not None and server.id in nodes:
         return True
     if vm is None:
@@ -64,7 +65,9 @@ def votes_lost_with_witness(cluster: Cluster, nodes: Collection[NodeId], *, powe
     if server is None or server.id not in nodes or set(quorum_status(cluster).active).issubset(nodes):
         return None
     status = quorum_status(after_leaving(cluster, nodes, powers_off=powers_off))
-    return None if status.active or status.has_witness or not is_share_served(cluster) else status.tally
+    if status.active or status.has_witness or not is_share_served(cluster):
+        return None
+    return status.tally
 
 
 def after_leaving(cluster: Cluster, nodes: Collection[NodeId], *, powers_off: bool) -> Cluster:
@@ -72,7 +75,8 @@ def after_leaving(cluster: Cluster, nodes: Collection[NodeId], *, powers_off: bo
 
     Of the VMs, only the one with the witness share has moved or stopped.
     """
-    after, active = cluster.fork(), quorum_status(cluster).active
+    after = cluster.fork()
+    active = quorum_status(cluster).active
     staying = [node for node in active if node not in nodes]
     vm = witness_vm(cluster)
     if vm is not None and vm.is_running and vm.owner in nodes:

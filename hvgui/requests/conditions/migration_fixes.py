@@ -59,7 +59,8 @@ def eject(cluster: Cluster, request: Migration, problem: Problem) -> Fix | None:
 
 def allow_target(cluster: Cluster, request: Migration, problem: Problem) -> Fix | None:
     """Resume the target, or make it a possible owner."""
-    vm, name = cluster.vms[request.vm], cluster.nodes[request.to].name
+    vm = cluster.vms[request.vm]
+    name = cluster.nodes[request.to].name
     if problem.code == "paused":
         return _offered(cluster, f"Resume {name}", ResumeNode(request.to))
     # The problem can also be that of a VM which shares its LUN.

@@ -39,7 +39,8 @@ MODULES = tuple(_NOUNS)
 _MODULE_OF_NOUN = {noun: module for module, nouns in _NOUNS.items() for noun in nouns.split()}
 
 # PowerShell treats typographic quotes as ordinary ones. A doubled quote reads here as two strings in a row.
-_SINGLE, _DOUBLE = "'\u2018\u2019\u201a\u201b", '"\u201c\u201d\u201e'
+_SINGLE = "'\u2018\u2019\u201a\u201b"
+_DOUBLE = '"\u201c\u201d\u201e'
 _IN_CODE = re.compile(
     rf"""
     <\#.*?\#> | \#[^\r\n]* | [{_SINGLE}][^{_SINGLE}]*[{_SINGLE}] | `.

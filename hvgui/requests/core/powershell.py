@@ -60,13 +60,15 @@ def comment(text: str) -> str:
 
 def steps(*commands: str) -> str:
     """Return commands as lines of one text. Empty ones are left out."""
-    return "\n".join(one for one in commands if one)
+    return "\n".join(command for command in commands if command)
 
 
 def commands_of(text: str) -> tuple[str, ...]:
     """Return the lines of a text, one for each command or comment. A line break inside a quoted name doesn't end a
     command."""
-    found, began, place = [], 0, 0
+    commands = []
+    began = 0
+    place = 0
     is_name = False
     while place < len(text):
         letter = text[place]
@@ -77,10 +79,10 @@ def commands_of(text: str) -> tuple[str, ...]:
             place = len(text) if end < 0 else end
             continue
         elif letter == "\n" and not is_name:
-            found.append(text[began:place])
+            commands.append(text[began:place])
             began = place + 1
         place += 1
-    return (*found, text[began:])
+    return (*commands, text[began:])
 
 
 def asked(variable: str, what: str) -> str:
@@ -95,7 +97,7 @@ def stop_if(condition: str, sentence: str) -> str:
 
 def indented(*commands: str) -> tuple[str, ...]:
     """Return commands as the lines of a block."""
-    return tuple(f"    {line}" for one in commands if one for line in commands_of(one))
+    return tuple(f"    {line}" for command in commands if command for line in commands_of(command))
 
 
 def truth(value: bool) -> str:
@@ -114,7 +116,9 @@ def changes(old: Mapping[str, object], new: Mapping[str, object]) -> dict[str, s
 
 def setting(command: str, values: Mapping[str, str]) -> str:
     """Return a command with these values as its parameters, or nothing if there are none."""
-    return "".join((command, *(f" -{name} {value}" for name, value in values.items()))) if values else ""
+    if values:
+        return "".join((command, *(f" -{name} {value}" for name, value in values.items())))
+    return ""
 
 
 def assignments(target: str, values: Mapping[str, str]) -> tuple[str, ...]:
@@ -152,7 +156,9 @@ def where_name_is(name: str) -> str:
 
 def get(command: str, name: str) -> str:
     """Return the command that gets one object by its name, such as `Get-ClusterGroup -Name 'SQL01'`."""
-    return f"{command} | {where_name_is(name)}" if _PATTERN.search(name) else f"{command} -Name {quoted(name)}"
+    if _PATTERN.search(name):
+        return f"{command} | {where_name_is(name)}"
+    return f"{command} -Name {quoted(name)}"
 
 
 def on(command: str, getter: str, name: str, more: str = "") -> str:
@@ -211,7 +217,9 @@ def get_vm(cluster: Cluster, vm: VmId) -> str:
 def get_new_vm(cluster: Cluster, node: NodeId, name: str) -> str:
     """Return the command that gets a VM that earlier commands created. Its ID isn't known in advance."""
     host = on_host(cluster, node)
-    return f"Get-VM {host} | {where_name_is(name)}" if _PATTERN.search(name) else f"Get-VM -Name {quoted(name)} {host}"
+    if _PATTERN.search(name):
+        return f"Get-VM {host} | {where_name_is(name)}"
+    return f"Get-VM -Name {quoted(name)} {host}"
 
 
 def on_vm(cluster: Cluster, vm: VmId, command: str, by_hand: str) -> str:
@@ -221,7 +229,9 @@ def on_vm(cluster: Cluster, vm: VmId, command: str, by_hand: str) -> str:
     """
     if not command:
         return NOTHING
-    return f"{get_vm(cluster, vm)} | {command}" if is_2012(cluster) else in_hyper_v_manager(cluster, vm, by_hand)
+    if is_2012(cluster):
+        return f"{get_vm(cluster, vm)} | {command}"
+    return in_hyper_v_manager(cluster, vm, by_hand)
 
 
 def get_checkpoints(vm: str) -> str:
@@ -242,17 +252,17 @@ def vm_by_wmi(cluster: Cluster, vm: VmId, kind: str, key: str) -> str:
     """Return the WMI query that finds a VM, or a part of it, on a node with Windows Server 2008 R2."""
     machine = cluster.vms.get(vm)
     host = "" if machine is None else f" {on_host(cluster, machine.owner)}"
-    found = f"Get-WmiObject -Namespace 'root\\virtualization' -Class {quoted(kind)}{host}"
+    query = f"Get-WmiObject -Namespace 'root\\virtualization' -Class {quoted(kind)}{host}"
     if machine is not None and has_id(machine):
         condition = f'{key}="{machine.guid}"'
-        return f"({found} -Filter {quoted(condition)})"
+        return f"({query} -Filter {quoted(condition)})"
     if key != "Name":
         # A part of a VM only has the ID of its VM.
         return (
-            f"({found} | Where-Object {{ $_.{key} -eq {vm_by_wmi(cluster, vm, 'Msvm_ComputerSystem', 'Name')}.Name }})"
+            f"({query} | Where-Object {{ $_.{key} -eq {vm_by_wmi(cluster, vm, 'Msvm_ComputerSystem', 'Name')}.Name }})"
         )
     name = quoted(name_or(machine, f"VM no. {vm}"))
-    return f"({found} | Where-Object {{ $_.ElementName -eq {name} }})"
+    return f"({query} | Where-Object {{ $_.ElementName -eq {name} }})"
 
 
 def role_name(cluster: Cluster, vm: VmId) -> str:
@@ -335,7 +345,7 @@ def on_file(cluster: Cluster, node: NodeId | None, command: str, path: str) -> s
     """Return a command on a file, which gets its path as `$args[0]`. `node`: the only one that has it; None: all do."""
     if node is None and not is_2012(cluster):
         return with_path("", command, quoted(path), is_share=True)  # these commands run on a node anyway
-    host = next((one.id for one in cluster.nodes.values() if one.is_up), NodeId(0)) if node is None else node
+    host = next((node.id for node in cluster.nodes.values() if node.is_up), NodeId(0)) if node is None else node
     return with_path(quoted(_node_name(cluster, host)), command, quoted(path), is_share=is_on_share(path))
 
 

@@ -51,7 +51,9 @@ def warning(code: str, message: str, remedy: str = "") -> Problem:
 
 def blockers(problems: tuple[Problem, ...]) -> tuple[Problem, ...]:
     """Return the problems that refuse the request."""
-    return tuple(problem for problem in problems if problem.severity is Severity.BLOCKER) if problems else ()
+    if problems:
+        return tuple(problem for problem in problems if problem.severity is Severity.BLOCKER)
+    return ()
 
 
 def are_temporary(problems: tuple[Problem, ...]) -> bool:
@@ -70,7 +72,9 @@ def held_by(cluster: Cluster, vm: VirtualMachine) -> TaskId | None:
     Merging the files of deleted snapshots yields to any request, and continues afterwards.
     """
     task = cluster.tasks.get(vm.task) if vm.task is not None else None
-    return None if task is not None and task.kind is TaskKind.MERGE else vm.task
+    if task is not None and task.kind is TaskKind.MERGE:
+        return None
+    return vm.task
 
 
 def busy_problem(cluster: Cluster, vm: VirtualMachine, task_id: TaskId) -> Problem:

@@ -67,7 +67,9 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
     def with_arc_warning(self, cluster: Cluster, vm: VirtualMachine, found: Iterable[Problem]) -> tuple[Problem, ...]:
         """Return the problems of a request on a VM, with the warning of `arc_limit` unless it's refused anyway."""
         problems = tuple(found)
-        return problems if blockers(problems) else (*problems, *arc_problems(cluster, vm, self.arc_limit(vm)))
+        if blockers(problems):
+            return problems
+        return (*problems, *arc_problems(cluster, vm, self.arc_limit(vm)))
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         """Return only the blockers of `check`. Requests whose warnings take long to find have a quicker way."""

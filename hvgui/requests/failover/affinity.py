@@ -54,7 +54,7 @@ class AddAffinityRule(Request, frozen=True, tag="add-affinity-rule"):
             yield Problem(
                 "name", "An affinity rule's name must have 1 to 100 characters on one line.", "Enter another name."
             )
-        elif any(one.name.casefold() == self.name.casefold() for one in cluster.affinity.rules):
+        elif any(rule.name.casefold() == self.name.casefold() for rule in cluster.affinity.rules):
             yield Problem("name-taken", f"There is already an affinity rule named {self.name}.", "Enter another name.")
         yield from _rule_problems(cluster, self.rule())
 
@@ -99,7 +99,9 @@ class SetAffinityRule(Request, frozen=True, tag="set-affinity-rule"):
         if before is None:
             return (_no_such_rule(self.name),)
         is_switched_only = (self.kind, self.vms, self.volumes) == (None, None, None)
-        return () if is_switched_only else tuple(_rule_problems(cluster, self.rule(before)))
+        if is_switched_only:
+            return ()
+        return tuple(_rule_problems(cluster, self.rule(before)))
 
     def powershell(self, cluster: Cluster) -> str:
         if not capabilities(cluster.profile).features.affinity_rules:
@@ -125,7 +127,9 @@ class RemoveAffinityRule(Request, frozen=True, tag="remove-affinity-rule"):
         return f"Remove the affinity rule {self.name[:100]}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        return () if _named(cluster, self.name) is not None else (_no_such_rule(self.name),)
+        if _named(cluster, self.name) is not None:
+            return ()
+        return (_no_such_rule(self.name),)
 
     def powershell(self, cluster: Cluster) -> str:
         if not capabilities(cluster.profile).features.affinity_rules:
@@ -153,11 +157,13 @@ class SetAntiAffinity(Request, frozen=True, tag="set-anti-affinity"):
 def _members(cluster: Cluster, vms: Iterable[VmId], volumes: Iterable[VolumeId]) -> str:
     there = [vm for vm in dict.fromkeys(vms) if vm in cluster.vms]
     with_them = [volume for volume in dict.fromkeys(volumes) if volume in cluster.volumes]
-    return member_names(cluster, there, with_them) if there or with_them else "virtual machines"
+    if there or with_them:
+        return member_names(cluster, there, with_them)
+    return "virtual machines"
 
 
 def _named(cluster: Cluster, name: str) -> AffinityRule | None:
-    return next((one for one in cluster.affinity.rules if one.name.casefold() == name.casefold()), None)
+    return next((rule for rule in cluster.affinity.rules if rule.name.casefold() == name.casefold()), None)
 
 
 def _no_such_rule(name: str) -> Problem:
@@ -195,7 +201,8 @@ def _rule_problems(cluster: Cluster, rule: AffinityRule) -> Iterator[Problem]:
         text = f"{text}, and this rule does the opposite."
         yield warning("contradiction", text, "Remove one of the rules: if they are shut down, some can't start again.")
     # No VM may run where one of the volumes is coordinated.
-    needed, for_volumes = len(rule.vms) + bool(rule.volumes), "one of them for the coordinators of its volumes"
+    needed = len(rule.vms) + bool(rule.volumes)
+    for_volumes = "one of them for the coordinators of its volumes"
     if rule.kind is AffinityKind.DIFFERENT_NODE and needed > len(cluster.nodes):
         text = f"{len(rule.vms)} virtual machines can't all run on different nodes of {len(cluster.nodes)}."
         if rule.volumes:
@@ -258,4 +265,6 @@ def _changes(
 
 def _disk_name(cluster: Cluster, volume: VolumeId) -> str:
     record = cluster.volumes.get(volume)
-    return volume_name(cluster, volume) if record is None else lun_name(cluster, record.lun)
+    if record is None:
+        return volume_name(cluster, volume)
+    return lun_name(cluster, record.lun)

@@ -89,13 +89,13 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
             return
         if not self.possible:
             yield Problem("no-owner", f"{vm.name} needs at least one possible owner.", "Select a node.")
-        yield from self._bound(cluster, vm)
+        yield from self._bound_vm_problems(cluster, vm)
         apart = [node for node in self.preferred if node not in self.possible]
         if apart:
             text = f"{node_name(cluster, apart[0])} is a preferred owner of {vm.name}, but not a possible owner."
             yield warning("preferred-not-possible", text)
 
-    def _bound(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    def _bound_vm_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         """Check that the node that hosts the VM, or will host it, remains a possible owner."""
         task = cluster.tasks.get(vm.task) if vm.task is not None else None
         places = [vm.owner] if vm.state.holds_memory else []
@@ -107,7 +107,8 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. No cmdlet takes an empty list of owners."""
-        vm, role = cluster.vms.get(self.vm), get_role(cluster, self.vm)
+        vm = cluster.vms.get(self.vm)
+        role = get_role(cluster, self.vm)
         old = SetOwners(self.vm) if vm is None else SetOwners(vm.id, vm.preferred_owners, vm.possible_owners)
         commands: list[str] = []
         if self.preferred and self.preferred != old.preferred:
@@ -119,8 +120,10 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
             name = role_name(cluster, self.vm)
             step = f"In Failover Cluster Manager, open the properties of {name} and clear its preferred owners."
             commands.append(comment(step))
-        had, has = old._possible_names(cluster), self._possible_names(cluster)
-        added, removed = [name for name in has if name not in had], [name for name in had if name not in has]
+        had = old._possible_names(cluster)
+        has = self._possible_names(cluster)
+        added = [name for name in has if name not in had]
+        removed = [name for name in had if name not in has]
         if added or removed:
             # Only the nodes count that the resource of its configuration allows as well.
             resources = (
@@ -166,7 +169,8 @@ class SetFailoverPolicy(_PolicyRequest, frozen=True, tag="set-failover-policy"):
             yield warning("no-preferred-owner", text, "Select at least one preferred owner.")
 
     def powershell(self, cluster: Cluster) -> str:
-        vm, old = cluster.vms.get(self.vm), SetFailoverPolicy(self.vm)
+        vm = cluster.vms.get(self.vm)
+        old = SetFailoverPolicy(self.vm)
         if vm is not None:
             old = SetFailoverPolicy(vm.id, vm.failover, vm.anti_affinity, vm.start_delay_seconds, vm.priority)
         commands = [*assignments("$role", changes(old._properties(cluster), self._properties(cluster)))]
@@ -179,7 +183,8 @@ class SetFailoverPolicy(_PolicyRequest, frozen=True, tag="set-failover-policy"):
                 f"foreach ($class in {others} + @({quoted_list(added)})) {{ [void]$classes.Add($class) }}",
                 "$role.AntiAffinityClassNames = $classes",
             )
-        name, seconds = role_name(cluster, self.vm), self.start_delay_seconds
+        name = role_name(cluster, self.vm)
+        seconds = self.start_delay_seconds
         delay = comment(f"No cmdlet delays the start of one role. Start {name} {seconds:.0f} s later by hand.")
         role = f"$role = {get_role(cluster, self.vm)}" if commands else ""
         return steps(role, *commands, delay if seconds not in (0.0, old.start_delay_seconds) else "") or NOTHING
@@ -264,10 +269,10 @@ class SetGroupSet(Request, frozen=True, tag="set-group-set"):
             yield Problem("no-such-vm", f"{vm_name(cluster, unknown)} wasn't found in this cluster.")
         if not self.vms:
             yield Problem("too-few", f"No virtual machine is selected for set {self.name}.", "Select at least one.")
-        missing = next((one for one in self.after if cluster.group_sets.named(one) is None), None)
+        missing = next((earlier for earlier in self.after if cluster.group_sets.named(earlier) is None), None)
         if missing is not None:
             yield Problem("no-such-set", f"There is no set named {missing[:100]}.", "Add it first.")
-        elif _goes_round(with_set(cluster.group_sets, self.group_set()), self.name):
+        elif _has_cycle(with_set(cluster.group_sets, self.group_set()), self.name):
             text = f"Set {self.name} can't start after a set that itself starts after {self.name}."
             yield Problem("circle", text, "Select another set.")
         if not 0.0 <= self.startup_delay_seconds <= LONGEST_SECONDS:
@@ -279,29 +284,36 @@ class SetGroupSet(Request, frozen=True, tag="set-group-set"):
     def powershell(self, cluster: Cluster) -> str:
         if not capabilities(cluster.profile).features.group_sets:
             return comment(f"Windows Server {cluster.profile.title} doesn't support sets of virtual machines.")
-        sets, found = cluster.group_sets, f"Get-ClusterGroupSet | {where_name_is(self.name)}"
+        sets = cluster.group_sets
+        lookup = f"Get-ClusterGroupSet | {where_name_is(self.name)}"
         before = sets.named(self.name) or GroupSet(self.name, ())
-        new, is_new = self.group_set(), sets.named(self.name) is None
+        new = self.group_set()
+        is_new = sets.named(self.name) is None
         added = [vm for vm in dict.fromkeys(self.vms) if vm not in before.vms]
-        wanted = {one.casefold() for one in self.after}
-        known = {one.casefold() for one in before.after}
+        wanted = {earlier.casefold() for earlier in self.after}
+        known = {earlier.casefold() for earlier in before.after}
         groups = quoted_list(role_name(cluster, vm) for vm in added)
         return (
             steps(
-                *(_leave(cluster, one, vm) for vm in added for one in sets.sets if vm in one.vms),
-                f"New-ClusterGroupSet -Name {quoted(self.name)} -Group {groups}" if is_new else "",
-                *("" if is_new else f"{found} | Add-ClusterGroupToSet -Group {_role(cluster, vm)}" for vm in added),
-                *(_leave(cluster, before, vm) for vm in before.vms if vm not in self.vms),
-                setting(f"{found} | Set-ClusterGroupSet", changes({} if is_new else _startup(before), _startup(new))),
                 *(
-                    f"{found} | Add-ClusterGroupSetDependency -Provider {quoted(one)}"
-                    for one in self.after
-                    if one.casefold() not in known
+                    _leave_set_command(cluster, group_set, vm)
+                    for vm in added
+                    for group_set in sets.sets
+                    if vm in group_set.vms
+                ),
+                f"New-ClusterGroupSet -Name {quoted(self.name)} -Group {groups}" if is_new else "",
+                *("" if is_new else f"{lookup} | Add-ClusterGroupToSet -Group {_role(cluster, vm)}" for vm in added),
+                *(_leave_set_command(cluster, before, vm) for vm in before.vms if vm not in self.vms),
+                setting(f"{lookup} | Set-ClusterGroupSet", changes({} if is_new else _startup(before), _startup(new))),
+                *(
+                    f"{lookup} | Add-ClusterGroupSetDependency -Provider {quoted(earlier)}"
+                    for earlier in self.after
+                    if earlier.casefold() not in known
                 ),
                 *(
-                    f"{found} | Remove-ClusterGroupSetDependency -Provider {quoted(one)}"
-                    for one in before.after
-                    if one.casefold() not in wanted
+                    f"{lookup} | Remove-ClusterGroupSetDependency -Provider {quoted(earlier)}"
+                    for earlier in before.after
+                    if earlier.casefold() not in wanted
                 ),
             )
             or NOTHING
@@ -321,9 +333,10 @@ def _role(cluster: Cluster, vm: VmId) -> str:
     return quoted(role_name(cluster, vm))
 
 
-def _leave(cluster: Cluster, one: GroupSet, vm: VmId) -> str:
+def _leave_set_command(cluster: Cluster, group_set: GroupSet, vm: VmId) -> str:
     """A role is in one set only."""
-    return f"Get-ClusterGroupSet | {where_name_is(one.name)} | Remove-ClusterGroupFromSet -Group {_role(cluster, vm)}"
+    lookup = f"Get-ClusterGroupSet | {where_name_is(group_set.name)}"
+    return f"{lookup} | Remove-ClusterGroupFromSet -Group {_role(cluster, vm)}"
 
 
 class RemoveGroupSet(Request, frozen=True, tag="remove-group-set"):
@@ -346,27 +359,28 @@ class RemoveGroupSet(Request, frozen=True, tag="remove-group-set"):
         return f"Get-ClusterGroupSet | {where_name_is(self.name)} | Remove-ClusterGroupSet"
 
 
-def with_set(sets: GroupSets, one: GroupSet) -> GroupSets:
+def with_set(sets: GroupSets, group_set: GroupSet) -> GroupSets:
     """Return all sets with this one added or replaced. Its VMs leave the other sets, because a VM is in one set
     only."""
     others = {
-        other.name.casefold(): replace(other, vms=tuple(vm for vm in other.vms if vm not in one.vms))
+        other.name.casefold(): replace(other, vms=tuple(vm for vm in other.vms if vm not in group_set.vms))
         for other in sets.sets
     }
-    return GroupSets(tuple((others | {one.name.casefold(): one}).values()))
+    return GroupSets(tuple((others | {group_set.name.casefold(): group_set}).values()))
 
 
-def _goes_round(sets: GroupSets, name: str) -> bool:
+def _has_cycle(sets: GroupSets, name: str) -> bool:
     """Return whether a set would have to start after itself."""
     seen: set[str] = set()
     waiting = [name.casefold()]
     while waiting:
-        one = sets.named(waiting.pop())
-        for before in sets.before_set(one) if one is not None else ():
-            other = before.name.casefold()
-            if other == name.casefold():
-                return True
-            if other not in seen:
-                seen.add(other)
-                waiting.append(other)
+        group_set = sets.named(waiting.pop())
+        if group_set is not None:
+            for before in sets.before_set(group_set):
+                other = before.name.casefold()
+                if other == name.casefold():
+                    return True
+                if other not in seen:
+                    seen.add(other)
+                    waiting.append(other)
     return False

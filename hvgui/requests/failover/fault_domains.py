@@ -46,13 +46,13 @@ class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
             *place_name_problems("rack", self.rack),
             *place_name_problems("chassis", self.chassis),
         )
-        others = [one for one in cluster.nodes.values() if one.id != self.node]
+        others = [node for node in cluster.nodes.values() if node.id != self.node]
         return wrong or _rack_problems(others, self.site, self.rack) or self._chassis_problems(others)
 
     def _chassis_problems(self, others: Sequence[Node]) -> tuple[Problem, ...]:
         """Blades in one chassis share its rack and site."""
-        beside = (one for one in others if self.chassis and one.chassis == self.chassis)
-        elsewhere = next((one for one in beside if (one.site, one.rack) != (self.site, self.rack)), None)
+        beside = (other for other in others if self.chassis and other.chassis == self.chassis)
+        elsewhere = next((other for other in beside if (other.site, other.rack) != (self.site, self.rack)), None)
         if elsewhere is None:
             return ()
         where = ", ".join(filter(None, (elsewhere.site, elsewhere.rack))) or "no rack"
@@ -66,9 +66,9 @@ class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
         lines, parent = [], ""
         # Each with its current parent domain.
         for kind, name, known in (
-            ("Site", self.site, {one.site: "" for one in nodes}),
-            ("Rack", self.rack, {one.rack: one.site for one in nodes}),
-            ("Chassis", self.chassis, {one.chassis: one.rack or one.site for one in nodes}),
+            ("Site", self.site, {node.site: "" for node in nodes}),
+            ("Rack", self.rack, {node.rack: node.site for node in nodes}),
+            ("Chassis", self.chassis, {node.chassis: node.rack or node.site for node in nodes}),
         ):
             if name and name not in known:
                 within = f" -FaultDomain {quoted(parent)}" if parent else ""
@@ -85,7 +85,7 @@ class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
 
 def _rack_problems(others: Sequence[Node | San], site: str, rack: str) -> tuple[Problem, ...]:
     """A rack is in one site."""
-    elsewhere = next((one for one in others if rack and one.rack == rack and one.site != site), None)
+    elsewhere = next((other for other in others if rack and other.rack == rack and other.site != site), None)
     if elsewhere is None:
         return ()
     text = f"The rack {rack} is in {elsewhere.site or 'no site'}, where {elsewhere.name} stands."
@@ -161,13 +161,14 @@ class PlaceRequest(Request, frozen=True):
         return {**super().names(cluster), "place": f"the {place.kind} {place.name}{within}"}
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        place, name = self.place, self.names(cluster)["place"]
+        place = self.place
+        name = self.names(cluster)["place"]
         if not place.name:
             text = "No site, rack or chassis was given."
             return (Problem("no-place", text, "Enter the name of one."),)
         if not nodes_in(cluster, place) and not sans_in(cluster, place) and not has_witness(cluster, place):
             text = f"No node or storage system of {cluster.name} is in {name}."
-            names = ", ".join(dict.fromkeys(one.name for one in places(cluster) if one.kind == place.kind))
+            names = ", ".join(dict.fromkeys(other.name for other in places(cluster) if other.kind == place.kind))
             remedy = f"Use one of these: {names}." if names else f"Set the {place.kind} of nodes first."
             return (Problem("no-such-place", text, remedy),)
         return self.place_problems(cluster, name)
@@ -182,7 +183,7 @@ class PlaceRequest(Request, frozen=True):
 
 
 def _possible(cluster: Cluster, requests: tuple[Request, ...]) -> tuple[Request, ...]:
-    return tuple(one for one in requests if not blockers(one.check(cluster)))
+    return tuple(request for request in requests if not blockers(request.check(cluster)))
 
 
 class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
@@ -199,17 +200,18 @@ class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
     def place_problems(self, cluster: Cluster, name: str) -> tuple[Problem, ...]:
         if not self.parts(cluster):
             return (Problem("failed-already", f"All servers and storage systems in {name} have already failed."),)
-        nodes, sans = nodes_in(cluster, self.place), [cluster.sans[san] for san in sans_in(cluster, self.place)]
+        nodes = nodes_in(cluster, self.place)
+        sans = [cluster.sans[san] for san in sans_in(cluster, self.place)]
         inside = {vm for node in nodes for vm in cluster.vms_on(node)}
         running = sum(cluster.vms[vm].state.holds_memory for vm in inside)
-        found: tuple[Problem, ...] = ()
+        problems: tuple[Problem, ...] = ()
         if running:
             count = "One virtual machine" if running == 1 else f"{running} virtual machines"
-            found = (warning("vms-die", f"{count} in {name} will fail."),)
+            problems = (warning("vms-die", f"{count} in {name} will fail."),)
         above = sorted({vm for san in sans for vm in vms_on_san(cluster, san.id)} - inside)
-        found += loss_warnings(cluster, tuple(above), *(replace(san, up=False) for san in sans))
-        found += (*offline_warnings(cluster, nodes), *self._witness_problems(cluster, name))
-        return with_findings(self, cluster, found)
+        problems += loss_warnings(cluster, tuple(above), *(replace(san, up=False) for san in sans))
+        problems += (*offline_warnings(cluster, nodes), *self._witness_problems(cluster, name))
+        return with_findings(self, cluster, problems)
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         return failing_over(cluster, nodes_in(cluster, self.place))

@@ -26,7 +26,8 @@ class MakeHighlyAvailable(FreeVmRequest, frozen=True, tag="make-highly-available
     leaves_files: ClassVar[bool] = True
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        owner, refusal = cluster.nodes[vm.owner], f"Can't make {vm.name} highly available because"
+        owner = cluster.nodes[vm.owner]
+        refusal = f"Can't make {vm.name} highly available because"
         local = next((disk for disk in vm.disks if disk.local_node is not None), None)
         if vm.highly_available:
             yield Problem("nothing-to-do", f"{vm.name} is already highly available.")

@@ -93,7 +93,9 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
         return settings if is_same_witness else replace(settings, share_up=True)
 
     def _lun(self, cluster: Cluster) -> LunId | None:
-        return (self.lun if self.lun is not None else witness_lun(cluster)) if self.quorum_model.needs_disk else None
+        if self.quorum_model.needs_disk:
+            return self.lun if self.lun is not None else witness_lun(cluster)
+        return None
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         if not quorum_status(cluster).active:
@@ -101,7 +103,7 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
             return (Problem("no-quorum", text, "Bring nodes up, or force the cluster to start first."),)
         if self.share_network is not None and self.share_network not in cluster.networks:
             return (Problem("no-such-network", f"Network {self.share_network} wasn't found in this cluster."),)
-        return (*self._witness_problems(cluster), *self._advice(cluster))
+        return (*self._witness_problems(cluster), *self._model_warnings(cluster))
 
     def _witness_problems(self, cluster: Cluster) -> Iterator[Problem]:
         if self.witness_site:
@@ -130,7 +132,7 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
             return
         yield from site_problems(cluster, self.witness_site)
         sites = sites_of(cluster)
-        alike = next((one for one in sites if one.casefold() == self.witness_site.casefold()), None)
+        alike = next((site for site in sites if site.casefold() == self.witness_site.casefold()), None)
         if alike is not None and self.witness_site not in sites:
             yield Problem("no-such-site", f"The site of the nodes is named {alike}.", "Enter it exactly like that.")
             return
@@ -150,12 +152,12 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
         if domain and server in (domain, domain.partition(".")[0]):
             text = f"{self.witness_share} is in a DFS namespace of {cluster.domain}, which can't be a witness."
             yield Problem("dfs", text, "Use the file server's name in the path.")
-        host = next((one for one in cluster.nodes.values() if one.name.casefold() == server.partition(".")[0]), None)
+        host = next((node for node in cluster.nodes.values() if node.name.casefold() == server.partition(".")[0]), None)
         if host is not None and host.is_member:
             text = f"The file share witness is on {host.name}. If this node fails, two votes are lost at once."
             yield warning("witness-on-node", text, "Use a share on a server outside the cluster.")
 
-    def _advice(self, cluster: Cluster) -> Iterator[Problem]:
+    def _model_warnings(self, cluster: Cluster) -> Iterator[Problem]:
         nodes = len(members(cluster))
         dynamic = cluster.profile.failures.dynamic_witness
         has_disk = witness_lun(cluster) is not None or self.quorum_model.needs_disk
@@ -200,7 +202,9 @@ class SetHeartbeat(Request, frozen=True, tag="set-heartbeat"):
         )
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        ranges, beat, name = ranges_of(cluster.profile), self.heartbeat, cluster.profile.title
+        ranges = ranges_of(cluster.profile)
+        beat = self.heartbeat
+        name = cluster.profile.title
         asked = [
             ("delay on the same subnet", beat.same_subnet_delay_ms, ranges.delay_ms, " ms"),
             ("delay across subnets", beat.cross_subnet_delay_ms, ranges.cross_delay_ms, " ms"),
@@ -247,7 +251,9 @@ class SetNodeVote(NodeRequest, frozen=True, tag="set-node-vote"):
 
     def title(self, cluster: Cluster) -> str:
         name = node_name(cluster, self.node)
-        return f"Restore the quorum vote of {name}" if self.votes else f"Remove the quorum vote of {name}"
+        if self.votes:
+            return f"Restore the quorum vote of {name}"
+        return f"Remove the quorum vote of {name}"
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         name = node_name(cluster, self.node)
@@ -311,7 +317,9 @@ class FailWitnessShare(Request, frozen=True, tag="fail-witness-share"):
     title_text = "Simulate failure of the file share witness"
 
     def title(self, cluster: Cluster) -> str:
-        return "Simulate failure of the cloud witness" if is_in_cloud(cluster) else self.title_text
+        if is_in_cloud(cluster):
+            return "Simulate failure of the cloud witness"
+        return self.title_text
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         if not cluster.quorum.share_up:
@@ -336,7 +344,9 @@ class RestoreWitnessShare(Request, frozen=True, tag="restore-witness-share"):
     title_text = "Restore the file share witness"
 
     def title(self, cluster: Cluster) -> str:
-        return "Restore the cloud witness" if is_in_cloud(cluster) else self.title_text
+        if is_in_cloud(cluster):
+            return "Restore the cloud witness"
+        return self.title_text
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         if cluster.quorum.share_up:

@@ -115,16 +115,17 @@ class SetVmResiliency(Request, frozen=True, tag="set-vm-resiliency"):
     def powershell(self, cluster: Cluster) -> str:
         if not cluster.profile.failures.isolates:
             return _lacking(cluster)
-        found, vm = [], cluster.vms.get(self.vm)
+        commands = []
+        vm = cluster.vms.get(self.vm)
         if vm is not None and vm.highly_available and self.resiliency_seconds not in (None, vm.resiliency_seconds):
-            found.append(f"({get_role(cluster, self.vm)}).ResiliencyPeriod = {self.resiliency_seconds:.0f}")
+            commands.append(f"({get_role(cluster, self.vm)}).ResiliencyPeriod = {self.resiliency_seconds:.0f}")
         if self.storage_pause_seconds is not None and (
             vm is None or self.storage_pause_seconds != vm.storage_pause_seconds
         ):
             minutes = round(self.storage_pause_seconds / MINUTE_SECONDS)
             action = f"Pause -AutomaticCriticalErrorActionTimeout {minutes}" if minutes else "None"
-            found.append(f"{get_vm(cluster, self.vm)} | Set-VM -AutomaticCriticalErrorAction {action}")
-        return steps(*found) or NOTHING
+            commands.append(f"{get_vm(cluster, self.vm)} | Set-VM -AutomaticCriticalErrorAction {action}")
+        return steps(*commands) or NOTHING
 
 
 class ClearQuarantine(NodeRequest, frozen=True, tag="clear-quarantine"):

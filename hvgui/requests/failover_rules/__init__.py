@@ -1,1 +1,5 @@
-"""The failover's own decisions: placement and preemption, and what they lead to after nodes have failed."""
+"""The failover's own decisions, which the engine and the verdicts share.
+
+Begin with `placement.py`, which picks a node for a VM. `preemption.py` saves other VMs to make room, and `n_minus_1.py`
+works out what the loss of nodes does without simulating it.
+"""

@@ -14,7 +14,9 @@ def default_failures(cluster: Cluster) -> int:
 
 def allowed_failovers(cluster: Cluster, vm: VirtualMachine) -> int:
     """Return how often a VM may fail over in its period."""
-    return default_failures(cluster) if vm.failover.most_failures is None else vm.failover.most_failures
+    if vm.failover.most_failures is None:
+        return default_failures(cluster)
+    return vm.failover.most_failures
 
 
 def has_no_failover_left(cluster: Cluster, vm: VirtualMachine) -> bool:

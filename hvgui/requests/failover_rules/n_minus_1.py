@@ -105,11 +105,13 @@ def surely_fit(needs: _Numbers, room: _Numbers) -> bool:
 
 def _totals_fit(count: _Numbers | int, largest: _Numbers, total: _Numbers, room: _Numbers) -> NDArray[np.bool_]:
     """Return `surely_fit` from the number of VMs, and their largest and total needs. A first axis gives many cases."""
-    room, each, together = np.maximum(room, 0.0), largest[..., np.newaxis, :], total[..., np.newaxis, :]
-    places = np.floor(room / np.maximum(each, 1.0)).min(axis=-1).sum(axis=-1)
+    room = np.maximum(room, 0.0)
+    vm_sizes = largest[..., np.newaxis, :]
+    together = total[..., np.newaxis, :]
+    places = np.floor(room / np.maximum(vm_sizes, 1.0)).min(axis=-1).sum(axis=-1)
     # A VM only finds no node if the others have left less than its size on each one. That's easiest for the largest.
     is_able = (room[..., 1:] >= together[..., 1:]).all(axis=-1)
-    to_fill = (np.maximum(room[..., 0] - each[..., 0] + 1.0, 0.0) * is_able).sum(axis=-1)
+    to_fill = (np.maximum(room[..., 0] - vm_sizes[..., 0] + 1.0, 0.0) * is_able).sum(axis=-1)
     fit: NDArray[np.bool_] = (places >= count) | (total[..., 0] - largest[..., 0] < to_fill)
     return fit
 
@@ -121,7 +123,9 @@ def left_without_node(needs: _Numbers, room: _Numbers, crowd: NDArray[np.intp]) 
     """
     if surely_fit(needs, room):
         return []
-    room, crowd, lost = room.copy(), crowd.copy(), []
+    room = room.copy()
+    crowd = crowd.copy()
+    lost = []
     for row, need in enumerate(needs):
         able = np.flatnonzero((room >= need).all(axis=1))
         if len(able):
@@ -173,14 +177,14 @@ class SpareCapacity:
 
         The answer is unknown if it takes placing more than `max_effort` VMs.
         """
-        left = self._left(nodes, sans, witness=witness)
+        left = self._cluster_after_loss(nodes, sans, witness=witness)
         return self._lost_at_once(left, nodes, sans) or self._capacity(left, nodes, min(max_effort, self._max_effort))
 
     def without_quorum_or_storage(
         self, nodes: Collection[NodeId], sans: Collection[SanId] = (), *, witness: bool = False
     ) -> LossResult | None:
         """Return the same if the loss costs quorum or storage, which no placement changes. Otherwise None."""
-        return self._lost_at_once(self._left(nodes, sans, witness=witness), nodes, sans)
+        return self._lost_at_once(self._cluster_after_loss(nodes, sans, witness=witness), nodes, sans)
 
     def result_for(self, reason: Reason) -> LossResult:
         """Return the result of a loss that isn't sustained, or may not be."""
@@ -191,7 +195,8 @@ class SpareCapacity:
     ) -> LossResult:
         """Return the same as `without`, with what happens to each VM. That takes longer, and isn't limited by
         `MAX_PLACED`. If the answer is unknown, so are the details."""
-        cluster, left = self.cluster, self._left(nodes, sans, witness=witness)
+        cluster = self.cluster
+        left = self._cluster_after_loss(nodes, sans, witness=witness)
         result = self._lost_at_once(left, nodes, sans)
         if result is None:
             result = self._capacity(left, nodes, None)
@@ -207,20 +212,23 @@ class SpareCapacity:
     def capacity_without(self, nodes: Collection[NodeId]) -> LossResult:
         """Return what `without` would if quorum and storage survived, however many VMs have to be placed for it."""
         result = self._capacity(self.cluster, nodes, MAX_PLACED)
-        return self._capacity(self.cluster, nodes, None) if result.answer == "unknown" else result
+        if result.answer == "unknown":
+            return self._capacity(self.cluster, nodes, None)
+        return result
 
     def keeps_quorum(self, nodes: Collection[NodeId], sans: Collection[SanId] = (), *, witness: bool = False) -> bool:
         """Return whether the cluster keeps running after a loss."""
-        return self._has_quorum(self._left(nodes, sans, witness=witness), nodes)
+        return self._has_quorum(self._cluster_after_loss(nodes, sans, witness=witness), nodes)
 
     def _has_quorum(self, left: Cluster, nodes: Collection[NodeId]) -> bool:
         return bool(quorum_status_among(left, (node for node in self._alive if node not in nodes)).active)
 
-    def _left(self, nodes: Collection[NodeId], sans: Collection[SanId], *, witness: bool) -> Cluster:
+    def _cluster_after_loss(self, nodes: Collection[NodeId], sans: Collection[SanId], *, witness: bool) -> Cluster:
         """Return the cluster without the SANs and the witness that fail with these nodes."""
         cluster = self.cluster
         if witness_node(cluster) is not None:
-            cluster, witness = with_assigned_votes(cluster), witness or witness_fails_with(cluster, nodes, sans)
+            witness = witness or witness_fails_with(cluster, nodes, sans)
+            cluster = with_assigned_votes(cluster)
         left = cluster.fork() if sans or witness else cluster
         if witness:
             left.put(replace(cluster.quorum, share_up=False))
@@ -246,7 +254,9 @@ class SpareCapacity:
         stays_off = Priority.NO_AUTO_START
         if manual := tuple([vm.id for vm in vms if vm.priority is stays_off]):
             result = self.result_for(Reason(ReasonCode.NO_AUTO_START, manual))
-            return _with_fates(result, restarts_after(left, nodes)) if max_effort is None else result
+            if max_effort is None:
+                return _with_fates(result, restarts_after(left, nodes))
+            return result
         by_totals = self._by_totals(vms, nodes)
         if max_effort is not None:
             result = by_totals or self._within_limit(left, nodes, len(vms), max_effort)
@@ -288,7 +298,8 @@ class SpareCapacity:
         """Return whether each VM is certain to find room when its turn comes, wherever those before it have gone."""
         if not takers or self.cluster.group_sets.sets or any(vm.resiliency_seconds for vm in vms):
             return False  # These change the order.
-        needs, room = self.sizes_of(sorted(vms, key=lambda vm: (-vm.priority, vm.id))), self.room[takers]
+        needs = self.sizes_of(sorted(vms, key=lambda vm: (-vm.priority, vm.id)))
+        room = self.room[takers]
         room[:, 0] += [self._rooms.reclaimable_bytes(self.hosts[row]) for row in takers]
         memory = room[(room[:, 1:] >= needs[:, 1:].sum(axis=0)).all(axis=1), 0]
         # A VM only finds no node if those before it have left less than its size on each one.
@@ -329,13 +340,13 @@ class SpareCapacity:
         """Return whether the other nodes restart the VMs of a node without stopping others. Unlike `without`, this
         leaves out what no capacity can change: quorum, the pool, and VMs that may not restart."""
         vms = [vm for vm in self.failing_over_from(node) if vm.priority is not Priority.NO_AUTO_START]
-        found = self._by_totals(vms, (node,))
-        if found is None:
+        loss = self._by_totals(vms, (node,))
+        if loss is None:
             after = restarts_after(self.cluster, (node,))
             wanted = {vm.id for vm in vms if not has_no_failover_left(self.cluster, vm)}
             offline = {vm: why for vm, why in after.offline.items() if vm in wanted}
-            found = self._judged(after._replace(offline=offline))
-        return found.is_harmless
+            loss = self._judged(after._replace(offline=offline))
+        return loss.is_harmless
 
     def after_moves(self, cluster: Cluster) -> SpareCapacity:
         """Return the spare capacity of a cluster that only differs in its VMs. It shares what is known of the nodes."""
@@ -350,7 +361,8 @@ class SpareCapacity:
     def pairs_in_doubt(self, nodes: Sequence[NodeId]) -> list[tuple[NodeId, NodeId]]:
         """Return the pairs of these nodes whose VMs aren't certain to find room on the other hosts."""
         needs, able = zip(*map(self.needs_after_failure, nodes), strict=True)
-        counts, totals = np.array([len(sizes) for sizes in needs]), np.array([sizes.sum(axis=0) for sizes in needs])
+        counts = np.array([len(sizes) for sizes in needs])
+        totals = np.array([sizes.sum(axis=0) for sizes in needs])
         largest = np.array([sizes.max(axis=0, initial=0.0) for sizes in needs])
         takes = np.array(list(map(self.takers, nodes, able)), dtype=np.bool_)
         first, second = np.triu_indices(len(nodes), 1)
@@ -449,7 +461,9 @@ class SpareCapacity:
     def _hosts_with(self, disk: VirtualDisk) -> int:
         cluster = self.cluster
         if disk.lun is not None:
-            return 0 if len(cluster.vms_on_lun(disk.lun)) > 1 else self._hosts_at(disk.lun)
+            if len(cluster.vms_on_lun(disk.lun)) > 1:
+                return 0
+            return self._hosts_at(disk.lun)
         return -1 if disk.local_node is None else 0
 
     def _hosts_at(self, lun: LunId) -> int:
@@ -504,13 +518,14 @@ def _without_storage(
     cluster: Cluster, nodes: Collection[NodeId], luns: Collection[LunId], result: LossResult
 ) -> LossResult:
     """Return a result with what happens to each VM if these LUNs go offline with the nodes."""
-    left, stored = cluster.fork(), _stored_on(cluster, luns)
+    left = cluster.fork()
+    stored = _stored_on(cluster, luns)
     for lun in luns:
         left.put(replace(left.luns[lun], up=False))
     for vm in stored:
         left.put(replace(left.vms[vm], state=VmState.CRITICAL, assigned_bytes=0, is_failed=True))
-    found = _with_fates(result, restarts_after(left, nodes))
+    loss = _with_fates(result, restarts_after(left, nodes))
     cut_off = {vm: WhyOffline(OfflineCode.STORAGE_OFFLINE, cluster.vms[vm].name) for vm in stored}
-    reasons = cut_off | found.reasons
+    reasons = cut_off | loss.reasons
     # Those that are paused without their disks already aren't stopped by this failure.
-    return _with_offline(found, {vm: why for vm, why in reasons.items() if not cluster.vms[vm].state.is_down})
+    return _with_offline(loss, {vm: why for vm, why in reasons.items() if not cluster.vms[vm].state.is_down})

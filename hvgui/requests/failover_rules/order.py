@@ -54,7 +54,8 @@ def by_site_and_crowd(
     rest = sorted(nodes)
     rest.sort(key=crowd_of)
     if sites:
-        places, last = {site: place for place, site in enumerate(sites)}, len(sites)
+        places = {site: place for place, site in enumerate(sites)}
+        last = len(sites)
         rest.sort(key=lambda node: places.get(cluster.nodes[node].site, last))
     return rest
 

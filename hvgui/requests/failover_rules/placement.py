@@ -48,7 +48,8 @@ def place(
 ) -> Placement:
     """Return the node for VMs that move together. `absent`: nodes that are just missing heartbeats. `rooms`: shared by
     all groups that are placed at the same moment."""
-    rooms, first = Rooms(cluster) if rooms is None else rooms, group[0]
+    rooms = Rooms(cluster) if rooms is None else rooms
+    first = group[0]
     for vm in group:
         if problems := start_room_problems(cluster, vm):
             return Placement(None, WhyOffline(OfflineCode.VOLUME_FULL, vm.name, problem=problems[0]))
@@ -56,10 +57,10 @@ def place(
         return _place_at_home(cluster, first, rooms)
     if rooms.is_cut_off(group):
         return _without_disks(group, rooms)
-    found = rooms.search_unless_known(group, lambda: _Search(cluster, group, absent, rooms).node_or_refusals())
-    if isinstance(found, Refusals):
-        return Placement(None, WhyOffline(OfflineCode.NO_NODE, first.name, found), holds_for_all=True)
-    return Placement(found)
+    choice = rooms.search_unless_known(group, lambda: _Search(cluster, group, absent, rooms).node_or_refusals())
+    if isinstance(choice, Refusals):
+        return Placement(None, WhyOffline(OfflineCode.NO_NODE, first.name, choice), holds_for_all=True)
+    return Placement(choice)
 
 
 class _Search:
@@ -68,7 +69,10 @@ class _Search:
     def __init__(
         self, cluster: Cluster, group: Sequence[VirtualMachine], absent: Collection[NodeId], rooms: PlainRooms
     ) -> None:
-        self._cluster, self._group, self._absent, self._rooms = cluster, group, absent, rooms
+        self._cluster = cluster
+        self._group = group
+        self._absent = absent
+        self._rooms = rooms
         self._ties = ties_of(cluster, group)
         self._wanted_bytes = sum(vm.memory_bytes for vm in group)
 
@@ -95,7 +99,8 @@ class _Search:
 
     def _all_refusals(self) -> Refusals:
         """Return why each node that might be expected to host the group can't."""
-        first, names = self._group[0], dict[NodeRefusal, list[str]]()
+        first = self._group[0]
+        names = dict[NodeRefusal, list[str]]()
         # Not in the order in which they were tried, because the text must not change unless a reason does.
         for node in sorted(self._cluster.nodes.values(), key=lambda node: (node.takes_vms, node.id)):
             is_expected = node.is_member or node.id == first.owner or node.id in first.preferred_owners
@@ -191,9 +196,9 @@ def largest_part(
         return group, of_whole  # Every part contains the VM whose turn it is.
     ranked = by_importance(group)
     for count in range(len(ranked) - 1, 0, -1):
-        found = place(cluster, ranked[:count], absent, rooms)
-        if found.node is not None:
-            return ranked[:count], found
+        placement = place(cluster, ranked[:count], absent, rooms)
+        if placement.node is not None:
+            return ranked[:count], placement
     return group, of_whole
 
 
@@ -207,4 +212,6 @@ def reason_for(vm: VirtualMachine, placement: Placement) -> WhyOffline:
     reason = placement.reason
     if reason is None:
         raise ValueError(f"{vm.name} has a node.")
-    return msgspec.structs.replace(reason, vm=vm.name) if placement.holds_for_all and reason.vm != vm.name else reason
+    if placement.holds_for_all and reason.vm != vm.name:
+        return msgspec.structs.replace(reason, vm=vm.name)
+    return reason

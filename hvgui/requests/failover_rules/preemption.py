@@ -45,7 +45,10 @@ class RoomMaking(ABC):
         self, cluster: Cluster, rooms: PlainRooms, preempted: dict[VmId, VmId], absent: Collection[NodeId]
     ) -> None:
         """`preempted`: the VMs that are being saved, and for whom. It's added to. `absent`: as for `place`."""
-        self._cluster, self._rooms, self._preempted, self._absent = cluster, rooms, preempted, absent
+        self._cluster = cluster
+        self._rooms = rooms
+        self._preempted = preempted
+        self._absent = absent
         self._giving: dict[NodeId, dict[VmId, None]] = {}
         """The VMs that are being saved on each node."""
         self._awaited_on: dict[VmId, set[NodeId]] = {}
@@ -53,8 +56,8 @@ class RoomMaking(ABC):
         self._promised: dict[NodeId, tuple[int, list[VmId]]] = {}
         self._able: dict[NodeId, list[VirtualMachine]] = {}
         self._running: dict[NodeId, list[VirtualMachine]] = {}
-        for one, to in preempted.items():
-            self._note(one, to)
+        for saved_vm, to in preempted.items():
+            self._note(saved_vm, to)
 
     @abstractmethod
     def save(self, giving: Sequence[VirtualMachine], vm: VirtualMachine, node: NodeId, /) -> None:
@@ -84,7 +87,8 @@ class RoomMaking(ABC):
         most_bytes = dict.fromkeys(_PRIORITIES, 0)
         # A failed node frees all its memory with its last VM, but no VM can use it.
         for node in (node for node in nodes if cluster.nodes[node].is_up):
-            free_bytes, reclaimable_bytes = rooms.free_bytes(node), rooms.reclaimable_bytes(node)
+            free_bytes = rooms.free_bytes(node)
+            reclaimable_bytes = rooms.reclaimable_bytes(node)
             below_bytes = 0
             for priority, used_bytes in self._preemptable_bytes_on(node).items():
                 most_bytes[priority] = max(most_bytes[priority], free_bytes + max(reclaimable_bytes, below_bytes))
@@ -113,15 +117,15 @@ class RoomMaking(ABC):
         """Save VMs with a lower priority to make room for a VM. Returns False if that doesn't help, or not yet."""
         if self.is_for(vm.id):
             return True
-        found = self._best_node(vm, only_at_home=only_at_home)
-        if found is None:
+        best = self._best_node(vm, only_at_home=only_at_home)
+        if best is None:
             return False
-        node, giving = found
-        for one_id in (*self._promised_on(node)[1], *(one.id for one in giving)):
+        node, giving = best
+        for one_id in (*self._promised_on(node)[1], *(victim.id for victim in giving)):
             self._preempted[one_id] = vm.id
             self._note(one_id, vm.id)
-        for one in giving:
-            self._able[node].remove(one)
+        for victim in giving:
+            self._able[node].remove(victim)
         if giving:
             self.save(giving, vm, node)
             self._running.pop(node, None)
@@ -164,8 +168,10 @@ class RoomMaking(ABC):
         cluster, rooms = self._cluster, self._rooms
         if not (cluster.profile.failures.preempts and vm.highly_available and rooms.may_outrank(vm.priority)):
             return None
-        best, best_priority = None, int(vm.priority)
-        for node in (vm.owner,) if only_at_home else rooms.in_order(vm, rooms.takers):
+        best = None
+        best_priority = int(vm.priority)
+        candidates = (vm.owner,) if only_at_home else rooms.in_order(vm, rooms.takers)
+        for node in candidates:
             promised, to_spare = self._promised_on(node)
             able = self._able_on(node)
             if not to_spare and (not able or able[0].priority >= best_priority):
@@ -177,7 +183,8 @@ class RoomMaking(ABC):
             giving = _who_gives_way(cluster, vm, takewhile(partial(_is_below, best_priority), able), lacks)
             is_coming = lacks <= 0 and bool(to_spare)
             if (giving or is_coming) and not refusal_of(cluster, (vm,), node, max(lacks, vm.memory_bytes)):
-                best, best_priority = (node, giving), giving[-1].priority if giving else 0
+                best = (node, giving)
+                best_priority = giving[-1].priority if giving else 0
                 if not best_priority:
                     break
         return best
@@ -191,7 +198,8 @@ class RoomMaking(ABC):
     def _running_on(self, node: NodeId) -> list[VirtualMachine]:
         """Return the clustered VMs that run there without a task. In a round, they only change by being saved."""
         if node not in self._running:
-            vms, running = map(self._cluster.vms.__getitem__, self._cluster.vms_on(node)), VmState.RUNNING
+            vms = map(self._cluster.vms.__getitem__, self._cluster.vms_on(node))
+            running = VmState.RUNNING
             self._running[node] = [vm for vm in vms if vm.state is running and vm.highly_available and vm.task is None]
         return self._running[node]
 
@@ -228,12 +236,12 @@ def _who_gives_way(
 ) -> list[VirtualMachine]:
     """Return the first of these VMs that together free enough memory, or an empty list if even all of them wouldn't."""
     # Without the sets that start before its own, it would have to wait for them again.
-    first = {one for before in cluster.group_sets.before(vm.id) for one in before.vms}
+    first = {vm for before in cluster.group_sets.before(vm.id) for vm in before.vms}
     giving: list[VirtualMachine] = []
-    for one in able:
+    for candidate in able:
         if lacks_bytes <= 0:
             break
-        if one.id not in first and _can_be_saved(cluster, one):
-            giving.append(one)
-            lacks_bytes -= one.assigned_bytes
+        if candidate.id not in first and _can_be_saved(cluster, candidate):
+            giving.append(candidate)
+            lacks_bytes -= candidate.assigned_bytes
     return giving if lacks_bytes <= 0 else []

@@ -32,7 +32,9 @@ def _vms_that(cluster: Cluster, reason: Reason, for_one: str, for_many: str) -> 
 
 
 def _where(cluster: Cluster, reason: Reason) -> str:
-    return cluster.nodes[reason.nodes[0]].name if len(reason.nodes) == 1 else "the other nodes"
+    if len(reason.nodes) == 1:
+        return cluster.nodes[reason.nodes[0]].name
+    return "the other nodes"
 
 
 def _when(cluster: Cluster, reason: Reason) -> str:
@@ -68,7 +70,9 @@ def _memory_short(cluster: Cluster, reason: Reason) -> str:
 
 
 def _not_read(cluster: Cluster, reason: Reason) -> str:
-    return "a fact wasn't read" if reason.gap is None else gap_clause(cluster, reason.gap)
+    if reason.gap is None:
+        return "a fact wasn't read"
+    return gap_clause(cluster, reason.gap)
 
 
 def _stopped(cluster: Cluster, reason: Reason) -> str:

@@ -91,10 +91,12 @@ def why_not_taking(node: Node, *, at_home: bool) -> NodeRefusal | None:
         return NodeRefusal(RefusalCode.DRAINING)
     if not node.is_up or (node.state is NodeState.PAUSED and not at_home):
         is_saving = node.saves_power and not node.is_up
-        return (
-            NodeRefusal(RefusalCode.SAVES_POWER) if is_saving else NodeRefusal(RefusalCode.NODE_STATE, state=node.state)
-        )
-    return None if node.service is ServiceState.RUNNING else NodeRefusal(RefusalCode.SERVICE_HANGS)
+        if is_saving:
+            return NodeRefusal(RefusalCode.SAVES_POWER)
+        return NodeRefusal(RefusalCode.NODE_STATE, state=node.state)
+    if node.service is ServiceState.RUNNING:
+        return None
+    return NodeRefusal(RefusalCode.SERVICE_HANGS)
 
 
 def ties_of(cluster: Cluster, group: Sequence[VirtualMachine]) -> Ties:
@@ -157,7 +159,9 @@ def _capacity_refusal(
         return NodeRefusal(RefusalCode.TOO_MANY_VMS)
     if any(more_vcpus_problems(cluster, cluster.nodes[node], group, coming)):
         return NodeRefusal(RefusalCode.TOO_MANY_VCPUS)
-    return NodeRefusal(RefusalCode.RESERVES) if joint_reserve_problems(cluster, group, node) else None
+    if joint_reserve_problems(cluster, group, node):
+        return NodeRefusal(RefusalCode.RESERVES)
+    return None
 
 
 def _switch_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> NodeRefusal | None:
@@ -187,14 +191,18 @@ def _rule_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeI
         return None
     # Each finds a GPU, but they must do so together.
     together = msgspec.structs.replace(group[0], devices=tuple(device for vm in group for device in vm.devices))
-    return NodeRefusal(RefusalCode.NO_GPU) if any(gpu_problems(cluster, together, node)) else None
+    if any(gpu_problems(cluster, together, node)):
+        return NodeRefusal(RefusalCode.NO_GPU)
+    return None
 
 
 def _disk_or_state_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> NodeRefusal | None:
     for vm in group:
         if problems := blockers(storage_problems(cluster, vm, node)):
             is_image = all(problem.code == "local-dvd" for problem in problems)
-            return NodeRefusal(RefusalCode.LOCAL_FILE, "ISO image") if is_image else NodeRefusal(RefusalCode.NO_DISKS)
+            if is_image:
+                return NodeRefusal(RefusalCode.LOCAL_FILE, "ISO image")
+            return NodeRefusal(RefusalCode.NO_DISKS)
     for vm in group:
         if vm.state is VmState.SAVED and blockers(processor_problems(cluster, vm, node)):
             return NodeRefusal(RefusalCode.OTHER_PROCESSOR)

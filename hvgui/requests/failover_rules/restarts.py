@@ -51,7 +51,8 @@ _OTHER_PACES = (0.5, 3.0)
 """How many times as long as estimated a save may take. The estimate leaves out the traffic of the guests."""
 _LOCAL_BYTES_PER_SECOND = 100e6
 """An estimate for a VM that has no disk on a SAN."""
-_ADJUSTED_PER_PLACEMENT, _SCANNED_PER_PLACEMENT = 50, 200
+_ADJUSTED_PER_PLACEMENT = 50
+_SCANNED_PER_PLACEMENT = 200
 """For how many VMs following Dynamic Memory, or adding up what they can release, is as much work as placing one."""
 _SETTLED_SHARE = 0.02
 """Dynamic Memory that is this close to its target is left as it is."""
@@ -77,12 +78,15 @@ def restarts_after(cluster: Cluster, failed: Collection[NodeId], max_effort: flo
 
     If the `effort` of the result is above `max_effort`, the work was abandoned and the result says nothing.
     """
-    found = _FailoverOnCopy(cluster, failed).to_the_end(max_effort)
-    for pace in _OTHER_PACES if found.stopped and not found.offline else ():
-        if found.effort <= max_effort and not found.depends_on_timing:
-            other = _FailoverOnCopy(cluster, failed, pace).to_the_end(max_effort - found.effort)
-            found = found._replace(depends_on_timing=bool(other.offline), effort=found.effort + other.effort)
-    return found
+    restarts = _FailoverOnCopy(cluster, failed).to_the_end(max_effort)
+    if restarts.stopped and not restarts.offline:
+        for pace in _OTHER_PACES:
+            if restarts.effort <= max_effort and not restarts.depends_on_timing:
+                other = _FailoverOnCopy(cluster, failed, pace).to_the_end(max_effort - restarts.effort)
+                restarts = restarts._replace(
+                    depends_on_timing=bool(other.offline), effort=restarts.effort + other.effort
+                )
+    return restarts
 
 
 def _why_no_failover(vm: VirtualMachine) -> WhyOffline:
@@ -158,8 +162,9 @@ class _FailoverOnCopy:
                 step(self._cluster.vms[vm])
             if unnoticed:
                 unnoticed.difference_update(self._unexamined)
-                for node in () if unnoticed else self._failed:
-                    self._move_resting(node)
+                if not unnoticed:
+                    for node in self._failed:
+                        self._move_resting(node)
             self._place_waiting()
         return self._found._replace(effort=self._effort)
 
@@ -197,7 +202,8 @@ class _FailoverOnCopy:
 
     def _fail_nodes(self) -> set[VmId]:
         """Take the nodes down, and return their running clustered VMs."""
-        cluster, lost = self._cluster, set[VmId]()
+        cluster = self._cluster
+        lost = set[VmId]()
         detection_seconds = cluster.heartbeat.detection_seconds()
         for node in self._failed:
             cluster.put(replace(cluster.nodes[node], state=NodeState.DOWN))
@@ -243,7 +249,8 @@ class _FailoverOnCopy:
         if not (self._waiting and (self._unexamined or self._freed)):
             self._freed = {}
             return
-        cluster, rooms = self._cluster, Rooms(self._cluster)
+        cluster = self._cluster
+        rooms = Rooms(self._cluster)
         saving = _Saving(cluster, rooms, self._preempted, self._begin_saves)
         saving.hold_room()
         room_bytes = saving.room_bytes_by_priority(self._freed)
@@ -251,7 +258,8 @@ class _FailoverOnCopy:
         worth_trying = [vm for vm in vms if vm.id in self._unexamined or vm.memory_bytes <= room_bytes[vm.priority]]
         self._unexamined, self._freed = {}, {}
         self._effort += len(worth_trying) + (len(cluster.vms) // _SCANNED_PER_PLACEMENT if worth_trying else 0)
-        seen, turns = set[VmId](), dict[str, int]()
+        seen = set[VmId]()
+        turns = dict[str, int]()
         for vm in sorted(
             worth_trying, key=lambda vm: (self._turn(self._set_of.get(vm.id), turns), -vm.priority, vm.id)
         ):
@@ -272,26 +280,27 @@ class _FailoverOnCopy:
         going = [cluster.vms[vm.id] for vm in group if cluster.vms[vm.id].is_awaited]
         if not going:
             return
-        found = place(cluster, going, (), rooms)
-        if found.node is None and len(going) > 1:
-            whole, of_whole = by_importance(going), found
-            going, found = largest_part(cluster, going, found, (), rooms)
+        placement = place(cluster, going, (), rooms)
+        if placement.node is None and len(going) > 1:
+            whole = by_importance(going)
+            of_whole = placement
+            going, placement = largest_part(cluster, going, placement, (), rooms)
             for vm in whole[len(going) :]:
                 self._found.offline[vm.id] = reason_for(vm, of_whole)
         for vm in going:
             if vm.id != group[0].id and self._waits_for_sets(vm):
                 continue
-            if found.node is None:
-                self._wait_for_node(vm, reason_for(vm, found), saving if len(going) == 1 else None)
+            if placement.node is None:
+                self._wait_for_node(vm, reason_for(vm, placement), saving if len(going) == 1 else None)
                 continue
-            if found.node == vm.owner:
-                self._set_out(vm, found.node)
+            if placement.node == vm.owner:
+                self._set_out(vm, placement.node)
             elif has_no_failover_left(cluster, vm):
                 if not saving.is_for(vm.id):  # Otherwise room is being made on its own node.
                     self._leave_failed(vm)
             else:
-                self._set_out(replace(vm, failed_over_ns=(*vm.failed_over_ns, 0)), found.node)
-            rooms.reread(found.node)
+                self._set_out(replace(vm, failed_over_ns=(*vm.failed_over_ns, 0)), placement.node)
+            rooms.reread(placement.node)
             saving.update_reservations(vm.id)
 
     def _wait_for_node(self, vm: VirtualMachine, why: WhyOffline, saving: RoomMaking | None) -> None:
@@ -328,14 +337,18 @@ class _FailoverOnCopy:
 
     def _waits_for_sets(self, vm: VirtualMachine) -> bool:
         """Return whether a VM has to wait for earlier sets. It's then examined again when they have started."""
-        own, due_seconds = self._set_of.get(vm.id), 0.0
-        for earlier in () if own is None else self._cluster.group_sets.before_set(own):
-            moment = 0 if earlier.startup is StartupSetting.DELAY else 1
-            starts = [self._started_seconds[other][moment] for other in earlier.vms if other in self._started_seconds]
-            if any(other in self._held_back for other in earlier.vms):
-                starts.append(self._now_seconds + 1.0)
-            if starts:
-                due_seconds = max(due_seconds, max(starts) + earlier.startup_delay_seconds)
+        own = self._set_of.get(vm.id)
+        due_seconds = 0.0
+        if own is not None:
+            for earlier in self._cluster.group_sets.before_set(own):
+                moment = 0 if earlier.startup is StartupSetting.DELAY else 1
+                starts = [
+                    self._started_seconds[other][moment] for other in earlier.vms if other in self._started_seconds
+                ]
+                if any(other in self._held_back for other in earlier.vms):
+                    starts.append(self._now_seconds + 1.0)
+                if starts:
+                    due_seconds = max(due_seconds, max(starts) + earlier.startup_delay_seconds)
         self._held_back.pop(vm.id, None)
         if due_seconds > self._now_seconds:
             self._held_back[vm.id] = None
@@ -345,8 +358,10 @@ class _FailoverOnCopy:
     # The steps of one VM
 
     def _set_out(self, vm: VirtualMachine, node: NodeId) -> None:
-        timings, lacks_bytes = self._cluster.profile.timings, max(0, lacking_bytes(self._cluster, (vm,), node))
-        waits, waits_seconds = lacks_bytes > 0, lacks_bytes / BALLOON_BYTES_PER_SECOND
+        timings = self._cluster.profile.timings
+        lacks_bytes = max(0, lacking_bytes(self._cluster, (vm,), node))
+        waits = lacks_bytes > 0
+        waits_seconds = lacks_bytes / BALLOON_BYTES_PER_SECOND
         self._open_task(TaskKind.FAILOVER, vm, node, Phase.WAITING_FOR_MEMORY if waits else Phase.MOVING_OWNERSHIP)
         self._waiting.pop(vm.id, None)
         self._found.offline.pop(vm.id, None)
@@ -371,15 +386,18 @@ class _FailoverOnCopy:
 
     def _reclaim(self, vm: VirtualMachine) -> None:
         """Take what a VM lacks from the VMs with Dynamic Memory on its node, in proportion to what each can spare."""
-        cluster, task = self._cluster, self._task_of(vm)
+        cluster = self._cluster
+        task = self._task_of(vm)
         cluster.put(replace(task, phase=Phase.MOVING_OWNERSHIP, reserved_bytes=vm.memory_bytes))
         there = (other for other in map(cluster.vms.__getitem__, cluster.vms_on(task.target)))
         spare = [(other, other.assigned_bytes - other.memory.settings.least_bytes) for other in there]
         spare = [(other, size) for other, size in spare if size > 0 and takes_part(cluster, other)]
-        lacks_bytes, spare_bytes = -cluster.free_bytes_on(task.target), sum(size for _, size in spare)
-        for other, size_bytes in spare if lacks_bytes > 0 else ():
-            given_bytes = min(size_bytes, -(-lacks_bytes * size_bytes // spare_bytes))
-            cluster.put(replace(other, assigned_bytes=other.assigned_bytes - given_bytes))
+        lacks_bytes = -cluster.free_bytes_on(task.target)
+        spare_bytes = sum(size for _, size in spare)
+        if lacks_bytes > 0:
+            for other, size_bytes in spare:
+                given_bytes = min(size_bytes, -(-lacks_bytes * size_bytes // spare_bytes))
+                cluster.put(replace(other, assigned_bytes=other.assigned_bytes - given_bytes))
 
     def _arrive(self, vm: VirtualMachine) -> None:
         task = self._task_of(vm)

@@ -69,7 +69,9 @@ class PlainRooms:
 
     def reclaimable_bytes(self, node: NodeId) -> int:
         """Return how much a node's VMs with Dynamic Memory would release. 0 if the release doesn't ask them to."""
-        return reclaimable_bytes(self._cluster, node) if self._cluster.profile.features.makes_room else 0
+        if self._cluster.profile.features.makes_room:
+            return reclaimable_bytes(self._cluster, node)
+        return 0
 
     def fits(self, node: NodeId, wanted_bytes: int) -> bool:
         """Return whether a node has this much memory, counting what its VMs could release."""
@@ -117,7 +119,8 @@ class PlainRooms:
         return False
 
     def _is_out_of_reach(self, vm: VirtualMachine, disk: VirtualDisk) -> bool:
-        cluster, with_this_disk = self._cluster, msgspec.structs.replace(vm, disks=(disk,), dvd=None, local_files=())
+        cluster = self._cluster
+        with_this_disk = msgspec.structs.replace(vm, disks=(disk,), dvd=None, local_files=())
         working = (node.id for node in cluster.nodes.values() if node.is_up)
         lacks_access = (bool(blockers(storage_problems(cluster, with_this_disk, node))) for node in working)
         return next(lacks_access, False) and all(lacks_access)

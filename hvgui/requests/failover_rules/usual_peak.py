@@ -165,7 +165,8 @@ class UsualPeak:
             return {}
         # The nodes with the fewest VMs fill up to one level, and the first of them take what is left over.
         nodes.sort()
-        total, takers = moving, list[NodeId]()
+        total = moving
+        takers = list[NodeId]()
         for count, node in nodes:
             if takers and count * len(takers) > total:
                 break
@@ -173,8 +174,8 @@ class UsualPeak:
             takers.append(node)
         level, left_over = divmod(total, len(takers))
         arriving = {node: level + (place < left_over) - count_on(node) for place, node in enumerate(sorted(takers))}
-        each = self._moving(lost)[_CPU] / moving
-        return {node: count * each for node, count in arriving.items() if count}
+        load_per_vm = self._moving(lost)[_CPU] / moving
+        return {node: count * load_per_vm for node, count in arriving.items() if count}
 
     def wanted(self, vms: Sequence[VirtualMachine]) -> _Hours:
         """Return the logical processors and the bytes of memory that VMs want together."""

@@ -113,8 +113,10 @@ def _leaves_one_connection(cluster: Cluster, fault: ReportedFault) -> bool:
 def condition_finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> HealthFinding:
     """Return the finding on faults with one cause."""
     name = _cause_name(faults[0])
-    first, wording = faults[0], CONDITIONS[faults[0].kind]
-    names, parts = {fault.name for fault in faults}, list(dict.fromkeys(fault.part for fault in faults))
+    first = faults[0]
+    wording = CONDITIONS[faults[0].kind]
+    names = {fault.name for fault in faults}
+    parts = list(dict.fromkeys(fault.part for fault in faults))
     nodes = [of_node(node) for node in cluster.nodes.values() if node.name in names]
     vms = of_vms(cluster, (fault.vm for fault in faults if fault.vm is not None))
     volumes = [of_volume(volume) for volume in cluster.volumes.values() if volume.name in parts]

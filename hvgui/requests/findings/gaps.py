@@ -98,7 +98,9 @@ def gap_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
 
 def _title(gap: FactGap, clause: str) -> str:
     # The clause on a node begins with its name.
-    return clause if gap.topic is Topic.NODE and gap.nodes else capitalized(clause)
+    if gap.topic is Topic.NODE and gap.nodes:
+        return clause
+    return capitalized(clause)
 
 
 def _consequence(gap: FactGap) -> str:

@@ -18,7 +18,9 @@ from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject, HealthSeverity, Urgency
 
-CRITICAL, WARNING, INFO = HealthSeverity.CRITICAL, HealthSeverity.WARNING, HealthSeverity.INFO
+CRITICAL = HealthSeverity.CRITICAL
+WARNING = HealthSeverity.WARNING
+INFO = HealthSeverity.INFO
 _MINUTE_SECONDS, _HOUR_SECONDS = 60, 3600
 _MAX_ALIKE, _MAX_DETAILS = 3, 10
 
@@ -90,7 +92,9 @@ def offered(cluster: Cluster, label: str, advice: str, requests: Sequence[Reques
     for request in requests:
         if reasons := request.refusals(cluster) or _dangers(cluster, request):
             return HealthFix(f"{advice} {reasons[0].message}")
-    return HealthFix(advice, label, tuple(requests), question) if requests else HealthFix(advice)
+    if requests:
+        return HealthFix(advice, label, tuple(requests), question)
+    return HealthFix(advice)
 
 
 def with_button(
@@ -113,7 +117,8 @@ def one_if_many(findings: Sequence[HealthFinding], title: str, consequence: str,
     if len(findings) <= _MAX_ALIKE:
         return list(findings)
     worst_first = sorted(findings, key=lambda finding: list(HealthSeverity).index(finding.severity))
-    worst, details = worst_first[0], [f"{finding.title}." for finding in worst_first[:_MAX_DETAILS]]
+    worst = worst_first[0]
+    details = [f"{finding.title}." for finding in worst_first[:_MAX_DETAILS]]
     if len(findings) > _MAX_DETAILS:
         details.append(f"There are {len(findings) - _MAX_DETAILS:,} more.")
     together = HealthFinding(
@@ -146,5 +151,10 @@ def some_vms(cluster: Cluster, vms: Sequence[VmId]) -> str:
 
 def about(seconds: float) -> str:
     """Return a time as roughly as it is known: `about 6 min`."""
-    step = 1 if seconds < _MINUTE_SECONDS else _MINUTE_SECONDS if seconds < _HOUR_SECONDS else 10 * _MINUTE_SECONDS
+    if seconds < _MINUTE_SECONDS:
+        step = 1
+    elif seconds < _HOUR_SECONDS:
+        step = _MINUTE_SECONDS
+    else:
+        step = 10 * _MINUTE_SECONDS
     return f"about {format_seconds(max(1, round(seconds / step)) * step)}"

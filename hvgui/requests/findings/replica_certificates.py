@@ -48,7 +48,8 @@ def _of_certificate(
     cluster: Cluster, vms: Sequence[VirtualMachine], replication: Replication
 ) -> Iterator[HealthFinding]:
     """`vms` all sign in with the certificate of this replication."""
-    whose, objects = some_vms(cluster, [vm.id for vm in vms]), tuple(map(of_vm, vms))
+    whose = some_vms(cluster, [vm.id for vm in vms])
+    objects = tuple(map(of_vm, vms))
     details = (f"Its thumbprint is {replication.thumbprint}.",)
     needing = {name for vm in vms for name in host_names(cluster, vm)}
     copies = [copy for copy in replication.certificates if copy.node_name in needing]

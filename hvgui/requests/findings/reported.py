@@ -101,7 +101,8 @@ def reported_findings(cluster: Cluster, faults: Iterable[ReportedFault]) -> Iter
     for fault in faults:
         if fault.kind not in _WORDING:
             continue
-        vm, wording = None if fault.vm is None else cluster.vms[fault.vm], _WORDING[fault.kind]
+        vm = None if fault.vm is None else cluster.vms[fault.vm]
+        wording = _WORDING[fault.kind]
         if vm is not None and fault.kind in _OF_RUNNING_VMS and not vm.is_running:
             continue
         name = fault.name if vm is None else vm.name

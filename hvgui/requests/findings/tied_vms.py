@@ -65,13 +65,17 @@ def _tied(
 ) -> HealthFinding:
     node = cluster.nodes[vm.owner]
     if vm.is_awaited:
-        severity, consequence = CRITICAL, "It's offline, and no other node can start it."
+        severity = CRITICAL
+        consequence = "It's offline, and no other node can start it."
     elif not vm.state.holds_memory:
-        severity, consequence = INFO, f"It isn't running, and no node but {node.name} can start it."
+        severity = INFO
+        consequence = f"It isn't running, and no node but {node.name} can start it."
     elif stays_offline:
-        severity, consequence = CRITICAL, f"It stays offline if {node.name} fails, and can't leave it in a patch night."
+        severity = CRITICAL
+        consequence = f"It stays offline if {node.name} fails, and can't leave it in a patch night."
     else:
-        severity, consequence = WARNING, f"It can't leave {node.name} in a patch night."
+        severity = WARNING
+        consequence = f"It can't leave {node.name} in a patch night."
     objects = (of_vm(vm), of_node(node))
     return HealthFinding(
         key_of(kind, vm.name), severity, title, consequence, objects, HealthFix(advice), Urgency.ON_FAILURE, 1
@@ -91,9 +95,11 @@ def missing_switch(
             f"{some_vms(cluster, there)} {stay} offline if {cluster.nodes[owner].name} fails.",
         )
     elif using:
-        severity, consequence = WARNING, f"{some_vms(cluster, using)} can't run there."
+        severity = WARNING
+        consequence = f"{some_vms(cluster, using)} can't run there."
     else:
-        severity, consequence = INFO, "No clustered VM uses it yet."
+        severity = INFO
+        consequence = "No clustered VM uses it yet."
     names = list_names([node.name for node in lacking])
     return HealthFinding(
         key_of("missing-switch", switch.name),

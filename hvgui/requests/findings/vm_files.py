@@ -122,9 +122,10 @@ def missing_isos(cluster: Cluster, vms: Iterable[VirtualMachine]) -> dict[str, H
     """Return the finding on each ISO file of these VMs that is gone, by its name."""
     users: dict[str, dict[VmId, None]] = {}
     for vm in vms:
-        for disc in vm.discs if vm.can_run else ():
-            if disc.is_missing:
-                users.setdefault(disc.file_name, {})[vm.id] = None
+        if vm.can_run:
+            for disc in vm.discs:
+                if disc.is_missing:
+                    users.setdefault(disc.file_name, {})[vm.id] = None
     return {name: _missing_iso(cluster, name, list(held)) for name, held in users.items()}
 
 

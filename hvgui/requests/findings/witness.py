@@ -76,9 +76,11 @@ def witness_inside(cluster: Cluster, essential_nodes: Collection[Node] = ()) -> 
     `essential_nodes`: those whose failure stops the cluster.
     """
     if host := witness_host(cluster):
-        server, action = of_node(host), RequestAction.RESTART_NODE
+        server = of_node(host)
+        action = RequestAction.RESTART_NODE
     elif vm := witness_vm(cluster):
-        server, action = of_vm(vm), RequestAction.START
+        server = of_vm(vm)
+        action = RequestAction.START
         host = cluster.nodes[vm.owner]
     else:
         return None

@@ -1,1 +1,4 @@
-"""What a health check finds, with the requests that fix it, and accepting a risk. `hvgui.lab.health` does the check."""
+"""The result of a health check (`report.py`), and the request that accepts a risk (`risks.py`).
+
+`hvgui.lab.health` does the check.
+"""

@@ -287,7 +287,9 @@ class HealthReport(msgspec.Struct, frozen=True):
     @property
     def verdict_in_lab(self) -> str:
         """Return what the lab's own findings add up to."""
-        return f"In the lab, {self._summary()}" if self.only_in_lab else self._summary()
+        if self.only_in_lab:
+            return f"In the lab, {self._summary()}"
+        return self._summary()
 
     @property
     def about_real_cluster(self) -> str:
@@ -306,23 +308,29 @@ class HealthReport(msgspec.Struct, frozen=True):
     @property
     def caveat(self) -> str:
         """Return what any other answer about this lab has to add. Empty: nothing."""
-        return f"This is the lab's answer. {self.about_real_cluster}" if self.only_in_lab else ""
+        if self.only_in_lab:
+            return f"This is the lab's answer. {self.about_real_cluster}"
+        return ""
 
     def _summary(self) -> str:
-        critical, warnings = self.count(HealthSeverity.CRITICAL), self.count(HealthSeverity.WARNING)
+        critical = self.count(HealthSeverity.CRITICAL)
+        warnings = self.count(HealthSeverity.WARNING)
         parts = [f"{critical:,} critical {'finding' if critical == 1 else 'findings'}"] * bool(critical)
         parts += [f"{warnings:,} {'warning' if warnings == 1 else 'warnings'}"] * bool(warnings)
         if parts:
             return f"{self.cluster} has {' and '.join(parts)}{'' if self.is_complete else ' so far'}."
         if not self.is_complete:
             return f"{self.cluster} is being checked."
-        smaller, accepted = self.count(HealthSeverity.INFO), len(self.findings) - len(self.open_findings)
+        smaller = self.count(HealthSeverity.INFO)
+        accepted = len(self.findings) - len(self.open_findings)
         parts = [f"{smaller:,} smaller {'finding' if smaller == 1 else 'findings'}"] * bool(smaller)
         parts += [f"{accepted:,} accepted {'risk' if accepted == 1 else 'risks'}"] * bool(accepted)
-        found = f"{self.cluster} has only {' and '.join(parts)}" if parts else f"{self.cluster} has no findings"
+        summary = f"{self.cluster} has only {' and '.join(parts)}" if parts else f"{self.cluster} has no findings"
         if PATCH_NIGHT in self.not_checked:
-            return f"{found}, but a patch night wasn't checked."
-        return f"{found}." if parts or self.only_in_lab else f"{self.cluster} passed every check."
+            return f"{summary}, but a patch night wasn't checked."
+        if parts or self.only_in_lab:
+            return f"{summary}."
+        return f"{self.cluster} passed every check."
 
 
 def _counted(findings: Sequence[RealFinding]) -> str:
@@ -330,7 +338,9 @@ def _counted(findings: Sequence[RealFinding]) -> str:
     noun = plural(len(findings), "finding", "findings")
     if critical == len(findings):
         return f"{critical:,} critical {noun}"
-    return f"{len(findings):,} {noun} ({critical:,} critical)" if critical else f"{len(findings):,} {noun}"
+    if critical:
+        return f"{len(findings):,} {noun} ({critical:,} critical)"
+    return f"{len(findings):,} {noun}"
 
 
 class FixFigure(msgspec.Struct, frozen=True, gc=False):

@@ -9,7 +9,9 @@ from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.health.report import HealthFinding, HealthSeverity
 
-LONGEST_NOTE, _LONGEST_KEY, _LONGEST_TITLE = 2_000, 1_000, 120
+LONGEST_NOTE = 2_000
+_LONGEST_KEY = 1_000
+_LONGEST_TITLE = 120
 
 
 class AcceptRisk(Request, frozen=True, tag="accept-risk"):

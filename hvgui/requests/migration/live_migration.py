@@ -46,9 +46,9 @@ class LiveMigrate(Request, frozen=True, tag="live-migrate"):
     """Break affinity rules with this one migration, and take no other VM along."""
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        found = mover_problems(cluster, self.vm, self.to)
-        if found:
-            return found
+        refusals = mover_problems(cluster, self.vm, self.to)
+        if refusals:
+            return refusals
         vm = cluster.vms[self.vm]
         problems = (
             *not_running_problems(vm, "live migrate", cluster),
@@ -94,7 +94,9 @@ class CancelMigration(CancelRequest, frozen=True, tag="cancel-migration"):
 
     def title(self, cluster: Cluster) -> str:
         task = cluster.tasks.get(self.task)
-        return f"Cancel the migration of {vm_name(cluster, task.vm)}" if task else "Cancel a migration"
+        if task:
+            return f"Cancel the migration of {vm_name(cluster, task.vm)}"
+        return "Cancel a migration"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         task = cluster.tasks.get(self.task)

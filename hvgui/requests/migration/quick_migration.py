@@ -53,14 +53,14 @@ class QuickMigrate(Request, frozen=True, tag="quick-migrate"):
     """See LiveMigrate."""
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        found = mover_problems(cluster, self.vm, self.to)
-        if found:
-            return found
+        refusals = mover_problems(cluster, self.vm, self.to)
+        if refusals:
+            return refusals
         vm = cluster.vms[self.vm]
-        found = running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules)
+        of_move = running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules)
         problems = (
             *not_running_problems(vm, "quick migrate", cluster),
-            *found,
+            *of_move,
             *group_problems(cluster, vm, self.to),
             *save_room_problems(cluster, vm),
             *protected_network_problems(cluster, vm, self.to),
@@ -97,14 +97,14 @@ class MoveVm(Request, frozen=True, tag="move"):
         return f"Move {vm_name(cluster, self.vm)} to {node_name(cluster, self.to)}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        found = mover_problems(cluster, self.vm, self.to)
-        if found:
-            return found
+        problems = mover_problems(cluster, self.vm, self.to)
+        if problems:
+            return problems
         vm = cluster.vms[self.vm]
         runs = vm.state in (VmState.RUNNING, VmState.CRITICAL)
         # It boots there, so it needs the memory that ballooning has taken from it again.
         booted = replace(vm, assigned_bytes=0, saved_bytes=0) if runs else vm
-        found = (
+        problems = (
             *_must_stand_still_or_run(cluster, vm),
             *move_target_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
             *(memory_problems(cluster, booted, self.to) if runs else ()),
@@ -117,15 +117,15 @@ class MoveVm(Request, frozen=True, tag="move"):
             *real_move_problems(cluster, vm, self.to),
         )
         # Moving it there and starting it there may be refused for the same reason.
-        return with_findings(self, cluster, dict.fromkeys(found))
+        return with_findings(self, cluster, dict.fromkeys(problems))
 
     def _start_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         if vm.state is not VmState.OFF:
             text = f"Can't start {vm.name} on another node because it is {vm_state_words(cluster, vm)}."
             return (Problem("wrong-state", text, "Move it, or start it on its current node."),)
         # The rules for that node have already been checked.
-        found = without_affinity_rules(start_problems(cluster, replace(vm, owner=self.to)))
-        return (*found, *real_start_problems(cluster, vm, self.to))
+        problems = without_affinity_rules(start_problems(cluster, replace(vm, owner=self.to)))
+        return (*problems, *real_start_problems(cluster, vm, self.to))
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         vm = cluster.vms[self.vm]
@@ -134,7 +134,8 @@ class MoveVm(Request, frozen=True, tag="move"):
             yield starting(vm, self.to)
 
     def powershell(self, cluster: Cluster) -> str:
-        vm, node = cluster.vms.get(self.vm), target_parameters(cluster, self.to, ignores=self.ignore_affinity_rules)
+        vm = cluster.vms.get(self.vm)
+        node = target_parameters(cluster, self.to, ignores=self.ignore_affinity_rules)
         if vm is not None and not vm.state.holds_memory:
             move = on_role(cluster, self.vm, "Move-ClusterGroup", node)
         elif is_2012(cluster):
@@ -159,7 +160,9 @@ def _must_stand_still_or_run(cluster: Cluster, vm: VirtualMachine) -> tuple[Prob
 
 def start_request(vm: VirtualMachine, node: NodeId) -> Request:
     """Return the request that starts a VM on a node, given its state."""
-    return StartVm(vm.id) if node == vm.owner else MoveVm(vm.id, node, then_start=True)
+    if node == vm.owner:
+        return StartVm(vm.id)
+    return MoveVm(vm.id, node, then_start=True)
 
 
 def _moved_offline(cluster: Cluster, vm: VmId, node: str, action: int) -> str:

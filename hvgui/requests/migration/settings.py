@@ -37,7 +37,9 @@ class SetMigrationSettings(Request, frozen=True, tag="set-migration"):
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         problems = tuple(self._problems(cluster))
-        return problems if blockers(problems) else (*problems, *self.azure_local_warnings(cluster))
+        if blockers(problems):
+            return problems
+        return (*problems, *self.azure_local_warnings(cluster))
 
     def azure_local_warnings(self, cluster: Cluster) -> tuple[Problem, ...]:
         """Return the warning for settings that belong to Network ATC on Azure Local."""
@@ -59,7 +61,7 @@ class SetMigrationSettings(Request, frozen=True, tag="set-migration"):
         if self.move_type_threshold is not None and not 0 <= self.move_type_threshold <= MAX_PRIORITY:
             text = f"{self.move_type_threshold:,} isn't a valid priority threshold."
             yield Problem("threshold", text, f"Enter 0 to {MAX_PRIORITY:,}.")
-        unknown = next((one for one in self.networks or () if one not in cluster.networks), None)
+        unknown = next((network for network in self.networks or () if network not in cluster.networks), None)
         if unknown is not None:
             yield Problem("no-such-network", f"Network {unknown} wasn't found in this cluster.")
         if self.simultaneous is not None and self.simultaneous > 2:
@@ -70,11 +72,12 @@ class SetMigrationSettings(Request, frozen=True, tag="set-migration"):
         """See Request.powershell. From 2022 on the cluster's own number overwrites that of the hosts."""
         if not capabilities(cluster.profile).functional_level:
             return comment(f"Windows Server {cluster.profile.title} has no such settings.")
-        host, done = "".join(f" -{name} {value}" for name, value in host_settings(cluster, self).items()), list[str]()
+        host = "".join(f" -{name} {value}" for name, value in host_settings(cluster, self).items())
+        done = list[str]()
         if self.simultaneous is not None and capabilities(cluster.profile).functional_level >= SETS_HOSTS:
             done.append(f"(Get-Cluster).MaximumParallelMigrations = {self.simultaneous}")
         if host:
-            done.insert(0, f"Set-VMHost -ComputerName {quoted_list(one.name for one in _members(cluster))}{host}")
+            done.insert(0, f"Set-VMHost -ComputerName {quoted_list(member.name for member in _members(cluster))}{host}")
         if self.smb_limit_share is not None:
             done.extend(_limit_smb(cluster, self.smb_limit_share))
         if self.move_type_threshold is not None:
@@ -83,7 +86,11 @@ class SetMigrationSettings(Request, frozen=True, tag="set-migration"):
                 f" | Set-ClusterParameter -Multiple @{{ MoveTypeThreshold = {self.move_type_threshold} }}"
             )
         if self.networks is not None:
-            done.extend(_set_networks([cluster.networks[one].name for one in self.networks if one in cluster.networks]))
+            done.extend(
+                _set_networks(
+                    [cluster.networks[network].name for network in self.networks if network in cluster.networks]
+                )
+            )
         return steps(*done) or NOTHING
 
 
@@ -113,7 +120,7 @@ def _limit_smb(cluster: Cluster, share: float) -> Iterator[str]:
         yield f"(Get-Cluster).SMBBandwidthLimitFactor = {round(10_000 * share)}"
         return
     if not share:
-        names = quoted_list(one.name for one in _members(cluster))
+        names = quoted_list(member.name for member in _members(cluster))
         yield f"Remove-SmbBandwidthLimit -CimSession {names} -Category LiveMigration -Confirm:$false"
         return
     yield comment("Install the feature FS-SMBBW on each node that lacks it.")

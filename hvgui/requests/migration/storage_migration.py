@@ -90,7 +90,8 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
     the files go to this node's own disks; that can be the node where the VM is."""
 
     def title(self, cluster: Cluster) -> str:
-        name, vm = vm_name(cluster, self.vm), cluster.vms.get(self.vm)
+        name = vm_name(cluster, self.vm)
+        vm = cluster.vms.get(self.vm)
         if self.to is not None and (vm is None or self.takes_vm(vm)):
             return f"Move {name} and its storage to {node_name(cluster, self.to)}"
         return f"Move the storage of {name} to {self._place(cluster)}"
@@ -100,24 +101,26 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             return volume_name(cluster, self.volume)
         if self.lun is not None:
             return lun_name(cluster, self.lun)
-        return "other storage" if self.to is None else f"a local disk of {node_name(cluster, self.to)}"
+        if self.to is None:
+            return "other storage"
+        return f"a local disk of {node_name(cluster, self.to)}"
 
     def takes_vm(self, vm: VirtualMachine) -> bool:
         """Return whether the VM goes to another node with its files."""
         return self.to not in (None, vm.owner)
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        found = [*self._impossible(cluster, vm)]
-        yield from found
-        if found:
+        problems = [*self._basic_refusals(cluster, vm)]
+        yield from problems
+        if problems:
             return
         yield from needed_file_problems(cluster, vm, disk_files(vm), f"move the storage of {vm.name}")
-        yield from self._room(cluster, relocation(cluster, vm, self))
+        yield from self._space_problems(cluster, relocation(cluster, vm, self))
         if name := shared_file_name(cluster, vm):
             text = f"{vm.name} has two files named {name}. The move may fail, because it has only one target folder."
             yield warning("same-file-name", text, "Move them to separate folders by hand.")
         if self.to is not None and self.takes_vm(vm):
-            yield from _beside_its_files(cluster, vm, self.to)
+            yield from _host_move_problems(cluster, vm, self.to)
         elif vm.highly_available and not self.is_shared:
             text = f"Can't move the storage of {vm.name} to a local disk because it's clustered."
             yield Problem("clustered", text, "Select a volume or a LUN, which other nodes can access as well.")
@@ -126,7 +129,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             text = f"{node_name(cluster, node)} is already involved in {most} storage migrations, its maximum."
             yield warning("will-wait", text, "This one starts when another one has ended.")
 
-    def _impossible(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    def _basic_refusals(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if not storage_migration_limit(cluster):
             text = f"Windows Server {cluster.profile.title} can't move the storage of a virtual machine."
             yield Problem("no-storage-migration", text, "Shut it down, export it, and import it in the new location.")
@@ -138,12 +141,12 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         if raw is not None:
             text = f"Can't move the storage of {vm.name} because {raw} is a pass-through disk."
             yield Problem("pass-through", text, "Remove the disk from the virtual machine first.")
-        yield from _shared_disks(cluster, vm)
+        yield from _shared_disk_problems(cluster, vm)
         if not vm.disks:
             yield Problem("no-disks", no_disks_text(cluster, vm))
-        yield from self._home(cluster, vm)
+        yield from self._location_problems(cluster, vm)
 
-    def _home(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    def _location_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         """Return the problems with the new location itself."""
         node = vm.owner if self.to is None else self.to
         if node not in cluster.nodes:
@@ -185,7 +188,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         """Return whether other nodes can access the new location as well."""
         return self.volume is not None or self.lun is not None
 
-    def _room(self, cluster: Cluster, going: Relocation) -> Iterator[Problem]:
+    def _space_problems(self, cluster: Cluster, going: Relocation) -> Iterator[Problem]:
         place = place_of(cluster, VirtualDisk("", 0, volume=self.volume, lun=self.lun))
         vm = cluster.vms[self.vm]
         arrives = self.volume not in (None, memory_file_volume(vm)) or self.lun not in (None, memory_file_lun(vm))
@@ -215,6 +218,12 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         if self.takes_vm(vm):
             yield from moving((vm,), (vm.owner,), (node,), is_live=vm.is_running)
 
+    def local_node(self, vm: VirtualMachine) -> NodeId | None:
+        """Return the node whose own disk gets the files. None: they go to shared storage."""
+        if self.is_shared:
+            return None
+        return vm.owner if self.to is None else self.to
+
     def powershell(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)
         if vm is None or not storage_migration_limit(cluster):
@@ -222,7 +231,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         if self.lun is not None:  # the lab doesn't know the drive letter of a LUN
             there = lun_name(cluster, self.lun)
             return comment(f"In Failover Cluster Manager, add {there} to {vm.role_name} and move its storage there.")
-        local = None if self.is_shared else vm.owner if self.to is None else self.to
+        local = self.local_node(vm)
         known = self.volume is None or self.volume in cluster.volumes
         path = quoted(_free_folder(cluster, vm, self, local) if known else "PATH")
         if self.to is None or not self.takes_vm(vm):
@@ -242,7 +251,9 @@ class CancelStorageMigration(CancelRequest, frozen=True, tag="cancel-storage"):
 
     def title(self, cluster: Cluster) -> str:
         task = cluster.tasks.get(self.task)
-        return f"Cancel moving the storage of {vm_name(cluster, task.vm)}" if task else "Cancel a storage migration"
+        if task:
+            return f"Cancel moving the storage of {vm_name(cluster, task.vm)}"
+        return "Cancel a storage migration"
 
 
 def _way_to_run(cluster: Cluster, vm: VirtualMachine) -> str:
@@ -253,7 +264,9 @@ def _way_to_run(cluster: Cluster, vm: VirtualMachine) -> str:
         return "Restore its storage first."
     if is_lost_unnoticed(cluster, vm):
         return WAIT_FOR_ISOLATED_NODE
-    return "Resume it first." if vm.state is VmState.PAUSED else "Start it first."
+    if vm.state is VmState.PAUSED:
+        return "Resume it first."
+    return "Start it first."
 
 
 def _authentication(cluster: Cluster, vm: VirtualMachine) -> str:
@@ -268,12 +281,12 @@ def busy_nodes(cluster: Cluster, source: NodeId, target: NodeId) -> list[NodeId]
     most = storage_migration_limit(cluster)
 
     def running_on(node: NodeId) -> int:
-        return sum(one.kind is TaskKind.STORAGE_MIGRATION for one in cluster.running_tasks_on(node))
+        return sum(task.kind is TaskKind.STORAGE_MIGRATION for task in cluster.running_tasks_on(node))
 
     return [node for node in dict.fromkeys((source, target)) if running_on(node) >= most]
 
 
-def _shared_disks(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+def _shared_disk_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Check for virtual disks that several VMs share, as in guest clusters. These can't be moved."""
     alone = next((disk for disk in vm.disks if disk.shared and not others_with(cluster, disk, vm.id)), None)
     if alone is not None:
@@ -292,7 +305,7 @@ def _shared_disks(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
                     return
 
 
-def _beside_its_files(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+def _host_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
     """Return what prevents the VM itself from moving to the other node."""
     if vm.highly_available:
         text = f"Can't move {vm.name} with its storage because it's clustered."
@@ -324,10 +337,10 @@ def _free_folder(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage, local:
 
 def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Relocation:
     """Return each of the VM's files, including those of snapshots, with its new location."""
-    local = None if wish.is_shared else vm.owner if wish.to is None else wish.to
+    local = wish.local_node(vm)
     root = _free_folder(cluster, vm, wish, local)
     taken = _files_there(cluster, vm, wish, local)
-    files = {disk.key: disk for disk in (*vm.disks, *(one for held in vm.snapshots for one in held.disks))}
+    files = {disk.key: disk for disk in (*vm.disks, *(disk for held in vm.snapshots for disk in held.disks))}
     paths: dict[str, str] = {}
     for disk in files.values():
         path = _unique_path(root, disk.path.rpartition("\\")[2] or disk.name, taken)
@@ -348,7 +361,7 @@ def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Reloc
             )
             for key, disk in files.items()
         ),
-        sum(one.memory_bytes for one in vm.snapshots),
+        sum(snapshot.memory_bytes for snapshot in vm.snapshots),
     )
 
 
@@ -371,9 +384,9 @@ def _files_there(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage, local:
         others = cluster.vms_on_lun(wish.lun)
     else:
         others = cluster.vms_on(local) if local is not None else ()
-    machines = (cluster.vms[one] for one in others if one != vm.id)
-    found = {disk.path.lower() for one in machines for disk in one.disks}
-    return found | {path for node, path in cluster.detached_disks if node == local}
+    machines = (cluster.vms[other] for other in others if other != vm.id)
+    paths = {disk.path.lower() for machine in machines for disk in machine.disks}
+    return paths | {path for node, path in cluster.detached_disks if node == local}
 
 
 def _unique_path(root: str, name: str, taken: set[str]) -> str:

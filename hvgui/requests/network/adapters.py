@@ -97,18 +97,20 @@ class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
             return in_hyper_v_manager(cluster, self.vm, by_hand)
         which = _adapter_in_powershell(cluster, self.vm, self.adapter)
         connect = f"{which} | Connect-VMNetworkAdapter -SwitchName {quoted(self.switch)}" if self.switch else ""
-        return steps(
-            f"{which} | Disconnect-VMNetworkAdapter" if self.switch == "" else connect,
-            f"{which} | {vlan_in_powershell(self.vlan)}" if self.vlan is not None else "",
-            f"{which} | Set-VMNetworkAdapter -NotMonitoredInCluster {truth(not self.protected)}"
-            if self.protected is not None
-            else "",
-            f"{which} | {_KEEP_MAC if self.static_mac else _DYNAMIC_MAC}" if self.static_mac is not None else "",
-        )
+        commands = [f"{which} | Disconnect-VMNetworkAdapter" if self.switch == "" else connect]
+        if self.vlan is not None:
+            commands.append(f"{which} | {vlan_in_powershell(self.vlan)}")
+        if self.protected is not None:
+            commands.append(f"{which} | Set-VMNetworkAdapter -NotMonitoredInCluster {truth(not self.protected)}")
+        if self.static_mac is not None:
+            commands.append(f"{which} | {_KEEP_MAC if self.static_mac else _DYNAMIC_MAC}")
+        return steps(*commands)
 
     def _adapter(self, cluster: Cluster) -> NetworkAdapter | None:
         vm = cluster.vms.get(self.vm)
-        return vm.adapters[self.adapter] if vm is not None and 0 <= self.adapter < len(vm.adapters) else None
+        if vm is not None and 0 <= self.adapter < len(vm.adapters):
+            return vm.adapters[self.adapter]
+        return None
 
 
 class AddAdapter(FreeVmRequest, frozen=True, tag="add-adapter"):
@@ -135,15 +137,15 @@ class AddAdapter(FreeVmRequest, frozen=True, tag="add-adapter"):
             text = f"Can't add a legacy network adapter to {vm.name} because it's a generation 2 virtual machine."
             yield Problem("generation", text, "Add a network adapter that isn't legacy.")
             return
-        yield from _while_running(cluster, vm, "add a network adapter to")
-        yield from self._room(cluster, vm)
+        yield from _running_vm_problems(cluster, vm, "add a network adapter to")
+        yield from self._adapter_limit_problems(cluster, vm)
         if self.switch:
             yield from connection_problems(cluster, vm, self.switch)
         yield from vlan_problems(self.vlan)
 
-    def _room(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    def _adapter_limit_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         most = LEGACY_ADAPTERS if self.legacy else cluster.profile.limits.adapters_per_vm - LEGACY_ADAPTERS
-        there = sum(one.legacy == self.legacy for one in vm.adapters)
+        there = sum(adapter.legacy == self.legacy for adapter in vm.adapters)
         if _OLDER_MOST <= there < most and not has_version(cluster, vm, MANY_ADAPTERS_VERSION):
             what = f"more than {_OLDER_MOST} network adapters"
             yield older_version(cluster, vm, what, MANY_ADAPTERS_VERSION)
@@ -184,7 +186,7 @@ class RemoveAdapter(FreeVmRequest, frozen=True, tag="remove-adapter"):
         if not 0 <= self.adapter < len(vm.adapters):
             yield no_adapter(vm, self.adapter)
             return
-        yield from _while_running(cluster, vm, "remove a network adapter from")
+        yield from _running_vm_problems(cluster, vm, "remove a network adapter from")
 
     def powershell(self, cluster: Cluster) -> str:
         if not is_2012(cluster):
@@ -204,7 +206,7 @@ def changes_adapters_while_running(profile: Profile, vm: VirtualMachine) -> bool
     return vm.generation == 2 and profile.features.balancing
 
 
-def _while_running(cluster: Cluster, vm: VirtualMachine, what: str) -> Iterator[Problem]:
+def _running_vm_problems(cluster: Cluster, vm: VirtualMachine, what: str) -> Iterator[Problem]:
     if vm.state in _AT_REST or (vm.is_running and changes_adapters_while_running(cluster.profile, vm)):
         return
     text = f"Can't {what} {vm.name} because it is {vm_state_words(cluster, vm)}."
@@ -245,8 +247,10 @@ def vlan_problems(vlan: int) -> Iterator[Problem]:
 def _adapter_in_powershell(cluster: Cluster, vm: VmId, adapter: int) -> str:
     """Return the command that gets one adapter: by its name, or by its position if several adapters have that name."""
     machine = cluster.vms.get(vm)
-    found = f"{get_vm(cluster, vm)} | Get-VMNetworkAdapter"
-    return found if machine is None or len(machine.adapters) == 1 else f"{found} | Select-Object -Index {adapter}"
+    adapters = f"{get_vm(cluster, vm)} | Get-VMNetworkAdapter"
+    if machine is None or len(machine.adapters) == 1:
+        return adapters
+    return f"{adapters} | Select-Object -Index {adapter}"
 
 
 def vlan_in_powershell(vlan: int) -> str:

@@ -49,8 +49,8 @@ class SetNetworkRole(Request, frozen=True, tag="set-network-role"):
             return (Problem("no-such-network", f"{network_name(cluster, self.network)} wasn't found in this cluster."),)
         if network.role is self.role:
             return (Problem("so-already", f"{network.name} is already used for {ROLES[self.role]}."),)
-        others = (one for one in cluster.networks.values() if one.id != self.network)
-        if self.role is NetworkRole.NONE and all(one.role is NetworkRole.NONE for one in others):
+        others = (network for network in cluster.networks.values() if network.id != self.network)
+        if self.role is NetworkRole.NONE and all(other.role is NetworkRole.NONE for other in others):
             text = (
                 f"No other network allows cluster communication. Without {network.name}, the nodes can't communicate."
             )
@@ -83,7 +83,9 @@ class SetAddress(LinkRequest, frozen=True, tag="set-address"):
             for link in cluster.links.values()
             if self.address and link.address == self.address and link.node != self.node
         ]
-        return (warning("conflict", f"{same[0]} also has the address {self.address}."),) if same else ()
+        if same:
+            return (warning("conflict", f"{same[0]} also has the address {self.address}."),)
+        return ()
 
     def powershell(self, cluster: Cluster) -> str:
         text = f"On {node_name(cluster, self.node)}, give the adapter to {network_name(cluster, self.network)}"
@@ -164,7 +166,9 @@ class RestoreLink(LinkRequest, frozen=True, tag="restore-link"):
     cmdlet = "# On {node}, run Enable-NetAdapter or plug in the cable."
 
     def link_problems(self, cluster: Cluster, *, up: bool) -> tuple[Problem, ...]:
-        return (Problem("up-already", f"{capitalized(self.place(cluster))} is already up."),) if up else ()
+        if up:
+            return (Problem("up-already", f"{capitalized(self.place(cluster))} is already up."),)
+        return ()
 
 
 class SetLinkSpeed(LinkRequest, frozen=True, tag="set-link-speed"):
@@ -180,7 +184,9 @@ class SetLinkSpeed(LinkRequest, frozen=True, tag="set-link-speed"):
     def link_problems(self, cluster: Cluster, *, up: bool) -> tuple[Problem, ...]:
         if not 1_000 <= self.bytes_per_second <= 1e12:
             return (Problem("speed", "The speed of a link must be between 8 kbit/s and 8,000 Gbit/s."),)
-        return () if up else (warning("cut", f"The new speed takes effect when {self.place(cluster)} is restored."),)
+        if up:
+            return ()
+        return (warning("cut", f"The new speed takes effect when {self.place(cluster)} is restored."),)
 
 
 def network_name(cluster: Cluster, network: NetworkId | None) -> str:
@@ -195,7 +201,7 @@ def network_name(cluster: Cluster, network: NetworkId | None) -> str:
 def networks_meant(cluster: Cluster, network: NetworkId | None) -> tuple[Network, ...]:
     """Return the network. None stands for all networks with cluster traffic."""
     if network is None:
-        return tuple(one for one in cluster.networks.values() if one.role is not NetworkRole.NONE)
+        return tuple(network for network in cluster.networks.values() if network.role is not NetworkRole.NONE)
     return (cluster.networks[network],) if network in cluster.networks else ()
 
 
@@ -267,7 +273,7 @@ class HealNetwork(Request, frozen=True, tag="heal-network"):
         meant = networks_meant(cluster, self.network)
         if not meant:
             return (Problem("no-such-network", f"{network_name(cluster, self.network)} wasn't found in this cluster."),)
-        if not any(one.partition or one.is_reported_partitioned for one in meant):
+        if not any(network.partition or network.is_reported_partitioned for network in meant):
             return (Problem("whole", f"There is no partition in {network_name(cluster, self.network)}."),)
         return ()
 

@@ -56,12 +56,12 @@ class AddSwitch(Request, frozen=True, tag="add-switch"):
         return f"Add the virtual switch {self.name[:LONGEST_SWITCH_NAME]}{_to(cluster, self.nodes)}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        found = (*_node_problems(cluster, self.nodes), *_name_problems(self.name))
-        if found:
-            return found
+        problems = (*_node_problems(cluster, self.nodes), *_name_problems(self.name))
+        if problems:
+            return problems
         made = self.made(cluster)
-        found = tuple(_shape_problems(cluster, made))
-        return found or (*self._same_name(cluster), *_adapter_problems(cluster, made, self._on(cluster)))
+        problems = tuple(_shape_problems(cluster, made))
+        return problems or (*self._same_name(cluster), *_adapter_problems(cluster, made, self._on(cluster)))
 
     def _on(self, cluster: Cluster) -> tuple[NodeId, ...]:
         return self.nodes or tuple(cluster.nodes)
@@ -90,7 +90,8 @@ class AddSwitch(Request, frozen=True, tag="add-switch"):
             yield Problem("name-taken", text, "Enter another name, or use the same settings.")
 
     def powershell(self, cluster: Cluster) -> str:
-        make, nodes = f"New-VMSwitch -Name {quoted(self.name)}", self._on(cluster)
+        make = f"New-VMSwitch -Name {quoted(self.name)}"
+        nodes = self._on(cluster)
         if not is_2012(cluster):
             step = f"add the virtual network {self.name} ({_kind_text(cluster, self.made(cluster))})"
             return _in_network_manager(cluster, nodes, step)
@@ -129,13 +130,13 @@ class SetSwitch(Request, frozen=True, tag="set-switch"):
         if before is None:
             return (_no_switch(self.switch),)
         made = self.made(before)
-        found = [*_name_problems(made.name)]
+        problems = [*_name_problems(made.name)]
         if made.name != before.name and switch_named(cluster, made.name) is not None:
             text = f"A virtual switch named {made.name} already exists in this cluster."
-            found.append(Problem("name-taken", text, "Enter another name."))
-        found.extend(_shape_problems(cluster, made))
-        if found:
-            return tuple(found)
+            problems.append(Problem("name-taken", text, "Enter another name."))
+        problems.extend(_shape_problems(cluster, made))
+        if problems:
+            return tuple(problems)
         nodes = [node for node in cluster.nodes if before.is_on(node)]
         return (*_adapter_problems(cluster, made, nodes, besides=before.name), *self._inside(cluster, before, made))
 
@@ -145,7 +146,9 @@ class SetSwitch(Request, frozen=True, tag="set-switch"):
         changed = replace(before, **{field: value for field, value in wanted.items() if value is not None})
         if changed.kind is not SwitchKind.EXTERNAL:
             return replace(changed, network=None, team=self.team or (), host_vlan=self.host_vlan or 0)
-        return changed if self.network is None else replace(changed, network=self.network)
+        if self.network is None:
+            return changed
+        return replace(changed, network=self.network)
 
     def _inside(self, cluster: Cluster, before: VirtualSwitch, made: VirtualSwitch) -> Iterator[Problem]:
         """Warn of VMs that would be disconnected from their clients."""
@@ -158,27 +161,29 @@ class SetSwitch(Request, frozen=True, tag="set-switch"):
         before = switch_named(cluster, self.switch)
         if before is None:
             return comment(f"There is no virtual switch {self.switch}.")
-        made, nodes = self.made(before), [node for node in cluster.nodes if before.is_on(node)]
+        made = self.made(before)
+        nodes = [node for node in cluster.nodes if before.is_on(node)]
         if not is_2012(cluster):
             words = f"change the virtual network {self.switch} to {made.name} ({_kind_text(cluster, made)})"
             return _in_network_manager(cluster, nodes, words)
-        found, switch = list[str](), get_switch(self.switch, "$node")
+        commands = list[str]()
+        switch = get_switch(self.switch, "$node")
         if made.kind is not before.kind and made.kind is not SwitchKind.EXTERNAL:
-            found.append(
+            commands.append(
                 _on_each(cluster, nodes, f"{switch} | Set-VMSwitch -SwitchType {made.kind.value.capitalize()}")
             )
         elif (made.network, made.team) != (before.network, before.team):
-            found.append(_rebound(cluster, before, made, nodes))
+            commands.append(_rebound(cluster, before, made, nodes))
         if made.kind is SwitchKind.EXTERNAL and (made.host_shares, made.kind) != (before.host_shares, before.kind):
             sharing = f"Set-VMSwitch -AllowManagementOS {truth(made.host_shares)}"
-            found.append(_on_each(cluster, nodes, f"{switch} | {sharing}"))
+            commands.append(_on_each(cluster, nodes, f"{switch} | {sharing}"))
         # An adapter that the host gets only now has no VLAN yet.
         present_vlan = before.host_vlan if has_host_adapter(before) else 0
         if made.host_vlan != present_vlan and has_host_adapter(made):
-            found.append(_host_vlan(cluster, self.switch, made.host_vlan, nodes))
+            commands.append(_host_vlan(cluster, self.switch, made.host_vlan, nodes))
         if made.name != before.name:
-            found.append(_on_each(cluster, nodes, f"{switch} | Rename-VMSwitch -NewName {quoted(made.name)}"))
-        return steps(*found) or NOTHING
+            commands.append(_on_each(cluster, nodes, f"{switch} | Rename-VMSwitch -NewName {quoted(made.name)}"))
+        return steps(*commands) or NOTHING
 
 
 class RemoveSwitch(Request, frozen=True, tag="remove-switch"):
@@ -194,9 +199,9 @@ class RemoveSwitch(Request, frozen=True, tag="remove-switch"):
         return f"Delete the virtual switch {name}{where}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        found = _node_problems(cluster, self.nodes)
-        if found:
-            return found
+        problems = _node_problems(cluster, self.nodes)
+        if problems:
+            return problems
         before = switch_named(cluster, self.switch)
         if before is None:
             return (_no_switch(self.switch),)
@@ -204,9 +209,9 @@ class RemoveSwitch(Request, frozen=True, tag="remove-switch"):
         if lacking:
             text = f"{node_names(cluster, lacking)} has no virtual switch named {self.switch}."
             return (Problem("no-switch", text, "Select nodes that have this switch."),)
-        return tuple(self._users(cluster))
+        return tuple(self._user_problems(cluster))
 
-    def _users(self, cluster: Cluster) -> Iterator[Problem]:
+    def _user_problems(self, cluster: Cluster) -> Iterator[Problem]:
         """Return the problem that running VMs use the switch, because Hyper-V keeps it then."""
         nodes = set(self.nodes or cluster.nodes)
         coming = {task.vm for node in nodes for task in cluster.tasks_on(node)}
@@ -238,7 +243,9 @@ def _no_switch(name: str) -> Problem:
 
 def _node_problems(cluster: Cluster, nodes: Sequence[NodeId]) -> tuple[Problem, ...]:
     unknown = [node for node in nodes if node not in cluster.nodes]
-    return (Problem("no-such-node", f"Node {unknown[0]} wasn't found in this cluster."),) if unknown else ()
+    if unknown:
+        return (Problem("no-such-node", f"Node {unknown[0]} wasn't found in this cluster."),)
+    return ()
 
 
 def _name_problems(name: str) -> Iterator[Problem]:
@@ -279,7 +286,7 @@ def _adapter_problems(
     """Check that no other switch uses the same physical adapter."""
     if made.network is None:
         return
-    others = (one for one in every_switch(cluster) if one.network == made.network)
+    others = (other for other in every_switch(cluster) if other.network == made.network)
     for other in others:
         taken = [node for node in nodes if other.is_on(node)]
         if taken and other.name not in (made.name, besides):
@@ -311,7 +318,9 @@ def _with_adapters(cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[Node
     groups: dict[str, list[NodeId]] = {}
     for node in nodes:
         groups.setdefault(quoted_list(switch.team or _real_adapter(cluster, switch, node)), []).append(node)
-    found = [asked("NetAdapter", f"The name of the physical network adapter for {switch.name}") if "" in groups else ""]
+    commands = [
+        asked("NetAdapter", f"The name of the physical network adapter for {switch.name}") if "" in groups else ""
+    ]
     for names, some in groups.items():
         wanted = f"@({names or '$NetAdapter'})"
         physical = "Where-Object { $wanted -contains $_.Name -or $wanted -contains $_.InterfaceDescription }"
@@ -320,8 +329,8 @@ def _with_adapters(cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[Node
         )
         lacking = 'if ($adapters.Count -ne $wanted.Count) { throw "$node lacks a physical adapter of: $wanted" }'
         single = "" if len(switch.team) > 1 else "$adapters = $adapters[0]"
-        found += [f"$wanted = {wanted}", _on_each(cluster, some, lookup, lacking, single, command)]
-    return steps(*found)
+        commands += [f"$wanted = {wanted}", _on_each(cluster, some, lookup, lacking, single, command)]
+    return steps(*commands)
 
 
 def _real_adapter(cluster: Cluster, switch: VirtualSwitch, node: NodeId) -> tuple[str, ...]:
@@ -374,4 +383,6 @@ def _to(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
 
 def _kind_text(cluster: Cluster, switch: VirtualSwitch) -> str:
     network = None if switch.network is None else cluster.networks.get(switch.network)
-    return label(switch.kind) if network is None else f"{label(switch.kind)}, on {network.name}"
+    if network is None:
+        return label(switch.kind)
+    return f"{label(switch.kind)}, on {network.name}"

@@ -31,7 +31,8 @@ class CorrectNodeMemory(NodeRequest, frozen=True, tag="correct-node-memory"):
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         del state
-        before, most = cluster.nodes[self.node], cluster.profile.limits.host_memory_bytes
+        before = cluster.nodes[self.node]
+        most = cluster.profile.limits.host_memory_bytes
         if self.memory_bytes and not MIN_NODE_BYTES <= self.memory_bytes <= most:
             text = (
                 f"The memory of {before.name} must be between {format_bytes(MIN_NODE_BYTES)} and {format_bytes(most)}."
@@ -39,7 +40,8 @@ class CorrectNodeMemory(NodeRequest, frozen=True, tag="correct-node-memory"):
             return (Problem("memory", text),)
         node = with_node_memory(before, self.memory_bytes, self.reserve_bytes)
         if (self.reserve_bytes and self.reserve_bytes < MIN_RESERVE_BYTES) or node.memory_for_vms_bytes <= 0:
-            least, whole = format_bytes(MIN_RESERVE_BYTES), format_bytes(node.memory_bytes)
+            least = format_bytes(MIN_RESERVE_BYTES)
+            whole = format_bytes(node.memory_bytes)
             return (Problem("reserve", f"The reserve of {node.name} must be at least {least}, and less than {whole}."),)
         used = cluster.assigned_bytes_on(node.id)
         used += sum(task.reserved_bytes for task in cluster.tasks.values() if task.target == node.id)
@@ -75,11 +77,12 @@ class CorrectNodeProcessors(NodeRequest, frozen=True, tag="correct-node-processo
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         del state
-        found = tuple(problem for problem in self._replacing.check(cluster) if problem.code not in _OF_REPLACING)
-        return found or tuple(self._too_few(cluster, cluster.nodes[self.node]))
+        problems = tuple(problem for problem in self._replacing.check(cluster) if problem.code not in _OF_REPLACING)
+        return problems or tuple(self._processor_count_problems(cluster, cluster.nodes[self.node]))
 
-    def _too_few(self, cluster: Cluster, node: Node) -> Iterator[Problem]:
-        logical, there = self.processor(node).logical, (cluster.vms[vm] for vm in cluster.vms_on(node.id))
+    def _processor_count_problems(self, cluster: Cluster, node: Node) -> Iterator[Problem]:
+        logical = self.processor(node).logical
+        there = (cluster.vms[vm] for vm in cluster.vms_on(node.id))
         if large := [vm.id for vm in there if vm.state.holds_memory and vm.vcpus > logical]:
             text = f"{node.name} can't have only {logical} logical processors while it runs {vm_names(cluster, large)}."
             yield Problem("too-few-processors", text, "Use more sockets or a larger model.")

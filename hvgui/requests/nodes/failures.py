@@ -122,11 +122,11 @@ class CrashClusterService(NodeRequest, frozen=True, tag="crash-cluster-service")
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         node = cluster.nodes[self.node]
         if node.is_up:
-            return tuple(self._effects(cluster))
+            return tuple(self._vm_warnings(cluster))
         text = f"The Cluster service isn't running on {node.name} because the node is {label(state)}."
         return (Problem("not-up", text, "Bring the node up first."),)
 
-    def _effects(self, cluster: Cluster) -> Iterator[Problem]:
+    def _vm_warnings(self, cluster: Cluster) -> Iterator[Problem]:
         """Describe what happens to its clustered VMs in the meantime."""
         there = [cluster.vms[vm] for vm in sorted(cluster.vms_on(self.node))]
         vms = [vm for vm in there if vm.highly_available and vm.state is VmState.RUNNING]
@@ -274,7 +274,7 @@ class MisconfigureNode(NodeRequest, frozen=True, tag="misconfigure-node"):
     wrong: Misconfiguration
 
     def title(self, cluster: Cluster) -> str:
-        return _said(cluster, self, WORDS[self.wrong].harm)
+        return _filled_in(cluster, self, WORDS[self.wrong].harm)
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         del state
@@ -298,7 +298,7 @@ class MisconfigureNode(NodeRequest, frozen=True, tag="misconfigure-node"):
 
     def event(self, cluster: Cluster) -> str:
         """Return the text of the event, without its final period."""
-        return _said(cluster, self, WORDS[self.wrong].wrong)
+        return _filled_in(cluster, self, WORDS[self.wrong].wrong)
 
     def changed(self, cluster: Cluster) -> Node:
         """Return the node's record with the misconfiguration."""
@@ -314,7 +314,7 @@ class SetNodeRight(NodeRequest, frozen=True, tag="set-node-right"):
     wrong: Misconfiguration
 
     def title(self, cluster: Cluster) -> str:
-        return _said(cluster, self, WORDS[self.wrong].mend)
+        return _filled_in(cluster, self, WORDS[self.wrong].mend)
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         del state
@@ -327,7 +327,7 @@ class SetNodeRight(NodeRequest, frozen=True, tag="set-node-right"):
 
     def event(self, cluster: Cluster) -> str:
         """Return the text of the event, without its final period."""
-        return _said(cluster, self, WORDS[self.wrong].right)
+        return _filled_in(cluster, self, WORDS[self.wrong].right)
 
     def changed(self, cluster: Cluster) -> Node:
         """Return the node's record without the misconfiguration."""
@@ -340,15 +340,15 @@ class SetNodeRight(NodeRequest, frozen=True, tag="set-node-right"):
 def _cmdlet(cluster: Cluster, request: MisconfigureNode | SetNodeRight, words: str) -> str:
     if request.wrong is Misconfiguration.MIGRATION_NETWORK and not is_2012(cluster):
         return comment(f"Hosts of Windows Server {cluster.profile.title} have no networks for live migration.")
-    return _said(cluster, request, words, quote=True)
+    return _filled_in(cluster, request, words, quote=True)
 
 
-def _said(cluster: Cluster, request: MisconfigureNode | SetNodeRight, words: str, *, quote: bool = False) -> str:
+def _filled_in(cluster: Cluster, request: MisconfigureNode | SetNodeRight, words: str, *, quote: bool = False) -> str:
     node = cluster.nodes.get(request.node)
     name = node_name(cluster, request.node)
     domain = domain_of(cluster, node) if node is not None else ""
     when = " after its next start" if node is not None and (node.has_power or node.is_starting) else ""
     is_cmdlet = quote and not words.startswith("#")
     name, domain = (quoted(name), quoted(domain)) if is_cmdlet else (name, domain)
-    said = words.format(node=name, domain=domain or "of the cluster", when=when)
-    return comment(said.removeprefix("# ")) if quote and not is_cmdlet else said
+    text = words.format(node=name, domain=domain or "of the cluster", when=when)
+    return comment(text.removeprefix("# ")) if quote and not is_cmdlet else text

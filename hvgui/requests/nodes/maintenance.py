@@ -17,6 +17,7 @@ from hvgui.cluster.rules.effects import (
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, runs_version, version_of
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.requests.checks.drain_checks import bound_vms, is_saved_by_drains, pool_problems, saved_problems, still_there
 from hvgui.requests.checks.host_rules import restarts_to_move
@@ -129,7 +130,8 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
 
     def batches(self, cluster: Cluster) -> tuple[tuple[NodeId, ...], ...]:
         """Return the groups of nodes that are updated together, in their order."""
-        nodes, size = self.meant(cluster), max(1, self.at_once)
+        nodes = self.meant(cluster)
+        size = max(1, self.at_once)
         return tuple(nodes[first : first + size] for first in range(0, len(nodes), size))
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
@@ -174,34 +176,37 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
     def _node_problems(self, cluster: Cluster) -> Iterator[Problem]:
         yield from self._pool_problems(cluster)
         for number, node in enumerate(self.meant(cluster)):
-            found = tuple(
-                one
-                for one in DrainNode(node).node_problems(cluster, cluster.nodes[node].state)
-                if one.code not in _OF_POOL
+            problems = tuple(
+                problem
+                for problem in DrainNode(node).node_problems(cluster, cluster.nodes[node].state)
+                if problem.code not in _OF_POOL
             )
-            yield from (one for one in blockers(found) if one.code != "no-other" or not number)
-            yield from (self._as_planned(problem) for problem in found if problem.code in _PER_NODE)
-        yield from islice((one for batch in self.batches(cluster) for one in together_problems(cluster, batch)), 1)
+            yield from (problem for problem in blockers(problems) if problem.code != "no-other" or not number)
+            yield from (self._cannot_leave_problem(problem) for problem in problems if problem.code in _PER_NODE)
+        yield from islice(
+            (problem for batch in self.batches(cluster) for problem in together_problems(cluster, batch)), 1
+        )
         if interrupted := interruptions(cluster, self.meant(cluster), self.protected, restarts=self.restarts):
             yield warning("protected", interruption_text(cluster, interrupted), "Maintenance stops before that.")
         yield from emptying_problems(cluster, self.meant(cluster))
         yield from saved_problems(cluster, self._saved(cluster))
-        yield from self._room(cluster)
+        yield from self._room_problems(cluster)
         yield from pool_problems(cluster)
         if self.restarts:
-            yield from islice((one for batch in self.batches(cluster) for one in restart_problems(cluster, batch)), 1)
+            yield from islice(
+                (problem for batch in self.batches(cluster) for problem in restart_problems(cluster, batch)), 1
+            )
             if self.longest_restart_seconds > self.restart_limit_seconds:
-                takes, limit = format_seconds(self.longest_restart_seconds), format_seconds(self.restart_limit_seconds)
+                takes = format_seconds(self.longest_restart_seconds)
+                limit = format_seconds(self.restart_limit_seconds)
                 text = f"A restart takes up to {takes}, but maintenance stops if a node isn't back after {limit}."
                 yield warning("restart-timeout", text, "Raise the time limit.")
             apart = [vm.id for vm in cluster.vms.values() if not vm.highly_available and vm.state.holds_memory]
             apart = [vm for vm in apart if cluster.vms[vm].owner in self.meant(cluster)]
             if apart:
-                one = len(apart) == 1
-                text = f"{vm_names(cluster, apart)} {'is' if one else 'are'}n't clustered."
-                then = (
-                    f"{'It is' if one else 'They are'} stopped while the node restarts, and started again afterwards."
-                )
+                text = f"{vm_names(cluster, apart)} {plural(len(apart), 'is', 'are')}n't clustered."
+                they_are = plural(len(apart), "It is", "They are")
+                then = f"{they_are} stopped while the node restarts, and started again afterwards."
                 yield warning("not-clustered", f"{text} {then}")
 
     def _pool_problems(self, cluster: Cluster) -> Iterator[Problem]:
@@ -213,7 +218,7 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
             yield warning(unhealthy[0].code, unhealthy[0].message, "Maintenance waits for the repair.")
         yield from turn_problems(cluster, self.meant(cluster), restarts=self.restarts)
 
-    def _as_planned(self, problem: Problem) -> Problem:
+    def _cannot_leave_problem(self, problem: Problem) -> Problem:
         """Return a warning of a drain, with what the plan does about VMs that can't leave."""
         if problem.code != "cannot-leave" or self.unmovable is Unmovable.STOP_PLAN:
             return problem
@@ -226,21 +231,21 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
 
     def _saved(self, cluster: Cluster) -> list[VmId]:
         """Return the VMs whose clients lose their connections because a drain saves them."""
-        found: list[VmId] = []
+        saved: list[VmId] = []
         for node in self.meant(cluster):
             vms = [vm.id for vm in still_there(cluster, node) if is_saved_by_drains(cluster, vm)]
             stays = bound_vms(cluster, node) if vms else {}
-            found += [vm for vm in vms if vm not in stays]
-        return found
+            saved += [vm for vm in vms if vm not in stays]
+        return saved
 
-    def _room(self, cluster: Cluster) -> Iterator[Problem]:
+    def _room_problems(self, cluster: Cluster) -> Iterator[Problem]:
         """Check that the other nodes have enough memory for the VMs of a node. Nodes that were updated before it can
         host VMs again by then."""
-        free = {node: max(0, cluster.free_bytes_on(node)) for node, one in cluster.nodes.items() if one.takes_vms}
+        free = {node: max(0, cluster.free_bytes_on(node)) for node, record in cluster.nodes.items() if record.takes_vms}
         for batch in self.batches(cluster):
             vms = (cluster.vms[vm] for node in batch for vm in cluster.vms_on(node))
             wanted = sum(vm.assigned_bytes for vm in vms if vm.highly_available)
-            there = sum(size for one, size in free.items() if one not in batch)
+            there = sum(size for node, size in free.items() if node not in batch)
             if wanted > there:
                 text = (
                     f"{batch_names(cluster, batch)} {'has' if len(batch) == 1 else 'have'} virtual machines with "
@@ -285,7 +290,7 @@ class _Loop:
             head = f"foreach ($node in {', '.join(names)}) {{"
         else:
             # A leading comma keeps a single batch from being taken for the list of batches.
-            head = f"foreach ($batch in {',' * (len(names) == 1)}{', '.join(f'@({one})' for one in names)}) {{"
+            head = f"foreach ($batch in {',' * (len(names) == 1)}{', '.join(f'@({name})' for name in names)}) {{"
         tables = (name for name, is_used in (("resources", self._moves_back), ("stopped", self._stops)) if is_used)
         body = (*self._drain(), *self._work(), *self._resume())
         return steps(*(f"${name} = @{{}}" for name in tables), head, *indented(*body), "}")
@@ -324,11 +329,14 @@ class _Loop:
     def _guard(self) -> Iterator[str]:
         """Stop at a node whose turn would interrupt a VM that must not be interrupted."""
         plan, cluster = self._plan, self._cluster
-        for node in plan.meant(cluster) if plan.protected else ():
-            if node in cluster.nodes and (
-                found := interruptions(cluster, (node,), plan.protected, restarts=plan.restarts)
-            ):
-                yield stop_if(f"$node -eq {quoted(node_name(cluster, node))}", interruption_text(cluster, found))
+        if plan.protected:
+            for node in plan.meant(cluster):
+                if node in cluster.nodes and (
+                    interrupted := interruptions(cluster, (node,), plan.protected, restarts=plan.restarts)
+                ):
+                    yield stop_if(
+                        f"$node -eq {quoted(node_name(cluster, node))}", interruption_text(cluster, interrupted)
+                    )
 
     def _stop_unmovable(self) -> Iterator[str]:
         yield f"$stopped[$node] = @({_NODE} | {VM_RESOURCES} | Where-Object {{ $_.State -eq 'Online' }})"
@@ -349,7 +357,8 @@ class _Loop:
             yield f"{vms} | ForEach-Object {{ {'Save-VM -VM $_' if saves else 'Stop-VM -VM $_ -Force'} }}"
 
     def _work(self) -> Iterator[str]:
-        plan, nodes = self._plan, "$batch" if self._is_batched else "$node"
+        plan = self._plan
+        nodes = "$batch" if self._is_batched else "$node"
         yield from self._storage_mode("Enable")
         if plan.install_seconds and plan.restarts:
             yield f'Read-Host -Prompt "Install the updates on {nodes}, then press Enter"'
@@ -455,14 +464,19 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
         return tuple(node.id for node in cluster.nodes.values() if node.is_up and not has_next(cluster, node.id))
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        found, release = self._found_at_once(cluster), _next(cluster)
-        if release is None or blockers(found):
-            return found
+        problems = self._found_at_once(cluster)
+        release = _next(cluster)
+        if release is None or blockers(problems):
+            return problems
         text = (
             f"Until all nodes run Windows Server {release.name} and the functional level is updated, new virtual "
             "machines keep the old configuration version. Don't create or resize volumes meanwhile."
         )
-        return (*found, *self._too_old(cluster, release), warning("mixed-mode", text, "Finish within four weeks."))
+        return (
+            *problems,
+            *self._old_version_problems(cluster, release),
+            warning("mixed-mode", text, "Finish within four weeks."),
+        )
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         """See Request.refusals. It doesn't look at every VM."""
@@ -472,7 +486,7 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
         """Return the problems except for warnings about the upgrade itself."""
         release = _next(cluster)
         if release is None or not capabilities(cluster.profile).features.rolling_upgrade:
-            return (_no_next(cluster, "no-upgrade"),)
+            return (_no_next_release_problem(cluster, "no-upgrade"),)
         if self.failback:
             text = "Roles can't fail back after an upgrade, because each node is evicted and added again."
             return (Problem("no-failback", text, "Turn off failback, and balance the load afterwards."),)
@@ -488,9 +502,9 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
         if not self.meant(cluster):
             text = f"All nodes already run Windows Server {release.name}."
             return (Problem("upgraded", text, "Update the functional level."),)
-        return (*self._unable(cluster, release), *super().check(cluster))
+        return (*self._unsupported_problems(cluster, release), *super().check(cluster))
 
-    def _unable(self, cluster: Cluster, release: Profile) -> Iterator[Problem]:
+    def _unsupported_problems(self, cluster: Cluster, release: Profile) -> Iterator[Problem]:
         """Check that the release can run VMs on the processors of the nodes."""
         nodes = [node for node in self.meant(cluster) if node in cluster.nodes]
         lacking = [node for node in nodes if needs_slat(release) and not cluster.nodes[node].processor.slat]
@@ -499,7 +513,7 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
             text = f"Windows Server {release.name} can't run virtual machines on {names} because the processors lack"
             yield Problem("no-slat", f"{text} second level address translation.", "Replace the processors first.")
 
-    def _too_old(self, cluster: Cluster, release: Profile) -> Iterator[Problem]:
+    def _old_version_problems(self, cluster: Cluster, release: Profile) -> Iterator[Problem]:
         """Warn of VMs that the release doesn't run: they would keep the last nodes from being upgraded."""
         nodes = self.meant(cluster)
         vms = (vm for vm in cluster.vms.values() if vm.highly_available or vm.owner in nodes)
@@ -509,33 +523,33 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
                 f"Windows Server {release.name} can't run {vm_names(cluster, old)}, because it supports configuration"
             )
             text = f"{text} versions from {release.oldest_vm_version:.1f} on."
-            one = "Shut it down and update its configuration version before the last node is upgraded."
+            remedy_for_one = "Shut it down and update its configuration version before the last node is upgraded."
             several = "Shut them down and update their configuration versions before the last node is upgraded."
-            yield warning("old-vm-version", text, one if len(old) == 1 else several)
+            yield warning("old-vm-version", text, remedy_for_one if len(old) == 1 else several)
 
     def powershell(self, cluster: Cluster) -> str:
         if _next(cluster) is None:
             return comment(f"Windows Server {cluster.profile.title} doesn't support rolling upgrades.")
-        found: list[str] = []
+        commands: list[str] = []
         for batch in self.batches(cluster):
             known = [node for node in batch if node in cluster.nodes]
             if interrupted := interruptions(cluster, known, self.protected):
                 # The plan ends here, and lines after a `throw` would still run if they were pasted one by one.
-                return steps(*found, f"throw {quoted(interruption_text(cluster, interrupted))}")
-            found += (on_node(cluster, "Suspend-ClusterNode", node) for node in batch if len(batch) > 1)
+                return steps(*commands, f"throw {quoted(interruption_text(cluster, interrupted))}")
+            commands += (on_node(cluster, "Suspend-ClusterNode", node) for node in batch if len(batch) > 1)
             resting = self._resting(cluster, batch)
-            found += (self._stop(cluster, vm) for vm in resting)
-            found += (on_node(cluster, "Suspend-ClusterNode", node, "-Drain -Wait") for node in batch)
+            commands += (self._stop(cluster, vm) for vm in resting)
+            commands += (on_node(cluster, "Suspend-ClusterNode", node, "-Drain -Wait") for node in batch)
             with_drives = [quoted(node_name(cluster, node)) for node in batch if node in cluster.pool.nodes]
-            found += (_start_storage_mode(cluster, name) for name in with_drives)
+            commands += (_start_storage_mode(cluster, name) for name in with_drives)
             # Each step is taken for all nodes of the batch before the next one.
-            found += (
+            commands += (
                 line for step in zip(*(installation_of(cluster, node) for node in batch), strict=True) for line in step
             )
-            found += (on_drives(cluster, "Disable-StorageMaintenanceMode", name) for name in with_drives)
-            found += (on_role(cluster, vm, "Start-ClusterGroup") for vm in resting)
-            found += (_wait_for_repair(name) for name in with_drives)
-        return steps(*found) or comment(f"All nodes already run {name_of_next(cluster)}.")
+            commands += (on_drives(cluster, "Disable-StorageMaintenanceMode", name) for name in with_drives)
+            commands += (on_role(cluster, vm, "Start-ClusterGroup") for vm in resting)
+            commands += (_wait_for_repair(name) for name in with_drives)
+        return steps(*commands) or comment(f"All nodes already run {name_of_next(cluster)}.")
 
     def _resting(self, cluster: Cluster, batch: Iterable[NodeId]) -> list[VmId]:
         """Return the VMs that the plan stops because no other node can host them."""
@@ -558,7 +572,7 @@ class UpdateFunctionalLevel(Request, frozen=True, tag="update-functional-level")
     def _problems(self, cluster: Cluster) -> Iterator[Problem]:
         release = _next(cluster)
         if release is None:
-            yield _no_next(cluster, "newest-level")
+            yield _no_next_release_problem(cluster, "newest-level")
             return
         old = [node for node in members(cluster) if not has_next(cluster, node)]
         if old:
@@ -588,12 +602,15 @@ class UpdateFunctionalLevel(Request, frozen=True, tag="update-functional-level")
 def name_of_next(cluster: Cluster) -> str:
     """Return the name of the next release."""
     release = _next(cluster)
-    return "the next release" if release is None else f"Windows Server {release.name}"
+    if release is None:
+        return "the next release"
+    return f"Windows Server {release.name}"
 
 
 def installation_of(cluster: Cluster, node: NodeId) -> tuple[str, ...]:
     """Return the PowerShell that upgrades a drained node. The installation is a manual step."""
-    name, release = node_name(cluster, node), name_of_next(cluster)
+    name = node_name(cluster, node)
+    release = name_of_next(cluster)
     text = f"Install {release} on {name}, with the domain, the roles and the virtual switches that it had."
     if node in cluster.pool.nodes:
         text += " Format only its system drive: the other drives have the data of the pool."
@@ -604,7 +621,7 @@ def installation_of(cluster: Cluster, node: NodeId) -> tuple[str, ...]:
     )
 
 
-def _no_next(cluster: Cluster, code: str) -> Problem:
+def _no_next_release_problem(cluster: Cluster, code: str) -> Problem:
     """The problem that a cluster has no next release: there is none yet, or it's too old for rolling upgrades."""
     name = f"Windows Server {cluster.profile.title}"
     if capabilities(cluster.profile).functional_level and _next(cluster) is None:

@@ -156,12 +156,12 @@ class EvictNode(NodeRequest, frozen=True, tag="evict-node"):
         if len(members(cluster)) < 2:
             text = f"Can't evict {node.name} because it is the only node of {cluster.name}."
             return (Problem("last-node", text, "Add another node first."),)
-        if not [one for one in quorum_status(cluster).active if one != self.node]:
+        if not [other for other in quorum_status(cluster).active if other != self.node]:
             text = f"Can't evict {node.name} because no other node of {cluster.name} is up."
             return (Problem("no-quorum", text, "Bring another node up first."),)
-        return (*self._bound(cluster), *eviction_warnings(cluster, self.node))
+        return (*self._bound_vm_problems(cluster), *eviction_warnings(cluster, self.node))
 
-    def _bound(self, cluster: Cluster) -> Iterator[Problem]:
+    def _bound_vm_problems(self, cluster: Cluster) -> Iterator[Problem]:
         name = node_name(cluster, self.node)
         busy = [
             vm
@@ -207,10 +207,10 @@ class AddNode(NodeRequest, frozen=True, tag="add-node"):
         if len(members(cluster)) >= most:
             text = f"{cluster.name} already has {most} nodes, the maximum on Windows Server {cluster.profile.title}."
             return (Problem("too-many-nodes", text, "Evict a node first."),)
-        found = (
+        problems = (
             _domain_problems(cluster, node) or _release_problems(cluster, node) or addition_problems(cluster, node.id)
         )
-        return found or tuple(_hardware_problems(cluster, node))
+        return problems or tuple(_hardware_problems(cluster, node))
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Without -NoStorage, every disk that the nodes share would be added, too."""
@@ -219,7 +219,7 @@ class AddNode(NodeRequest, frozen=True, tag="add-node"):
 
 def _domain_problems(cluster: Cluster, node: Node) -> tuple[Problem, ...]:
     """Check that the server is in the same domain as all nodes of the cluster."""
-    if not node.domain and any(cluster.nodes[one].domain for one in members(cluster)):
+    if not node.domain and any(cluster.nodes[member].domain for member in members(cluster)):
         text = f"{node.name} isn't joined to a domain."
         return (Problem("no-domain", text, "Join it to the cluster's domain first."),)
     if cluster.domain and node.domain and node.domain.lower() != cluster.domain.lower():
@@ -230,7 +230,8 @@ def _domain_problems(cluster: Cluster, node: Node) -> tuple[Problem, ...]:
 
 def _release_problems(cluster: Cluster, node: Node) -> tuple[Problem, ...]:
     """Check that the server has the release of the cluster, or the next one for a rolling upgrade."""
-    level, release = capabilities(cluster.profile).functional_level, capabilities(release_of(cluster, node.id))
+    level = capabilities(cluster.profile).functional_level
+    release = capabilities(release_of(cluster, node.id))
     if release.functional_level in (level, level + 1):
         return ()
     wanted = f"Windows Server {cluster.profile.title}"
@@ -260,8 +261,8 @@ def _hardware_problems(cluster: Cluster, node: Node) -> Iterator[Problem]:
 def processor_warnings(cluster: Cluster, node: Node) -> Iterator[Problem]:
     """Warn of nodes from another manufacturer, of VMs that can't migrate to the server, and of VMs that couldn't return
     from it."""
-    others = [cluster.nodes[one] for one in members(cluster) if one != node.id]
-    vendors = sorted({one.processor.vendor for one in others})
+    others = [cluster.nodes[member] for member in members(cluster) if member != node.id]
+    vendors = sorted({other.processor.vendor for other in others})
     if others and node.processor.vendor not in vendors:
         text = (
             f"{node.name} has {node.processor.vendor} processors, and the other nodes have {' and '.join(vendors)} "
@@ -275,8 +276,8 @@ def processor_warnings(cluster: Cluster, node: Node) -> Iterator[Problem]:
         text = f"{text} that the guest{'s use' if len(barred) > 1 else ' uses'}."
         adapt = all(cluster.vms[vm].processor_compatibility for vm in barred)
         yield warning("older-processor", text, _RESTART if adapt else _COMPATIBILITY)
-    same = [one for one in others if one.processor.vendor == node.processor.vendor]
-    older = [one.name for one in same if not set(node.processor.features) <= set(one.processor.features)]
+    same = [other for other in others if other.processor.vendor == node.processor.vendor]
+    older = [other.name for other in same if not set(node.processor.features) <= set(other.processor.features)]
     if older:
         names = list_names(older, commas_only=True)
         text = (
@@ -301,46 +302,56 @@ def why_node_waits(cluster: Cluster, node: NodeId) -> str:
     """Return sentences on which nodes a node outside the cluster is waiting for, and what would help."""
     if cluster.nodes[node].service is ServiceState.CRASHED:
         return f"The Cluster service of {cluster.nodes[node].name} has crashed and restarts automatically."
-    reason = _reason(cluster, node)
+    reason = _why_it_cannot_join(cluster, node)
     text = f"{cluster.nodes[node].name} has started and is waiting to join the cluster"
     return f"{text} because {reason}" if reason else f"{text}."
 
 
-def _reason(cluster: Cluster, node: NodeId) -> str:
+def _why_it_cannot_join(cluster: Cluster, node: NodeId) -> str:
     """Return a clause to follow "because", and the remedy. Empty if nothing prevents the node from joining shortly."""
     if lacks_domain(cluster, cluster.nodes[node]):
         return "it isn't joined to the cluster's domain. Join it to the domain."
-    alive = [one for one in members(cluster) if is_alive(cluster, one)]
+    alive = [member for member in members(cluster) if is_alive(cluster, member)]
     if alive:
-        unheard = [one for one in alive if not can_communicate(cluster, node, one)]
+        unheard = [other for other in alive if not can_communicate(cluster, node, other)]
         names = node_names(cluster, unheard, _MAX_NAMED)
-        return f"it can't communicate with {names}. Restore its networks." if unheard else ""
-    started = [one for one in members(cluster) if one == node or cluster.nodes[one].state is NodeState.ISOLATED]
-    side = [one for one in started if can_communicate(cluster, node, one)]
+        if unheard:
+            return f"it can't communicate with {names}. Restore its networks."
+        return ""
+    return _why_no_cluster_forms(cluster, node)
+
+
+def _why_no_cluster_forms(cluster: Cluster, node: NodeId) -> str:
+    """Return the same if no node is up, so that the started ones have to form the cluster."""
+    started = [
+        member for member in members(cluster) if member == node or cluster.nodes[member].state is NodeState.ISOLATED
+    ]
+    side = [other for other in started if can_communicate(cluster, node, other)]
     now = quorum_status_among(cluster, side)
     if now.forced or not set(side).isdisjoint(cluster.quorum.forced):
         return ""
-    last = [one for one in cluster.quorum.informed if one in members(cluster)]
+    last = [other for other in cluster.quorum.informed if other in members(cluster)]
     is_outdated = bool(last) and not model_of(cluster).needs_disk and set(last).isdisjoint(side)
     if is_outdated:
-        names, was = node_names(cluster, last, _MAX_NAMED), "was" if len(last) == 1 else "were"
+        names = node_names(cluster, last, _MAX_NAMED)
+        was = "was" if len(last) == 1 else "were"
         return (
             f"its copy of the cluster's configuration is older than that of {names}, which {was} in the cluster last. "
-            f"{_get(cluster, last, started)}, {_FORCE}, which loses the later changes."
+            f"{_bring_back_advice(cluster, last, started)}, {_FORCE}, which loses the later changes."
         )
     if now.active:
         return ""
-    absent = [one for one in members(cluster) if one not in side and cluster.nodes[one].has_vote]
+    absent = [member for member in members(cluster) if member not in side and cluster.nodes[member].has_vote]
     lacks_witness = now.model.has_witness and cluster.quorum.witness_votes and not reaches_witness(cluster, node)
-    ways = [_get(cluster, absent, started)] if absent else []
+    ways = [_bring_back_advice(cluster, absent, started)] if absent else []
     if lacks_witness:
         ways.append("restore access to the witness" if ways else "Restore access to the witness")
     return f"there is no quorum ({now.tally}). {', '.join(ways or ['Start other nodes'])}, {_FORCE}."
 
 
-def _get(cluster: Cluster, wanted: list[NodeId], started: list[NodeId]) -> str:
+def _bring_back_advice(cluster: Cluster, wanted: list[NodeId], started: list[NodeId]) -> str:
     """Return the action that brings these nodes back, as the start of a sentence."""
-    stopped = [one for one in wanted if one not in started]
+    stopped = [other for other in wanted if other not in started]
     if stopped:
         return f"Start {node_names(cluster, stopped, _MAX_NAMED)}"
     return f"Restore communication with {node_names(cluster, wanted, _MAX_NAMED)}"

@@ -14,6 +14,7 @@ from hvgui.cluster.rules.effects import (
     moving,
 )
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.drain_checks import (
     bound_vm_problems,
     bound_vms,
@@ -62,7 +63,7 @@ class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
         if node.service is not ServiceState.RUNNING:
             text = f"The Cluster service of {node.name} isn't responding."
             return (Problem("service-hangs", text, "Wait until the node has restarted."),)
-        if not any(one.takes_vms and one.id != self.node for one in cluster.nodes.values()):
+        if not any(node.takes_vms and node.id != self.node for node in cluster.nodes.values()):
             return (
                 Problem(
                     "no-other",
@@ -107,10 +108,8 @@ def _limit_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
 def _apart_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
     apart = not_clustered(cluster, node)
     if apart:
-        one = len(apart) == 1
-        text = (
-            f"{vm_names(cluster, apart)} {'is' if one else 'are'}n't clustered, so {'it stays' if one else 'they stay'}"
-        )
+        clause = plural(len(apart), "isn't clustered, so it stays", "aren't clustered, so they stay")
+        text = f"{vm_names(cluster, apart)} {clause}"
         yield warning("not-clustered", f"{text} on {node_name(cluster, node)}.")
 
 
@@ -118,7 +117,7 @@ def _conflict_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
     """Warn of VMs that will be offline during the drain because anti-affinity is enforced."""
     if not cluster.affinity.enforces_classes:
         return
-    others = [one.id for one in cluster.nodes.values() if one.takes_vms and one.id != node]
+    others = [other.id for other in cluster.nodes.values() if other.takes_vms and other.id != node]
     vms = [
         vm.id
         for vm in still_there(cluster, node)

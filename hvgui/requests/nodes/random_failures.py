@@ -9,7 +9,8 @@ from hvgui.requests.core.request import Request
 
 MAX_AN_HOUR = 3_600.0
 """Maximum failures per hour: one per second."""
-_SHORTEST_SECONDS, _LONGEST_SECONDS = 1.0, 7 * 86_400.0
+_SHORTEST_SECONDS = 1.0
+_LONGEST_SECONDS = 7 * 86_400.0
 
 
 class StartChaos(Request, frozen=True, tag="start-chaos"):

@@ -123,7 +123,9 @@ class NewServer(Request, frozen=True, tag="new-server"):
         made = PROCESSOR_MODELS[self.model].processor(self.sockets or None) if self.model else like
         if not self.model and self.sockets:
             made = replace(made, sockets=self.sockets)
-        return made if self.uses_slat or not made.slat else replace(made, slat=False)
+        if self.uses_slat or not made.slat:
+            return made
+        return replace(made, slat=False)
 
     def all_links(self, cluster: Cluster) -> tuple[ServerLink, ...]:
         """Return the links that are given, or else those of the node that the server copies."""
@@ -147,33 +149,34 @@ class NewServer(Request, frozen=True, tag="new-server"):
         """Return all records that are added to the cluster: the server, its links and paths, and the LUNs that are
         presented to it. Raises KeyError if a processor model, network or SAN doesn't exist."""
         node = self.server(cluster)
-        links = (self._link(cluster, node.id, one) for one in self.all_links(cluster))
-        paths, reached = self._paths(cluster, node.id), {one.san for one in self.all_paths(cluster)}
+        links = (self._link(cluster, node.id, link) for link in self.all_links(cluster))
+        paths = self._paths(cluster, node.id)
+        reached = {path.san for path in self.all_paths(cluster)}
         luns = (lun for lun in cluster.luns.values() if lun.paths is not None and lun.san in reached)
-        parted = (one for one in cluster.networks.values() if _is_parted_whole(cluster, one))
+        parted = (network for network in cluster.networks.values() if _is_parted_whole(cluster, network))
         return (
             node,
             *links,
             *paths,
             *(replace(lun, paths=(*(lun.paths or ()), node.id)) for lun in luns),
-            *(replace(one, partition=_with_first(one.partition, node.id)) for one in parted),
+            *(replace(network, partition=_with_first(network.partition, node.id)) for network in parted),
         )
 
-    def _link(self, cluster: Cluster, node: NodeId, one: ServerLink) -> Link:
-        others = [link for key, link in sorted(cluster.links.items()) if key[1] == one.network]
+    def _link(self, cluster: Cluster, node: NodeId, wanted: ServerLink) -> Link:
+        others = [link for key, link in sorted(cluster.links.items()) if key[1] == wanted.network]
         return Link(
             node,
-            one.network,
-            one.bytes_per_second,
-            adapter=others[0].adapter if others else f"{cluster.networks[one.network].name} port",
-            address=next_address([link.address for link in others], cluster.networks[one.network].address),
+            wanted.network,
+            wanted.bytes_per_second,
+            adapter=others[0].adapter if others else f"{cluster.networks[wanted.network].name} port",
+            address=next_address([link.address for link in others], cluster.networks[wanted.network].address),
         )
 
     def _paths(self, cluster: Cluster, node: NodeId) -> Iterator[StoragePath]:
         """Return the records of the storage paths. A path at the speed of its SAN needs none, and a missing cable is a
         path that is down."""
-        wanted = {one.san: one.bytes_per_second for one in self.all_paths(cluster)}
-        for san in (one for one in cluster.sans.values() if not cluster.pool.is_san(one.id)):
+        wanted = {path.san: path.bytes_per_second for path in self.all_paths(cluster)}
+        for san in (san for san in cluster.sans.values() if not cluster.pool.is_san(san.id)):
             if san.id not in wanted:
                 yield StoragePath(node, san.id, san.bytes_per_second, up=False)
             elif wanted[san.id]:
@@ -190,8 +193,8 @@ class NewServer(Request, frozen=True, tag="new-server"):
         return one_line(self.name)[:LONGEST_COMPUTER_NAME]
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        found = (*self._name(cluster), *self._hardware(cluster), *self._cables(cluster))
-        return found or tuple(self._warnings(cluster))
+        problems = (*self._name(cluster), *self._hardware_problems(cluster), *self._cabling_problems(cluster))
+        return problems or tuple(self._warnings(cluster))
 
     def _name(self, cluster: Cluster) -> Iterator[Problem]:
         shown = one_line(self.name)[:40]
@@ -202,7 +205,7 @@ class NewServer(Request, frozen=True, tag="new-server"):
             yield Problem(
                 "name", f"'{shown}' isn't a valid computer name because it consists only of digits.", "Add a letter."
             )
-        taken = next((one for one in cluster.nodes.values() if one.name.lower() == self.name.lower()), None)
+        taken = next((node for node in cluster.nodes.values() if node.name.lower() == self.name.lower()), None)
         if taken is not None:
             yield Problem(
                 "name-taken", f"A server named {taken.name} already exists in this lab.", "Enter another name."
@@ -211,8 +214,9 @@ class NewServer(Request, frozen=True, tag="new-server"):
             text = f"Can't use the name {cluster.name} because it belongs to the cluster itself."
             yield Problem("name-taken", text, "Enter another name.")
 
-    def _hardware(self, cluster: Cluster) -> Iterator[Problem]:
-        limits, platform = cluster.profile.limits, cluster.profile.title
+    def _hardware_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        limits = cluster.profile.limits
+        platform = cluster.profile.title
         if self.like is not None and self.like not in cluster.nodes:
             yield Problem("no-such-node", f"{node_name(cluster, self.like)} wasn't found in this cluster.")
             return
@@ -231,7 +235,8 @@ class NewServer(Request, frozen=True, tag="new-server"):
             )
             yield Problem("logical-processors", text, "Use fewer sockets or a smaller model.")
         if not MIN_NODE_BYTES <= node.memory_bytes <= limits.host_memory_bytes:
-            least, most_bytes = format_bytes(MIN_NODE_BYTES), format_bytes(limits.host_memory_bytes)
+            least = format_bytes(MIN_NODE_BYTES)
+            most_bytes = format_bytes(limits.host_memory_bytes)
             text = (
                 f"The memory of a server with {platform} must be between {least} and {most_bytes}, not "
                 f"{format_bytes(node.memory_bytes)}."
@@ -241,16 +246,17 @@ class NewServer(Request, frozen=True, tag="new-server"):
             text = f"This lab already has {len(cluster.nodes)} servers. The maximum is {MAX_SERVERS}."
             yield Problem("too-many-servers", text, "Remove a server that isn't a node of the cluster.")
 
-    def _cables(self, cluster: Cluster) -> Iterator[Problem]:
-        networks, sans = [one.network for one in self.links or ()], [one.san for one in self.paths or ()]
+    def _cabling_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        networks = [link.network for link in self.links or ()]
+        sans = [path.san for path in self.paths or ()]
         for kind, ends, there in (("network", networks, {*cluster.networks}), ("SAN", sans, {*cluster.sans})):
             unknown = [end for end in ends if end not in there]
             if unknown:
                 yield Problem("no-such-end", f"The {kind} {unknown[0]} wasn't found in this cluster.")
             elif len(set(ends)) < len(ends):
                 yield Problem("twice", f"A {kind} is listed twice.", "List each one once.")
-        speeds = [one.bytes_per_second for one in self.links or ()]
-        speeds += [one.bytes_per_second for one in self.paths or () if one.bytes_per_second]
+        speeds = [link.bytes_per_second for link in self.links or ()]
+        speeds += [path.bytes_per_second for path in self.paths or () if path.bytes_per_second]
         if not all(_MIN_SPEED <= speed <= _MAX_SPEED for speed in speeds):
             yield Problem("speed", "The speed of a link or path must be between 8 kbit/s and 8,000 Gbit/s.")
 
@@ -286,10 +292,13 @@ class NewServer(Request, frozen=True, tag="new-server"):
             f"Install-WindowsFeature -ComputerName {quoted(name)} -Name {features} -IncludeManagementTools -Restart"
         )
         add = f"Add-WindowsFeature {features} -Restart"
+        joining = ""
+        if joins:
+            joining = comment(f"Join it to the domain: {join}") if later else by_hand
         return steps(
             comment(f"Put {name} into the rack: {self.hardware(cluster)}"),
             *map(comment, self._setup_by_hand(cluster)),
-            (comment(f"Join it to the domain: {join}") if later else by_hand) if joins else "",
+            joining,
             comment(f"Install its roles: {install}" if later else f"On {name}, install its roles: {add}"),
             "" if self.has_power else comment("Shut it down."),
         )
@@ -310,7 +319,7 @@ class NewServer(Request, frozen=True, tag="new-server"):
         if self.model and self.model not in PROCESSOR_MODELS:
             return one_line(self.model)[:60]
         node = self.server(cluster)
-        networks = {one.network: one.bytes_per_second for one in self.all_links(cluster)}
+        networks = {link.network: link.bytes_per_second for link in self.all_links(cluster)}
         links = [
             f"{cluster.networks[network].name} ({format_link_speed(speed)})"
             for network, speed in networks.items()
@@ -322,8 +331,8 @@ class NewServer(Request, frozen=True, tag="new-server"):
 
 def _domain_of(cluster: Cluster) -> str:
     """Return the cluster's domain, or that of its nodes if the cluster has none on record."""
-    found = (cluster.nodes[node].domain for node in members(cluster))
-    return cluster.domain or next((domain for domain in found if domain), "")
+    domains = (cluster.nodes[node].domain for node in members(cluster))
+    return cluster.domain or next((domain for domain in domains if domain), "")
 
 
 def _set_up_like(there: Installation) -> Installation:
@@ -342,14 +351,14 @@ def _with_first(groups: tuple[tuple[NodeId, ...], ...], node: NodeId) -> tuple[t
 
 def next_address(taken: list[str], subnet: str) -> str:
     """Return the address after the highest one in use in the subnet. Empty: there is none, or the subnet is unknown."""
-    found = sorted(one for one in map(_address, taken) if one is not None)
-    if not found:
+    addresses = sorted(address for address in map(_address, taken) if address is not None)
+    if not addresses:
         return ""
     try:
         within = ipaddress.IPv4Network(subnet, strict=False) if "/" in subnet else None
     except ValueError:
         within = None
-    candidate = found[-1]
+    candidate = addresses[-1]
     for _ in range(512):
         candidate += 1
         if within is not None and (candidate not in within or candidate == within.broadcast_address):
@@ -387,11 +396,12 @@ class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
                     "Wait until it has started, or turn it off.",
                 ),
             )
-        found = (*self._machines(cluster), *self._storage(cluster), *self._plans(cluster))
-        return (*shutdown_problems(cluster, self.node), *found, *removal_problems(cluster, self.node))
+        problems = (*self._vm_problems(cluster), *self._storage_problems(cluster), *self._plans(cluster))
+        return (*shutdown_problems(cluster, self.node), *problems, *removal_problems(cluster, self.node))
 
-    def _machines(self, cluster: Cluster) -> Iterator[Problem]:
-        name, here = node_name(cluster, self.node), cluster.vms_on(self.node)
+    def _vm_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        name = node_name(cluster, self.node)
+        here = cluster.vms_on(self.node)
         if here:
             yield Problem(
                 "vms-there",
@@ -406,13 +416,13 @@ class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
             text = f"Can't remove {name} because it is the only possible owner of {vm_names(cluster, bound)}."
             yield Problem("only-owner", text, "Select other possible owners first.")
 
-    def _storage(self, cluster: Cluster) -> Iterator[Problem]:
+    def _storage_problems(self, cluster: Cluster) -> Iterator[Problem]:
         name = node_name(cluster, self.node)
         holders = [vm.id for vm in cluster.vms.values() if any(disk.local_node == self.node for disk in _all_disks(vm))]
         if holders:
             text = f"Can't remove {name} because files of {vm_names(cluster, holders)} are on its local disk."
             yield Problem("files-there", text, "Move or delete the files first.")
-        loose = [one.disk for one in cluster.detached_disks.values() if one.disk.local_node == self.node]
+        loose = [disk.disk for disk in cluster.detached_disks.values() if disk.disk.local_node == self.node]
         if loose:
             text = f"Can't remove {name} because the disk file {loose[0].path} is on its local disk."
             yield Problem("files-there", text, "Delete it first.")
@@ -423,7 +433,9 @@ class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
                 f"Can't remove {name} because it owns {lun_name(cluster, owned[0])}.",
                 "Bring another node up first.",
             )
-        kept = [one.name for one in cluster.volumes.values() if self.node in (one.coordinator, one.moving_to)]
+        kept = [
+            volume.name for volume in cluster.volumes.values() if self.node in (volume.coordinator, volume.moving_to)
+        ]
         if kept:
             yield Problem(
                 "coordinates",
@@ -453,8 +465,8 @@ class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
 def _all_disks(vm: VirtualMachine) -> Iterator[VirtualDisk]:
     """Return the VM's disks and those of its snapshots."""
     yield from vm.disks
-    for one in vm.snapshots:
-        yield from one.disks
+    for snapshot in vm.snapshots:
+        yield from snapshot.disks
 
 
 class ReplaceProcessors(Request, frozen=True, tag="replace-processors"):
@@ -493,10 +505,11 @@ class ReplaceProcessors(Request, frozen=True, tag="replace-processors"):
         if model is not None and not model.virtualises:
             text = f"The {model.name} has no hardware virtualization, which Hyper-V requires."
             return (Problem("no-virtualisation", text, "Select a model from 2006 or later."),)
-        return tuple(self._limits_and_vms(cluster))
+        return tuple(self._limit_and_vm_problems(cluster))
 
-    def _limits_and_vms(self, cluster: Cluster) -> Iterator[Problem]:
-        name, limits = node_name(cluster, self.node), cluster.profile.limits
+    def _limit_and_vm_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        name = node_name(cluster, self.node)
+        limits = cluster.profile.limits
         most = limits.most_logical_processors
         processor = self.processor(cluster.nodes[self.node].processor)
         if processor.logical > most:

@@ -24,7 +24,9 @@ def _is_update(name: str) -> bool:
 
 def _not_simulated(node: Node, what: str) -> tuple[Problem, ...]:
     text = f"{node.name} would have to be drained and {what}. The lab leaves that out."
-    return (warning("restart-not-simulated", text, "Use Plan maintenance to try it."),) if node.has_power else ()
+    if node.has_power:
+        return (warning("restart-not-simulated", text, "Use Plan maintenance to try it."),)
+    return ()
 
 
 def _afterward(cluster: Cluster, node: NodeId) -> str:
@@ -69,7 +71,8 @@ class InstallUpdates(NodeRequest, frozen=True, tag="install-updates"):
 
     def powershell(self, cluster: Cluster) -> str:
         updates = self._listed(len(self.updates))
-        name, then = node_name(cluster, self.node), _afterward(cluster, self.node)
+        name = node_name(cluster, self.node)
+        then = _afterward(cluster, self.node)
         return comment(f"Drain {name}, install {updates}, restart it, and {then}.")
 
 
@@ -118,7 +121,8 @@ class SetNodeMemory(NodeMemoryRequest, frozen=True, tag="set-node-memory"):
         return ()
 
     def powershell(self, cluster: Cluster) -> str:
-        name, size = node_name(cluster, self.node), format_bytes(self.memory_bytes)
+        name = node_name(cluster, self.node)
+        size = format_bytes(self.memory_bytes)
         return comment(f"While {name} is off, change its memory to {size}.")
 
 
@@ -136,6 +140,7 @@ class AddNodeMemory(NodeMemoryRequest, frozen=True, tag="add-node-memory"):
         return _not_simulated(node, "shut down")
 
     def powershell(self, cluster: Cluster) -> str:
-        name, size = node_name(cluster, self.node), format_bytes(self.memory_bytes)
+        name = node_name(cluster, self.node)
+        size = format_bytes(self.memory_bytes)
         then = _afterward(cluster, self.node)
         return comment(f"Drain {name} and shut it down. Extend its memory to {size}, start it, and {then}.")

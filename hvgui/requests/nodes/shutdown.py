@@ -27,9 +27,13 @@ from hvgui.requests.nodes.membership import StartClusterService, StopClusterServ
 
 def shutdown_problems(cluster: Cluster, node: NodeId | None = None) -> tuple[Problem, ...]:
     """Check that neither the cluster nor the node is being shut down. Without a node, all nodes are checked."""
-    for one in cluster.operations.running:
-        if one.request == "shut-down-cluster" or (one.request == "shut-down-node" and node in (None, one.node)):
-            return (Problem("shutting-down", f"{one.subject} is being shut down.", "Wait until that has finished."),)
+    for operation in cluster.operations.running:
+        if operation.request == "shut-down-cluster" or (
+            operation.request == "shut-down-node" and node in (None, operation.node)
+        ):
+            return (
+                Problem("shutting-down", f"{operation.subject} is being shut down.", "Wait until that has finished."),
+            )
     return ()
 
 
@@ -45,12 +49,12 @@ class ShutDownNode(NodeRequest, frozen=True, tag="shut-down-node"):
         busy = shutdown_problems(cluster, self.node)
         if busy:
             return busy
-        found = StopClusterService(self.node).stop_problems(cluster, state, powers_off=True) if node.is_up else ()
+        problems = StopClusterService(self.node).stop_problems(cluster, state, powers_off=True) if node.is_up else ()
         apart = not_clustered(cluster, self.node)
-        if not apart or blockers(found):
-            return found
+        if not apart or blockers(problems):
+            return problems
         text = f"{vm_names(cluster, apart)} {'is' if len(apart) == 1 else 'are'}n't clustered, and will be unavailable"
-        return (*found, warning("not-clustered", f"{text} until {node.name} is powered on."))
+        return (*problems, warning("not-clustered", f"{text} until {node.name} is powered on."))
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         return with_findings(self, cluster, super().check(cluster))
@@ -79,10 +83,10 @@ class ShutDownCluster(Request, frozen=True, tag="shut-down-cluster"):
         return f"Shut down {cluster.name}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        found = self.refusals(cluster)
-        running = [] if found else [vm.id for vm in self.concerned(cluster)]
+        refusals = self.refusals(cluster)
+        running = [] if refusals else [vm.id for vm in self.concerned(cluster)]
         if not running:
-            return with_findings(self, cluster, found)
+            return with_findings(self, cluster, refusals)
         text = f"{vm_names(cluster, running)} will be unavailable until the cluster is started again."
         return with_findings(self, cluster, (warning("vms-stop", text),))
 
@@ -138,8 +142,8 @@ class StartCluster(Request, frozen=True, tag="start-cluster"):
     def parts(self, cluster: Cluster) -> tuple[Request, ...]:
         """Return the requests on single nodes that do the same."""
         down = (node for node in cluster.nodes.values() if node.is_member and node.state is NodeState.DOWN)
-        asked = (StartClusterService(one.id) if one.has_power else PowerOnNode(one.id) for one in down)
-        return tuple(one for one in asked if not blockers(one.check(cluster)))
+        requests = (StartClusterService(node.id) if node.has_power else PowerOnNode(node.id) for node in down)
+        return tuple(request for request in requests if not blockers(request.check(cluster)))
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         if any(cluster.nodes[node].is_up for node in members(cluster)):

@@ -150,7 +150,7 @@ def _format_problems(plan: DiskPlan) -> Iterator[Problem]:
         if with_one_volume(disk.size_bytes, "").partitions[0].size_bytes < MIN_VOLUME_BYTES:
             text = f"Can't format {disk.name} because {format_bytes(disk.size_bytes)} is too small for a volume."
             yield Problem("size", text, "Enter 9 MB or more, or don't format it.")
-    unlettered = sum(not one.contents.partitions[0].letter for one in plan.new_volumes())
+    unlettered = sum(not volume.contents.partitions[0].letter for volume in plan.new_volumes())
     if unlettered:
         many = "1 volume" if unlettered == 1 else f"{unlettered} volumes"
         text = f"{plan.vm.name} has no drive letters left for {many}."
@@ -168,7 +168,9 @@ class CancelAddDisks(CancelRequest, frozen=True, tag="cancel-add-disks"):
 
     def title(self, cluster: Cluster) -> str:
         task = cluster.tasks.get(self.task)
-        return f"Cancel adding disks to {vm_name(cluster, task.vm)}" if task else "Cancel adding disks"
+        if task:
+            return f"Cancel adding disks to {vm_name(cluster, task.vm)}"
+        return "Cancel adding disks"
 
 
 class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
@@ -187,7 +189,9 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
     def disk(self, cluster: Cluster) -> VirtualDisk | None:
         """Return the disk to remove. None: it doesn't exist."""
         vm = cluster.vms.get(self.vm)
-        return None if vm is None else next((disk for disk in vm.disks if disk.slot == self.slot), None)
+        if vm is None:
+            return None
+        return next((disk for disk in vm.disks if disk.slot == self.slot), None)
 
     def hardware_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         disk = self.disk(cluster)
@@ -223,21 +227,22 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
             yield from needed_file_problems(cluster, vm, [disk], f"delete {disk.name}", remedy)
 
     def _warnings(self, cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> list[Problem]:
-        found: list[Problem] = []
+        problems: list[Problem] = []
         if disk == vm.disks[0] and disk.contents is None:
-            found.append(warning("boot-disk", f"{vm.name} starts from {disk.name} and can't start without it."))
+            problems.append(warning("boot-disk", f"{vm.name} starts from {disk.name} and can't start without it."))
         elif vm.state is VmState.RUNNING:
             text = f"The guest of {vm.name} immediately loses access to the volumes on {disk.name}."
-            found.append(warning("guest-loses", text, "Take the disk offline in Disk Management first."))
+            problems.append(warning("guest-loses", text, "Take the disk offline in Disk Management first."))
         if self.delete_file:
             size = format_bytes(disk.file_bytes or disk.size_bytes)
-            found.append(warning("data-loss", f"All data on {disk.name} ({size}) will be permanently deleted."))
-            found += unread_user_warnings(cluster, vm, disk.name)
-        return found
+            problems.append(warning("data-loss", f"All data on {disk.name} ({size}) will be permanently deleted."))
+            problems += unread_user_warnings(cluster, vm, disk.name)
+        return problems
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The file goes last: Hyper-V may still merge checkpoints into it."""
-        vm, disk = cluster.vms.get(self.vm), self.disk(cluster)
+        vm = cluster.vms.get(self.vm)
+        disk = self.disk(cluster)
         deletes = self.delete_file and disk is not None
         if not is_2012(cluster):
             then = " Then delete its file." if deletes else ""
@@ -312,7 +317,8 @@ def _controller_problems(cluster: Cluster, vm: VirtualMachine, more: int) -> tup
         return (Problem("controllers", f"Can't add {more} SCSI controllers to {vm.name}.", "Enter 0 or more."),)
     if vm.state is VmState.RUNNING:
         return (_controller_while_running(vm),)
-    has, most = vm.scsi_controller_count, cluster.profile.limits.scsi_controllers
+    has = vm.scsi_controller_count
+    most = cluster.profile.limits.scsi_controllers
     if has + more <= most:
         return ()
     release = f"Windows Server {cluster.profile.title}"

@@ -73,7 +73,9 @@ def why_not_while_running(cluster: Cluster, disk: VirtualDisk) -> str:
 def last_volume(contents: DiskContents) -> Partition | None:
     """Return the volume in the guest that can take new space, which is at the end of the disk."""
     last = contents.partitions[-1] if contents.partitions and contents.online else None
-    return last if last is not None and last.file_system in _EXTENSIBLE else None
+    if last is not None and last.file_system in _EXTENSIBLE:
+        return last
+    return None
 
 
 class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
@@ -95,7 +97,9 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
     def disk(self, cluster: Cluster) -> VirtualDisk | None:
         """Return the disk as it is. None: it doesn't exist."""
         vm = cluster.vms.get(self.vm)
-        return None if vm is None else next((disk for disk in vm.disks if disk.slot == self.slot), None)
+        if vm is None:
+            return None
+        return next((disk for disk in vm.disks if disk.slot == self.slot), None)
 
     @property
     def new_bytes(self) -> int:
@@ -104,7 +108,9 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
 
     def writing_bytes(self, disk: VirtualDisk) -> int:
         """Return by how much the file grows at once."""
-        return max(0, self.new_bytes - disk.size_bytes) if disk.kind is DiskKind.FIXED else 0
+        if disk.kind is DiskKind.FIXED:
+            return max(0, self.new_bytes - disk.size_bytes)
+        return 0
 
     def outcome(self, vm: VirtualMachine) -> VirtualMachine:
         """Return the VM as it will be."""
@@ -123,14 +129,14 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
         seen = disk_at(vm, self.slot)
         if seen is None:
             return (Problem("no-such-disk", f"{vm.name} has no disk at {slot_text(self.slot)}."),)
-        found = (
+        problems = (
             *_disk_problems(cluster, vm, seen.disk),
             *self._size_problems(cluster, seen.disk),
             *self._guest_problems(seen.disk, seen.contents),
             *_replica_warnings(vm, seen.disk),
             *_unread_size_warnings(cluster, vm, seen.disk),
         )
-        return blockers(found)[:1] or found
+        return blockers(problems)[:1] or problems
 
     def _size_problems(self, cluster: Cluster, disk: VirtualDisk) -> Iterator[Problem]:
         most_bytes = MAX_VHD_BYTES if is_vhd(cluster, disk) else cluster.profile.limits.vhd_bytes
@@ -266,4 +272,6 @@ class CancelExpandDisk(CancelRequest, frozen=True, tag="cancel-expand-disk"):
 
     def title(self, cluster: Cluster) -> str:
         task = cluster.tasks.get(self.task)
-        return f"Cancel expanding a disk of {vm_name(cluster, task.vm)}" if task else "Cancel expanding a disk"
+        if task:
+            return f"Cancel expanding a disk of {vm_name(cluster, task.vm)}"
+        return "Cancel expanding a disk"

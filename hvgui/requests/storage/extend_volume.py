@@ -33,11 +33,14 @@ class LunExtension:
     """What it means to make a LUN, and the volume on it, larger by some bytes."""
 
     def __init__(self, cluster: Cluster, lun: LunId, more_bytes: int) -> None:
-        self.cluster, self.lun, self.more_bytes = cluster, cluster.luns[lun], more_bytes
+        self.cluster = cluster
+        self.lun = cluster.luns[lun]
+        self.more_bytes = more_bytes
         self.volume = next((volume for volume in cluster.volumes.values() if volume.lun == lun), None)
         self.in_pool = cluster.pool.volume(lun)
         shown = self.volume or self.lun
-        self.name, self.old_bytes = shown.name, shown.size_bytes
+        self.name = shown.name
+        self.old_bytes = shown.size_bytes
 
     @property
     def new_bytes(self) -> int:
@@ -53,7 +56,9 @@ class LunExtension:
     def _copies(self) -> float:
         # A volume keeps the layout that it was created with, whatever a new one would get today.
         size_bytes = max(1, self.lun.size_bytes)
-        return 1.0 if self.in_pool is None else max(1.0, self.in_pool.full_bytes(size_bytes) / size_bytes)
+        if self.in_pool is None:
+            return 1.0
+        return max(1.0, self.in_pool.full_bytes(size_bytes) / size_bytes)
 
     def largest_bytes(self, *, with_reserve: bool = False) -> int:
         """Return the largest size that the pool has room for. `with_reserve`: it may use up the reserve."""
@@ -74,8 +79,8 @@ class LunExtension:
 
     def problems(self) -> tuple[Problem, ...]:
         """Return what prevents it, or else what to consider."""
-        found = tuple(self._problems())
-        return blockers(found)[:1] or (*found, *upgrade_warnings(self.cluster))
+        problems = tuple(self._problems())
+        return blockers(problems)[:1] or (*problems, *upgrade_warnings(self.cluster))
 
     def _problems(self) -> Iterator[Problem]:
         san = self.cluster.sans[self.lun.san]
@@ -119,7 +124,8 @@ class LunExtension:
 
     def powershell(self) -> str:
         """Return the commands. A SAN's own tools extend its LUNs."""
-        cluster, size_bytes = self.cluster, self.lun.size_bytes + self.more_bytes
+        cluster = self.cluster
+        size_bytes = self.lun.size_bytes + self.more_bytes
         if self.in_pool is not None:
             return self._pool_powershell(size_bytes)
         on_san = comment(f"On {san_name(cluster, self.lun.san)}, extend {self.lun.name} to {format_bytes(size_bytes)}.")

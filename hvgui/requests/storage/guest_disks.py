@@ -42,9 +42,9 @@ class GuestDiskRequest(Request, frozen=True):
         vm = cluster.vms.get(self.vm)
         if vm is None:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
-        found = guest_problems(vm, cluster)
-        if found:
-            return found
+        problems = guest_problems(vm, cluster)
+        if problems:
+            return problems
         disk = disk_at(vm, self.slot)
         if disk is None:
             return (Problem("no-such-disk", f"{vm.name} has no disk at {slot_text(self.slot)}."),)
@@ -126,7 +126,7 @@ class CreatePartition(GuestDiskRequest, frozen=True, tag="create-partition"):
         return f"Create a simple volume{where} on {self.disk_name(cluster)}"
 
     def disk_problems(self, vm: VirtualMachine, disk: GuestDisk) -> tuple[Problem, ...]:
-        unusable = _unusable(disk)
+        unusable = _unusable_disk_problem(disk)
         if unusable is not None:
             return (unusable,)
         left = disk.contents.unallocated_bytes(disk.disk.size_bytes)
@@ -139,17 +139,17 @@ class CreatePartition(GuestDiskRequest, frozen=True, tag="create-partition"):
             return (
                 Problem("no-room", f"Disk {disk.number} has no unallocated space.", "Delete a volume, or add a disk."),
             )
-        found: list[Problem] = []
+        problems: list[Problem] = []
         if self.size_bytes and not MIN_VOLUME_BYTES <= self.size_bytes <= left:
             text = f"The size of a volume on disk {disk.number} must be between 8 MB and {format_bytes(left)}."
-            found.append(Problem("size", text))
-        found.extend(_format_problems(self.file_system, self.label, self.size_bytes or left))
-        found.extend(_access_problems(vm, self.letter, self.mount_path))
+            problems.append(Problem("size", text))
+        problems.extend(_format_problems(self.file_system, self.label, self.size_bytes or left))
+        problems.extend(_access_problems(vm, self.letter, self.mount_path))
         if not self.letter and not self.mount_path:
-            found.append(
+            problems.append(
                 warning("no-letter", "Without a drive letter or a folder, the volume isn't visible in the guest.")
             )
-        return tuple(found)
+        return tuple(problems)
 
     def powershell(self, cluster: Cluster) -> str:
         size = f"-Size {self.size_bytes}" if self.size_bytes else "-UseMaximumSize"
@@ -173,7 +173,7 @@ class PartitionRequest(GuestDiskRequest, frozen=True):
     """From 1, in their order on the disk."""
 
     def disk_problems(self, vm: VirtualMachine, disk: GuestDisk) -> tuple[Problem, ...]:
-        unusable = _unusable(disk)
+        unusable = _unusable_disk_problem(disk)
         if unusable is not None:
             return (unusable,)
         if not 1 <= self.number_on_disk <= len(disk.contents.partitions):
@@ -208,13 +208,14 @@ class FormatPartition(PartitionRequest, frozen=True, tag="format-partition"):
         return f"Format {self.partition_text(cluster)}"
 
     def partition_problems(self, vm: VirtualMachine, part: Partition) -> tuple[Problem, ...]:
-        found = list(_format_problems(self.file_system or "?", self.label, part.size_bytes))
+        problems = list(_format_problems(self.file_system or "?", self.label, part.size_bytes))
         if part.file_system:
-            found.append(warning("data-loss", f"All data on {_partition_name(part)} will be deleted."))
-        return tuple(found)
+            problems.append(warning("data-loss", f"All data on {_partition_name(part)} will be deleted."))
+        return tuple(problems)
 
     def powershell(self, cluster: Cluster) -> str:
-        disk, number = self.number(cluster), self.number_on_disk
+        disk = self.number(cluster)
+        number = self.number_on_disk
         return comment(
             f"{self.inside(cluster)}: Get-Partition -DiskNumber {disk} -PartitionNumber {number}"
             f" | {_format_volume(self.file_system, self.label)}"
@@ -236,12 +237,12 @@ class ChangeDriveLetter(PartitionRequest, frozen=True, tag="change-drive-letter"
             return (Problem("same", f"{_partition_name(part)} already has this drive letter or folder."),)
         letter = "" if self.letter == part.letter else self.letter
         path = "" if self.mount_path == part.mount_path else self.mount_path
-        found = list(_access_problems(vm, letter, path))
+        problems = list(_access_problems(vm, letter, path))
         if not self.letter and not self.mount_path:
-            found.append(
+            problems.append(
                 warning("no-letter", f"Programs that use {_partition_name(part)} may no longer find their files.")
             )
-        return tuple(found)
+        return tuple(problems)
 
     def powershell(self, cluster: Cluster) -> str:
         where = f"-DiskNumber {self.number(cluster)} -PartitionNumber {self.number_on_disk}"
@@ -306,7 +307,7 @@ def _offline(disk: GuestDisk) -> Problem:
     return Problem("disk-offline", f"Disk {disk.number} is offline.", "Bring it online first.")
 
 
-def _unusable(disk: GuestDisk) -> Problem | None:
+def _unusable_disk_problem(disk: GuestDisk) -> Problem | None:
     if not disk.contents.online:
         return _offline(disk)
     if disk.contents.style is None:
@@ -321,28 +322,28 @@ def _partition_name(part: Partition) -> str:
 
 
 def _format_problems(file_system: str, label: str, size_bytes: int) -> list[Problem]:
-    found: list[Problem] = []
+    problems: list[Problem] = []
     if file_system and file_system not in FILE_SYSTEMS:
-        found.append(Problem("file-system", f"Select one of these file systems: {', '.join(FILE_SYSTEMS)}."))
+        problems.append(Problem("file-system", f"Select one of these file systems: {', '.join(FILE_SYSTEMS)}."))
     if file_system == "FAT32" and size_bytes > MAX_FAT32_BYTES:
         text = f"FAT32 supports up to 32 GB, and this volume has {format_bytes(size_bytes)}."
-        found.append(Problem("fat32-size", text, "Select NTFS."))
+        problems.append(Problem("fat32-size", text, "Select NTFS."))
     longest = 32 if file_system in ("NTFS", "") else 11
     if len(label) > longest or label != one_line(label):
-        found.append(Problem("label", f"The maximum length of a volume label is {longest} characters."))
-    return found
+        problems.append(Problem("label", f"The maximum length of a volume label is {longest} characters."))
+    return problems
 
 
 def _access_problems(vm: VirtualMachine, letter: str, mount_path: str) -> list[Problem]:
-    found: list[Problem] = []
+    problems: list[Problem] = []
     if letter and (len(letter) != 1 or letter not in LETTERS):
-        found.append(Problem("letter", f"'{one_line(letter)[:20]}' isn't a valid drive letter. Select A to Z."))
+        problems.append(Problem("letter", f"'{one_line(letter)[:20]}' isn't a valid drive letter. Select A to Z."))
     elif letter and letter in used_letters(vm):
         text = f"{letter}: is already used in {vm.name}."
-        found.append(Problem("letter-taken", text, "Select another drive letter or a folder."))
+        problems.append(Problem("letter-taken", text, "Select another drive letter or a folder."))
     if mount_path:
-        found.extend(_mount_problems(vm, mount_path))
-    return found
+        problems.extend(_mount_problems(vm, mount_path))
+    return problems
 
 
 def _mount_problems(vm: VirtualMachine, path: str) -> list[Problem]:

@@ -61,7 +61,8 @@ DRIVE_BYTES = (10**11, 2 * 10**14)
 """Our own limits for the drives that are added to a node at once, and for their size."""
 FOLDER_NAME = re.compile(r"[^\\/:*?\"<>|\x00-\x1f\x7f-\x9f\u2028\u2029]{1,80}(?<!\.)")
 _IN_POOL = "-StoragePoolFriendlyName $pool.FriendlyName"
-_THIN, _FIXED = " -ProvisioningType Thin", " -ProvisioningType Fixed"
+_THIN = " -ProvisioningType Thin"
+_FIXED = " -ProvisioningType Fixed"
 _SETTINGS = {
     Resiliency.TWO_WAY: "-ResiliencySettingName Mirror -PhysicalDiskRedundancy 1",
     Resiliency.THREE_WAY: "-ResiliencySettingName Mirror -PhysicalDiskRedundancy 2",
@@ -143,9 +144,13 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
 
     def records(self, cluster: Cluster) -> tuple[Lun, Volume, StoragePool]:
         """Return the records with the new volume. Its coordinator is the node that coordinates the fewest."""
-        pool, name, resiliency = cluster.pool, self.name.strip(), self.chosen(cluster)
+        pool = cluster.pool
+        name = self.name.strip()
+        resiliency = self.chosen(cluster)
         coordinators = [volume.coordinator for volume in cluster.volumes.values()]
-        node = min(pool.nodes, key=lambda one: (not cluster.nodes[one].takes_vms, coordinators.count(one)))
+        node = min(
+            pool.nodes, key=lambda candidate: (not cluster.nodes[candidate].takes_vms, coordinators.count(candidate))
+        )
         lun = LunId(max(cluster.luns, default=-1) + 1)
         footprint = footprint_bytes(pool, resiliency, self.size_bytes, self.mirror_share)
         made = PoolVolume(lun, resiliency, footprint, self.mirror_share, spans_racks=pool.spans_racks)
@@ -158,29 +163,29 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
         )
 
     def pool_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
-        found = list(self._name_problems(cluster))
+        problems = list(self._name_problems(cluster))
         if why := why_unavailable(cluster, self.chosen(cluster)):
-            found.append(Problem("resiliency", why, "Select another resiliency."))
+            problems.append(Problem("resiliency", why, "Select another resiliency."))
         elif not MIRROR_SHARES[0] <= self.mirror_share <= MIRROR_SHARES[1]:
-            found.append(Problem("mirror-share", "The mirror part must be between 5% and 95% of the volume."))
+            problems.append(Problem("mirror-share", "The mirror part must be between 5% and 95% of the volume."))
         else:
-            found.extend(self._size_problems(cluster))
+            problems.extend(self._size_problems(cluster))
         outage = present_outage(cluster)
         if outage:
             lacking = node_names(cluster, sorted(outage.nodes.union(node for node, _ in outage.drives)))
             text = f"A volume can't be created while drives of {lacking} are missing."
-            found.append(Problem("drives-missing", text, "Bring them back, or replace them."))
+            problems.append(Problem("drives-missing", text, "Bring them back, or replace them."))
         elif not pool_quorum(cluster).has_quorum:
-            found.append(Problem("pool-offline", "The pool has lost quorum.", "Replace its retired drives."))
+            problems.append(Problem("pool-offline", "The pool has lost quorum.", "Replace its retired drives."))
         if len(cluster.pool.volumes) >= MAX_ADVISED_VOLUMES:
-            found.append(warning("many-volumes", f"Microsoft recommends up to {MAX_ADVISED_VOLUMES} volumes."))
-        return tuple(found)
+            problems.append(warning("many-volumes", f"Microsoft recommends up to {MAX_ADVISED_VOLUMES} volumes."))
+        return tuple(problems)
 
     def _name_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         name = self.name.strip()
         if FOLDER_NAME.fullmatch(name) is None:
             return (Problem("name", "The name of a volume must be a valid folder name of 1 to 80 characters."),)
-        taken = (*(one.name for one in cluster.volumes.values()), *(one.name for one in cluster.luns.values()))
+        taken = (*(volume.name for volume in cluster.volumes.values()), *(lun.name for lun in cluster.luns.values()))
         if not {name.lower(), lun_name_of(name).lower()}.isdisjoint(map(str.lower, taken)):
             return (Problem("name-taken", f"A volume named {name} already exists.", "Enter another name."),)
         return ()
@@ -216,7 +221,8 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
         return (LARGE_VOLUME,) if self.size_bytes > MAX_ADVISED_BYTES else ()
 
     def pool_powershell(self, cluster: Cluster) -> str:
-        resiliency, session = self.chosen(cluster), cim_session(cluster)
+        resiliency = self.chosen(cluster)
+        session = cim_session(cluster)
         create = f"New-Volume {session} {_IN_POOL} -FriendlyName {quoted(self.name.strip())} -FileSystem CSVFS_ReFS"
         pool = f"$pool = Get-StoragePool {session} | Where-Object {{ $_.IsClustered -and -not $_.IsPrimordial }}"
         if resiliency in _SETTINGS:
@@ -254,7 +260,9 @@ class AddDrives(PoolRequest, frozen=True, tag="add-drives"):
 
     def chosen_nodes(self, cluster: Cluster) -> tuple[NodeId, ...]:
         """Return the nodes that get drives."""
-        return cluster.pool.nodes if self.nodes is None else tuple(sorted(set(self.nodes)))
+        if self.nodes is None:
+            return cluster.pool.nodes
+        return tuple(sorted(set(self.nodes)))
 
     def model(self, cluster: Cluster) -> Drive:
         """Return a drive with the type and size of the new ones."""
@@ -264,7 +272,8 @@ class AddDrives(PoolRequest, frozen=True, tag="add-drives"):
 
     def drives_of(self, cluster: Cluster, node: NodeId) -> tuple[Drive, ...]:
         """Return the new drives of a node, in the slots after its last one."""
-        model, last = self.model(cluster), max((drive.number for drive in cluster.pool.drives_of(node)), default=0)
+        model = self.model(cluster)
+        last = max((drive.number for drive in cluster.pool.drives_of(node)), default=0)
         return tuple(replace(model, node=node, number=last + 1 + row) for row in range(self.per_node))
 
     def described(self, cluster: Cluster) -> str:
@@ -273,7 +282,9 @@ class AddDrives(PoolRequest, frozen=True, tag="add-drives"):
         return f"{self.per_node} × {model.size_bytes / 1e12:.3g} TB {model.media.value}"
 
     def _where(self, cluster: Cluster) -> str:
-        return "each node" if self.nodes is None else node_names(cluster, self.chosen_nodes(cluster)) or "no node"
+        if self.nodes is None:
+            return "each node"
+        return node_names(cluster, self.chosen_nodes(cluster)) or "no node"
 
     def title(self, cluster: Cluster) -> str:
         return f"Add {self.described(cluster)} to {self._where(cluster)}"
@@ -282,11 +293,12 @@ class AddDrives(PoolRequest, frozen=True, tag="add-drives"):
         refusal = next(self._refusals(cluster), None)
         if refusal is not None:
             return (refusal,)
-        found = tuple(self._capacity_problems(cluster))
-        return blockers(found) or found
+        problems = tuple(self._capacity_problems(cluster))
+        return blockers(problems) or problems
 
     def _refusals(self, cluster: Cluster) -> Iterator[Problem]:
-        pool, model = cluster.pool, self.model(cluster)
+        pool = cluster.pool
+        model = self.model(cluster)
         if not 1 <= self.per_node <= MAX_NEW_DRIVES:
             yield Problem("count", f"The number of new drives per node must be between 1 and {MAX_NEW_DRIVES}.")
         if self.drive_size_bytes and not DRIVE_BYTES[0] <= self.drive_size_bytes <= DRIVE_BYTES[1]:
@@ -306,7 +318,9 @@ class AddDrives(PoolRequest, frozen=True, tag="add-drives"):
             yield Problem("pool-offline", "The pool has lost quorum.", "Bring its nodes and drives back first.")
 
     def _capacity_problems(self, cluster: Cluster) -> Iterator[Problem]:
-        pool, chosen, model = cluster.pool, self.chosen_nodes(cluster), self.model(cluster)
+        pool = cluster.pool
+        chosen = self.chosen_nodes(cluster)
+        model = self.model(cluster)
         raw = [
             sum(drive.size_bytes for drive in pool.drives_of(node) if not drive.is_cache)
             + (node in chosen) * self.per_node * model.size_bytes
@@ -379,7 +393,9 @@ class RestoreDrive(DriveRequest, frozen=True, tag="restore-drive"):
     cmdlet = "# Plug {drive} in again."
 
     def drive_problems(self, cluster: Cluster, drive: Drive, name: str) -> tuple[Problem, ...]:
-        return (Problem("up-already", f"{name} is already working."),) if drive.state is DriveState.OK else ()
+        if drive.state is DriveState.OK:
+            return (Problem("up-already", f"{name} is already working."),)
+        return ()
 
 
 class ReplaceDrive(DriveRequest, frozen=True, tag="replace-drive"):
@@ -398,7 +414,9 @@ class ReplaceDrive(DriveRequest, frozen=True, tag="replace-drive"):
             text = f"{name} has the last current copy of data of {volume_names(cluster, needing)}."
             remedy = "Wait for the repair." if drive.state is DriveState.OK else "Restore the drive instead."
             return (Problem("last-copy", text, f"{remedy} Without it, only a backup has that data."),)
-        return offline_warnings(cluster, drives=(drive.key,)) if drive.state is DriveState.OK else ()
+        if drive.state is DriveState.OK:
+            return offline_warnings(cluster, drives=(drive.key,))
+        return ()
 
 
 class SetRepairSpeed(PoolRequest, frozen=True, tag="set-repair-speed"):
@@ -457,7 +475,7 @@ class EnableStorageMaintenance(StorageMaintenanceRequest, frozen=True, tag="enab
             return (Problem("so-already", f"The drives of {name} are already suspended."),)
         if not cluster.nodes[self.node].is_up:
             return (Problem("node-down", f"{name} is {cluster.nodes[self.node].state_text}."),)
-        offline = (replace(one, severity=Severity.BLOCKER) for one in offline_warnings(cluster, (self.node,)))
+        offline = (replace(warning, severity=Severity.BLOCKER) for warning in offline_warnings(cluster, (self.node,)))
         return unhealthy_problems(cluster) or tuple(offline)
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
@@ -476,4 +494,6 @@ class DisableStorageMaintenance(StorageMaintenanceRequest, frozen=True, tag="dis
     cmdlet = "Disable-StorageMaintenanceMode"
 
     def mode_problems(self, cluster: Cluster, name: str, *, is_on: bool) -> tuple[Problem, ...]:
-        return () if is_on else (Problem("so-already", f"The drives of {name} aren't suspended."),)
+        if is_on:
+            return ()
+        return (Problem("so-already", f"The drives of {name} aren't suspended."),)

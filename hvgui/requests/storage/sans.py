@@ -64,7 +64,9 @@ class FailSan(SanRequest, frozen=True, tag="fail-san"):
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         """See Request.refusals. There are only warnings while it's up."""
         san = cluster.sans.get(self.san)
-        return () if san is not None and san.up and not san.is_pool else super().refusals(cluster)
+        if san is not None and san.up and not san.is_pool:
+            return ()
+        return super().refusals(cluster)
 
 
 class RestoreSan(SanRequest, frozen=True, tag="restore-san"):
@@ -74,7 +76,9 @@ class RestoreSan(SanRequest, frozen=True, tag="restore-san"):
     cmdlet = "# Turn {san} on. Then run Update-HostStorageCache on each node."
 
     def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
-        return (Problem("up-already", f"{san.name} is already up."),) if san.up else ()
+        if san.up:
+            return (Problem("up-already", f"{san.name} is already up."),)
+        return ()
 
 
 class LunRequest(Request, frozen=True):
@@ -113,7 +117,9 @@ class FailLun(LunRequest, frozen=True, tag="fail-lun"):
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         """See Request.refusals. There are only warnings while it's up."""
         lun = cluster.luns.get(self.lun)
-        return () if lun is not None and lun.up and not cluster.pool.is_san(lun.san) else super().refusals(cluster)
+        if lun is not None and lun.up and not cluster.pool.is_san(lun.san):
+            return ()
+        return super().refusals(cluster)
 
 
 class RestoreLun(LunRequest, frozen=True, tag="restore-lun"):
@@ -182,7 +188,9 @@ class RestorePath(PathRequest, frozen=True, tag="restore-path"):
     cmdlet = "# On {node}, plug in the cable to {san}. Then run Update-HostStorageCache there."
 
     def path_problems(self, cluster: Cluster, path: StoragePath) -> tuple[Problem, ...]:
-        return (Problem("up-already", f"{capitalized(self.place(cluster))} is already up."),) if path.up else ()
+        if path.up:
+            return (Problem("up-already", f"{capitalized(self.place(cluster))} is already up."),)
+        return ()
 
 
 class SetPathSpeed(PathRequest, frozen=True, tag="set-path-speed"):
@@ -198,9 +206,9 @@ class SetPathSpeed(PathRequest, frozen=True, tag="set-path-speed"):
     def path_problems(self, cluster: Cluster, path: StoragePath) -> tuple[Problem, ...]:
         if not 1_000 <= self.bytes_per_second <= 1e12:
             return (Problem("speed", "The speed of a path must be between 8 kbit/s and 8,000 Gbit/s."),)
-        return (
-            () if path.up else (warning("cut", f"The new speed takes effect when {self.place(cluster)} is restored."),)
-        )
+        if path.up:
+            return ()
+        return (warning("cut", f"The new speed takes effect when {self.place(cluster)} is restored."),)
 
 
 class SetSanLatency(SanRequest, frozen=True, tag="set-san-latency"):
@@ -216,9 +224,9 @@ class SetSanLatency(SanRequest, frozen=True, tag="set-san-latency"):
 
     def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
         del cluster
-        found = latency_problems(self.latency_seconds)
-        if found or self.latency_seconds <= USUAL_LATENCY_SECONDS:
-            return found
+        problems = latency_problems(self.latency_seconds)
+        if problems or self.latency_seconds <= USUAL_LATENCY_SECONDS:
+            return problems
         text = f"Virtual machines on {san.name} will start, save and migrate more slowly, and copies will take longer."
         return (warning("slow-storage", text),)
 

@@ -71,7 +71,7 @@ class AddSharedVolume(LunRequest, frozen=True, tag="add-csv"):
         if not cluster.has_shared_volumes:
             text = f"Cluster Shared Volumes aren't enabled in {cluster.name}."
             return (Problem("not-enabled", text, "Enable them first. Right-click the cluster for this command."),)
-        return (*available_problems(cluster, lun), *_presented(cluster, lun), *upgrade_warnings(cluster))
+        return (*available_problems(cluster, lun), *_presentation_problems(cluster, lun), *upgrade_warnings(cluster))
 
     def powershell(self, cluster: Cluster) -> str:
         return on("Add-ClusterSharedVolume", "Get-ClusterResource", lun_name(cluster, self.lun))
@@ -85,7 +85,7 @@ def upgrade_warnings(cluster: Cluster) -> tuple[Problem, ...]:
     return (warning("mixed-mode", text, "Update the functional level first."),)
 
 
-def _presented(cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
+def _presentation_problems(cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
     """Warn of nodes that will use redirected access from the beginning."""
     without = [node.name for node in cluster.nodes.values() if lun.paths is not None and node.id not in lun.paths]
     if not without:
@@ -211,18 +211,23 @@ class MoveLun(LunRequest, frozen=True, tag="move-lun"):
             return (Problem("shared", text, "Move the coordinator of the volume instead."),)
         if lun.owner == node.id:
             return (Problem("same-node", f"{node.name} already owns {lun.name}.", "Select another node."),)
-        found = (*_group_problems(cluster, lun), *_new_owner_problems(cluster, lun, node.id))
-        others = ", ".join(one.name for one in self.moved(cluster)[1:])
-        if found or not others:
-            return found
+        problems = (*_group_problems(cluster, lun), *_new_owner_problems(cluster, lun, node.id))
+        others = ", ".join(other.name for other in self.moved(cluster)[1:])
+        if problems or not others:
+            return problems
         return (warning("moves-along", f"Available storage moves as a whole, so {node.name} will also own {others}."),)
 
     def moved(self, cluster: Cluster) -> list[Lun]:
         """Return the LUN and those that move with it: the cluster keeps all available disks in one group."""
         lun = cluster.luns[self.lun]
-        group = (one for one in cluster.luns.values() if one.use is LunUse.AVAILABLE and lun.use is not LunUse.WITNESS)
-        others = (one for one in group if one.id != lun.id and one.owner != self.to and one.moving_to is None)
-        return [lun, *(one for one in others if reaches_lun(cluster, self.to, one) and not cluster.vms_on_lun(one.id))]
+        group = (
+            other for other in cluster.luns.values() if other.use is LunUse.AVAILABLE and lun.use is not LunUse.WITNESS
+        )
+        others = (other for other in group if other.id != lun.id and other.owner != self.to and other.moving_to is None)
+        return [
+            lun,
+            *(other for other in others if reaches_lun(cluster, self.to, other) and not cluster.vms_on_lun(other.id)),
+        ]
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Windows translates the names of its own groups, and 2008 R2 has no types of them."""
@@ -289,16 +294,16 @@ class CreateLun(Request, frozen=True, tag="create-lun"):
             return (Problem("no-such-san", f"{san_name(cluster, self.san)} wasn't found in this cluster."),)
         if refused := san_only_problems(cluster, san.id):
             return refused
-        found = list(_name_problems(cluster, self.name))
+        problems = list(_name_problems(cluster, self.name))
         if not GIB <= self.size_bytes <= MAX_LUN_BYTES:
             text = (
                 f"The size of a LUN must be between 1 GB and {format_bytes(MAX_LUN_BYTES)}, not "
                 f"{format_bytes(self.size_bytes)}."
             )
-            found.append(Problem("size", text))
+            problems.append(Problem("size", text))
         if not san.up:
-            found.append(Problem("san-down", f"{san.name} has failed.", "Restore it first."))
-        return (*found, *upgrade_warnings(cluster))
+            problems.append(Problem("san-down", f"{san.name} has failed.", "Restore it first."))
+        return (*problems, *upgrade_warnings(cluster))
 
 
 def next_lun_id(cluster: Cluster) -> LunId:
@@ -433,7 +438,9 @@ def _saved(cluster: Cluster, vm: VmId) -> str:
     save = on_vm(cluster, vm, "Save-VM", "Select Save.")
     if not cluster.vms[vm].highly_available:
         return save
-    return wherever_it_is(cluster, vm, save) if is_2012(cluster) else on_role(cluster, vm, "Stop-ClusterGroup")
+    if is_2012(cluster):
+        return wherever_it_is(cluster, vm, save)
+    return on_role(cluster, vm, "Stop-ClusterGroup")
 
 
 class TurnOnMaintenance(LeaveRequest, frozen=True, tag="turn-on-maintenance"):

@@ -40,7 +40,8 @@ FURTHER_LOW_MEMORY = "nodes that are low on memory after a further failure"
 """Only a simulation of the failure checks this."""
 _NOTICEABLE = 0.01
 """An amount has to grow by this much to be worse."""
-OF_AVERAGE_LOAD, N_MINUS_1 = "guests have their average load", "N-1 capacity"
+OF_AVERAGE_LOAD = "guests have their average load"
+N_MINUS_1 = "N-1 capacity"
 _NEVER_CHECKED = ("applications in the guests", "disk and network load")
 
 
@@ -160,14 +161,14 @@ def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bo
     """Return what `worsened` does, for a caller that already has `now`, the assessment of `after`."""
     if failures and now.n_minus_1 == "unknown":
         now = replace(now, not_checked=(*now.not_checked, "N-1 capacity, which is unknown"))
-    found = [statement for statement in now.troubles if statement.forecast]
-    if not found:
+    foreseen = [statement for statement in now.troubles if statement.forecast]
+    if not foreseen:
         return replace(now, statements=())
     needs_failures = any(
-        statement.aspect in (Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL_FAILURES) for statement in found
+        statement.aspect in (Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL_FAILURES) for statement in foreseen
     )
     # Adding up the loads of all VMs takes longer than all the rest, and only an overloaded node needs it.
-    is_overloaded = any(statement.aspect is Aspect.PROCESSORS for statement in found)
+    is_overloaded = any(statement.aspect is Aspect.PROCESSORS for statement in foreseen)
     usual, usual_after = (usual_cpu_shares(before), usual_cpu_shares(after)) if is_overloaded else ({}, {})
     known = {
         (statement.aspect, statement.subject): statement
@@ -182,7 +183,7 @@ def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bo
             return True
         return statement.rating.rank > was.rating.rank or statement.amount > was.amount + _NOTICEABLE
 
-    worse = [statement for statement in found if is_worse(statement)]
+    worse = [statement for statement in foreseen if is_worse(statement)]
     aspects = {statement.aspect for statement in worse}
     # Without a spare vote no node can fail, and if no node can fail, no site can either.
     implied = [Aspect.N_MINUS_1, Aspect.SITES] if Aspect.QUORUM in aspects else []
@@ -205,12 +206,12 @@ def placement_troubles(cluster: Cluster, nodes: Iterable[NodeId], cpu_shares: Cp
     of_nodes = (statement for node in there for statement in node_statements(cluster, node, cpu_shares))
     rules = broken_rules(cluster)
     ids = {node.id for node in there}
-    found = (
+    troubles = (
         *(statement for statement in of_nodes if statement.aspect is not Aspect.NODE_STATE),
         *(statement for statement in rules if any(cluster.vms[vm].owner in ids for vm in statement.vms)),
         *(statement for statement in without_network(cluster) if statement.node in ids),
     )
-    return most_serious_first(found)
+    return most_serious_first(troubles)
 
 
 def with_statements(assessment: Assessment, more: Iterable[Statement]) -> Assessment:

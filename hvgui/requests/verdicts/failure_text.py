@@ -67,7 +67,8 @@ def state_each_node(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Sta
     worst = worst_of(verdicts)
     if not worst.reasons:
         return _any_node_can_fail(cluster, verdicts)
-    reason, alike = worst.reasons[0], [verdict for verdict in verdicts if verdict.value is worst.value]
+    reason = worst.reasons[0]
+    alike = [verdict for verdict in verdicts if verdict.value is worst.value]
     if worst.value is VerdictValue.UNKNOWN:
         return _stated(
             cluster, verdicts, "N-1 capacity is unknown", f"N-1 capacity is unknown: {_doubt(cluster, worst)}"
@@ -104,9 +105,11 @@ def state_each_place(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> St
         title = f"Loss of a {kind} is unknown"
         sentence = f"It isn't known whether the cluster can sustain the loss of a {kind}: {_doubt(cluster, worst)}"
     elif worst.reasons:
-        title, sentence = f"{_PRICES[worst.reasons[0].code]} if a {kind} fails", failure_sentence(cluster, worst)
+        title = f"{_PRICES[worst.reasons[0].code]} if a {kind} fails"
+        sentence = failure_sentence(cluster, worst)
     else:
-        title, sentence = f"Any one {kind} can fail", f"The cluster can sustain the loss of any {kind}."
+        title = f"Any one {kind} can fail"
+        sentence = f"The cluster can sustain the loss of any {kind}."
     return _stated(cluster, verdicts, title, sentence)
 
 
@@ -133,7 +136,8 @@ def if_they_fail(cluster: Cluster, failure: Failure) -> str:
 
 def node_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Statement:
     """Return whether any one node can fail, as a statement of the assessment."""
-    worst, stated = worst_of(verdicts), state_each_node(cluster, verdicts)
+    worst = worst_of(verdicts)
+    stated = state_each_node(cluster, verdicts)
     forecast, amount = "", 0.0
     if worst.value is VerdictValue.NO:
         forecast = f"The cluster will have no N-1 capacity: {_consequence(cluster, worst)}."
@@ -149,7 +153,8 @@ def place_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Sta
     verdicts = [verdict for verdict in verdicts if not _has_all_nodes(cluster, verdict.failure)]
     if not verdicts:
         return None
-    worst, stated = worst_of(verdicts), state_each_place(cluster, verdicts)
+    worst = worst_of(verdicts)
+    stated = state_each_place(cluster, verdicts)
     if worst.value.answer == "yes":
         return None
     kind, forecast = worst.failure.place_kind, ""
@@ -231,7 +236,9 @@ def _who_stays_offline(cluster: Cluster, offline: Sequence[VmId], verdicts: Sequ
 def _after_colon(verdict: FailureVerdict, answer: str) -> str:
     """Return the few words in lower case, unless they begin with names."""
     has_names = verdict.value is not VerdictValue.UNKNOWN and any(r.code not in _ANSWERS for r in verdict.reasons[:1])
-    return answer if has_names or answer[1].isupper() else answer[0].lower() + answer[1:]
+    if has_names or answer[1].isupper():
+        return answer
+    return answer[0].lower() + answer[1:]
 
 
 def _some_vms(cluster: Cluster, vms: Sequence[VmId]) -> str:
@@ -240,7 +247,9 @@ def _some_vms(cluster: Cluster, vms: Sequence[VmId]) -> str:
         return vm_names(cluster, vms)
     first, *_, last = (cluster.vms[vm] for vm in by_priority(cluster, vms))
     is_notable = first.priority is Priority.HIGH or first.priority > last.priority
-    return f"{first.name} and {len(vms) - 1:,} more VMs" if is_notable else f"{len(vms):,} VMs"
+    if is_notable:
+        return f"{first.name} and {len(vms) - 1:,} more VMs"
+    return f"{len(vms):,} VMs"
 
 
 def _names(cluster: Cluster, failure: Failure) -> tuple[str, ...]:
@@ -251,7 +260,9 @@ def _names(cluster: Cluster, failure: Failure) -> tuple[str, ...]:
 
 def _consequence(cluster: Cluster, verdict: FailureVerdict) -> str:
     clause = reason_clause(cluster, verdict.reasons[0])
-    return f"{if_they_fail(cluster, verdict.failure)}, {clause}" if _names(cluster, verdict.failure) else clause
+    if _names(cluster, verdict.failure):
+        return f"{if_they_fail(cluster, verdict.failure)}, {clause}"
+    return clause
 
 
 def _without_place(cluster: Cluster, verdict: FailureVerdict) -> str:

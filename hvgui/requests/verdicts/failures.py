@@ -84,7 +84,8 @@ class FailureVerdicts:
     def after_change(self, cluster: Cluster, nodes: Collection[NodeId]) -> FailureVerdicts:
         """Return the verdicts for a copy of `cluster` that only differs in the running VMs of these nodes."""
         changed = FailureVerdicts(cluster, spare=self.spare.after_moves(cluster))
-        changed.peak, changed.is_unsettled = self.peak.after_change(cluster, nodes), self.is_unsettled
+        changed.peak = self.peak.after_change(cluster, nodes)
+        changed.is_unsettled = self.is_unsettled
         return changed
 
     @cached_property
@@ -117,7 +118,9 @@ class FailureVerdicts:
         if failure.nodes and loss.answer != "no" and (gap := doubt_on_voting_node(self.cluster)):
             reasons.append(Reason(ReasonCode.NOT_READ, gap=gap))
         verdict = FailureVerdict(failure, tuple(sorted(reasons, key=lambda reason: reason.code.order)))
-        return replace(verdict, offline=tuple(loss.offline)) if verdict.value is VerdictValue.NO else verdict
+        if verdict.value is VerdictValue.NO:
+            return replace(verdict, offline=tuple(loss.offline))
+        return verdict
 
     def of_each(self, failures: Iterable[Failure], max_effort: int = MAX_PLACED) -> Iterator[FailureVerdict]:
         """Yield the verdict on each failure. Together they place no more than `max_effort` VMs."""
@@ -145,7 +148,9 @@ class FailureVerdicts:
 
         None: any two can fail. Unlike for one node, this doesn't look for single overloaded nodes and broken rules.
         """
-        pairs, max_effort, unknown = self._doubtful_pairs(), _PLACED_FOR_PAIRS, None
+        pairs = self._doubtful_pairs()
+        max_effort = _PLACED_FOR_PAIRS
+        unknown = None
         for failure in map(Failure, islice(pairs, MAX_PAIRS)):
             if failure.nodes in self._pairs_with_room:
                 loss = self.spare.without_quorum_or_storage(failure.nodes) or LossResult("yes")
@@ -178,7 +183,8 @@ class FailureVerdicts:
 
     def _doubtful_pairs(self) -> Iterator[tuple[NodeId, NodeId]]:
         """Return the pairs whose failure isn't certain to be sustained, those with the most memory in use first."""
-        cluster, quorum = self.cluster, quorum_status(self.cluster)
+        cluster = self.cluster
+        quorum = quorum_status(self.cluster)
         # The witness may be lost together with two nodes.
         has_votes = len(quorum.active) == len(self.up) and quorum.tally.spare >= 2 + quorum.has_witness
         is_safe = has_votes and not self._gaps and (not cluster.pool.exists or survives_any_two(cluster))
@@ -218,12 +224,16 @@ class FailureVerdicts:
         """Return where the VMs restart. None: there are too many to work that out only for the price."""
         if loss.restarts:
             return loss.restarts
-        return self.spare.placement(*failure.nodes) if len(self.cluster.vms) <= MAX_PLACED_FOR_PRICE else None
+        if len(self.cluster.vms) <= MAX_PLACED_FOR_PRICE:
+            return self.spare.placement(*failure.nodes)
+        return None
 
     def overload(self, failure: Failure, placed: Mapping[VmId, NodeId] | None) -> Reason | None:
         """Return the busiest of the nodes that take over, if it's above the limit."""
         busiest = self.peak.busiest(failure.nodes, placed)
-        return busiest if busiest and busiest.share > self.cluster.load_watch.processors_limit else None
+        if busiest and busiest.share > self.cluster.load_watch.processors_limit:
+            return busiest
+        return None
 
     def _broken_rules(self, failure: Failure, placed: Mapping[VmId, NodeId]) -> Iterator[Reason]:
         """Yield the classes and rules that the restarts break, unless too few nodes are left to keep them."""
@@ -277,7 +287,8 @@ class FailureVerdicts:
 
     def _holds_without_witness(self, failure: Failure) -> bool:
         """Return whether the cluster and its pool keep quorum even if the witness doesn't exist, or has failed."""
-        cluster, left = self.cluster, [node for node in self.up if node not in failure.nodes]
+        cluster = self.cluster
+        left = [node for node in self.up if node not in failure.nodes]
         # Before dynamic witness, one that has failed keeps its vote, which is worse than having none.
         if not (cluster.profile.failures.dynamic_witness or tally_of(cluster, left, with_witness=False).has_quorum):
             return False

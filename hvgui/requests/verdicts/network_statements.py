@@ -26,8 +26,11 @@ def without_network(cluster: Cluster) -> Iterator[Statement]:
         vms = {vm.id: network for vm in running if (network := outages.network(vm, node))}
         if not vms:
             continue
-        name, names, has = node_name(cluster, node), vm_names(cluster, list(vms)), plural(len(vms), "has", "have")
-        networks, cause = " or ".join(dict.fromkeys(vms.values())), outages.cause(cluster.vms[next(iter(vms))], node)
+        name = node_name(cluster, node)
+        names = vm_names(cluster, list(vms))
+        has = plural(len(vms), "has", "have")
+        networks = " or ".join(dict.fromkeys(vms.values()))
+        cause = outages.cause(cluster.vms[next(iter(vms))], node)
         yield Statement(
             Aspect.NETWORK,
             Rating.BAD,

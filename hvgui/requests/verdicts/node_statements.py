@@ -57,7 +57,8 @@ def node_statements(cluster: Cluster, node: Node, cpu_shares: CpuShares) -> Iter
         yield state
     if not node.is_up:
         return
-    watch, share = cluster.load_watch, cpu_shares.get(node.id, 0.0)
+    watch = cluster.load_watch
+    share = cpu_shares.get(node.id, 0.0)
     used_bytes = cluster.assigned_bytes_on(node.id)
     memory = memory_overload(node.name, used_bytes, node.memory_for_vms_bytes, watch.memory_limit)
     if memory is not None:
@@ -195,7 +196,8 @@ def _known_votes(cluster: Cluster, tally: Tally, votes: str) -> Statement:
         )
     if (host := witness_node(cluster)) is not None and not SpareCapacity(cluster).keeps_quorum((host.id,)):
         loss = f"if {host.name} fails, because the witness is lost with it"
-        sentence, forecast = f"The cluster has {votes}, but stops {loss}.", f"The cluster will stop {loss}."
+        sentence = f"The cluster has {votes}, but stops {loss}."
+        forecast = f"The cluster will stop {loss}."
         return Statement(
             Aspect.QUORUM, Rating.WARNING, f"{votes}, two on {host.name}", sentence, forecast, node=host.id
         )

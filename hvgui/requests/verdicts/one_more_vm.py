@@ -81,7 +81,8 @@ class NMinus1Check:
         is_large = len(after.cluster.vms) > _MAX_VMS_UNFILTERED
         nodes = self._doubtful(vm, to, after, leaves=leaves) if is_large else list(after.up)
         targets = len(after.up) if is_large else 1
-        failures, judged = [Failure((node,)) for node in nodes], MAX_LOOKED_AT // targets
+        failures = [Failure((node,)) for node in nodes]
+        judged = MAX_LOOKED_AT // targets
         verdicts = [
             *after.of_each(failures[:judged], MAX_PLACED // targets),
             *(FailureVerdict(failure, (Reason(ReasonCode.TOO_MANY_VMS),)) for failure in failures[judged:]),
@@ -122,4 +123,6 @@ class NMinus1Check:
 
 def _without_stopping(verdict: FailureVerdict) -> Answer:
     is_stopping = verdict.reason(ReasonCode.VMS_STOPPED) is not None
-    return "no" if is_stopping and verdict.value.answer == "yes" else verdict.value.answer
+    if is_stopping and verdict.value.answer == "yes":
+        return "no"
+    return verdict.value.answer

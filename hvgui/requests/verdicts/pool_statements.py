@@ -48,7 +48,8 @@ def _pool_health(cluster: Cluster) -> Iterator[Statement]:
     states = health(cluster)
     offline = [lun for lun, state in states.items() if state is Health.OFFLINE]
     if offline:
-        names, why = volume_names(cluster, offline), why_offline(cluster, offline[0])
+        names = volume_names(cluster, offline)
+        why = why_offline(cluster, offline[0])
         yield Statement(
             Aspect.POOL_HEALTH,
             Rating.BAD,
@@ -61,12 +62,14 @@ def _pool_health(cluster: Cluster) -> Iterator[Statement]:
     degraded = [lun for lun, state in states.items() if state in (Health.DEGRADED, Health.REPAIRING)]
     if not degraded:
         return
-    title, progress = f"{_volumes_are(cluster, degraded)} degraded", repair_progress(cluster.pool)
+    title = f"{_volumes_are(cluster, degraded)} degraded"
+    progress = repair_progress(cluster.pool)
     worst = max(degraded, key=lambda lun: len(why_unhealthy(cluster, lun)))
     sentence = f"{volume_names(cluster, degraded)} {_are(degraded)} degraded because {why_unhealthy(cluster, worst)}."
     if cluster.pool.is_repairing and progress.seconds_left < inf:
         title = f"{_volumes_are(cluster, degraded)} being repaired"
-        left, time = progress.total_bytes - progress.done_bytes, format_seconds(rounded(progress.seconds_left))
+        left = progress.total_bytes - progress.done_bytes
+        time = format_seconds(rounded(progress.seconds_left))
         sentence += f" The repair has {format_bytes(left)} left, which takes an estimated {time}."
     # Forecasts don't mention it, because it follows from any node or drive that is taken out.
     yield Statement(Aspect.POOL_HEALTH, Rating.WARNING, title, sentence, subject="degraded", amount=len(degraded))
@@ -85,7 +88,9 @@ def _are(luns: Sequence[LunId]) -> str:
 
 
 def _volumes_are(cluster: Cluster, luns: Sequence[LunId]) -> str:
-    return f"{volume_names(cluster, luns)} is" if len(luns) == 1 else f"{len(luns):,} volumes are"
+    if len(luns) == 1:
+        return f"{volume_names(cluster, luns)} is"
+    return f"{len(luns):,} volumes are"
 
 
 def pool_space_statements(cluster: Cluster) -> Iterator[Statement]:
@@ -100,7 +105,8 @@ def pool_space_statements(cluster: Cluster) -> Iterator[Statement]:
         consequence = f"VMs on {names} are paused as soon as their disks grow, whatever is free there."
         full = f"full, so nothing more can be written to {names}, whatever is free there"
     elif is_above_alert(pool):
-        rating, title = Rating.WARNING, f"The pool is {format_percent(share)} full"
+        rating = Rating.WARNING
+        title = f"The pool is {format_percent(share)} full"
         free = format_bytes(unallocated_bytes(pool))
         consequence = f"VMs on {names} are paused when the last {free} are used."
         full = f"{format_percent(share)} full, with {free} left for its thin volumes and their copies"
@@ -122,12 +128,14 @@ def pool_reserve_statements(cluster: Cluster) -> Iterator[Statement]:
         if drive.state is not DriveState.OK and not drive.is_cache
     ]
     if lost and not has_room_for_repair(pool):
-        rating, title = Rating.BAD, "No room for the repair"
+        rating = Rating.BAD
+        title = "No room for the repair"
         lack = f"no room to rebuild the data of {list_names(lost)} without a replacement"
         consequence = f"The pool has {lack}."
     else:
         drive = "another drive" if lost else "a drive"
-        rating, title = Rating.WARNING, f"The pool has no room to rebuild {drive}"
+        rating = Rating.WARNING
+        title = f"The pool has no room to rebuild {drive}"
         lack = f"too little reserve: if {drive} fails, there is no room to rebuild it"
         consequence = "If one fails, the volumes stay degraded until it's replaced."
     statement = stated(Aspect.POOL_RESERVE, rating, title, consequence, MORE_RESERVE, "pool-reserve")
@@ -142,8 +150,8 @@ def pool_failures(cluster: Cluster) -> Iterator[Statement]:
         return
 
     def at_risk(loss: Loss) -> dict[LunId, PoolOutage]:
-        found = outlook(cluster, loss)
-        return {lun: outage for lun in online if (outage := found[lun]) is not None}
+        outages = outlook(cluster, loss)
+        return {lun: outage for lun in online if (outage := outages[lun]) is not None}
 
     for loss in (Loss.DRIVE, Loss.NODE):
         if risks := at_risk(loss):
@@ -175,9 +183,11 @@ def pool_failures(cluster: Cluster) -> Iterator[Statement]:
     if not at_risk(Loss.TWO_NODES):
         most, limit = "two nodes", "any two nodes fail"
     elif not at_risk(Loss.NODE_AND_DRIVE):
-        most, limit = "a node and a drive", "a node and a drive fail, but not if two nodes fail"
+        most = "a node and a drive"
+        limit = "a node and a drive fail, but not if two nodes fail"
     else:
-        most, limit = "a node or a drive", "one node or one drive fails, but not if a node and a drive fail"
+        most = "a node or a drive"
+        limit = "one node or one drive fails, but not if a node and a drive fail"
     room = " The pool has room to rebuild a drive." if has_room_for_repair(cluster.pool, one_more=True) else ""
     sentence = f"All volumes of the pool stay online if {limit}.{room}"
     yield Statement(Aspect.POOL_FAILURES, Rating.GOOD, f"Volumes can lose {most}", sentence)

@@ -35,7 +35,8 @@ def storage_statements(cluster: Cluster) -> Iterator[Statement]:
     of_pool = {lun.id for lun in down if cluster.pool.is_san(lun.san)}
     yield from (lun_statement(cluster, lun) for lun in down if lun.id not in of_pool)
     for path in cluster.paths.values():
-        node, san = cluster.nodes[path.node], cluster.sans[path.san]
+        node = cluster.nodes[path.node]
+        san = cluster.sans[path.san]
         if not path.up and san.up and node.is_member:
             yield path_statement(node, san)
     for volume in cluster.volumes.values():

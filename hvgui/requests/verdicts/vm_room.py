@@ -165,7 +165,9 @@ class RoomCounter:
         `filling`: the volumes that will soon be full, and so get no new VMs.
         """
         self._filling = filling
-        self.spare_for, self._pause, self._accepted = spare_for, pause, accepted
+        self.spare_for = spare_for
+        self._pause = pause
+        self._accepted = accepted
         verdicts = FailureVerdicts(cluster)
         self._given = self.cluster = verdicts.cluster
         self.cases = spare_cases(self.cluster, spare_for)
@@ -195,7 +197,8 @@ class RoomCounter:
         if not self.cases:
             too_few = "sites" if self.spare_for is SpareFor.SITE else "available nodes"
             yield _Obstacle(f"The cluster has too few {too_few} to lose {self.spare_for.loss}.")
-        roomy, told = SpareCapacity(_with_plenty(given, of_processors=True)), set[tuple[Reason | None, bool]]()
+        roomy = SpareCapacity(_with_plenty(given, of_processors=True))
+        reported = set[tuple[Reason | None, bool]]()
         if roomy.is_unsettled:
             yield _Obstacle("Some VMs are waiting for a node.")
         self.cluster = given.fork()
@@ -205,8 +208,8 @@ class RoomCounter:
             if result.answer == "yes":
                 continue
             is_accepted = self._is_accepted(roomy, case, result)
-            if (result.reason, is_accepted) not in told:
-                told.add((result.reason, is_accepted))
+            if (result.reason, is_accepted) not in reported:
+                reported.add((result.reason, is_accepted))
                 yield _Obstacle(f"{case.condition}, {result.why}.", is_accepted)
             if roomy.capacity_without(case.nodes).answer != "yes":
                 self._untie(roomy, case)
@@ -242,14 +245,18 @@ class RoomCounter:
         vms = [vm for node in nodes for vm in self._spare.failing_over_from(node)]
         vm = max(vms, key=lambda vm: vm.memory.settings.startup_bytes, default=None)
         others = [host for host in self._spare.hosts if vm and host != vm.owner]
-        return (vm, max(others, key=self.cluster.free_bytes_on)) if vm and others else None
+        if vm and others:
+            return (vm, max(others, key=self.cluster.free_bytes_on))
+        return None
 
     def _make_room_for_large_vm(self) -> _Obstacle | None:
         """If all that is short is a node with room for one large VM, move others off a node, and say so."""
         case, spare = self.shortfall, self._spare
-        if case is None or len(case.nodes) > 1 or (found := self._largest_vm(case.nodes)) is None:
+        if case is None or len(case.nodes) > 1 or (largest := self._largest_vm(case.nodes)) is None:
             return None
-        (large, node), moved, count = found, self.cluster.fork(), 0
+        large, node = largest
+        moved = self.cluster.fork()
+        count = 0
         size_bytes = large.memory.settings.startup_bytes
         if moved.free_bytes_on(node) >= size_bytes:
             return None
@@ -265,7 +272,9 @@ class RoomCounter:
                 break
         else:
             return None
-        self.cluster, self._spare, self.shortfall = moved, after, None
+        self.cluster = moved
+        self._spare = after
+        self.shortfall = None
         vms = f"{count:,} {'VM is' if count == 1 else 'VMs are'}"
         sentence = f"{large.name} fits on no other node until {vms} moved off {moved.nodes[node].name}."
         return _Obstacle(sentence, large.id in self._accepted.large_vms)
@@ -310,35 +319,43 @@ class RoomCounter:
         if self.shortfall is not None:
             return 0, self.shortfall
         # The answer is usually near the top, so the search goes down in growing steps before it bisects.
-        good, bad, step, failure = 0, len(nodes) + 1, 1, None
+        good = 0
+        bad = len(nodes) + 1
+        step = 1
+        failure = None
         while good + 1 < bad:
             count = max(bad - step, (good + bad) // 2)
-            found = self._first_failure(self._spare.after_moves(self._with(vm, nodes[:count])))
-            if found is None:
+            failed_case = self._first_failure(self._spare.after_moves(self._with(vm, nodes[:count])))
+            if failed_case is None:
                 good = count
             else:
-                bad, step, failure = count, 2 * step, found
+                bad = count
+                step = 2 * step
+                failure = failed_case
         return good, failure
 
     def _by_totals(self, vm: VirtualMachine) -> int:
         """Return a number of VMs that is too many for the rule, unless Dynamic Memory makes room for them."""
-        room, hosts = self._spare.room, np.array(self._spare.hosts)
-        each = np.array([vm.memory_bytes, max(vm.vcpus, 1e-3)])
-        counts = [(room[~np.isin(hosts, case.nodes), :2].sum(axis=0) / each).min() for case in self.cases]
+        room = self._spare.room
+        hosts = np.array(self._spare.hosts)
+        size_per_vm = np.array([vm.memory_bytes, max(vm.vcpus, 1e-3)])
+        counts = [(room[~np.isin(hosts, case.nodes), :2].sum(axis=0) / size_per_vm).min() for case in self.cases]
         return max(0, int(min(counts, default=0))) + 1
 
     def _by_peak(self, vm: VirtualMachine, cases: Sequence[SpareCase]) -> Iterator[_Count]:
         """Return how many VMs the processors and the memory of the remaining nodes carry at the usual peak."""
-        each = self.peak.wanted([vm])
+        load_per_vm = self.peak.wanted([vm])
         for case in cases:
             wanted, capacity = self.peak.pooled(case.nodes)
-            counts = ((capacity[:, np.newaxis] - wanted) / np.maximum(each, 1e-9)).min(axis=1)
+            counts = ((capacity[:, np.newaxis] - wanted) / np.maximum(load_per_vm, 1e-9)).min(axis=1)
             for row, (limit, what) in enumerate(((LimitedBy.CPU, "processors"), (LimitedBy.MEMORY, "memory"))):
                 if limit is LimitedBy.CPU and not vm.vcpus:
                     continue
-                count, share = max(0, int(counts[row] + 1e-9)), wanted[row].max() / max(1.0, capacity[row])
+                count = max(0, int(counts[row] + 1e-9))
+                share = wanted[row].max() / max(1.0, capacity[row])
                 needs = f"{100 * share:.0f} % of" if share > 1 else "more than all of"
-                rest = " that " + ("are left" if limit is LimitedBy.CPU else "is left") if case.nodes else ""
+                verb = "are" if limit is LimitedBy.CPU else "is"
+                rest = f" that {verb} left" if case.nodes else ""
                 clause = f"the VMs need {needs} the {what}{rest} at their usual peak"
                 yield _Count(count, limit, _sentence(case, clause, is_already=share > 1))
 
@@ -349,7 +366,9 @@ class RoomCounter:
 
         `keeps_room`: they leave room for the largest VM on one node.
         """
-        cluster, spare, outages = self.cluster, self._spare, NetworkOutages(self.cluster)
+        cluster = self.cluster
+        spare = self._spare
+        outages = NetworkOutages(self.cluster)
         hosts = [row for row, node in enumerate(spare.hosts) if not outages.network(vm, node)]
         large = [row for row in hosts if cluster.logical_processors_of(spare.hosts[row]) >= vm.vcpus]
         room = spare.room.copy()
@@ -393,23 +412,24 @@ class RoomCounter:
         filling = [volume for lacking, volume in heap if volume in self._filling and -lacking > size_bytes]
         heap = [place for place in heap if place[1] not in filling]
         heapq.heapify(heap)
-        found: list[VolumeId] = []
-        pool, size = self.cluster.pool, format_bytes(size_bytes)
+        chosen: list[VolumeId] = []
+        pool = self.cluster.pool
+        size = format_bytes(size_bytes)
         thin = {volume.id: own.thin_factor for volume in volumes if (own := pool.thin_volume(volume.lun))}
         pool_bytes = float(pool_capacity.capacity(pool).free_bytes) if thin else 0.0
         why = f"Storage is the limit: another {size} would fill any volume to {100 * FULL:.0f} %."
         if filling:
             names = list_names([self.cluster.volumes[volume].name for volume in filling])
             why = f"Storage is the limit: {names} will soon be full even without new VMs."
-        while heap and -heap[0][0] > size_bytes and len(found) <= most:
+        while heap and -heap[0][0] > size_bytes and len(chosen) <= most:
             lacking_bytes, volume_id = heapq.heappop(heap)
             if (taken_bytes := size_bytes * thin.get(volume_id, 0.0)) > pool_bytes:
                 why = f"Storage is the limit: with its copies, another {size} would use the pool's reserve."
                 continue
             pool_bytes -= taken_bytes
-            found.append(volume_id)
+            chosen.append(volume_id)
             heapq.heappush(heap, (lacking_bytes + size_bytes, volume_id))
-        return found, _Count(len(found), LimitedBy.STORAGE, why)
+        return chosen, _Count(len(chosen), LimitedBy.STORAGE, why)
 
     # Answers
 
@@ -433,32 +453,33 @@ class RoomCounter:
 
     def room_for(self, like: VmId | NewVmSize) -> VmRoom:
         """Return how many more VMs like one of the cluster's, or of a size, fit."""
-        cluster, vm = self.cluster, self.new_vm(like)
+        cluster = self.cluster
+        vm = self.new_vm(like)
         size = like if isinstance(like, NewVmSize) else size_like(self._given.vms[like])
         most = min(MAX_COUNTED, max(0, cluster.profile.limits.vms - len(cluster.vms)))
         nodes, on_nodes = self._nodes_for(vm, most, keeps_room=False)
         volumes, stored = self._volumes_for(size.disk_bytes + memory_file_bytes(cluster.profile, vm), len(nodes))
         in_all = min((on_nodes, stored, *self._by_peak(vm, [SpareCase("", ())])), key=lambda count: count.vms)
-        found = self._with_failure(vm, nodes, in_all)
-        if found.limit is LimitedBy.MEMORY and (kept := self._kept_room()):
+        count = self._with_failure(vm, nodes, in_all)
+        if count.limit is LimitedBy.MEMORY and (kept := self._kept_room()):
             careful, on_careful = self._nodes_for(vm, most, keeps_room=True)
             more = self._with_failure(vm, careful, min(in_all, on_careful, key=lambda count: count.vms))
-            if more.vms > found.vms and self.needs_moves:
-                found = more._replace(why=f"{more.why} New VMs must leave {kept}.")
-            elif more.vms > found.vms:
-                found = found._replace(why=f"{found.why} {more.vms:,} fit if they leave {kept}.")
+            if more.vms > count.vms and self.needs_moves:
+                count = more._replace(why=f"{more.why} New VMs must leave {kept}.")
+            elif more.vms > count.vms:
+                count = count._replace(why=f"{count.why} {more.vms:,} fit if they leave {kept}.")
         waiting = "VMs that are waiting for a node aren't counted" if self._spare.is_unsettled else ""
-        is_blocked = bool(self.open_obstacles) and (found.vms > 0 or not self.cases)
+        is_blocked = bool(self.open_obstacles) and (count.vms > 0 or not self.cases)
         return VmRoom(
             like=None if isinstance(like, NewVmSize) else like,
             name="" if isinstance(like, NewVmSize) else cluster.vms[like].name,
             size=size,
-            vms=0 if self.open_obstacles else found.vms,
-            limited_by=LimitedBy.OTHER if is_blocked else found.limit,
-            why=found.why,
+            vms=0 if self.open_obstacles else count.vms,
+            limited_by=LimitedBy.OTHER if is_blocked else count.limit,
+            why=count.why,
             obstacles=self.open_obstacles,
-            vms_once_fixed=found.vms,
-            limit_once_fixed=found.limit,
+            vms_once_fixed=count.vms,
+            limit_once_fixed=count.limit,
             is_exceeded=self.shortfall is not None or any(self.peak.shortage(case.nodes) for case in self.cases),
             in_all=in_all.vms,
             limit_in_all=in_all.limit,
@@ -478,35 +499,37 @@ class RoomCounter:
 
     def _kept_room(self) -> str:
         """Return `room for ERP on HV02` if the largest VM is so large that it matters where new ones go."""
-        found = self._largest_vm(self._spare.hosts)
-        if found is None or self.shortfall is not None:
+        largest = self._largest_vm(self._spare.hosts)
+        if largest is None or self.shortfall is not None:
             return ""
-        vm, node = found[0], self.cluster.nodes[found[1]]
+        vm, node = largest[0], self.cluster.nodes[largest[1]]
         is_large = self.needs_moves or vm.memory.settings.startup_bytes > _LARGE_SHARE * node.memory_bytes
         return f"room for {vm.name} on {node.name}" if is_large else ""
 
     def _with_failure(self, vm: VirtualMachine, nodes: Sequence[NodeId], in_all: _Count) -> _Count:
         if not self.cases:
             return _Count(0, LimitedBy.OTHER, self.obstacles[0])
-        found = min((*self._by_peak(vm, self.cases), in_all), key=lambda count: count.vms)
-        count, failure = self._by_rule(vm, nodes[: min(found.vms, self._by_totals(vm))])
-        if failure is None and count < found.vms:
-            count, failure = self._by_rule(vm, nodes[: found.vms])
+        fewest = min((*self._by_peak(vm, self.cases), in_all), key=lambda count: count.vms)
+        count, failure = self._by_rule(vm, nodes[: min(fewest.vms, self._by_totals(vm))])
+        if failure is None and count < fewest.vms:
+            count, failure = self._by_rule(vm, nodes[: fewest.vms])
         if failure is None:
-            return found
+            return fewest
         is_already = self.shortfall is not None
         limit, why = self.lack_in(self._with(vm, nodes[: 0 if is_already else count + 1]), failure)
         return _Count(count, limit, _sentence(failure, why, is_already=is_already))
 
     def spare_memory_bytes(self) -> int:
         """Return the memory that new VMs of the usual size could take if nothing else were a limit."""
-        like, free_bytes = most_common_vm(self.cluster), self._spare.room[:, 0].sum()
+        like = most_common_vm(self.cluster)
+        free_bytes = self._spare.room[:, 0].sum()
         usual_bytes = 4 * GIB if like is None else _memory_of(self.cluster.vms[like])
         usual_bytes = max(usual_bytes, int(free_bytes / _MAX_PROBES))
         return self._taken_by(usual_bytes) or self._taken_by(max(256 * MIB, usual_bytes // 8))
 
     def _taken_by(self, size_bytes: int) -> int:
-        probe, counts = replace(self.new_vm(NewVmSize(size_bytes)), vcpus=0), []
+        probe = replace(self.new_vm(NewVmSize(size_bytes)), vcpus=0)
+        counts = []
         for keeps_room in {False, bool(self._kept_room())}:
             nodes, on_nodes = self._nodes_for(probe, MAX_COUNTED, keeps_room=keeps_room)
             if self.shortfall is None:
@@ -538,7 +561,9 @@ def load_doubt(cluster: Cluster) -> str:
     """Return a clause on the VMs whose peak isn't known, if there are any."""
     origins = (origin_of(cluster, Input.CPU_LOAD, cluster.vms[vm]) for vm in without_week(cluster))
     count = sum(origin is None or origin.source is not Source.ENTERED for origin in origins)
-    return f"the peak processor load of {count:,} {'VM' if count == 1 else 'VMs'} wasn't measured" if count else ""
+    if count:
+        return f"the peak processor load of {count:,} {'VM' if count == 1 else 'VMs'} wasn't measured"
+    return ""
 
 
 def storage_doubt(cluster: Cluster) -> str:

@@ -27,7 +27,8 @@ _MAX_NAMED_PLACES = 3
 
 def unavailable_vms(cluster: Cluster) -> Iterator[Statement]:
     """Return a statement if VMs should run, and don't."""
-    failed, paused = VmState.CRITICAL, VmState.PAUSED_CRITICAL
+    failed = VmState.CRITICAL
+    paused = VmState.PAUSED_CRITICAL
     restarting = {task.vm for task in cluster.tasks.values() if task.kind is TaskKind.FAILOVER}
     vms = [
         vm
@@ -35,7 +36,8 @@ def unavailable_vms(cluster: Cluster) -> Iterator[Statement]:
         if vm.state is failed or vm.state is paused or vm.is_failed or vm.starts_again or vm.id in restarting
     ]
     if vms:
-        names, are = vm_names(cluster, [vm.id for vm in vms]), plural(len(vms), "is", "are")
+        names = vm_names(cluster, [vm.id for vm in vms])
+        are = plural(len(vms), "is", "are")
         cause = _lack_of_space(cluster, vms)
         yield Statement(
             Aspect.UNAVAILABLE,
@@ -62,7 +64,8 @@ def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ..
     blackouts: dict[VmId, float] = {}
     vms: dict[VmId, None] = {}
     for task in ended:
-        vm, result = cluster.vms.get(task.vm), task.result
+        vm = cluster.vms.get(task.vm)
+        result = task.result
         if vm is None:
             continue
         # A guest that has restarted has lost all its connections.
@@ -74,7 +77,8 @@ def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ..
     if not vms:
         return _long_blackouts(cluster, blackouts)
     names = vm_names(cluster, list(vms))
-    sentence, forecast = f"Clients of {names} were interrupted.", f"Clients of {names} will be interrupted."
+    sentence = f"Clients of {names} were interrupted."
+    forecast = f"Clients of {names} will be interrupted."
     return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients are affected", sentence, forecast, amount=len(vms)),)
 
 

@@ -1,1 +1,4 @@
-"""Requests on virtual machines: create, import, start and stop them, change their settings, take snapshots."""
+"""Requests on virtual machines: create, import, start and stop them, and change their settings.
+
+Begin with `lifecycle.py`. Checkpoints are in `snapshots.py`, after their name up to Windows Server 2012.
+"""

@@ -29,7 +29,8 @@ class CorrectVmSize(FreeVmRequest, frozen=True, tag="correct-vm-size"):
     """0: as it is."""
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        limits, node = cluster.profile.limits, cluster.nodes[vm.owner]
+        limits = cluster.profile.limits
+        node = cluster.nodes[vm.owner]
         most_bytes = limits.memory_bytes_of(vm.generation)
         most = min(limits.vcpus_of(vm.generation), node.processor.logical)
         if self.vcpus and not 1 <= self.vcpus <= most:

@@ -108,16 +108,16 @@ class NewVm(Request, frozen=True, tag="new-vm"):
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         if self.node not in cluster.nodes:
             return (Problem("no-such-node", f"Node {self.node} wasn't found in this cluster."),)
-        found = [*self._own_problems(cluster), *self._guest_problems(cluster)]
-        if blockers(tuple(found)):
-            return tuple(found)
+        problems = [*self._own_problems(cluster), *self._guest_problems(cluster)]
+        if blockers(tuple(problems)):
+            return tuple(problems)
         machine = new_machine(cluster, self)
-        found += machine_problems(cluster, machine)
-        if self.then_start and not blockers(tuple(found)):
-            found += (*self._start_problems(cluster, machine), *real_room_problems(cluster, self.node))
-        if self.then_start and not blockers(tuple(found)):
-            found += first_start_warnings(cluster, machine)
-        return with_findings(self, cluster, dict.fromkeys(found))
+        problems += machine_problems(cluster, machine)
+        if self.then_start and not blockers(tuple(problems)):
+            problems += (*self._start_problems(cluster, machine), *real_room_problems(cluster, self.node))
+        if self.then_start and not blockers(tuple(problems)):
+            problems += first_start_warnings(cluster, machine)
+        return with_findings(self, cluster, dict.fromkeys(problems))
 
     def _start_problems(self, cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
         # An unused LUN goes to the VM's node before the start, whichever node owns it now.
@@ -194,7 +194,8 @@ class NewVm(Request, frozen=True, tag="new-vm"):
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The disk is made first: then the same command creates the VM in every release."""
-        name, host = quoted(self.name), on_host(cluster, self.node)
+        name = quoted(self.name)
+        host = on_host(cluster, self.node)
         memory = self.memory_settings(cluster)
         if not is_2012(cluster) or self.lun is not None:  # the lab doesn't know the drive letter of a LUN
             return steps(*map(comment, self._by_hand(cluster)))
@@ -312,9 +313,9 @@ def _adapter(cluster: Cluster, wish: NewVm) -> NetworkAdapter:
     adapter = NetworkAdapter("Network Adapter", "", wish.network)
     if wish.switch:
         return connected(cluster, adapter, wish.switch)
-    return (
-        adapter if wish.network not in cluster.networks else joined_to_switch(cluster, adapter, wish.network, wish.node)
-    )
+    if wish.network not in cluster.networks:
+        return adapter
+    return joined_to_switch(cluster, adapter, wish.network, wish.node)
 
 
 def _with_disk(cluster: Cluster, machine: VirtualMachine, wish: NewVm) -> VirtualMachine:
@@ -364,7 +365,7 @@ class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
                 text = f"{disk.name} will be kept because it's shared with {user_names(cluster, sharers, vm)}."
                 yield warning("shared-file-stays", text)
         size = sum(disk.file_bytes for disk in own if disk.kind is not DiskKind.PHYSICAL)
-        size += sum(file_bytes(one) for one in vm.snapshots)
+        size += sum(file_bytes(snapshot) for snapshot in vm.snapshots)
         if self.delete_files and size:
             text = f"{format_bytes(size)} of disk files of {vm.name} will be permanently deleted."
             yield warning("data-loss", text)
@@ -395,15 +396,15 @@ class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
         if vm is None or not is_2012(cluster):
             then = " Then delete its files." if self.delete_files else ""
             return steps(role, in_hyper_v_manager(cluster, self.vm, f"Select Delete.{then}"))
-        found = steps(f"$vm = {get_vm(cluster, self.vm)}", without_checkpoints("$vm"))
+        preparation = steps(f"$vm = {get_vm(cluster, self.vm)}", without_checkpoints("$vm"))
         if not self.delete_files:
-            return steps(found, role, "$vm | Remove-VM -Force")
+            return steps(preparation, role, "$vm | Remove-VM -Force")
         kept = quoted_list(disk.path for disk in vm.disks if others_with(cluster, disk, vm.id))
         and_own = f" -and $_.Path -notin @({kept})" if kept else ""
         own = f"Where-Object {{ $_.Path -and $null -eq $_.DiskNumber{and_own} }}"
         drives = "Get-VM -Id $vm.Id -ComputerName $node | Get-VMHardDiskDrive"
         return steps(
-            found,
+            preparation,
             "$node = $vm.ComputerName",
             f"$files = @({drives} | {own} | ForEach-Object {{ $_.Path }})",
             role,

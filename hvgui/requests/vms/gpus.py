@@ -37,7 +37,8 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
     kind: DeviceKind = DeviceKind.ASSIGNED
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        level, release = capabilities(cluster.profile).functional_level, f"Windows Server {cluster.profile.title}"
+        level = capabilities(cluster.profile).functional_level
+        release = f"Windows Server {cluster.profile.title}"
         is_partition = self.kind is DeviceKind.PARTITION
         if level < first_level_of(self.kind, is_clustered=False):
             what = "a GPU partition" if is_partition else "a device of its host"
@@ -49,8 +50,8 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
             text = f"Can't change the devices of {vm.name} because it's {vm_state_words(cluster, vm)}."
             yield Problem("vm-not-off", text, "Shut it down first.")
         if is_partition:
-            yield from self._partition(cluster, vm)
-            yield from self._free(cluster, vm)
+            yield from self._partition_problems(cluster, vm)
+            yield from self._free_device_problems(cluster, vm)
             return
         if level < first_level_of(self.kind, is_clustered=vm.highly_available):
             text = f"{vm.name} can't have a device of its host because it's clustered."
@@ -59,16 +60,16 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
             text = f"{vm.name} can't have a device of its host because its memory is dynamic."
             yield Problem("dynamic-memory", text, "Turn off Dynamic Memory first.")
         yield warning("no-migration", f"{vm.name} can't live-migrate or be saved while it has the device.")
-        yield from self._free(cluster, vm)
+        yield from self._free_device_problems(cluster, vm)
 
-    def _free(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    def _free_device_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         """A warning if the VM couldn't start where it is now."""
         given = replace(vm, devices=(*vm.devices, HostDevice(self.kind, self.device)))
         for problem in gpu_problems(cluster, given, vm.owner):
             yield warning(problem.code, problem.message, problem.remedy)
 
-    def _partition(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        if any(one.kind is DeviceKind.PARTITION for one in vm.devices):
+    def _partition_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if any(device.kind is DeviceKind.PARTITION for device in vm.devices):
             text = f"{vm.name} already has a GPU partition, the maximum per virtual machine."
             yield Problem("too-many-partitions", text, "Remove it first.")
         yield from shrinking_problems(replace(vm, devices=(HostDevice(self.kind, self.device),)), vm.memory.settings)
@@ -124,7 +125,7 @@ class ReleaseDevices(FreeVmRequest, frozen=True, tag="release-devices"):
             return comment("Take the devices away with Remove-VMAssignableDevice on the host.")
         # Windows Server 2016 has no cmdlets for partitions.
         vm = cluster.vms.get(self.vm)
-        kinds = {one.kind for one in vm.devices} if vm is not None else set[DeviceKind]()
+        kinds = {device.kind for device in vm.devices} if vm is not None else set[DeviceKind]()
         return steps(
             f"$vm = {get_vm(cluster, self.vm)}",
             "Get-VMAssignableDevice -VM $vm | ForEach-Object { $_ | Remove-VMAssignableDevice }"
@@ -152,7 +153,8 @@ class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
         return tuple(self._problems(cluster))
 
     def _problems(self, cluster: Cluster) -> Iterator[Problem]:
-        level, node = capabilities(cluster.profile).functional_level, cluster.nodes[self.node]
+        level = capabilities(cluster.profile).functional_level
+        node = cluster.nodes[self.node]
         kind = DeviceKind.PARTITION if self.partitions else DeviceKind.ASSIGNED
         if level < first_level_of(kind, is_clustered=False):
             what = "parts of a GPU" if self.partitions else "a GPU of their node"

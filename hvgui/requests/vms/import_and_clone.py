@@ -99,7 +99,9 @@ class CancelImport(CancelRequest, frozen=True, tag="cancel-import"):
 
     def title(self, cluster: Cluster) -> str:
         task = cluster.tasks.get(self.task)
-        return f"Cancel the creation of {vm_name(cluster, task.vm)}" if task is not None else "Cancel an import"
+        if task is not None:
+            return f"Cancel the creation of {vm_name(cluster, task.vm)}"
+        return "Cancel an import"
 
     def powershell(self, cluster: Cluster) -> str:
         task = cluster.tasks.get(self.task)
@@ -191,9 +193,9 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
 
     def _why_not(self, cluster: Cluster, vm: VirtualMachine) -> Problem | None:
         """Return what prevents the clone: the original, the node or the location."""
-        found = copy_problem(cluster, vm)
-        if found is not None:
-            return found
+        problem = copy_problem(cluster, vm)
+        if problem is not None:
+            return problem
         if self.to is not None and self.to not in cluster.nodes:
             return Problem("no-such-node", f"{node_name(cluster, self.to)} wasn't found in this cluster.")
         missing = self._missing_home(cluster)
@@ -232,17 +234,19 @@ def export_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
 def _name_problem(cluster: Cluster, vm: VirtualMachine, verb: str) -> Problem | None:
     name = shared_file_name(cluster, vm)
     text = f"Can't {verb} {vm.name} because it has two files named {name}, and an export puts them into one folder."
-    return Problem("same-file-name", text, "Replace one of them with a disk of another name.") if name else None
+    if name:
+        return Problem("same-file-name", text, "Replace one of them with a disk of another name.")
+    return None
 
 
 def copy_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
     """Return why this VM can't be copied under any name or to any location. None: it can be copied."""
-    found = original_problem(vm, may_run=exports_running_vms(cluster.profile), cluster=cluster)
+    problem = original_problem(vm, may_run=exports_running_vms(cluster.profile), cluster=cluster)
     node = cluster.nodes[vm.owner]
-    if found is None and vm.state.holds_memory and not node.is_up:
+    if problem is None and vm.state.holds_memory and not node.is_up:
         text = f"Can't copy {vm.name} because its owner, {node.name}, is {node.state_text}."
         return Problem("node-down", text, "Wait until the virtual machine runs on a node that is up.")
-    return found or _name_problem(cluster, vm, "copy")
+    return problem or _name_problem(cluster, vm, "copy")
 
 
 def original_problem(vm: VirtualMachine, *, may_run: bool = False, cluster: Cluster | None = None) -> Problem | None:
@@ -351,24 +355,26 @@ def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
 
 
 def _copied_disks(cluster: Cluster, vm: VirtualMachine, wish: CloneVm, owner: NodeId) -> tuple[VirtualDisk, ...]:
-    below = {disk.path.lower(): disk for one in vm.snapshots for disk in one.disks}
-    below |= {key[1]: one.disk for key, one in cluster.detached_disks.items()}
+    below = {disk.path.lower(): disk for snapshot in vm.snapshots for disk in snapshot.disks}
+    below |= {key[1]: detached.disk for key, detached in cluster.detached_disks.items()}
     made: list[VirtualDisk] = []
     for disk in vm.disks:
-        one = _whole(disk, below)
+        merged = _merged_with_parents(disk, below)
         home = _home(disk, wish, owner)
-        path = _free_path(cluster, one, home, wish.name, {other.path.lower() for other in made})
+        path = _free_path(cluster, merged, home, wish.name, {other.path.lower() for other in made})
         name = path.rpartition("\\")[2]
         mark = content_mark(disk, vm.guid)
-        made.append(replace(one, **home, name=name, path=path, parent="", origin=mark, shared=False, away=False))
+        made.append(replace(merged, **home, name=name, path=path, parent="", origin=mark, shared=False, away=False))
     return tuple(made)
 
 
-def _whole(disk: VirtualDisk, below: dict[str, VirtualDisk]) -> VirtualDisk:
+def _merged_with_parents(disk: VirtualDisk, below: dict[str, VirtualDisk]) -> VirtualDisk:
     """Return a disk and all of its parents merged into one file."""
     if disk.kind is not DiskKind.DIFFERENCING:
         return disk
-    size, path, seen = disk.file_bytes, disk.parent.lower(), set()
+    size = disk.file_bytes
+    path = disk.parent.lower()
+    seen = set()
     named = disk.path
     while path in below and path not in seen:
         seen.add(path)
@@ -416,7 +422,9 @@ class SetTemplate(FreeVmRequest, frozen=True, tag="set-template"):
 
     def title(self, cluster: Cluster) -> str:
         name = vm_name(cluster, self.vm)
-        return f"Convert {name} to a template" if self.is_template else f"Convert {name} to a virtual machine"
+        if self.is_template:
+            return f"Convert {name} to a template"
+        return f"Convert {name} to a virtual machine"
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if vm.is_template == self.is_template:

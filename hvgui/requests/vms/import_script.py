@@ -315,22 +315,23 @@ def settled(cluster: Cluster, machine: VirtualMachine, *, moves_disks: bool = Tr
     create its role.
     """
     folder = home_folder(cluster, machine).lower()
-    found = []
-    for disk in machine.disks if moves_disks else ():
-        there = disk.path.rpartition("\\")[0]
-        if there and there.lower() != folder:
-            target = quoted(f"{there}\\") + " + ($file -replace '.*\\\\', '')"
-            found += [
-                f"$drive = {get_drive('$new', disk.slot)}",
-                "$file = [string] $drive.Path",
-                f"$new | Move-VMStorage -Vhds @{{ SourceFilePath = $file; DestinationFilePath = {target} }}",
-            ]
+    commands = []
+    if moves_disks:
+        for disk in machine.disks:
+            there = disk.path.rpartition("\\")[0]
+            if there and there.lower() != folder:
+                target = quoted(f"{there}\\") + " + ($file -replace '.*\\\\', '')"
+                commands += [
+                    f"$drive = {get_drive('$new', disk.slot)}",
+                    "$file = [string] $drive.Path",
+                    f"$new | Move-VMStorage -Vhds @{{ SourceFilePath = $file; DestinationFilePath = {target} }}",
+                ]
     if machine.highly_available:
-        found += [
+        commands += [
             f"Add-ClusterVirtualMachineRole -VMId $new.Id -Name {quoted(machine.name)}",
             *_policy(cluster, machine),
         ]
-    return steps(*found)
+    return steps(*commands)
 
 
 def _policy(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...]:
@@ -353,7 +354,7 @@ def _policy(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...]:
         machine, id=vm, role="", preferred_owners=(), possible_owners=None, anti_affinity=(), preferred_site=""
     )
     later.put(replace(usual, failover=FailoverPolicy(), priority=Priority.MEDIUM, resiliency_seconds=0.0))
-    return tuple(text for one in wishes if (text := one.powershell(later)) != NOTHING)
+    return tuple(text for wish in wishes if (text := wish.powershell(later)) != NOTHING)
 
 
 # The network and the first start

@@ -143,16 +143,16 @@ class StartVm(VmRequest, frozen=True, tag="start"):
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         """Check that its owner is up and has enough memory. VMs of sets before its own start first."""
-        found = (*shrinking_problems(vm, vm.memory.settings), *start_problems(cluster, vm))
-        if not blockers(found):
-            found += tuple(written_parent_warnings(cluster, vm))
-            found += tuple(real_start_problems(cluster, vm, vm.owner))
+        problems = (*shrinking_problems(vm, vm.memory.settings), *start_problems(cluster, vm))
+        if not blockers(problems):
+            problems += tuple(written_parent_warnings(cluster, vm))
+            problems += tuple(real_start_problems(cluster, vm, vm.owner))
         first = starts_first(cluster, vm)
         if not first:
-            return found
+            return problems
         verb = "starts" if len(first) == 1 else "start"
         text = f"{vm_names(cluster, first)} {verb} first, because the start order puts {vm.name} into a later set."
-        return (*found, warning("starts-others", text))
+        return (*problems, warning("starts-others", text))
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Only the cluster knows the start order, and brings a failed role online."""
@@ -210,7 +210,9 @@ class TurnOffVm(VmRequest, frozen=True, tag="turn-off"):
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         """See Request.check. A VM that still waits to be started stays as it is."""
         vm = cluster.vms.get(self.vm)
-        return () if vm is not None and _waits_to_start(cluster, vm) else super().check(cluster)
+        if vm is not None and _waits_to_start(cluster, vm):
+            return ()
+        return super().check(cluster)
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. It's the cluster that lets a VM wait."""

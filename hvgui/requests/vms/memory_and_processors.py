@@ -82,7 +82,9 @@ class SetMemory(FreeVmRequest, frozen=True, tag="set-memory"):
 
     def arc_limit(self, vm: VirtualMachine) -> ArcLimit | None:
         # Dynamic Memory may be configured locally.
-        return ArcLimit.THROUGH_AZURE if self.settings.startup_bytes != vm.memory.settings.startup_bytes else None
+        if self.settings.startup_bytes != vm.memory.settings.startup_bytes:
+            return ArcLimit.THROUGH_AZURE
+        return None
 
     def powershell(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)
@@ -140,10 +142,10 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
     leaves_files: ClassVar[bool] = True
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-        found = tuple(self._figures(cluster, vm))
-        return found or (*self._state(cluster, vm), *self._node(cluster, vm))
+        problems = tuple(self._value_problems(cluster, vm))
+        return problems or (*self._state_problems(cluster, vm), *self._node_problems(cluster, vm))
 
-    def _figures(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    def _value_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         limit = cluster.profile.limits.vcpus_of(vm.generation)
         asked = self.scheduling
         if not 1 <= self.vcpus <= limit:
@@ -166,7 +168,7 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
             )
             yield Problem("reserve", text, "The limit must be between 1 % and 100 %, and the reserve can't exceed it.")
 
-    def _state(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    def _state_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         """Return what can only be changed while the VM is off."""
         if vm.state in _AT_REST:
             return
@@ -181,7 +183,7 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
             text = f"Can't change {' and '.join(fixed)} of {vm.name} because it is {vm_state_words(cluster, vm)}."
             yield Problem("vm-not-off", text, "Shut it down first.")
 
-    def _node(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    def _node_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if self.vcpus != vm.vcpus:
             yield from small_node_problems(cluster, replace(vm, vcpus=self.vcpus))
         if vm.state.holds_memory and self.scheduling.reserve_percent > vm.scheduling.reserve_percent:
@@ -191,7 +193,8 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
         return ArcLimit.THROUGH_AZURE if self.vcpus != vm.vcpus else None
 
     def powershell(self, cluster: Cluster) -> str:
-        asked, vm = self.scheduling, cluster.vms.get(self.vm)
+        asked = self.scheduling
+        vm = cluster.vms.get(self.vm)
         old = {} if vm is None else processors_of(vm)._parameters(cluster)
         command = setting("Set-VMProcessor", changes(old, self._parameters(cluster)))
         older = "Select" if self.compatibility else "Clear"
@@ -306,9 +309,9 @@ class SetLoad(Request, frozen=True, tag="set-load"):
         if self.vm not in cluster.vms:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
         curves = (self.load.cpu, self.load.memory, self.load.disk_iops, self.load.network_bytes_per_second)
-        found = [sentence for curve in curves for sentence in _curve_faults(curve)]
+        faults = [sentence for curve in curves for sentence in _curve_faults(curve)]
         return tuple(
-            Problem("curve", f"Can't set the load of {vm_name(cluster, self.vm)}: {sentence}") for sentence in found
+            Problem("curve", f"Can't set the load of {vm_name(cluster, self.vm)}: {sentence}") for sentence in faults
         )
 
 

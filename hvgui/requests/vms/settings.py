@@ -128,7 +128,9 @@ class RenameVm(FreeVmRequest, frozen=True, tag="rename-vm"):
     def role_after(self, vm: VirtualMachine) -> str:
         """Return the new name of the VM's role. It keeps a pattern such as VMM's `SCVMM X Resources`."""
         own = re.compile(rf"(?<!\S){re.escape(vm.name)}(?!\S)", re.IGNORECASE)
-        return own.sub(lambda _: self.name, vm.role, count=1) if own.search(vm.role) else self.name
+        if own.search(vm.role):
+            return own.sub(lambda _: self.name, vm.role, count=1)
+        return self.name
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Hyper-V renames the VM alone; the cluster's role has a name of its own."""
@@ -285,11 +287,13 @@ def image_problems(cluster: Cluster, path: str) -> Iterator[Problem]:
 def home_of(cluster: Cluster, vm: VirtualMachine, path: str) -> NodeId | None:
     """Return the node that has the file on its own disk, given the path on the VM's node. None: all nodes can access
     the file."""
-    return None if path.startswith("\\\\") or _is_on_volume(cluster, path) else vm.owner
+    if path.startswith("\\\\") or _is_on_volume(cluster, path):
+        return None
+    return vm.owner
 
 
 def _is_on_volume(cluster: Cluster, path: str) -> bool:
-    return any(path.casefold().startswith(f"{one.path}\\".casefold()) for one in cluster.volumes.values())
+    return any(path.casefold().startswith(f"{volume.path}\\".casefold()) for volume in cluster.volumes.values())
 
 
 class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
@@ -305,7 +309,7 @@ class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         devices = start_order_of(vm.generation, ())
         if len(self.order) != len(devices) or set(self.order) != set(devices):
-            names = ", ".join(label(one) for one in devices)
+            names = ", ".join(label(device) for device in devices)
             yield Problem(
                 "start-order", f"The start order of {vm.name} must contain each of these devices once: {names}."
             )
@@ -317,10 +321,10 @@ class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
 
     def powershell(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)
-        names = ", ".join(label(one) for one in self.order)
+        names = ", ".join(label(device) for device in self.order)
         by_hand = f"In its settings under BIOS, set this startup order: {names}."
         if vm is None or vm.generation == 1 or not is_2012(cluster):
-            order = quoted_list(IN_BIOS[one] for one in self.order)
+            order = quoted_list(IN_BIOS[device] for device in self.order)
             return on_vm(cluster, self.vm, f"Set-VMBios -StartupOrder {order}", by_hand)
         # The new order replaces the old one, in which the guest has entered its boot loader as a file.
         return steps(
@@ -332,7 +336,7 @@ class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
 
 def boot_devices(order: tuple[StartDevice, ...], before_disks: str = "") -> str:
     """Return the PowerShell list of the devices of the generation 2 VM in `$vm`, in this order."""
-    lists = {one: f"@($vm | {_IN_FIRMWARE[one]})" for one in order if one in _IN_FIRMWARE}
+    lists = {device: f"@($vm | {_IN_FIRMWARE[device]})" for device in order if device in _IN_FIRMWARE}
     if before_disks and StartDevice.HARD_DISK in lists:
         lists[StartDevice.HARD_DISK] = f"{before_disks} + {lists[StartDevice.HARD_DISK]}"
     return f"({' + '.join(lists.values())})"
@@ -441,7 +445,9 @@ class InstallIntegrationServices(FreeVmRequest, frozen=True, tag="install-integr
         by_hand = "Connect to it, select Action > Insert Integration Services Setup Disk, and run the setup in it."
         disc = f"Get-VMDvdDrive | {_FIRST} | Set-VMDvdDrive -Path 'C:\\Windows\\System32\\vmguest.iso'"
         insert = on_vm(cluster, self.vm, disc, by_hand)
-        return steps(insert, comment(f"Run the setup on that disc in {name}.")) if is_2012(cluster) else insert
+        if is_2012(cluster):
+            return steps(insert, comment(f"Run the setup on that disc in {name}."))
+        return insert
 
 
 class SetIntegrationServices(FreeVmRequest, frozen=True, tag="set-integration-services"):
@@ -465,18 +471,25 @@ class SetIntegrationServices(FreeVmRequest, frozen=True, tag="set-integration-se
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Services that the lab doesn't change stay as they are."""
         if not is_2012(cluster):
-            names = ", ".join(one.value for one in self.off) or "none"
+            names = ", ".join(service.value for service in self.off) or "none"
             step = f"In its settings under Integration Services, select all services except: {names}."
             return in_hyper_v_manager(cluster, self.vm, step)
         machine = cluster.vms.get(self.vm)
-        on = [one for one in (IntegrationService if machine is None else machine.services_off) if one not in self.off]
-        off = [one for one in self.off if machine is None or one not in machine.services_off]
-        verbs = [*(("Enable", one) for one in on), *(("Disable", one) for one in off)]
+        on = [
+            service
+            for service in (IntegrationService if machine is None else machine.services_off)
+            if service not in self.off
+        ]
+        off = [service for service in self.off if machine is None or service not in machine.services_off]
+        verbs = [*(("Enable", service) for service in on), *(("Disable", service) for service in off)]
         if not verbs:
             return NOTHING
         return steps(
             f"$vm = {get_vm(cluster, self.vm)}",
-            *(f"{get_service(one)} | {verb}-VMIntegrationService  {comment(one.value)}" for verb, one in verbs),
+            *(
+                f"{get_service(service)} | {verb}-VMIntegrationService  {comment(service.value)}"
+                for verb, service in verbs
+            ),
         )
 
 
@@ -503,7 +516,11 @@ class UpdateVmVersion(FreeVmRequest, frozen=True, tag="update-vm-version"):
         elif vm.state is not VmState.OFF:
             text = f"Can't update the configuration version of {vm.name} because it's {vm_state_words(cluster, vm)}."
             yield Problem("vm-not-off", text, _way_to_off(cluster, vm))
-        elif (held := next((one for one in vm.snapshots if one.memory_bytes and not one.is_deleted), None)) is not None:
+        elif (
+            held := next(
+                (snapshot for snapshot in vm.snapshots if snapshot.memory_bytes and not snapshot.is_deleted), None
+            )
+        ) is not None:
             text = f"Can't update the configuration version of {vm.name} because its checkpoint '{held.name}' contains"
             yield Problem("saved-memory", f"{text} memory.", "Delete the checkpoint first.")
         else:
@@ -521,7 +538,9 @@ def _way_to_off(cluster: Cluster, vm: VirtualMachine) -> str:
     if vm.state is not VmState.SAVED:
         return "Shut it down first."
     can_start = any(runs_version(release_of(cluster, node), version_of(cluster, vm)) for node in members(cluster))
-    return "Start it, and shut it down." if can_start else "No node can start it, so delete its saved state."
+    if can_start:
+        return "Start it, and shut it down."
+    return "No node can start it, so delete its saved state."
 
 
 class SetCheckpointType(FreeVmRequest, frozen=True, tag="set-checkpoint-type"):
@@ -575,7 +594,9 @@ def checkpoint_type(cluster: Cluster, vm: VirtualMachine) -> CheckpointType:
         return vm.checkpoints
     is_able = has_version(cluster, vm, PRODUCTION_CHECKPOINTS_VERSION)
     has_production = cluster.profile.features.production_checkpoints and is_able
-    return CheckpointType.PRODUCTION if has_production else CheckpointType.STANDARD
+    if has_production:
+        return CheckpointType.PRODUCTION
+    return CheckpointType.STANDARD
 
 
 def takes_disks_alone(cluster: Cluster, vm: VirtualMachine) -> bool:

@@ -78,13 +78,15 @@ class OneSnapshot(FreeVmRequest, frozen=True):
     def found(self, cluster: Cluster) -> Snapshot | None:
         """Return the snapshot. None: it doesn't exist or has been deleted."""
         vm = cluster.vms.get(self.vm)
-        one = by_id(vm.snapshots).get(self.snapshot) if vm is not None else None
-        return None if one is None or one.is_deleted else one
+        snapshot = by_id(vm.snapshots).get(self.snapshot) if vm is not None else None
+        return None if snapshot is None or snapshot.is_deleted else snapshot
 
     def snapshot_text(self, cluster: Cluster) -> str:
         """Return the snapshot's name in quotes, or its number if it doesn't exist."""
-        one = self.found(cluster)
-        return f"'{one.name}'" if one is not None else f"{in_terms_of(cluster.profile, 'snapshot')} {self.snapshot}"
+        snapshot = self.found(cluster)
+        if snapshot is not None:
+            return f"'{snapshot.name}'"
+        return f"{in_terms_of(cluster.profile, 'snapshot')} {self.snapshot}"
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if self.found(cluster) is None:
@@ -103,19 +105,20 @@ class OneSnapshot(FreeVmRequest, frozen=True):
     def in_powershell(self, cluster: Cluster, command: str, by_hand: str, first: str = "") -> str:
         """Return a command on this snapshot. If others have the same name, it is found by its time. `first` runs once
         it has been found."""
-        one, vm = self.found(cluster), cluster.vms.get(self.vm)
-        if one is None or vm is None:
+        snapshot = self.found(cluster)
+        vm = cluster.vms.get(self.vm)
+        if snapshot is None or vm is None:
             return comment(
                 f"{vm_name(cluster, self.vm)} has no {in_terms_of(cluster.profile, 'snapshot')} {self.snapshot}."
             )
-        same = sorted((other.taken_ns, other.id) for other in shown(vm.snapshots) if other.name == one.name)
+        same = sorted((other.taken_ns, other.id) for other in shown(vm.snapshots) if other.name == snapshot.name)
         if not is_2012(cluster):
-            return in_hyper_v_manager(cluster, self.vm, f"Select its snapshot {one.name}. {by_hand}")
-        pick = f"{get_checkpoints(get_vm(cluster, self.vm))} | {where_name_is(one.name)}"
+            return in_hyper_v_manager(cluster, self.vm, f"Select its snapshot {snapshot.name}. {by_hand}")
+        pick = f"{get_checkpoints(get_vm(cluster, self.vm))} | {where_name_is(snapshot.name)}"
         if len(same) > 1:
-            place = same.index((one.taken_ns, one.id))
+            place = same.index((snapshot.taken_ns, snapshot.id))
             pick += f" | Sort-Object -Property CreationTime | Select-Object -Index {place}"
-        lacks = stop_if("-not $checkpoint", f"{vm.name} has no checkpoint named {one.name}.")
+        lacks = stop_if("-not $checkpoint", f"{vm.name} has no checkpoint named {snapshot.name}.")
         return steps(f"$checkpoint = {pick}", lacks, first, f"$checkpoint | {command}")
 
 
@@ -158,7 +161,7 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
             yield Problem("shared-disk", text, "Back the disk up inside the guest, or remove it first.")
         if not vm.disks:
             yield _without_disks(cluster, vm)
-        yield from _in_reach(cluster, vm, vm.disks)
+        yield from _access_problems(cluster, vm, vm.disks)
         kind = checkpoint_type(cluster, vm)
         if kind is CheckpointType.DISABLED:
             text = f"Can't take a checkpoint of {vm.name} because its checkpoints are disabled."
@@ -203,7 +206,9 @@ def _turned_off(cluster: Cluster, vm: VmId) -> str:
     lab.
     """
     machine = cluster.vms.get(vm)
-    return f"{get_vm(cluster, vm)} | Stop-VM -TurnOff" if machine is not None and machine.state.holds_memory else ""
+    if machine is not None and machine.state.holds_memory:
+        return f"{get_vm(cluster, vm)} | Stop-VM -TurnOff"
+    return ""
 
 
 def _memory_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -222,7 +227,7 @@ def _is_name(name: str, *, least: int) -> bool:
     return least <= len(name.strip()) and len(name) <= LONGEST_NAME and all(ord(letter) >= 32 for letter in name)
 
 
-def _in_reach(cluster: Cluster, vm: VirtualMachine, disks: tuple[VirtualDisk, ...]) -> Iterator[Problem]:
+def _access_problems(cluster: Cluster, vm: VirtualMachine, disks: tuple[VirtualDisk, ...]) -> Iterator[Problem]:
     """Check that the owner is up and can access the VM's files."""
     node = cluster.nodes[vm.owner]
     if not node.is_up:
@@ -240,7 +245,11 @@ def memory_to_keep(vm: VirtualMachine, cluster: Cluster | None = None) -> int:
     assumed."""
     if cluster is not None and takes_disks_alone(cluster, vm):
         return 0
-    return vm.assigned_bytes if vm.state in _MOVING else vm.saved_bytes if vm.state is VmState.SAVED else 0
+    if vm.state in _MOVING:
+        return vm.assigned_bytes
+    if vm.state is VmState.SAVED:
+        return vm.saved_bytes
+    return 0
 
 
 def room_problems(cluster: Cluster, vm: VirtualMachine, needed: int) -> Iterator[Problem]:
@@ -275,7 +284,7 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         return f"{first} {self.snapshot_text(cluster)} to {vm_name(cluster, self.vm)}"
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        one = by_id(vm.snapshots)[self.snapshot]
+        snapshot = by_id(vm.snapshots)[self.snapshot]
         if self.takes_first:
             yield from TakeSnapshot(self.vm).problems_of(cluster, vm)
         elif vm.state not in _GOES_BACK:
@@ -286,15 +295,15 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
             )
             return
         else:
-            yield from _in_reach(cluster, vm, vm.disks)
-        yield from _in_reach_there(cluster, vm, one)
+            yield from _access_problems(cluster, vm, vm.disks)
+        yield from _snapshot_access_problems(cluster, vm, snapshot)
         if not self.takes_first:
             discarded = [disk for disk in vm.disks if disk not in added_since(vm)]
             yield from needed_file_problems(cluster, vm, discarded, f"discard the current state of {vm.name}")
             text = f"{vm.name} will lose all changes since its last {in_terms_of(cluster.profile, 'snapshot')}."
             yield warning("data-loss", text, "Take a new one first to keep them.")
-        yield warning("rests-afterwards", f"{vm.name} {rest_after(one)}")
-        yield from _comes_back_otherwise(cluster, vm, one)
+        yield warning("rests-afterwards", f"{vm.name} {rest_after(snapshot)}")
+        yield from _changed_hardware_warnings(cluster, vm, snapshot)
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         return with_findings(self, cluster, super().check(cluster))
@@ -320,45 +329,52 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         return self.in_powershell(cluster, "Restore-VMSnapshot -Confirm:$false", by_hand, first)
 
 
-def rest_after(one: Snapshot) -> str:
+def rest_after(snapshot: Snapshot) -> str:
     """Return the VM's state after a snapshot has been applied, as a sentence fragment. Hyper-V doesn't start the VM by
     itself on any release (`ApplyVirtualSystemSnapshot`).
     """
-    if one.memory_bytes:
+    if snapshot.memory_bytes:
         return "will be saved. Start it to continue."
     return "will be off. Start it to continue."
 
 
-def _in_reach_there(cluster: Cluster, vm: VirtualMachine, one: Snapshot) -> Iterator[Problem]:
+def _snapshot_access_problems(cluster: Cluster, vm: VirtualMachine, snapshot: Snapshot) -> Iterator[Problem]:
     """Check access to the snapshot's own files, which may be stored elsewhere than the VM's present ones."""
     yield from (
         Problem(
             "other-node",
-            f"{disk.name} of '{one.name}' is on a local disk of {cluster.nodes[disk.local_node].name}.",
+            f"{disk.name} of '{snapshot.name}' is on a local disk of {cluster.nodes[disk.local_node].name}.",
             f"Move {vm.name} to that node first.",
         )
-        for disk in one.disks
+        for disk in snapshot.disks
         if disk.local_node not in (None, vm.owner) and disk.local_node is not None
     )
-    yield from _in_reach(cluster, vm, tuple(disk for disk in one.disks if disk.local_node in (None, vm.owner)))
+    yield from _access_problems(
+        cluster, vm, tuple(disk for disk in snapshot.disks if disk.local_node in (None, vm.owner))
+    )
 
 
-def _comes_back_otherwise(cluster: Cluster, vm: VirtualMachine, one: Snapshot) -> Iterator[Problem]:
+def _changed_hardware_warnings(cluster: Cluster, vm: VirtualMachine, snapshot: Snapshot) -> Iterator[Problem]:
     """Warn of parts of the snapshot that can't be restored as they were."""
-    for adapter in one.held.adapters if one.held is not None else ():
-        if adapter.network is not None and adapter.network not in cluster.networks:
-            text = f"The network of {adapter.name} no longer exists, so the adapter of {vm.name} won't be connected."
-            yield warning("no-network", text, "Connect the adapter to another network afterwards.")
-    adapters = one.held.adapters[len(vm.adapters) :] if one.held is not None else ()
+    if snapshot.held is not None:
+        for adapter in snapshot.held.adapters:
+            if adapter.network is not None and adapter.network not in cluster.networks:
+                text = (
+                    f"The network of {adapter.name} no longer exists, so the adapter of {vm.name} won't be connected."
+                )
+                yield warning("no-network", text, "Connect the adapter to another network afterwards.")
+    adapters = snapshot.held.adapters[len(vm.adapters) :] if snapshot.held is not None else ()
     others = {taken.mac: other.name for other in cluster.vms.values() for taken in other.adapters}
     for adapter in adapters:
         if adapter.mac and adapter.mac in others:
             text = f"The MAC address {adapter.mac} of {adapter.name} is now used by {others[adapter.mac]}."
             yield warning("mac-taken", text, "The adapter won't have an address until you assign one.")
-    held = {disk.path for disk in one.disks}
+    held = {disk.path for disk in snapshot.disks}
     loose = [disk.name for disk in added_since(vm) if disk.path not in held]
     if loose:
-        text = f"'{one.name}' doesn't include {', '.join(loose[:3])}, so these disks will be removed from {vm.name}."
+        text = (
+            f"'{snapshot.name}' doesn't include {', '.join(loose[:3])}, so these disks will be removed from {vm.name}."
+        )
         yield warning("loose-disks", text, "The files are kept. Add the disks again afterwards.")
 
 
@@ -436,7 +452,7 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
                 "recovery-point", text, "Keep fewer recovery points in the primary VM's replication settings."
             )
             return
-        yield from _in_reach(cluster, vm, checkpoint.disks)
+        yield from _access_problems(cluster, vm, checkpoint.disks)
         yield from needed_file_problems(cluster, vm, disk_files(vm), f"merge '{checkpoint.name}' of {vm.name}")
         if self.subtree:
             below = len(shown(descendants(vm.snapshots, self.snapshot)))
@@ -453,8 +469,10 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
     def merging(self, vm: VirtualMachine) -> Merging | None:
         """Return the merge that follows. None: other snapshots still depend on the files."""
         below = descendants(vm.snapshots, self.snapshot) if self.subtree else ()
-        gone = {self.snapshot, *(one.id for one in below)}
-        tree = tuple(replace(one, is_deleted=True) if one.id in gone else one for one in vm.snapshots)
+        gone = {self.snapshot, *(descendant.id for descendant in below)}
+        tree = tuple(
+            replace(snapshot, is_deleted=True) if snapshot.id in gone else snapshot for snapshot in vm.snapshots
+        )
         return next_merging(replace(vm, snapshots=tree))
 
     def _merge_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -488,24 +506,28 @@ class Merging(msgspec.Struct, frozen=True):
     @property
     def moved_bytes(self) -> int:
         """Return how much has to be read and written."""
-        return sum(upper.file_bytes for upper, one in self.pairs if one.path != upper.path)
+        return sum(upper.file_bytes for upper, merged in self.pairs if merged.path != upper.path)
 
     @property
     def freed_bytes(self) -> int:
         """Return how much space the merge frees."""
         before = {disk.path: disk.file_bytes for disk in self.lower.disks}
-        taken = sum(one.file_bytes - before.get(one.path, 0) for upper, one in self.pairs if one.path != upper.path)
+        taken = sum(
+            merged.file_bytes - before.get(merged.path, 0) for upper, merged in self.pairs if merged.path != upper.path
+        )
         return self.moved_bytes - taken
 
     def growth(self) -> dict[tuple[VolumeId | None, LunId | None], int]:
         """Return how much the parent files grow in each location while the other files still exist."""
         before = {disk.path: disk.file_bytes for disk in self.lower.disks}
-        found: dict[tuple[VolumeId | None, LunId | None], int] = {}
-        for upper, one in self.pairs:
-            if one.path != upper.path:
+        bytes_by_home: dict[tuple[VolumeId | None, LunId | None], int] = {}
+        for upper, merged in self.pairs:
+            if merged.path != upper.path:
                 home = (upper.volume, upper.lun)
-                found[home] = found.get(home, 0) + max(0, one.file_bytes - before.get(one.path, 0))
-        return found
+                bytes_by_home[home] = bytes_by_home.get(home, 0) + max(
+                    0, merged.file_bytes - before.get(merged.path, 0)
+                )
+        return bytes_by_home
 
 
 def merging_of(vm: VirtualMachine, lower: Snapshot) -> Merging:
@@ -569,7 +591,7 @@ def why_pending(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
     problem = state_problem(cluster, vm)
     if problem is not None:
         return problem
-    if any(one.is_put_off for one in vm.snapshots):
+    if any(snapshot.is_put_off for snapshot in vm.snapshots):
         text = f"Merging the files of {vm.name} was canceled."
         return Problem(
             "put-off",
