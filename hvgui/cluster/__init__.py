@@ -2,7 +2,7 @@
 
 The layers, from the bottom up: `values` (units and IDs), `releases` (what each Windows Server supports), `records`,
 `cluster` (all records of one cluster) and `results`, `labels` (their names for users), and `rules` (such as quorum).
-Nothing here advances time.
+Nothing here advances time. Begin with `cluster.py`.
 
 Records omit default values from files and messages (`omit_defaults`), which shrinks a saved state of 8,000 VMs to a
 third. Defaults are therefore part of every saved file: a new field may have any default, but an existing default must

@@ -86,7 +86,9 @@ _SETTINGS: dict[type, str] = {
 }
 """The records of which a cluster has exactly one each."""
 
-_LIVE_MIGRATION, _RUNNING, _WAITING_FOR_MEMORY = TaskKind.LIVE_MIGRATION, TaskState.RUNNING, Phase.WAITING_FOR_MEMORY
+_LIVE_MIGRATION = TaskKind.LIVE_MIGRATION
+_RUNNING = TaskState.RUNNING
+_WAITING_FOR_MEMORY = Phase.WAITING_FOR_MEMORY
 _ACCESS_TO_VOLUME = attrgetter("lun", "coordinator", "state", "moving_to", "share")
 _FIRST_REVISIONS = count(step=2**40)
 """Each cluster counts in a range of its own, so that a cache also notices when the whole cluster is replaced."""
@@ -178,7 +180,8 @@ class Cluster:
         given = {name: getattr(record, name) for name in record.__struct_fields__}
         for name, value in given.items():
             setattr(self, name, {} if isinstance(value, tuple) else value)
-        self._on_storage, self._copies = StorageIndex(), Copies()
+        self._on_storage = StorageIndex()
+        self._copies = Copies()
         self._macs: dict[str, int] = {}
         self._macs_are_shared = False
         """Copies share the addresses until one of them changes any, which few ever do."""
@@ -212,8 +215,9 @@ class Cluster:
         """How a node reaches a LUN or a volume, or how fast."""
         self._changed: dict[tuple[type, object], Record] = {}
         for value in given.values():
-            for one in value if isinstance(value, tuple) else ():
-                self.put(one)
+            if isinstance(value, tuple):
+                for item in value:
+                    self.put(item)
         self._forget_changes()
 
     def _forget_changes(self) -> None:
@@ -227,12 +231,14 @@ class Cluster:
 
     def fork(self) -> Cluster:
         """Return an independent copy, without pending changes. It shares the records, which never change."""
-        copy, self._macs_are_shared = Cluster.__new__(Cluster), True
+        copy = Cluster.__new__(Cluster)
+        self._macs_are_shared = True
         for name, value in zip(self.__slots__, _ALL_SLOTS(self), strict=True):
             setattr(copy, name, value.copy() if type(value) is dict and name != "_macs" else value)
         copy._vms_on = {node: vms.copy() for node, vms in self._vms_on.items()}
         copy._tasks_on = {node: tasks.copy() for node, tasks in self._tasks_on.items()}
-        copy._on_storage, copy._copies = self._on_storage.fork(), self._copies.fork()
+        copy._on_storage = self._on_storage.fork()
+        copy._copies = self._copies.fork()
         copy._forget_changes()
         return copy
 
@@ -280,7 +286,8 @@ class Cluster:
         self.tasks[task.id] = self._changed[Task, task.id] = task
 
     def _put_rare(self, record: Record) -> None:
-        kind, key = type(record), getattr(record, "id", None)
+        kind = type(record)
+        key = getattr(record, "id", None)
         if kind in _SETTINGS:
             setattr(self, _SETTINGS[kind], record)
         else:
@@ -428,12 +435,14 @@ class Cluster:
 
     def _count_macs(self, vm: VirtualMachine | None, sign: int) -> None:
         if self._macs_are_shared:
-            self._macs, self._macs_are_shared = self._macs.copy(), False
-        for adapter in () if vm is None else vm.adapters:
-            mac = adapter.mac.upper()
-            self._macs[mac] = self._macs.get(mac, 0) + sign
-            if not self._macs[mac]:
-                del self._macs[mac]
+            self._macs = self._macs.copy()
+            self._macs_are_shared = False
+        if vm is not None:
+            for adapter in vm.adapters:
+                mac = adapter.mac.upper()
+                self._macs[mac] = self._macs.get(mac, 0) + sign
+                if not self._macs[mac]:
+                    del self._macs[mac]
 
     def _count_vm(self, vm: VirtualMachine, sign: int) -> None:
         self.memory_changes += 1
@@ -570,7 +579,9 @@ class Cluster:
 
     def free_bytes(self) -> dict[NodeId, int]:
         """Return the free memory of every node. This is faster than querying each node."""
-        assigned, reserved, holding = self._assigned_on.get, self._reserved_on.get, self._holding_on.get
+        assigned = self._assigned_on.get
+        reserved = self._reserved_on.get
+        holding = self._holding_on.get
         return {
             node: for_vms - assigned(node, 0) - reserved(node, 0) - (shadow and shadow * holding(node, 0))
             for node, for_vms, shadow in _memory_of_nodes(self)
@@ -600,7 +611,11 @@ class Cluster:
     @property
     def pool_doubt(self) -> str:
         """Return the caveats that verdicts include if the pool is assumed or isn't simulated. Empty otherwise."""
-        return self.pool.doubt if self.pool.exists else POOL_NOT_SIMULATED if self.has_pool else ""
+        if self.pool.exists:
+            return self.pool.doubt
+        if self.has_pool:
+            return POOL_NOT_SIMULATED
+        return ""
 
     @property
     def has_shared_volumes(self) -> bool:
@@ -620,11 +635,9 @@ class Cluster:
         disk_bytes = self._on_storage.lun_used_bytes(lun)
         vms = (self.vms[vm] for vm in self._on_storage.vms_on_lun(lun))
         memory_bytes = sum(memory_file_bytes(self.profile, vm) for vm in vms if memory_file_lun(vm) == lun)
-        return (
-            disk_bytes + min(memory_bytes, max(0, self.luns[lun].size_bytes - disk_bytes))
-            if memory_bytes
-            else disk_bytes
-        )
+        if memory_bytes:
+            return disk_bytes + min(memory_bytes, max(0, self.luns[lun].size_bytes - disk_bytes))
+        return disk_bytes
 
 
 def _may_change_doubts(before: VirtualMachine, vm: VirtualMachine) -> bool:
@@ -653,7 +666,8 @@ def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable
 
     @wraps(calculate)
     def look_up(cluster: Cluster, *arguments: *_Arguments) -> _Result:
-        known, key = cluster.remembered, (calculate, arguments) if arguments else calculate
+        known = cluster.remembered
+        key = (calculate, arguments) if arguments else calculate
         try:
             result: _Result = known[key]
         except KeyError:
@@ -685,7 +699,8 @@ class StorageIndex:
         """Return an independent copy."""
         copy = StorageIndex.__new__(StorageIndex)
         copy._vms = {home: vms.copy() for home, vms in self._vms.items()}
-        copy._used, copy.with_snapshots = self._used.copy(), self.with_snapshots
+        copy._used = self._used.copy()
+        copy.with_snapshots = self.with_snapshots
         return copy
 
     def count_vm(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
@@ -699,26 +714,27 @@ class StorageIndex:
             return
         self._count(old, -1)
         self._count(new, +1)
-        one = after if after is not None else before
-        if one is None:
+        present = after if after is not None else before
+        if present is None:
             return
-        left, come = _homes(old), _homes(new)
+        left = _homes(old)
+        come = _homes(new)
         for home in left:
             if home not in come:
-                self._vms[home].pop(one.id, None)
+                self._vms[home].pop(present.id, None)
         for home in come:
-            self._vms.setdefault(home, {})[one.id] = None
+            self._vms.setdefault(home, {})[present.id] = None
 
     def _count_frozen(self, vm: VirtualMachine | None, sign: int) -> None:
         """Count the files of a VM's snapshots, and their saved memory, which is stored with the first disk."""
         if vm is None or not vm.snapshots:
             return
         self.with_snapshots += sign
-        for one in vm.snapshots:
-            self._count(one.disks, sign)
-            for disk in one.disks[:1]:
+        for snapshot in vm.snapshots:
+            self._count(snapshot.disks, sign)
+            for disk in snapshot.disks[:1]:
                 if disk.lun is not None and disk.volume is None:
-                    self._used[disk.lun] = self._used.get(disk.lun, 0) + sign * one.memory_bytes
+                    self._used[disk.lun] = self._used.get(disk.lun, 0) + sign * snapshot.memory_bytes
 
     def count_detached(self, before: DetachedDisk | None, after: DetachedDisk | None) -> None:
         """Update the index for a changed detached disk."""

@@ -174,4 +174,6 @@ def label(value: Labeled) -> str:
 
 def result_label(result: str) -> str:
     """Return the result of a request for display. Programs get the value used in files, such as `cancelled`."""
-    return label(TaskState.CANCELLED) if result == TaskState.CANCELLED.value else result
+    if result == TaskState.CANCELLED.value:
+        return label(TaskState.CANCELLED)
+    return result

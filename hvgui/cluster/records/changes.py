@@ -159,8 +159,8 @@ class NetChanges:
             (DetachedDisk, changes.removed_disks),
             (Node, changes.removed_nodes),
         ):
-            for one in gone:
-                self._records.pop((kind, one), None)
+            for removed in gone:
+                self._records.pop((kind, removed), None)
         if changes.removed_nodes:
             self._forget_ties(set(changes.removed_nodes))
         self._tasks.update(dict.fromkeys(changes.ended_tasks))
@@ -187,7 +187,11 @@ class NetChanges:
 
     def _forget_ties(self, nodes: set[NodeId]) -> None:
         """Remove the links and paths of a removed server."""
-        ties = [key for key, one in self._records.items() if isinstance(one, Link | StoragePath) and one.node in nodes]
+        ties = [
+            key
+            for key, record in self._records.items()
+            if isinstance(record, Link | StoragePath) and record.node in nodes
+        ]
         for key in ties:
             del self._records[key]
 

@@ -79,8 +79,8 @@ class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
         left = (
             replace(
                 rule,
-                vms=tuple(one for one in rule.vms if one != vm),
-                volumes=tuple(one for one in rule.volumes if one != volume),
+                vms=tuple(member for member in rule.vms if member != vm),
+                volumes=tuple(member for member in rule.volumes if member != volume),
             )
             for rule in self.rules
         )
@@ -94,7 +94,7 @@ class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
         volumes = _volumes_with(named)
         if not volumes:
             return named
-        return (*named, *(one for one in self.in_force if one not in named and not volumes.isdisjoint(one.volumes)))
+        return (*named, *(rule for rule in self.in_force if rule not in named and not volumes.isdisjoint(rule.volumes)))
 
     def volumes_with(self, vm: VmId) -> frozenset[VolumeId]:
         """Return the volumes whose coordinator follows the VM."""
@@ -108,16 +108,17 @@ class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
         """Return the other VMs that share a rule of this kind with this VM."""
         if not self.rules:
             return ()
-        found = (other for rule in self.naming(vm) if rule.kind is kind for other in rule.vms)
-        return tuple(dict.fromkeys(other for other in found if other != vm))
+        partners = (other for rule in self.naming(vm) if rule.kind is kind for other in rule.vms)
+        return tuple(dict.fromkeys(other for other in partners if other != vm))
 
     def classes_apart(self) -> dict[VmId, tuple[str, ...]]:
         """Return the rules that keep VMs apart, by VM, under names that can't collide with a VM's classes."""
-        found: dict[VmId, tuple[str, ...]] = {}
+        classes: dict[VmId, tuple[str, ...]] = {}
         for rule in self.in_force:
-            for vm in rule.vms if rule.kind.keeps_apart else ():
-                found[vm] = (*found.get(vm, ()), f"rule\n{rule.name}")
-        return found
+            if rule.kind.keeps_apart:
+                for vm in rule.vms:
+                    classes[vm] = (*classes.get(vm, ()), f"rule\n{rule.name}")
+        return classes
 
 
 def _volumes_with(rules: tuple[AffinityRule, ...]) -> frozenset[VolumeId]:
@@ -156,21 +157,30 @@ class GroupSets(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def named(self, name: str) -> GroupSet | None:
         """Return the set of that name; None: there is none."""
-        return next((one for one in self.sets if one.name.casefold() == name.casefold()), None)
+        return next((group_set for group_set in self.sets if group_set.name.casefold() == name.casefold()), None)
 
     def without(self, vm: VmId) -> GroupSets:
         """Return the sets after a VM was deleted."""
-        return GroupSets(tuple(replace(one, vms=tuple(other for other in one.vms if other != vm)) for one in self.sets))
+        return GroupSets(
+            tuple(
+                replace(group_set, vms=tuple(other for other in group_set.vms if other != vm))
+                for group_set in self.sets
+            )
+        )
 
     def before(self, vm: VmId) -> tuple[GroupSet, ...]:
         """Return the sets that start before a VM."""
-        own = next((one for one in self.sets if vm in one.vms), None)
+        own = next((group_set for group_set in self.sets if vm in group_set.vms), None)
         return () if own is None else self.before_set(own)
 
     def before_set(self, own: GroupSet) -> tuple[GroupSet, ...]:
         """Return the sets that start before a set: those that it names, and the global ones."""
         named = {name.casefold() for name in own.after}
-        return tuple(one for one in self.sets if one.name.casefold() in named or (one.is_global and not own.is_global))
+        return tuple(
+            group_set
+            for group_set in self.sets
+            if group_set.name.casefold() in named or (group_set.is_global and not own.is_global)
+        )
 
 
 class ResiliencyLevel(enum.Enum):

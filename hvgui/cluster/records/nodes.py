@@ -216,7 +216,9 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def state_text(self) -> str:
         """Return the node's state for sentences, such as `down`."""
-        return "turned off by power optimization" if self.saves_power else STATE_WORDS[self.state]
+        if self.saves_power:
+            return "turned off by power optimization"
+        return STATE_WORDS[self.state]
 
     @property
     def takes_vms(self) -> bool:

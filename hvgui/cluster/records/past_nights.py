@@ -28,7 +28,10 @@ class NightStep(enum.Enum):
     @property
     def title(self) -> str:
         """Return the name for legends and tables."""
-        return "Storage repair" if self is NightStep.REPAIR else self.value.replace("-", " ").capitalize()
+        if self is NightStep.REPAIR:
+            return "Storage repair"
+        words: str = self.value.replace("-", " ")
+        return words.capitalize()
 
 
 class PastStep(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -72,7 +75,7 @@ class PastTurn(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def seconds_of(self, step: NightStep) -> float:
         """Return how long one kind of step took."""
-        return sum(one.seconds for one in self.steps if one.step is step)
+        return sum(entry.seconds for entry in self.steps if entry.step is step)
 
 
 class PastNight(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -127,13 +130,16 @@ class PastNight(msgspec.Struct, frozen=True, omit_defaults=True):
     def waiting_seconds(self) -> float:
         """Return the time between the steps if only repairs are missing, so that it was repairs or pauses. Else 0."""
         unknown = {step for turn in self.turns for step in turn.unknown}
-        return self._gap_seconds if unknown == {NightStep.REPAIR} and not self.lacks_nodes else 0.0
+        if unknown == {NightStep.REPAIR} and not self.lacks_nodes:
+            return self._gap_seconds
+        return 0.0
 
     @property
     def _gap_seconds(self) -> float:
         idle = until = 0.0
         for step in sorted((step for turn in self.turns for step in turn.steps), key=lambda step: step.start_seconds):
-            idle, until = idle + max(0.0, step.start_seconds - until), max(until, step.end_seconds)
+            idle = idle + max(0.0, step.start_seconds - until)
+            until = max(until, step.end_seconds)
         return idle
 
     @property

@@ -159,7 +159,9 @@ def recommended_model(nodes: int, *, has_disk: bool, dynamic_witness: bool = Fal
     odd number of nodes needs no witness, unless the witness is dynamic."""
     if nodes < 2 or (nodes % 2 and not dynamic_witness):
         return QuorumModel.NODE_MAJORITY
-    return QuorumModel.NODE_AND_DISK if has_disk else QuorumModel.NODE_AND_SHARE
+    if has_disk:
+        return QuorumModel.NODE_AND_DISK
+    return QuorumModel.NODE_AND_SHARE
 
 
 def dynamic_votes(
@@ -255,7 +257,9 @@ class HeartbeatRanges(msgspec.Struct, frozen=True):
 
 def ranges_of(profile: Profile) -> HeartbeatRanges:
     """Return the valid ranges of a platform. Thresholds go up to 120 from 2012 R2 on (technet dn265972)."""
-    return HeartbeatRanges(threshold=(3, 120)) if profile.features.drain else HeartbeatRanges()
+    if profile.features.drain:
+        return HeartbeatRanges(threshold=(3, 120))
+    return HeartbeatRanges()
 
 
 def waiting_heartbeats(miss_share: float, threshold: int, luck: float) -> float:

@@ -239,7 +239,7 @@ class Readings(msgspec.Struct, frozen=True, omit_defaults=True):
     def series(self, name: str, subject: str = "") -> dict[date, float]:
         """Return the days of a series such as `Volume.Size.Available` of `CSV1`. Empty: no reading had it."""
         wanted = (name.lower(), subject.lower())
-        return next((one.by_day() for one in self.history if (one.name, one.subject) == wanted), {})
+        return next((series.by_day() for series in self.history if (series.name, series.subject) == wanted), {})
 
     def has(self, reading: Reading) -> bool:
         """Return whether there is a reading of the same moment."""
@@ -253,19 +253,21 @@ class Readings(msgspec.Struct, frozen=True, omit_defaults=True):
     def compared_with(self, newer: Reading) -> Reading | None:
         """Return what a new reading is compared with: the last one before it, but none older than the lab's own."""
         own = self.own
-        between = [one for one in self.by_date if own is None or own.order < one.order < newer.order]
+        between = [reading for reading in self.by_date if own is None or own.order < reading.order < newer.order]
         return between[-1] if between else own
 
     def plus(self, others: Readings) -> Readings:
         """Return these readings with those of `others` that are of other moments, and with both histories."""
         by_order = {reading.order: reading for reading in (*others.by_date, *self.by_date)}
-        history = {(one.name, one.subject): one for one in self.history}
-        for one in others.history:
-            known = history.setdefault((one.name, one.subject), one)
-            if known != one:
+        history = {(series.name, series.subject): series for series in self.history}
+        for series in others.history:
+            known = history.setdefault((series.name, series.subject), series)
+            if known != series:
                 # The last day of a series is incomplete, so the one that goes further is right about it.
-                older, newer = sorted((one, known), key=lambda series: series.last_ordinal)
-                history[one.name, one.subject] = daily_series(one.name, one.subject, older.by_day() | newer.by_day())
+                older, newer = sorted((series, known), key=lambda series: series.last_ordinal)
+                history[series.name, series.subject] = daily_series(
+                    series.name, series.subject, older.by_day() | newer.by_day()
+                )
         newest = max(self, others, key=lambda readings: [reading.order for reading in readings.by_date[-1:]])
         logs = joined_excerpts((*self.logs(), *others.logs()))
         return msgspec.structs.replace(

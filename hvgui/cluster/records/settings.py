@@ -138,7 +138,9 @@ class NodeTurn(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def step(self) -> PlanStep | None:
         """Return the step that is in progress, or None."""
-        return self.steps[-1].step if self.steps and self.steps[-1].ended_ns is None else None
+        if self.steps and self.steps[-1].ended_ns is None:
+            return self.steps[-1].step
+        return None
 
     @property
     def began_ns(self) -> int | None:
@@ -148,11 +150,15 @@ class NodeTurn(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def ended_ns(self) -> int | None:
         """Return when its last step ended. None: its turn isn't over."""
-        return self.steps[-1].ended_ns if self.steps and self.outcome is not NodeOutcome.RUNNING else None
+        if self.steps and self.outcome is not NodeOutcome.RUNNING:
+            return self.steps[-1].ended_ns
+        return None
 
     def seconds_of(self, step: PlanStep) -> float:
         """Return how long a step took. 0: it didn't apply, or hasn't ended."""
-        ended = (one.ended_ns - one.began_ns for one in self.steps if one.step is step and one.ended_ns is not None)
+        ended = (
+            entry.ended_ns - entry.began_ns for entry in self.steps if entry.step is step and entry.ended_ns is not None
+        )
         return in_seconds(sum(ended))
 
 
@@ -198,12 +204,16 @@ class MaintenancePlan(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
     @property
     def present(self) -> NodeId | None:
         """Return the node that the plan is working on, or the first of them. None: no plan is in progress."""
-        return self.nodes[0] if self.nodes and self.state is PlanState.RUNNING else None
+        if self.nodes and self.state is PlanState.RUNNING:
+            return self.nodes[0]
+        return None
 
     @property
     def batch(self) -> tuple[NodeId, ...]:
         """Return the nodes that the plan is working on."""
-        return self.nodes[: self.at_once] if self.state is PlanState.RUNNING else ()
+        if self.state is PlanState.RUNNING:
+            return self.nodes[: self.at_once]
+        return ()
 
     def turn_of(self, node: NodeId) -> NodeTurn:
         """Return the turn of a node. It is empty if the plan has none for it."""
@@ -212,7 +222,9 @@ class MaintenancePlan(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
     def title(self, nodes: str = "") -> str:
         """Return what the plan does, as the start of a sentence. `nodes`: their names, or their number."""
         of = f" of {nodes}" if nodes else ""
-        return f"The upgrade{of} to Windows Server {self.release}" if self.release else f"Rolling maintenance{of}"
+        if self.release:
+            return f"The upgrade{of} to Windows Server {self.release}"
+        return f"Rolling maintenance{of}"
 
 
 class FaultKind(enum.Enum):

@@ -93,25 +93,26 @@ Tree = tuple[Snapshot, ...]
 
 def by_id(tree: Tree) -> dict[int, Snapshot]:
     """Return the snapshots by ID."""
-    return {one.id: one for one in tree}
+    return {snapshot.id: snapshot for snapshot in tree}
 
 
 def children(tree: Tree, snapshot: int) -> tuple[Snapshot, ...]:
     """Return the snapshots whose files directly depend on this one."""
-    return tuple(one for one in tree if one.parent == snapshot)
+    return tuple(child for child in tree if child.parent == snapshot)
 
 
 def descendants(tree: Tree, snapshot: int) -> tuple[Snapshot, ...]:
     """Return all snapshots that depend on this one, the nearest first."""
-    found = list(children(tree, snapshot))
-    for one in found:
-        found.extend(children(tree, one.id))
-    return tuple(found)
+    below = list(children(tree, snapshot))
+    for descendant in below:
+        below.extend(children(tree, descendant.id))
+    return tuple(below)
 
 
 def checkpoints_below(tree: Tree, snapshot: int) -> Tree:
     """Return a snapshot and all that it builds on, the nearest first. Empty for 0."""
-    known, chain = by_id(tree), []
+    known = by_id(tree)
+    chain = []
     while snapshot:
         chain.append(known[snapshot])
         snapshot = known[snapshot].parent
@@ -120,7 +121,7 @@ def checkpoints_below(tree: Tree, snapshot: int) -> Tree:
 
 def shown(tree: Tree) -> Tree:
     """Return the snapshots that people see, without deleted ones."""
-    return tuple(one for one in tree if not one.is_deleted)
+    return tuple(snapshot for snapshot in tree if not snapshot.is_deleted)
 
 
 def shown_parent(tree: Tree, snapshot: int) -> int:
@@ -133,9 +134,9 @@ def shown_parent(tree: Tree, snapshot: int) -> int:
 
 def mergeable(tree: Tree, current: int) -> Snapshot | None:
     """Return the oldest deleted snapshot whose files can be merged, because only one other depends on them."""
-    for one in tree:
-        if one.is_deleted and is_single(tree, current, one.id):
-            return one
+    for snapshot in tree:
+        if snapshot.is_deleted and is_single(tree, current, snapshot.id):
+            return snapshot
     return None
 
 
@@ -146,14 +147,16 @@ def is_single(tree: Tree, current: int, snapshot: int) -> bool:
 
 def deleted(tree: Tree) -> Tree:
     """Return the deleted snapshots whose files haven't been merged yet."""
-    return tuple(one for one in tree if one.is_deleted)
+    return tuple(snapshot for snapshot in tree if snapshot.is_deleted)
 
 
 def taken_up_again(tree: Tree) -> Tree:
     """Return the snapshots with canceled merges rescheduled."""
-    if not any(one.is_put_off for one in tree):
+    if not any(snapshot.is_put_off for snapshot in tree):
         return tree
-    return tuple(msgspec.structs.replace(one, is_put_off=False) if one.is_put_off else one for one in tree)
+    return tuple(
+        msgspec.structs.replace(snapshot, is_put_off=False) if snapshot.is_put_off else snapshot for snapshot in tree
+    )
 
 
 def disks_above(tree: Tree, snapshot: int, now: tuple[VirtualDisk, ...]) -> tuple[VirtualDisk, ...]:
@@ -169,7 +172,10 @@ def file_bytes(snapshot: Snapshot) -> int:
 
 def grown_bytes(tree: Tree, snapshot: int, current: int, now: tuple[VirtualDisk, ...]) -> int:
     """Return the size of the differencing disks that build on a snapshot: what keeping it costs."""
-    above = (*(disk for one in children(tree, snapshot) for disk in one.disks), *(now if current == snapshot else ()))
+    above = (
+        *(disk for child in children(tree, snapshot) for disk in child.disks),
+        *(now if current == snapshot else ()),
+    )
     return sum(disk.file_bytes for disk in above if disk.kind is DiskKind.DIFFERENCING)
 
 
@@ -189,4 +195,4 @@ def taken_text(snapshot: Snapshot) -> str:
 
 def files(tree: Tree, now: tuple[VirtualDisk, ...]) -> dict[str, VirtualDisk]:
     """Return every disk file of a VM by path, including those of its snapshots."""
-    return {disk.path: disk for disk in (*(one for held in tree for one in held.disks), *now)}
+    return {disk.path: disk for disk in (*(disk for held in tree for disk in held.disks), *now)}

@@ -297,7 +297,7 @@ class DiskContents(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         """Return how much of the disk is free for another partition. 0 if it isn't initialized."""
         if self.style is None:
             return 0
-        return max(0, self.most_bytes(size_bytes) - sum(one.size_bytes for one in self.partitions))
+        return max(0, self.most_bytes(size_bytes) - sum(partition.size_bytes for partition in self.partitions))
 
     def most_bytes(self, size_bytes: int) -> int:
         """Return the space available for partitions: the disk minus its partition table.

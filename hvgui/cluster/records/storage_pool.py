@@ -117,12 +117,18 @@ class Resiliency(enum.Enum):
             return "two drives, or a node and a drive of the other node"
         if self is Resiliency.FOUR_COPIES:
             return "a rack and a node of the other rack"
-        return "a node or a drive" if self is Resiliency.TWO_WAY else "two nodes, or any drives in two nodes"
+        if self is Resiliency.TWO_WAY:
+            return "a node or a drive"
+        return "two nodes, or any drives in two nodes"
 
     @property
     def write_speed(self) -> float:
         """Return roughly how fast it writes, relative to a mirror. Nested ones are assumed to be like the others."""
-        return 0.1 if self is Resiliency.DUAL_PARITY else 0.2 if self.has_mirror_share else 1.0
+        if self is Resiliency.DUAL_PARITY:
+            return 0.1
+        if self.has_mirror_share:
+            return 0.2
+        return 1.0
 
 
 class RepairSpeed(enum.Enum):
@@ -193,7 +199,9 @@ class PoolVolume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     def full_bytes(self, size_bytes: int) -> int:
         """Return the footprint that it has when it's full."""
-        return round(size_bytes * self.thin_factor) if self.is_thin else self.footprint_bytes
+        if self.is_thin:
+            return round(size_bytes * self.thin_factor)
+        return self.footprint_bytes
 
     def holding(self, used_bytes: int) -> PoolVolume:
         """Return a thin volume with the footprint for this much data."""
@@ -304,7 +312,8 @@ class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     @cached_property
     def voters(self) -> dict[NodeId, tuple[int, frozenset[DriveKey]]]:
         """Return how many drives each node has, and those of them that aren't retired. Verdicts ask very often."""
-        counts, retired = Counter(drive.node for drive in self.drives), DriveState.RETIRED
+        counts = Counter(drive.node for drive in self.drives)
+        retired = DriveState.RETIRED
         active: dict[NodeId, set[DriveKey]] = {node: set() for node in counts}
         for drive in self.drives:
             if drive.state is not retired:

@@ -272,7 +272,7 @@ class Operations(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def found(self, operation: TaskId) -> Operation | None:
         """Return the operation with this number. None: there is none, or it finished long ago."""
-        return next((one for one in (*self.running, *self.ended) if one.id == operation), None)
+        return next((candidate for candidate in (*self.running, *self.ended) if candidate.id == operation), None)
 
     def begun(self, operation: Operation) -> Operations:
         """Return the operations with a new one added."""
@@ -280,5 +280,5 @@ class Operations(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def with_end(self, operation: Operation) -> Operations:
         """Return the operations with one of them finished."""
-        running = tuple(one for one in self.running if one.id != operation.id)
+        running = tuple(other for other in self.running if other.id != operation.id)
         return Operations(running, (*self.ended, operation)[-KEPT:])

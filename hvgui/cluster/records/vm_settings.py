@@ -231,12 +231,16 @@ class MemorySettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def least_bytes(self) -> int:
         """Return the minimum memory that the VM has while it is running."""
-        return (self.minimum_bytes or self.startup_bytes) if self.dynamic else self.startup_bytes
+        if self.dynamic:
+            return self.minimum_bytes or self.startup_bytes
+        return self.startup_bytes
 
     @property
     def most_bytes(self) -> int:
         """Return the maximum memory that the VM can have."""
-        return (self.maximum_bytes or self.startup_bytes) if self.dynamic else self.startup_bytes
+        if self.dynamic:
+            return self.maximum_bytes or self.startup_bytes
+        return self.startup_bytes
 
 
 class ReportedMemoryStatus(enum.Enum):
@@ -370,7 +374,9 @@ class Load(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def usual_cpu(self) -> float:
         """Return the usual processor load. The write rates of memory regions are given for it."""
-        return self.cpu.usual if self.cpu_at_write_rates is None else self.cpu_at_write_rates
+        if self.cpu_at_write_rates is None:
+            return self.cpu.usual
+        return self.cpu_at_write_rates
 
     def in_place_of(self, before: Load) -> Load:
         """Return this load as a replacement for a guest's previous load.

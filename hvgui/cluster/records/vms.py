@@ -84,8 +84,11 @@ class VmState(WordedState):
 
 
 # In Python 3.11, reading a member from its enum takes longer than the checks that these are used in all the time.
-_OFF, _RUNNING, _CRITICAL = VmState.OFF, VmState.RUNNING, VmState.CRITICAL
-_SAVE, _PHYSICAL = StopAction.SAVE, DiskKind.PHYSICAL
+_OFF = VmState.OFF
+_RUNNING = VmState.RUNNING
+_CRITICAL = VmState.CRITICAL
+_SAVE = StopAction.SAVE
+_PHYSICAL = DiskKind.PHYSICAL
 
 
 class Priority(enum.IntEnum):
@@ -370,7 +373,9 @@ def memory_file_bytes(profile: Profile, vm: VirtualMachine) -> int:
     if vm.state is _OFF:
         return 0
     is_written = vm.state._value_ in ("saving", "saved", "restoring")  # by value, which is quicker
-    return vm.memory_bytes if is_written or reserves_memory_file(profile, vm) else 0
+    if is_written or reserves_memory_file(profile, vm):
+        return vm.memory_bytes
+    return 0
 
 
 def memory_file_volume(vm: VirtualMachine) -> VolumeId | None:
@@ -394,9 +399,9 @@ def _first_virtual_disk(vm: VirtualMachine) -> VirtualDisk | None:
 
 def memory_files(profile: Profile, vms: Iterable[VirtualMachine]) -> Counter[VolumeId]:
     """Return how much the memory files of these VMs use on each volume."""
-    found = Counter[VolumeId]()
+    bytes_by_volume = Counter[VolumeId]()
     for vm in vms:
         volume = memory_file_volume(vm)
         if volume is not None:
-            found[volume] += memory_file_bytes(profile, vm)
-    return found
+            bytes_by_volume[volume] += memory_file_bytes(profile, vm)
+    return bytes_by_volume

@@ -1,1 +1,1 @@
-"""Facts about the releases of Windows Server and about server processors, as data."""
+"""Facts as data: `profiles.py` on the releases of Windows Server, and `processors.py` on server processors."""

@@ -169,8 +169,8 @@ PROCESSOR_MODELS: dict[str, ProcessorModel] = {
 def common_features(processor: Processor, others: Iterable[Processor]) -> tuple[str, ...]:
     """Return the features that all processors of the same manufacturer in a cluster have. From 2025 on, guests with
     processor compatibility see these."""
-    alike = [set(one.features) for one in others if one.vendor == processor.vendor]
-    return tuple(feature for feature in processor.features if all(feature in one for one in alike))
+    alike = [set(other.features) for other in others if other.vendor == processor.vendor]
+    return tuple(feature for feature in processor.features if all(feature in features for features in alike))
 
 
 def seen_with_compatibility(features: tuple[str, ...]) -> tuple[str, ...]:

@@ -194,7 +194,9 @@ class Limits(msgspec.Struct, frozen=True):
 
     def used_logical_processors(self, there: int) -> int:
         """Return how many of a host's logical processors run VMs."""
-        return min(there, self.logical_processors) if self.windows_logical_processors else there
+        if self.windows_logical_processors:
+            return min(there, self.logical_processors)
+        return there
 
     def vcpus_of(self, generation: int) -> int:
         """Return the maximum virtual processors of a VM of that generation."""
@@ -326,7 +328,9 @@ class Profile(msgspec.Struct, frozen=True):
         """Return what a drain does with the node's drives. It isn't a field, so that it holds for older labs too."""
         if self.functional_level == _LEVEL_OF_2019:
             return DrainedDrives.ASSUMED_OUT
-        return DrainedDrives.OUT if self.functional_level > _LEVEL_OF_2019 else DrainedDrives.STAY
+        if self.functional_level > _LEVEL_OF_2019:
+            return DrainedDrives.OUT
+        return DrainedDrives.STAY
 
 
 _R2 = Limits(
@@ -504,7 +508,9 @@ def capabilities(profile: Profile) -> Profile:
     Clusters in older labs were saved without these facts. Their automatic behavior still follows their own profile, as
     it always has.
     """
-    return profile if profile.functional_level else PROFILES.get(profile.name, profile)
+    if profile.functional_level:
+        return profile
+    return PROFILES.get(profile.name, profile)
 
 
 def in_terms_of(profile: Profile, text: str) -> str:
@@ -517,10 +523,10 @@ def in_terms_of(profile: Profile, text: str) -> str:
 
 @lru_cache(maxsize=4096)
 def _translated(release: str, text: str) -> str:
-    found = _RELEASE.match(release)
-    if found is None:
+    match = _RELEASE.match(release)
+    if match is None:
         return text
-    version = (int(found[1]), found[2] is not None)
+    version = (int(match[1]), match[2] is not None)
     if version >= _CHECKPOINTS_SINCE:
         text = text.replace("snapshot", "checkpoint").replace("Snapshot", "Checkpoint")
     return text

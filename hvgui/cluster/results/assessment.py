@@ -106,12 +106,16 @@ class Assessment(msgspec.Struct, frozen=True):
     @property
     def troubles(self) -> tuple[Statement, ...]:
         """Return the statements that need attention."""
-        return tuple(one for one in self.statements if one.rating.is_trouble)
+        return tuple(statement for statement in self.statements if statement.rating.is_trouble)
 
     @property
     def rating(self) -> Rating:
         """Return the worst rating of all statements."""
-        return max((one.rating for one in self.statements), key=lambda one: one.rank, default=Rating.GOOD)
+        return max(
+            (statement.rating for statement in self.statements),
+            key=lambda statement: statement.rank,
+            default=Rating.GOOD,
+        )
 
     @property
     def basis(self) -> str:
@@ -125,14 +129,22 @@ class Assessment(msgspec.Struct, frozen=True):
 
         If there are many, return the worst of each aspect and count the rest.
         """
-        told = self.without(Aspect.POOL).troubles
-        shown = told
-        if len(told) > _MAX_TOLD:
-            aspects = dict.fromkeys(one.aspect for one in told)
-            shown = tuple(max(self.about(aspect), key=lambda one: one.badness) for aspect in aspects)
-        more = len(told) - len(shown)
-        rest = ("There is 1 more warning." if more == 1 else f"There are {more:,} more warnings.",) if more else ()
-        return (*(one.forecast for one in shown), *rest, *(one.sentence for one in self.about(Aspect.POOL)))
+        troubles = self.without(Aspect.POOL).troubles
+        shown = troubles
+        if len(troubles) > _MAX_TOLD:
+            aspects = dict.fromkeys(statement.aspect for statement in troubles)
+            shown = tuple(max(self.about(aspect), key=lambda statement: statement.badness) for aspect in aspects)
+        more = len(troubles) - len(shown)
+        rest = []
+        if more == 1:
+            rest.append("There is 1 more warning.")
+        elif more:
+            rest.append(f"There are {more:,} more warnings.")
+        return (
+            *(statement.forecast for statement in shown),
+            *rest,
+            *(statement.sentence for statement in self.about(Aspect.POOL)),
+        )
 
     @property
     def warning(self) -> str:
@@ -141,14 +153,15 @@ class Assessment(msgspec.Struct, frozen=True):
 
     def as_list(self, text: str) -> str:
         """Return a text that ends with the warnings, with each one on a line of its own if there are several."""
-        found = [one for one in self.warnings if f" {one}" in text]
-        for one in found if len(found) > 1 else ():
-            text = text.replace(f" {one}", f"\n• {one}", 1)
+        contained = [warning for warning in self.warnings if f" {warning}" in text]
+        if len(contained) > 1:
+            for sentence in contained:
+                text = text.replace(f" {sentence}", f"\n• {sentence}", 1)
         return text
 
     def about(self, *aspects: Aspect) -> tuple[Statement, ...]:
         """Return the statements on some aspects."""
-        return tuple(one for one in self.statements if one.aspect in aspects)
+        return tuple(statement for statement in self.statements if statement.aspect in aspects)
 
     def without(self, *aspects: Aspect) -> Assessment:
         """Return the assessment without its statements on some aspects."""
@@ -164,18 +177,23 @@ class Assessment(msgspec.Struct, frozen=True):
             "rating": self.rating.name.lower(),
             "n_minus_1": self.n_minus_1,
             "node_failure": self.node_failure and self.node_failure.for_programs(),
-            "statements": [statement_for_programs(one) for one in self.statements],
+            "statements": [statement_for_programs(statement) for statement in self.statements],
             "assumed": self.assumed,
             "not_checked": self.not_checked,
         }
 
 
-def statement_for_programs(one: Statement) -> dict[str, str]:
+def statement_for_programs(statement: Statement) -> dict[str, str]:
     """Return a statement as it appears in JSON."""
-    return {"aspect": one.aspect.value, "rating": one.rating.name.lower(), "subject": one.subject, "text": one.sentence}
+    return {
+        "aspect": statement.aspect.value,
+        "rating": statement.rating.name.lower(),
+        "subject": statement.subject,
+        "text": statement.sentence,
+    }
 
 
 def most_serious_first(statements: Iterable[Statement]) -> tuple[Statement, ...]:
     """Return statements by rating, and then in the order of the aspects."""
     aspects = list(Aspect)
-    return tuple(sorted(statements, key=lambda one: (-one.rating.rank, aspects.index(one.aspect))))
+    return tuple(sorted(statements, key=lambda statement: (-statement.rating.rank, aspects.index(statement.aspect))))

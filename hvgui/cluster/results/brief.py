@@ -126,8 +126,9 @@ def varied(statements: Iterable[Statement]) -> list[Statement]:
     """Return the worst statement on each aspect before the second worst of any, so that ten overloaded nodes don't
     push a broken rule out of sight."""
     seen: Counter[Aspect] = Counter()
-    aspects, places = list(Aspect), []
-    for statement in sorted(statements, key=lambda found: found.badness, reverse=True):
+    aspects = list(Aspect)
+    places = []
+    for statement in sorted(statements, key=lambda candidate: candidate.badness, reverse=True):
         places.append(((seen[statement.aspect], aspects.index(statement.aspect)), statement))
         seen[statement.aspect] += 1
     return [statement for _, statement in sorted(places, key=lambda place: place[0])]

@@ -239,7 +239,9 @@ class Runway(msgspec.Struct, frozen=True):
         if self.is_over or not self.is_known:
             return "Now" if self.is_known else "Unknown"
         if self.until is None:
-            return f"Over {FARTHEST_YEARS} years" if self.is_trusted else "No limit in sight"
+            if self.is_trusted:
+                return f"Over {FARTHEST_YEARS} years"
+            return "No limit in sight"
         return self._name(self.until)
 
     @property
@@ -250,17 +252,17 @@ class Runway(msgspec.Struct, frozen=True):
         first = self._name(self.earliest)
         if self.latest is None:
             return f"{first} at the earliest"
-        return "" if first == self._name(self.latest) else f"{first} to {self._name(self.latest)}"
+        if first == self._name(self.latest):
+            return ""
+        return f"{first} to {self._name(self.latest)}"
 
     @property
     def explained_range(self) -> str:
         """Return `range_text`, and the reason if the range is wide."""
         is_wide = self.latest_days > max(_WIDE_RANGE * self.earliest_days, self.earliest_days + SOON_DAYS)
-        return (
-            f"{self.range_text}, because {self.doubt}"
-            if self.range_text and self.doubt and is_wide
-            else self.range_text
-        )
+        if self.range_text and self.doubt and is_wide:
+            return f"{self.range_text}, because {self.doubt}"
+        return self.range_text
 
     def _name(self, day: date) -> str:
         is_near = self.days <= SOON_DAYS and (day - self.today).days <= YEAR_DAYS
@@ -276,7 +278,9 @@ class Runway(msgspec.Struct, frozen=True):
             return Rating.UNKNOWN
         if not self.lasts(months):
             return Rating.BAD if self.days <= SOON_DAYS else Rating.WARNING
-        return Rating.GOOD if self.is_trusted and self.earliest_days >= months * MONTH_DAYS else Rating.UNKNOWN
+        if self.is_trusted and self.earliest_days >= months * MONTH_DAYS:
+            return Rating.GOOD
+        return Rating.UNKNOWN
 
 
 ResourceKind = Literal["memory", "cpu", "virtual processors", "storage", "pool", "volume"]
@@ -315,7 +319,9 @@ class CapacityResource(msgspec.Struct, frozen=True):
     @property
     def limited_by(self) -> LimitedBy:
         """Return what it is called as a limit."""
-        return LimitedBy.STORAGE if self.kind in ("pool", "volume") else LimitedBy(self.kind)
+        if self.kind in ("pool", "volume"):
+            return LimitedBy.STORAGE
+        return LimitedBy(self.kind)
 
     @property
     def label(self) -> str:
@@ -341,7 +347,9 @@ class CapacityResource(msgspec.Struct, frozen=True):
         """Format an amount for an axis or a label. Processor time is a share of the limit."""
         if self.kind == "cpu" and self.limit > 0:
             return f"{100 * amount / self.limit:,.0f} %"
-        return format_bytes(max(0.0, amount)) if self.is_in_bytes else f"{amount:,.0f}"
+        if self.is_in_bytes:
+            return format_bytes(max(0.0, amount))
+        return f"{amount:,.0f}"
 
     @property
     def has_growth(self) -> bool:
@@ -390,7 +398,8 @@ class CapacityResource(msgspec.Struct, frozen=True):
             return Runway(self.today, 0.0, 0.0, 0.0)
         days = self._days_for(self.limit - self.used)
         if self.planned is not None:
-            then, after = max(0, (self.planned[0] - self.today).days), self.limit - self.used - self.planned[1]
+            then = max(0, (self.planned[0] - self.today).days)
+            after = self.limit - self.used - self.planned[1]
             days = [min(before, max(then, later)) for before, later in zip(days, self._days_for(after), strict=True)]
         is_trusted = self.growth_percent is not None or self.trend is None or self.trend.span_days >= TRUSTED_DAYS
         doubt = "" if self.trend is None or self.growth_percent is not None else self.trend.doubt
@@ -403,7 +412,8 @@ class CapacityResource(msgspec.Struct, frozen=True):
         if self.growth_percent is not None or self.trend is None:
             rate = log1p((self.growth_percent or 0.0) / 100)
             return [YEAR_DAYS * log1p(free / self.used) / rate if rate > 0 < self.used else math.inf] * 3
-        likely, (least, most) = self.trend.days_until_used(free), self.trend.days_range(free)
+        likely = self.trend.days_until_used(free)
+        least, most = self.trend.days_range(free)
         likely = math.inf if likely is None else likely
         return [likely, min(least, likely), max(most, likely)]
 

@@ -388,7 +388,7 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
         return replace(
             self,
             began_ns=max(self.began_ns, time_ns),
-            incidents=tuple(told for told in self.incidents if told.reaches(time_ns)),
+            incidents=tuple(incident for incident in self.incidents if incident.reaches(time_ns)),
             blind_spots=tuple(replace(spot, began_ns=max(spot.began_ns, time_ns)) for spot in spots),
             events=events_since(self.events, time_ns),
             unplaced=tuple(line for line in self.unplaced if line.last_ns >= time_ns),

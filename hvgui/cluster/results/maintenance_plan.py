@@ -159,11 +159,13 @@ class NodeNight(msgspec.Struct, frozen=True):
     @property
     def seconds(self) -> float:
         """Return the time from its first step until the end of its last."""
-        return in_seconds(max(one.end_ns for one in self.steps) - self.steps[0].start_ns) if self.steps else 0.0
+        if self.steps:
+            return in_seconds(max(step.end_ns for step in self.steps) - self.steps[0].start_ns)
+        return 0.0
 
     def seconds_of(self, step: NightStep) -> float:
         """Return how long one kind of step takes."""
-        return sum(one.seconds for one in self.steps if one.step is step)
+        return sum(entry.seconds for entry in self.steps if entry.step is step)
 
 
 class Downtime(msgspec.Struct, frozen=True, gc=False):
@@ -229,12 +231,16 @@ class Night(msgspec.Struct, frozen=True):
     @property
     def sooner_ns(self) -> int:
         """Return how much earlier it ends at the fast end of the guessed speeds."""
-        return 0 if self.move_range is None else nanoseconds(self.move_range.seconds - self.move_range.low_seconds)
+        if self.move_range is None:
+            return 0
+        return nanoseconds(self.move_range.seconds - self.move_range.low_seconds)
 
     @property
     def later_ns(self) -> int:
         """Return how much later it ends at their slow end."""
-        return 0 if self.move_range is None else nanoseconds(self.move_range.high_seconds - self.move_range.seconds)
+        if self.move_range is None:
+            return 0
+        return nanoseconds(self.move_range.high_seconds - self.move_range.seconds)
 
     @property
     def is_completed(self) -> bool:
@@ -249,7 +255,7 @@ class Night(msgspec.Struct, frozen=True):
     @property
     def fullest_share(self) -> float:
         """Return the highest share of a node's memory that is used at any time."""
-        return max((one.share for one in self.fullest), default=0.0)
+        return max((peak.share for peak in self.fullest), default=0.0)
 
 
 class NightSoFar(msgspec.Struct, frozen=True):
@@ -453,7 +459,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     def end_range_ns(self) -> tuple[int, int] | None:
         """Return the earliest and the latest end of the runs that complete. None: fewer than two do."""
         every: tuple[Night | OtherRun, ...] = (self.night, *self.other_runs)
-        ends = [one.end_ns for one in every if not one.stopped]
+        ends = [run.end_ns for run in every if not run.stopped]
         return (min(ends), max(ends)) if len(ends) > 1 else None
 
     @property
@@ -474,7 +480,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     def runs_that_fit(self) -> int:
         """Return how many runs complete within the window."""
         every: tuple[Night | OtherRun, ...] = (self.night, *self.other_runs)
-        return sum(not one.stopped and one.end_ns <= self.end_ns for one in every)
+        return sum(not run.stopped and run.end_ns <= self.end_ns for run in every)
 
     @property
     def fits_window(self) -> bool:
@@ -485,7 +491,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def can_work(self) -> bool:
         """Return whether nothing is known that prevents the plan."""
-        return not any(one.rating is Rating.BAD for one in self.findings)
+        return not any(finding.rating is Rating.BAD for finding in self.findings)
 
     @property
     def answer(self) -> Answer:
@@ -494,18 +500,26 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
             return "no"
         if not self.fits_window:
             return "unknown"  # A guess refuses nothing.
-        is_in_doubt = any(one.kind is FindingKind.ASSUMED or one.subject == WEAK_DRIVES for one in self.findings)
-        return "yes" if Stage.RANGE in self.stages and not is_in_doubt else "unknown"
+        is_in_doubt = any(
+            finding.kind is FindingKind.ASSUMED or finding.subject == WEAK_DRIVES for finding in self.findings
+        )
+        if Stage.RANGE in self.stages and not is_in_doubt:
+            return "yes"
+        return "unknown"
 
     @property
     def rating(self) -> Rating:
         """Return the color of the verdict. It's only good once the range and the risks are known."""
-        worst = max((one.rating for one in self.findings), key=lambda one: one.rank, default=Rating.GOOD)
+        worst = max(
+            (finding.rating for finding in self.findings), key=lambda finding: finding.rank, default=Rating.GOOD
+        )
         if worst is not Rating.BAD and any(finding.gap for finding in self.findings):
             return Rating.UNKNOWN
         if worst.is_trouble:
             return worst
-        return Rating.GOOD if self.answer == "yes" and Stage.RISKS in self.stages else Rating.UNKNOWN
+        if self.answer == "yes" and Stage.RISKS in self.stages:
+            return Rating.GOOD
+        return Rating.UNKNOWN
 
     @property
     def verdict(self) -> str:
@@ -526,10 +540,10 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
             first, last = map(self.clock, self.end_range_ns)
             if first != last:
                 text += f" ({first} to {last} over {self.runs} runs)"
-            elif not any(one.stopped for one in self.other_runs):
+            elif not any(run.stopped for run in self.other_runs):
                 text += f" (the same in {self.runs} runs)"
-        of_the_night = (one for one in self.findings if one.kind is not FindingKind.TOO_LONG)
-        if any(one.rating is Rating.BAD for one in of_the_night):
+        of_the_night = (finding for finding in self.findings if finding.kind is not FindingKind.TOO_LONG)
+        if any(finding.rating is Rating.BAD for finding in of_the_night):
             lead = "With the simulated failure, this" if self.choices.has_failure else "This"
             return f"{lead} plan can't work. {self.headline} It would be done {text}."
         lead = "With the simulated failure: done" if self.choices.has_failure else "Done"
@@ -560,4 +574,4 @@ _MISSING = {
 def worst_first(findings: tuple[NightFinding, ...]) -> tuple[NightFinding, ...]:
     """Return findings by rating, and then in the order of the kinds."""
     kinds = list(FindingKind)
-    return tuple(sorted(findings, key=lambda one: (-one.rating.rank, kinds.index(one.kind))))
+    return tuple(sorted(findings, key=lambda finding: (-finding.rating.rank, kinds.index(finding.kind))))

@@ -181,7 +181,7 @@ class DiskActivity(msgspec.Struct, frozen=True, eq=False):
     def of(self, vm: VmId) -> dict[Slot, float]:
         """Return the bytes per second that each disk of a VM reads and writes."""
         disks = self.disks.get(vm, ())
-        found = dict.fromkeys((disk.slot for disk in disks), 0.0)
+        rates = dict.fromkeys((disk.slot for disk in disks), 0.0)
         by_lun: dict[int | None, list[Slot]] = {}
         for disk in disks_in_use(disks):
             lun = disk.lun if disk.volume is None else int(np.flatnonzero(self.lun_volume == disk.volume)[0])
@@ -190,11 +190,11 @@ class DiskActivity(msgspec.Struct, frozen=True, eq=False):
         served = dict(zip(self.entry_lun[entries].tolist(), self.entry_bytes_per_second[entries].tolist(), strict=True))
         for lun, slots in by_lun.items():
             rate = float(self.local_bytes_per_second[vm]) if lun is None else served[lun]
-            found.update(dict.fromkeys(slots, rate / len(slots)))
+            rates.update(dict.fromkeys(slots, rate / len(slots)))
         for (writer, slot), rate in self.new_bytes_per_second.items():
             if writer == vm:
-                found[slot] = found.get(slot, 0.0) + rate
-        return found
+                rates[slot] = rates.get(slot, 0.0) + rate
+        return rates
 
 
 class MeasuredDisks(msgspec.Struct, frozen=True, eq=False):
@@ -261,7 +261,9 @@ class BalancingMetrics(msgspec.Struct, frozen=True, eq=False):
         window = self.window(resource, node)
         if window:
             return sum(window) / len(window)
-        return float(self.now[RESOURCE_ROW[resource], node]) if node < self.now.shape[1] else 0.0
+        if node < self.now.shape[1]:
+            return float(self.now[RESOURCE_ROW[resource], node])
+        return 0.0
 
     def shares(self, node: int) -> tuple[float, ...]:
         """Return the average of each resource, in the order of `WatchedResource`."""

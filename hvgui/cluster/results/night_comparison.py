@@ -20,7 +20,9 @@ class ComparedNode(msgspec.Struct, frozen=True):
 
     def seconds_of(self, step: NightStep) -> tuple[float | None, float | None]:
         """Return how long a step took, and its forecast. None: it isn't known."""
-        real, forecast = (sum(one.seconds for one in steps if one.step is step) for steps in (self.real, self.forecast))
+        real, forecast = (
+            sum(entry.seconds for entry in steps if entry.step is step) for steps in (self.real, self.forecast)
+        )
         return None if step in self.unknown else real, forecast if self.forecast else None
 
 
@@ -50,7 +52,7 @@ class NightComparison(msgspec.Struct, frozen=True):
 
         def row(node: ComparedNode, side: int) -> tuple[str, ...]:
             times = (node.seconds_of(step)[side] for step in steps)
-            cells = ("unknown" if seconds is None else format_minutes(seconds) if seconds else "" for seconds in times)
+            cells = map(_cell, times)
             return (*((node.name, "real"), ("", "hvgui"))[side], *cells)
 
         rows = [row(node, side) for node in self.nodes for side in range(1 + bool(node.forecast))]
@@ -58,3 +60,9 @@ class NightComparison(msgspec.Struct, frozen=True):
 
     def __repr__(self) -> str:
         return self.brief.text
+
+
+def _cell(seconds: float | None) -> str:
+    if seconds is None:
+        return "unknown"
+    return format_minutes(seconds) if seconds else ""

@@ -89,7 +89,9 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
             return f"the rise in the last {self.rise.days:,.0f} of {span}"
         span = span if self.teeth is None else f"the peaks in {span}"
         span = span if self.speedup is None else f"growth that speeds up in {span}"
-        return f"{span}, without {self.jumps} {plural(self.jumps, 'jump', 'jumps')}" if self.jumps else span
+        if self.jumps:
+            return f"{span}, without {self.jumps} {plural(self.jumps, 'jump', 'jumps')}"
+        return span
 
     @property
     def doubt(self) -> str:
@@ -99,15 +101,21 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
         if self.teeth is not None:
             return "it depends on when the cleanups come"
         if self.steps:
-            return "the use grows in steps" if self.steps >= _MANY_STEPS else "jumps in the use may come again"
+            has_many = self.steps >= _MANY_STEPS
+            return "the use grows in steps" if has_many else "jumps in the use may come again"
         if self.speedup is not None:
             return "the growth may keep speeding up, or not"
-        return "the use varies a lot" if self.span_days >= _LONG_DAYS else "the history is short"
+        if self.span_days >= _LONG_DAYS:
+            return "the use varies a lot"
+        return "the history is short"
 
     def times(self, factor: float) -> UseTrend:
         """Return the same trend in another unit."""
         names = ("per_day", "slowest_per_day", "fastest_per_day", "margin", "leap")
-        curve, speedup, teeth, rise = self.curve, self.speedup, self.teeth, self.rise
+        curve = self.curve
+        speedup = self.speedup
+        teeth = self.teeth
+        rise = self.rise
         return replace(
             self,
             **{name: getattr(self, name) * factor for name in names},

@@ -158,8 +158,12 @@ class ValidationReport(msgspec.Struct, frozen=True):
     def totals(self) -> str:
         """Return how many tests had each result, in words: `37 succeeded, 2 have warnings`."""
         counts = self.counts
-        found = (COUNTED_VERDICTS[one][counts[one] != 1].format(count=counts[one]) for one in Verdict if counts[one])
-        return ", ".join(found)
+        parts = (
+            COUNTED_VERDICTS[verdict][counts[verdict] != 1].format(count=counts[verdict])
+            for verdict in Verdict
+            if counts[verdict]
+        )
+        return ", ".join(parts)
 
     @property
     def conclusion(self) -> str:

@@ -86,7 +86,9 @@ class ReasonCode(enum.Enum):
         """Return the best value that a verdict with this reason can have."""
         if self.order < ReasonCode.NOT_READ.order:
             return VerdictValue.NO
-        return VerdictValue.UNKNOWN if self.order < ReasonCode.VMS_STOPPED.order else VerdictValue.AT_A_PRICE
+        if self.order < ReasonCode.VMS_STOPPED.order:
+            return VerdictValue.UNKNOWN
+        return VerdictValue.AT_A_PRICE
 
 
 _CODE_ORDER = {code: order for order, code in enumerate(ReasonCode)}

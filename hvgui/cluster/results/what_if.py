@@ -73,7 +73,9 @@ class WhatIfCase(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         """Return what a verdict is asked for. None: the case isn't the failure of nodes or of a place."""
         if self.kind.is_place:
             return Failure(self.nodes, self.sans, self.witness, self.place, self.kind.value.removesuffix(" fails"))
-        return Failure(self.nodes, self.sans, self.witness) if self.kind is WhatIfKind.CRASH else None
+        if self.kind is WhatIfKind.CRASH:
+            return Failure(self.nodes, self.sans, self.witness)
+        return None
 
 
 class VmFate(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -167,7 +169,9 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def is_sustained(self) -> bool:
         """Return whether its verdict is yes, at a price or not. Without a verdict, that is `is_survived`."""
-        return self.is_survived if self.verdict is None else self.verdict.value.answer == "yes"
+        if self.verdict is None:
+            return self.is_survived
+        return self.verdict.value.answer == "yes"
 
     @property
     def clustered_down(self) -> tuple[VmFate, ...]:
@@ -242,18 +246,20 @@ class WhatIfReport(msgspec.Struct, frozen=True):
     def main_warnings(self) -> tuple[str, ...]:
         """Return the warnings for a small display area: at most two of each kind."""
         of_kinds = (self.assessment.about(aspect)[_MAX_OF_A_KIND:] for aspect in Aspect)
-        rest = {one.sentence for found in of_kinds for one in found}.intersection(self.warnings)
+        rest = {statement.sentence for statements in of_kinds for statement in statements}.intersection(self.warnings)
         if len(rest) < 2:
             return self.warnings
         return (
-            *(one for one in self.warnings if one not in rest),
+            *(warning for warning in self.warnings if warning not in rest),
             f"The overview lists {len(rest):,} more like these.",
         )
 
     def of_nodes(self, kind: WhatIfKind, nodes: tuple[NodeId, ...]) -> WhatIfOutcome | None:
         """Return the result of the case with these nodes."""
         wanted = tuple(sorted(nodes))
-        return next((one for one in self.outcomes if one.case.kind is kind and one.case.nodes == wanted), None)
+        return next(
+            (outcome for outcome in self.outcomes if outcome.case.kind is kind and outcome.case.nodes == wanted), None
+        )
 
 
 class Mishap(enum.Enum):

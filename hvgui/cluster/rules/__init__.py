@@ -1,1 +1,5 @@
-"""Rules derived from the records: connectivity, quorum, storage access, versions and consistency."""
+"""Rules that follow from the records, as functions of a cluster.
+
+Begin with `connectivity.py`, `quorum.py` and `storage_access.py`. For an imported cluster, `sources.py` and `gaps.py`
+tell what was read and what is assumed. `health_checks.py` is the table of all that Health checks.
+"""

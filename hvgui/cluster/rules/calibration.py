@@ -39,7 +39,8 @@ def with_calibration(after: Profile, before: Profile, past: PastMigrations) -> P
 
 def why_uncalibrated(cluster: Cluster, transport: Transport | None = None) -> str:
     """Return why the accuracy on past migrations no longer holds, as a clause. Empty: it holds, or there is none."""
-    past, origin = cluster.past_migrations, origin_of(cluster, Input.MIGRATION_SPEED, cluster.profile)
+    past = cluster.past_migrations
+    origin = origin_of(cluster, Input.MIGRATION_SPEED, cluster.profile)
     transport = transport or cluster.migration.transport or cluster.profile.transport
     if past.within_share is None or origin is None:
         return ""
@@ -47,12 +48,15 @@ def why_uncalibrated(cluster: Cluster, transport: Transport | None = None) -> st
         return "forecasts are no longer calibrated"
     if past.transport not in (None, transport):
         return f"forecasts aren't calibrated for {_TRANSPORTS[transport]}"
-    return f"calibrated on Windows Server {past.release}" if origin.source is Source.ESTIMATED else ""
+    if origin.source is Source.ESTIMATED:
+        return f"calibrated on Windows Server {past.release}"
+    return ""
 
 
 def accuracy_line(cluster: Cluster, transport: Transport | None = None) -> str:
     """Return the summary of the past migrations, if that still holds. Empty: it wasn't imported."""
     if not cluster.sources.origins:
         return ""
-    summary, why = cluster.past_migrations.summary, why_uncalibrated(cluster, transport)
+    summary = cluster.past_migrations.summary
+    why = why_uncalibrated(cluster, transport)
     return f"{summary.partition(':')[0]}: {why}" if why else summary

@@ -33,7 +33,8 @@ def taking_vms(cluster: Cluster) -> tuple[NodeId, ...]:
 
 def are_joined(cluster: Cluster, network: NetworkId, one: NodeId, other: NodeId) -> bool:
     """Return whether a network connects two nodes: both links are up, and they are in the same partition."""
-    here, there = cluster.links.get((one, network)), cluster.links.get((other, network))
+    here = cluster.links.get((one, network))
+    there = cluster.links.get((other, network))
     if here is None or there is None or not (here.up and there.up):
         return False
     have_speed = here.bytes_per_second > 0.0 and there.bytes_per_second > 0.0
@@ -63,26 +64,30 @@ def distance(cluster: Cluster, one: NodeId, other: NodeId) -> Distance:
     sites = {cluster.nodes[node].site for node in (one, other)} if cluster.profile.failures.preferred_site else set()
     if len(sites) == 2 and "" not in sites:
         return Distance.CROSS_SITE
-    return Distance.CROSS_SUBNET if is_cross_subnet(cluster, one, other) else Distance.SAME_SUBNET
+    if is_cross_subnet(cluster, one, other):
+        return Distance.CROSS_SUBNET
+    return Distance.SAME_SUBNET
 
 
 def nearest_distance(cluster: Cluster, node: NodeId, others: Iterable[NodeId]) -> Distance:
     """Return the distance to the nodes that notice first when a node stops responding."""
-    found = Distance.SAME_SUBNET
+    nearest = Distance.SAME_SUBNET
     soonest = inf
     for other in others:
         between = distance(cluster, node, other)
         seconds = cluster.heartbeat.detection_seconds(between)
         if seconds < soonest:
-            found, soonest = between, seconds
+            nearest, soonest = between, seconds
         if between is Distance.SAME_SUBNET:
             break  # usually the very first one, which avoids checking a thousand nodes
-    return found
+    return nearest
 
 
 def distance_of(cluster: Cluster, node: NodeId) -> Distance:
     """Return which heartbeat settings apply when a node stops responding."""
-    return nearest_distance(cluster, node, (one for one in cluster.nodes if one != node and is_alive(cluster, one)))
+    return nearest_distance(
+        cluster, node, (other for other in cluster.nodes if other != node and is_alive(cluster, other))
+    )
 
 
 def crosses_subnets(cluster: Cluster, node: NodeId) -> bool:
@@ -126,13 +131,13 @@ def sides(cluster: Cluster, nodes: Iterable[NodeId]) -> tuple[Side, ...]:
         else:
             alone.append((node,))
     if not cluster.networks:
-        return tuple(tuple(found) for found in classes.values())
-    left, found = classes, alone
+        return tuple(tuple(members) for members in classes.values())
+    left, groups = classes, alone
     while left:
         side = _fully_joined(left)
-        found.append(tuple(sorted(node for reach in side for node in left[reach])))
+        groups.append(tuple(sorted(node for reach in side for node in left[reach])))
         left = {reach: members for reach, members in left.items() if reach not in side}
-    return tuple(sorted(found, key=lambda one: (-len(one), one)))
+    return tuple(sorted(groups, key=lambda group: (-len(group), group)))
 
 
 def _fully_joined(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
@@ -142,28 +147,30 @@ def _fully_joined(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
     left = _largest_component(classes)
     while True:
         heard = {
-            one: sum(len(classes[other]) for other in left if other & one)
-            for one in left
-            if any(not other & one for other in left)
+            reach: sum(len(classes[other]) for other in left if other & reach)
+            for reach in left
+            if any(not other & reach for other in left)
         }
         if not heard:
             return left
-        left = left - {min(heard, key=lambda one: (heard[one], len(classes[one]), -min(classes[one])))}
+        left = left - {min(heard, key=lambda reach: (heard[reach], len(classes[reach]), -min(classes[reach])))}
 
 
 def _largest_component(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
-    waiting, best, most = set(classes), set[_Reach](), -1
-    for first in sorted(classes, key=lambda one: min(classes[one])):
+    waiting = set(classes)
+    best = set[_Reach]()
+    most = -1
+    for first in sorted(classes, key=lambda reach: min(classes[reach])):
         if first not in waiting:
             continue
         component, border = {first}, [first]
         while border:
-            one = border.pop()
-            more = [other for other in waiting if other & one and other not in component]
+            current = border.pop()
+            more = [other for other in waiting if other & current and other not in component]
             component.update(more)
             border.extend(more)
         waiting -= component
-        size = sum(len(classes[one]) for one in component)
+        size = sum(len(classes[member]) for member in component)
         if size > most:
             best, most = component, size
     return best
@@ -175,13 +182,13 @@ def _reach(cluster: Cluster, node: NodeId) -> _Reach:
         return frozenset()
     if (known := cluster.connections.get(node)) is not None:
         return known
-    found = []
+    reached = []
     for network in cluster.networks.values():
         if network.role is not NetworkRole.NONE and network.heartbeat_loss < 1.0:
             link = cluster.links.get((node, network.id))
             if _carries(link) and link is not None and link.heartbeat_loss < 1.0:
-                found.append((network.id, network.group_of(node) if network.partition else -1))
-    return cluster.connections.setdefault(node, frozenset(found))
+                reached.append((network.id, network.group_of(node) if network.partition else -1))
+    return cluster.connections.setdefault(node, frozenset(reached))
 
 
 def _carries(link: Link | None) -> bool:

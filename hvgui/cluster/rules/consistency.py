@@ -52,8 +52,9 @@ def inconsistencies(record: ClusterRecord) -> tuple[str, ...]:
 
 def beyond_limits(record: ClusterRecord) -> tuple[str, ...]:
     """Return what exceeds the limits of the cluster's platform, as sentences."""
-    name, limits = record.profile.title, record.profile.limits
-    found = [
+    name = record.profile.title
+    limits = record.profile.limits
+    faults = [
         *_above(f"{name}: nodes", len(record.nodes), limits.nodes),
         *_above(f"{name}: VMs", len(record.vms), limits.vms),
     ]
@@ -62,10 +63,10 @@ def beyond_limits(record: ClusterRecord) -> tuple[str, ...]:
         if vm.state.holds_memory:
             running.setdefault(vm.owner, []).append(vm)
     for node in record.nodes:
-        found.extend(_node_limits(node, running.get(node.id, []), limits))
+        faults.extend(_node_limits(node, running.get(node.id, []), limits))
     if not _are_all_within(record.vms, limits):
-        found.extend(sentence for vm in record.vms for sentence in vm_beyond_limits(vm, limits))
-    return tuple(found)
+        faults.extend(sentence for vm in record.vms for sentence in vm_beyond_limits(vm, limits))
+    return tuple(faults)
 
 
 def _numbering(record: ClusterRecord) -> Iterator[str]:
@@ -75,7 +76,7 @@ def _numbering(record: ClusterRecord) -> Iterator[str]:
         ("LUN", record.luns),
     )
     for kind, records in kinds:
-        if [one.id for one in records] != list(range(len(records))):
+        if [record.id for record in records] != list(range(len(records))):
             yield f"The IDs of the {kind}s don't run from 0 without gaps."
     rising: tuple[tuple[str, Sequence[_WithId]], ...] = (
         ("nodes", record.nodes),
@@ -83,7 +84,7 @@ def _numbering(record: ClusterRecord) -> Iterator[str]:
         ("volumes", record.volumes),
     )
     for kind, records in rising:
-        ids = [one.id for one in records]
+        ids = [record.id for record in records]
         if any(later <= earlier for earlier, later in zip([-1, *ids], ids, strict=False)):
             yield f"The IDs of the {kind} aren't in ascending order."
     guids = Counter(vm.guid.lower() for vm in record.vms)
@@ -93,7 +94,8 @@ def _numbering(record: ClusterRecord) -> Iterator[str]:
 
 
 def _links(record: ClusterRecord) -> Iterator[str]:
-    nodes, networks = _ids(record.nodes), _ids(record.networks)
+    nodes = _ids(record.nodes)
+    networks = _ids(record.networks)
     for key, count in Counter(link.key for link in record.links).items():
         if count > 1:
             yield f"Node {key[0]} has {count} links to network {key[1]}."
@@ -108,7 +110,8 @@ def _links(record: ClusterRecord) -> Iterator[str]:
 
 
 def _switches(record: ClusterRecord) -> Iterator[str]:
-    nodes, networks = _ids(record.nodes), _ids(record.networks)
+    nodes = _ids(record.nodes)
+    networks = _ids(record.networks)
     for name, count in Counter(switch.name for switch in record.switches).items():
         if count > 1:
             yield f"{count} virtual switches have the same name {name}."
@@ -133,7 +136,9 @@ def _sensible(link: Link) -> bool:
 
 
 def _storage(record: ClusterRecord) -> Iterator[str]:
-    nodes, sans, luns = _ids(record.nodes), _ids(record.sans), {lun.id: lun for lun in record.luns}
+    nodes = _ids(record.nodes)
+    sans = _ids(record.sans)
+    luns = {lun.id: lun for lun in record.luns}
     for lun in record.luns:
         if lun.san not in sans:
             yield f"{lun.name} is on SAN {lun.san}, which is missing."
@@ -174,12 +179,14 @@ def pool_inconsistencies(record: ClusterRecord) -> Iterator[str]:
         yield "The number or size of a drive is out of range."
     if all(drive.is_cache for drive in pool.drives):
         yield "The pool has no capacity drive."
-    if sorted(one.lun for one in pool.volumes) != [lun.id for lun in record.luns if lun.san == pool.san]:
+    if sorted(volume.lun for volume in pool.volumes) != [lun.id for lun in record.luns if lun.san == pool.san]:
         yield "The volumes of the pool don't match its LUNs."
     repairs = [repair for volume in pool.volumes for repair in volume.repairs]
-    figures = [figure for one in repairs for figure in (one.total_bytes, one.left_bytes, one.bytes_per_second)]
-    figures += [figure for one in pool.volumes for figure in (one.footprint_bytes, one.mirror_share)]
-    figures += [figure for one in pool.volumes for figure in (one.thin_factor, abs(one.thin_base_bytes))]
+    figures = [
+        figure for repair in repairs for figure in (repair.total_bytes, repair.left_bytes, repair.bytes_per_second)
+    ]
+    figures += [figure for volume in pool.volumes for figure in (volume.footprint_bytes, volume.mirror_share)]
+    figures += [figure for volume in pool.volumes for figure in (volume.thin_factor, abs(volume.thin_base_bytes))]
     if (moving := pool.rebalance) is not None:
         figures += [moving.left_bytes, moving.bytes_per_second, *(size for _, _, size in moving.drives)]
     if not all(0 <= figure < 16 * MAX_FIGURE for figure in figures):
@@ -187,7 +194,8 @@ def pool_inconsistencies(record: ClusterRecord) -> Iterator[str]:
 
 
 def _paths(record: ClusterRecord) -> Iterator[str]:
-    nodes, sans = _ids(record.nodes), _ids(record.sans)
+    nodes = _ids(record.nodes)
+    sans = _ids(record.sans)
     for key, count in Counter(path.key for path in record.paths).items():
         if count > 1:
             yield f"Node {key[0]} has {count} paths to SAN {key[1]}."
@@ -214,8 +222,11 @@ def _attachments(record: ClusterRecord) -> Iterator[str]:
 
 
 def _machines(record: ClusterRecord) -> Iterator[str]:
-    nodes, networks = _ids(record.nodes), _ids(record.networks)
-    volumes, luns, tasks = _ids(record.volumes), _ids(record.luns), {task.id for task in record.tasks}
+    nodes = _ids(record.nodes)
+    networks = _ids(record.networks)
+    volumes = _ids(record.volumes)
+    luns = _ids(record.luns)
+    tasks = {task.id for task in record.tasks}
     yield from _missing(f"{record.name} migrates VMs over", record.migration.networks, networks, "network")
     for vm in record.vms:
         if vm.owner not in nodes:
@@ -257,7 +268,7 @@ def _memory(vm: VirtualMachine) -> Iterator[str]:
 def _disks(
     vm: VirtualMachine, volumes: Collection[int], luns: Collection[int], nodes: Collection[int]
 ) -> Iterator[str]:
-    places = Counter((one.controller, one.controller_number, one.controller_location) for one in vm.disks)
+    places = Counter((disk.controller, disk.controller_number, disk.controller_location) for disk in vm.disks)
     for (controller, number, location), count in places.items():
         if count > 1:
             yield f"{count} disks of {vm.name} use {label(controller)} {number}:{location}."
@@ -279,11 +290,11 @@ def _frozen(
     vm: VirtualMachine, snapshot: str, volumes: Collection[int], luns: Collection[int], nodes: Collection[int]
 ) -> Iterator[str]:
     """Check that the snapshots of a VM form a tree."""
-    ids = {one.id for one in vm.snapshots}
-    for one in vm.snapshots:
-        if one.parent and (one.parent not in ids or one.parent >= one.id):
-            yield f"The {snapshot} '{one.name}' of {vm.name} depends on {one.parent}, which is missing or newer."
-        yield from _disks(replace(vm, disks=one.disks), volumes, luns, nodes)
+    ids = {snapshot.id for snapshot in vm.snapshots}
+    for entry in vm.snapshots:
+        if entry.parent and (entry.parent not in ids or entry.parent >= entry.id):
+            yield f"The {snapshot} '{entry.name}' of {vm.name} depends on {entry.parent}, which is missing or newer."
+        yield from _disks(replace(vm, disks=entry.disks), volumes, luns, nodes)
     if vm.current_snapshot and vm.current_snapshot not in ids:
         yield f"{vm.name} depends on its {snapshot} {vm.current_snapshot}, which is missing."
 
@@ -291,7 +302,7 @@ def _frozen(
 def _shared_files(vms: Iterable[VirtualMachine]) -> Iterator[str]:
     """Check that no two VMs use the same file on shared storage, unless it is a shared disk. Nodes may have files with
     the same path on their own disks."""
-    every = ((vm, disk) for vm in vms for disk in (*vm.disks, *(one for held in vm.snapshots for one in held.disks)))
+    every = ((vm, disk) for vm in vms for disk in (*vm.disks, *(disk for held in vm.snapshots for disk in held.disks)))
     paths = Counter((disk.local_node, disk.path.lower()) for _, disk in every if disk.path and not disk.shared)
     for (_, path), count in paths.items():
         if count > 1:
@@ -318,7 +329,8 @@ def _node_memory(record: ClusterRecord) -> Iterator[str]:
 
 
 def _tasks(record: ClusterRecord) -> Iterator[str]:
-    nodes, vms = _ids(record.nodes), _ids(record.vms)
+    nodes = _ids(record.nodes)
+    vms = _ids(record.vms)
     for task_id, count in Counter(task.id for task in record.tasks).items():
         if count > 1:
             yield f"{count} tasks have the same ID {task_id}."
@@ -385,13 +397,13 @@ def _above(what: str, count: int, limit: int) -> Iterator[str]:
 
 
 def _missing(what: str, wanted: Iterable[int], there: Collection[int], kind: str = "node") -> Iterator[str]:
-    for one in wanted:
-        if one not in there:
-            yield f"{what} {kind} {one}, which is missing."
+    for value in wanted:
+        if value not in there:
+            yield f"{what} {kind} {value}, which is missing."
 
 
 def _ids(records: Sequence[_WithId]) -> frozenset[int]:
-    return frozenset(one.id for one in records)
+    return frozenset(record.id for record in records)
 
 
 def out_of_range(vm: VirtualMachine) -> str:
@@ -435,7 +447,8 @@ def _is_sensible(curve: LoadCurve) -> bool:
 
 
 def _has_sensible_claims(vm: VirtualMachine) -> bool:
-    settings, asked = vm.memory.settings, vm.scheduling
+    settings = vm.memory.settings
+    asked = vm.scheduling
     sizes = (settings.startup_bytes, settings.least_bytes, settings.most_bytes, vm.assigned_bytes, vm.saved_bytes)
     return (
         all(0 <= size < MAX_FIGURE for size in sizes)

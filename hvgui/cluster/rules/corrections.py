@@ -45,7 +45,8 @@ def resized(vm: VirtualMachine, settings: MemorySettings) -> VirtualMachine:
     The guest's demand is unchanged, and regions that no longer fit are truncated.
     """
     before = vm.memory.settings.startup_bytes
-    left, regions = max(settings.startup_bytes, vm.assigned_bytes), []
+    left = max(settings.startup_bytes, vm.assigned_bytes)
+    regions = []
     for region in vm.memory.regions:
         size = min(region.size_bytes, left)
         left -= size
@@ -57,13 +58,17 @@ def resized(vm: VirtualMachine, settings: MemorySettings) -> VirtualMachine:
 
 def with_demand(load: Load, ratio: float) -> Load:
     """Return a load with its memory demand multiplied."""
-    return load if ratio == 1.0 else replace(load, memory=load.memory.times(ratio))
+    if ratio == 1.0:
+        return load
+    return replace(load, memory=load.memory.times(ratio))
 
 
 def memory_writes(vm: VirtualMachine) -> float:
     """Return how many bytes of its memory a guest writes per second at its average processor load."""
     rate = sum(region.write_bytes_per_second for region in vm.memory.regions)
-    return rate * vm.load.cpu.usual / vm.load.usual_cpu if vm.load.usual_cpu else rate
+    if vm.load.usual_cpu:
+        return rate * vm.load.cpu.usual / vm.load.usual_cpu
+    return rate
 
 
 def with_memory_writes(vm: VirtualMachine, bytes_per_second: float) -> VirtualMachine:

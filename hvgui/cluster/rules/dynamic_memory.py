@@ -27,7 +27,8 @@ BALLOON_BYTES_PER_SECOND = 128.0 * MIB
 HOT_ADD_BYTES_PER_SECOND = 256.0 * MIB
 """How fast a guest accepts memory that is added to it. An estimate."""
 _DISK_TASKS = (TaskKind.ADD_DISKS, TaskKind.EXPAND_DISK, TaskKind.MERGE, TaskKind.STORAGE_MIGRATION)
-_SILENT, _STUCK = ReportedMemoryStatus.SILENT, ReportedMemoryStatus.STUCK
+_SILENT = ReportedMemoryStatus.SILENT
+_STUCK = ReportedMemoryStatus.STUCK
 
 
 class MemoryStatus(enum.Enum):
@@ -52,7 +53,9 @@ def pressure(demand_bytes: float, assigned_bytes: float) -> float:
 def available_buffer_percent(demand_bytes: float, assigned_bytes: float, buffer_percent: float) -> float:
     """Return how much memory the guest has beyond its demand, as a percentage of its intended buffer."""
     buffer = demand_bytes * buffer_percent / 100.0
-    return 100.0 * (assigned_bytes - demand_bytes) / buffer if buffer > 0 else 100.0
+    if buffer > 0:
+        return 100.0 * (assigned_bytes - demand_bytes) / buffer
+    return 100.0
 
 
 def memory_status(demand_bytes: float, assigned_bytes: float, buffer_percent: float) -> MemoryStatus:

@@ -96,7 +96,9 @@ def _gaps(cluster: Cluster, noted: _Noted) -> Iterator[FactGap]:
 
 
 def _named(cluster: Cluster, names: frozenset[str]) -> tuple[VmId, ...]:
-    return tuple(vm.id for vm in cluster.vms.values() if vm.name in names) if names else ()
+    if names:
+        return tuple(vm.id for vm in cluster.vms.values() if vm.name in names)
+    return ()
 
 
 @lru_cache(maxsize=4)
@@ -107,7 +109,9 @@ def _noted(reading: Reading) -> _Noted:
     except ValueError as error:
         return _Noted(others=(f"hvgui can't tell what the import had to assume, because {error}.",))
     unread = frozenset(part.removeprefix("node ") for part in details.facts.unread if part.startswith("node "))
-    unreported, others, failed = set[str](), list[str](), list[str]()
+    unreported = set[str]()
+    others = list[str]()
+    failed = list[str]()
     for level, where, sentence in details.findings:
         node = where.partition(": ")[0].casefold()
         if (match := _UNREPORTED.search(sentence)) and match[1].casefold() in unread:

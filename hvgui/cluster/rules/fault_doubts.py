@@ -43,11 +43,12 @@ def vm_fault_doubts(cluster: Cluster) -> Iterator[FactGap]:
     for fault in _doubtful_faults(cluster):
         if fault.vm is not None:
             vms_by_kind.setdefault(fault.kind.finding_kind, set()).add(fault.vm)
-    for vm in cluster.vms.values() if cluster.gaps.is_recorded else ():
-        has_failed_checkpoint = vm.protection.failed_checkpoint_age_seconds is not None
-        if vm.dvd is not None or vm.snapshots or vm.protection.chains or has_failed_checkpoint:
-            for kind in _faults_of_files(vm):
-                vms_by_kind.setdefault(kind, set()).add(vm.id)
+    if cluster.gaps.is_recorded:
+        for vm in cluster.vms.values():
+            has_failed_checkpoint = vm.protection.failed_checkpoint_age_seconds is not None
+            if vm.dvd is not None or vm.snapshots or vm.protection.chains or has_failed_checkpoint:
+                for kind in _faults_of_files(vm):
+                    vms_by_kind.setdefault(kind, set()).add(vm.id)
     for kind, vms in vms_by_kind.items():
         if vms:
             yield FactGap(Topic.VM_FAULT, GapCause.MISSING, vms=tuple(sorted(vms)), finding_kind=kind)

@@ -33,7 +33,9 @@ class TopicRules(NamedTuple):
 
 
 _MOVES = (Question.FAILOVER, Question.DRAIN)
-_DRAIN, _QUORUM, _SPACE = (Question.DRAIN,), (Question.QUORUM,), (Question.SPACE,)
+_DRAIN = (Question.DRAIN,)
+_QUORUM = (Question.QUORUM,)
+_SPACE = (Question.SPACE,)
 _STORED = (*_MOVES, Question.STORAGE)
 _CLUSTER, _NODES, _VMS, _VOLUMES = About
 _CORRECT = "correct it in a lab"

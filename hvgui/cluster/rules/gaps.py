@@ -158,7 +158,8 @@ def open_faults(cluster: Cluster) -> tuple[ReportedFault, ...]:
 
 def mark_entered(cluster: Cluster, topic: Topic, subject: int | None = None) -> None:
     """Close the gap on a topic, or only for one node or VM. The value that was entered may be the assumed one."""
-    recorded, left = _recorded(cluster), []
+    recorded = _recorded(cluster)
+    left = []
     for gap in recorded.gaps:
         if gap.topic is not topic or (subject is not None and subject not in (*gap.nodes, *gap.vms)):
             left.append(gap)
@@ -227,7 +228,8 @@ def open_part(cluster: Cluster, gap: FactGap) -> FactGap | None:
         return gap if is_pair_without_witness(cluster) else None
     if not (gap.nodes or gap.vms or gap.volumes):
         return gap
-    what, is_open_for = TOPICS[gap.topic].entered_as, _STILL_OPEN_FOR.get(gap.topic)
+    what = TOPICS[gap.topic].entered_as
+    is_open_for = _STILL_OPEN_FOR.get(gap.topic)
     members = (cluster.nodes[node] for node in gap.nodes if node in cluster.nodes and cluster.nodes[node].is_member)
     nodes = tuple(node.id for node in members if not _is_entered_for(cluster, gap.topic, node))
     vms = [cluster.vms[vm] for vm in gap.vms if vm in cluster.vms]
@@ -238,7 +240,9 @@ def open_part(cluster: Cluster, gap: FactGap) -> FactGap | None:
     present = (cluster.volumes[volume] for volume in gap.volumes if volume in cluster.volumes)
     volumes = tuple(volume.id for volume in present if not _is_entered(cluster, what, volume))
     is_left = bool(nodes) if gap.nodes else bool(vms or volumes)
-    return replace(gap, nodes=nodes, vms=tuple(vm.id for vm in vms), volumes=volumes) if is_left else None
+    if is_left:
+        return replace(gap, nodes=nodes, vms=tuple(vm.id for vm in vms), volumes=volumes)
+    return None
 
 
 def _is_entered_for(cluster: Cluster, topic: Topic, node: Node) -> bool:
@@ -281,7 +285,8 @@ def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     if gap.topic in clauses:
         return clauses[gap.topic]
     if gap.topic is Topic.POOL and cluster.pool_doubt:
-        return "the storage pool is assumed" if cluster.pool.exists else "the storage pool isn't simulated"
+        state = "is assumed" if cluster.pool.exists else "isn't simulated"
+        return f"the storage pool {state}"
     if gap.topic is Topic.POOL and any(fault.kind.is_of_pool for fault in cluster.gaps.faults):
         return "the storage pool's drives don't explain its state"
     return _clause_of_cause(cluster, gap)
@@ -300,7 +305,9 @@ def _unanswered_clause(cluster: Cluster, gap: FactGap, names: str) -> str:
     if gap.cause is GapCause.PENDING:
         return "the settings haven't all been read yet"
     if gap.topic is Topic.NODE:
-        return f"{names} doesn't answer" if len(gap.nodes) == 1 else f"{names} don't answer"
+        if len(gap.nodes) == 1:
+            return f"{names} doesn't answer"
+        return f"{names} don't answer"
     if gap.topic is Topic.NODE_STATES:
         return "the cluster doesn't answer"
     return f"no reading has {gap_phrase(cluster, gap)} yet"
@@ -308,10 +315,14 @@ def _unanswered_clause(cluster: Cluster, gap: FactGap, names: str) -> str:
 
 def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
     """Return the fact as a phrase that follows `Not checked:`."""
-    rules, quorum, names = TOPICS[gap.topic], cluster.quorum, _names(cluster, gap)
+    rules = TOPICS[gap.topic]
+    quorum = cluster.quorum
+    names = _names(cluster, gap)
     if gap.topic is Topic.WITNESS_STATE and quorum.model is QuorumModel.NODE_AND_SHARE and not quorum.witness_share:
         return "the path of the witness share"
-    return f"{rules.fact} of {names}" if names else rules.fact + _ALL_OF.get(rules.about, "")
+    if names:
+        return f"{rules.fact} of {names}"
+    return rules.fact + _ALL_OF.get(rules.about, "")
 
 
 def _remedy_while_following(cluster: Cluster, gap: FactGap) -> str:

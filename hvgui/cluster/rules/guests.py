@@ -97,7 +97,9 @@ _LINUX = next(system for system in GUEST_SYSTEMS if system.name == "Linux")
 
 def usual_guest(profile: Profile) -> Guest:
     """Return the guest of a VM for which none is named: the server of the cluster's own release."""
-    return Guest(f"Windows Server {profile.name}") if capabilities(profile).functional_level else AS_INSTALLED
+    if capabilities(profile).functional_level:
+        return Guest(f"Windows Server {profile.name}")
+    return AS_INSTALLED
 
 
 def system_of(guest: Guest) -> GuestSystem:
@@ -158,14 +160,14 @@ def guest_disks(vm: VirtualMachine) -> tuple[GuestDisk, ...]:
     """Return the attached disks as the guest sees them."""
     ordered = sorted(vm.disks, key=lambda disk: bus_order(disk.slot))
     used = set(letters_of(disk.contents for disk in ordered if disk.contents is not None)) | {DVD_LETTER}
-    found: list[GuestDisk] = []
+    seen: list[GuestDisk] = []
     for number, disk in enumerate(ordered):
         contents = disk.contents
         if contents is None:
             contents = _untouched(disk, number == 0, used)
             used.update(letters_of([contents]))
-        found.append(GuestDisk(number, disk, contents))
-    return tuple(found)
+        seen.append(GuestDisk(number, disk, contents))
+    return tuple(seen)
 
 
 def bus_order(slot: Slot) -> tuple[bool, int, int]:
@@ -175,18 +177,18 @@ def bus_order(slot: Slot) -> tuple[bool, int, int]:
 
 def disk_at(vm: VirtualMachine, slot: Slot) -> GuestDisk | None:
     """Return the guest's disk at a controller location. None: there is none."""
-    return next((one for one in guest_disks(vm) if one.disk.slot == slot), None)
+    return next((disk for disk in guest_disks(vm) if disk.disk.slot == slot), None)
 
 
 def letters_of(contents: Iterable[DiskContents]) -> list[str]:
     """Return the drive letters of the partitions on these disks. Offline disks count, because they get their letters
     back."""
-    return [part.letter for one in contents for part in one.partitions if part.letter]
+    return [part.letter for disk in contents for part in disk.partitions if part.letter]
 
 
 def used_letters(vm: VirtualMachine) -> frozenset[str]:
     """Return the drive letters in use in the guest, including that of the DVD drive."""
-    return frozenset(letters_of(one.contents for one in guest_disks(vm))) | {DVD_LETTER}
+    return frozenset(letters_of(disk.contents for disk in guest_disks(vm))) | {DVD_LETTER}
 
 
 def free_letters(vm: VirtualMachine) -> tuple[str, ...]:
@@ -198,7 +200,7 @@ def free_letters(vm: VirtualMachine) -> tuple[str, ...]:
 def mount_points(vm: VirtualMachine) -> frozenset[str]:
     """Return the folders, in lower case, in which the guest mounts volumes."""
     return frozenset(
-        part.mount_path.lower() for one in guest_disks(vm) for part in one.contents.partitions if part.mount_path
+        part.mount_path.lower() for disk in guest_disks(vm) for part in disk.contents.partitions if part.mount_path
     )
 
 
@@ -207,7 +209,7 @@ def with_known_disks(vm: VirtualMachine) -> VirtualMachine:
     added or removed."""
     if all(disk.contents is not None for disk in vm.disks):
         return vm
-    seen = {one.disk.slot: one.contents for one in guest_disks(vm)}
+    seen = {disk.disk.slot: disk.contents for disk in guest_disks(vm)}
     return replace(vm, disks=tuple(replace(disk, contents=seen[disk.slot]) for disk in vm.disks))
 
 
@@ -218,12 +220,13 @@ def arrived_disk(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
     """
     if disk.contents is None or not disk.contents.partitions:
         return disk
-    taken, mounted = set(used_letters(vm)), mount_points(vm)
+    taken = set(used_letters(vm))
+    mounted = mount_points(vm)
     parts: list[Partition] = []
     for part in disk.contents.partitions:
         letter = part.letter
         if letter in taken:
-            letter = next((one for one in _offered() if one not in taken), "")
+            letter = next((candidate for candidate in _offered() if candidate not in taken), "")
         if letter:
             taken.add(letter)
         path = "" if part.mount_path.lower() in mounted else part.mount_path
@@ -239,7 +242,7 @@ def is_blank(disk: VirtualDisk) -> bool:
 def formatted(vm: VirtualMachine, disk: VirtualDisk) -> DiskContents:
     """Return what a blank disk holds after the guest has initialized and formatted it. Its volume gets the next drive
     letter, or none after Z."""
-    letter = next((one for one in free_letters(vm) if one in LETTERS[2:]), "")
+    letter = next((candidate for candidate in free_letters(vm) if candidate in LETTERS[2:]), "")
     return with_one_volume(disk.size_bytes, letter)
 
 
@@ -265,13 +268,13 @@ def _untouched(disk: VirtualDisk, starts_from_it: bool, used: set[str]) -> DiskC
     room = empty.most_bytes(disk.size_bytes)
     written = disk.file_bytes if disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING) else disk.size_bytes // 2
     if not starts_from_it:
-        letter = next((one for one in LETTERS[2:] if one not in used), "")
+        letter = next((candidate for candidate in LETTERS[2:] if candidate not in used), "")
         part = Partition(room, "NTFS", "New Volume", letter, used_bytes=min(written, room))
         return replace(empty, partitions=(part,))
     reserved = Partition(min(SYSTEM_RESERVED_BYTES, room), "NTFS", "System Reserved", used_bytes=30 * MIB, boot=True)
     rest = room - reserved.size_bytes
     if rest <= 0:
         return replace(empty, partitions=(replace(reserved, used_bytes=0),))
-    letter = "C" if "C" not in used else next((one for one in LETTERS[2:] if one not in used), "")
+    letter = "C" if "C" not in used else next((candidate for candidate in LETTERS[2:] if candidate not in used), "")
     system = Partition(rest, "NTFS", "", letter, used_bytes=min(written, rest), boot=True)
     return replace(empty, partitions=(reserved, system))

@@ -9,7 +9,10 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.results.capacity import CoreLicenses
 
-_LEAST_PER_PROCESSOR, _LEAST_PER_SERVER, _LEAST_PER_VM, _PACK = 8, 16, 8, 2
+_LEAST_PER_PROCESSOR = 8
+_LEAST_PER_SERVER = 16
+_LEAST_PER_VM = 8
+_PACK = 2
 _VMS_PER_STANDARD = 2
 
 

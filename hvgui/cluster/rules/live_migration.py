@@ -17,7 +17,8 @@ LIVE_WORKGROUPS_FROM = 12
 """The functional level from which nodes without a domain can live migrate."""
 _PART_OF_PROCESSORS = 0.25
 """The maximum share of a node's logical processors that one migration uses for compression. An estimate."""
-_COMPRESSION, _SMB = Transport.COMPRESSION, Transport.SMB
+_COMPRESSION = Transport.COMPRESSION
+_SMB = Transport.SMB
 """Every step of a migration asks for these, and looking them up in their class is slow."""
 
 
@@ -33,15 +34,20 @@ def transport_of(cluster: Cluster, vm: VirtualMachine | None = None) -> Transpor
 
 def migration_timings(cluster: Cluster, vm: VirtualMachine | None = None) -> MigrationTimings:
     """Return the times and sizes of a live migration with the transport that is set, or that the VM needs."""
-    timings, transport = cluster.profile.timings, transport_of(cluster, vm)
-    return timings if transport is _COMPRESSION else _uncompressed_over(timings, transport is _SMB)
+    timings = cluster.profile.timings
+    transport = transport_of(cluster, vm)
+    if transport is _COMPRESSION:
+        return timings
+    return _uncompressed_over(timings, transport is _SMB)
 
 
 @lru_cache(maxsize=64)
 def _uncompressed_over(timings: MigrationTimings, is_smb: bool) -> MigrationTimings:
     plain = uncompressed(timings)
     # Over SMB, the adapters copy the data themselves, so no processor limits a single stream.
-    return replace(plain, stream_bytes_per_second=timings.smb_bytes_per_second) if is_smb else plain
+    if is_smb:
+        return replace(plain, stream_bytes_per_second=timings.smb_bytes_per_second)
+    return plain
 
 
 def uncompressed(timings: MigrationTimings) -> MigrationTimings:
@@ -58,7 +64,9 @@ def has_multichannel(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 def smb_limit(cluster: Cluster, node: NodeId) -> float:
     """Return the total limit for a node's live migrations over SMB (bytes per second). Infinite: no limit is set."""
-    return smb_limit_share(cluster) * _speed_of_all_links(cluster, node) if has_smb_limit(cluster) else inf
+    if has_smb_limit(cluster):
+        return smb_limit_share(cluster) * _speed_of_all_links(cluster, node)
+    return inf
 
 
 def has_smb_limit(cluster: Cluster) -> bool:
@@ -83,12 +91,15 @@ def cores_to_compress(cluster: Cluster, vm: VirtualMachine, idle: float, link_by
 
     0: it's sent uncompressed, because that is faster than compressing with the remaining processors.
     """
-    timings, most = migration_timings(cluster, vm), max_cores_to_compress(cluster, vm.owner)
+    timings = migration_timings(cluster, vm)
+    most = max_cores_to_compress(cluster, vm.owner)
     if _has_partition(vm):
         return min(max(1.0, idle), most)
     plain = min(timings.stream_bytes_per_second or inf, link_bytes_per_second)
     cores = min(idle, most)
-    return cores if cores * timings.compression_core_bytes_per_second >= plain else 0.0
+    if cores * timings.compression_core_bytes_per_second >= plain:
+        return cores
+    return 0.0
 
 
 def max_cores_to_compress(cluster: Cluster, node: NodeId) -> float:
@@ -97,7 +108,7 @@ def max_cores_to_compress(cluster: Cluster, node: NodeId) -> float:
 
 
 def _has_partition(vm: VirtualMachine) -> bool:
-    return any(one.kind is DeviceKind.PARTITION for one in vm.devices)
+    return any(device.kind is DeviceKind.PARTITION for device in vm.devices)
 
 
 def move_type_threshold(cluster: Cluster) -> int:

@@ -50,12 +50,12 @@ OTHER_DRIVE = "D:"
 
 def pattern_of(cluster: Cluster, node: Node) -> Node | None:
     """Return another node whose configuration this one should match, or None if there is none."""
-    return next((one for one in cluster.nodes.values() if one.id != node.id and one.is_member), None)
+    return next((other for other in cluster.nodes.values() if other.id != node.id and other.is_member), None)
 
 
 def domain_of(cluster: Cluster, node: Node) -> str:
     """Return the domain that a node should be in. Empty: the cluster has none."""
-    others = (one.domain for one in cluster.nodes.values() if one.id != node.id and one.is_member)
+    others = (other.domain for other in cluster.nodes.values() if other.id != node.id and other.is_member)
     return cluster.domain or next((domain for domain in others if domain), "")
 
 
@@ -63,8 +63,8 @@ def lacks_domain(cluster: Cluster, node: Node) -> bool:
     """Return whether a node is outside the domain of the other nodes."""
     if Misconfiguration.DOMAIN.value in node.set_up_wrongly:
         return True
-    members = (one for one in cluster.nodes.values() if one.id != node.id and one.is_member)
-    domains = {one.domain.lower() for one in members if one.domain}
+    members = (other for other in cluster.nodes.values() if other.id != node.id and other.is_member)
+    domains = {member.domain.lower() for member in members if member.domain}
     return bool(domains) and node.domain.lower() not in domains
 
 
@@ -105,7 +105,7 @@ def is_misconfigured(cluster: Cluster, node: Node, what: Misconfiguration) -> bo
         return _has_other_release(cluster, node)
     if what is Misconfiguration.MIGRATION_NETWORK:
         return node.migration_networks is not None and all(
-            cluster.networks[one].has_gateway for one in node.migration_networks if one in cluster.networks
+            cluster.networks[network].has_gateway for network in node.migration_networks if network in cluster.networks
         )
     return replace(node.installation, **_right(cluster, node, what)) != node.installation
 
@@ -138,7 +138,7 @@ def misconfigured(node: Node, what: Misconfiguration) -> Node:
 
 def corrected(cluster: Cluster, node: Node, what: Misconfiguration) -> Node:
     """Return the node without this misconfiguration. Settings that must match are copied from another node."""
-    node = replace(node, set_up_wrongly=tuple(one for one in node.set_up_wrongly if one != what.value))
+    node = replace(node, set_up_wrongly=tuple(fault for fault in node.set_up_wrongly if fault != what.value))
     if what is Misconfiguration.DOMAIN:
         return replace(node, domain=domain_of(cluster, node))
     if what is Misconfiguration.VIRTUALISATION:
@@ -171,7 +171,7 @@ def _unlike(there: Installation) -> dict[Misconfiguration, dict[str, object]]:
     full = there.option is InstallationOption.FULL
     return {
         Misconfiguration.UPDATE: {"updates": there.updates[:-1] if there.updates else (UPDATE,)},
-        Misconfiguration.RELEASE: {"system": next(one for one in OTHER_RELEASES if one != there.system)},
+        Misconfiguration.RELEASE: {"system": next(release for release in OTHER_RELEASES if release != there.system)},
         Misconfiguration.SERVICE_PACK: {"service_pack": "" if there.service_pack else OTHER_PACK},
         Misconfiguration.OPTION: {"option": InstallationOption.CORE if full else InstallationOption.FULL},
     }

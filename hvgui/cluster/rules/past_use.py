@@ -48,9 +48,9 @@ def _of_history(by_day: Mapping[date, float], source: str = "history") -> PastUs
 
 
 def _of_readings(readings: Readings, value: Callable[[Reading], float | None], source: str = "readings") -> PastUse:
-    known = [(reading.date, found) for reading in readings.by_date if reading.date and (found := value(reading))]
-    points = [(moment.timestamp() / _DAY_SECONDS, float(found)) for moment, found in known]
-    return PastUse(tuple((moment.date(), float(found)) for moment, found in known), trend_of(points, source))
+    known = [(reading.date, amount) for reading in readings.by_date if reading.date and (amount := value(reading))]
+    points = [(moment.timestamp() / _DAY_SECONDS, float(amount)) for moment, amount in known]
+    return PastUse(tuple((moment.date(), float(amount)) for moment, amount in known), trend_of(points, source))
 
 
 def _days_behind(by_day: Mapping[date, float], readings: Readings) -> int:
@@ -79,8 +79,9 @@ def _of_nodes(readings: Readings, name: str, weights: Mapping[str, float], usual
     """Return the sum of a series over the nodes. The VMs of a node that has a gap were on the others."""
     total: dict[date, float] = defaultdict(float)
     for series in readings.history:
-        for day, value in series.by_day().items() if series.name == name else ():
-            total[day] += value * weights.get(series.subject, usual)
+        if series.name == name:
+            for day, value in series.by_day().items():
+                total[day] += value * weights.get(series.subject, usual)
     return total
 
 
@@ -98,7 +99,8 @@ def memory_history(readings: Readings) -> PastUse:
     def assigned_bytes(reading: Reading) -> float:
         return reading.totals.assigned_bytes if _is_whole(reading) else 0.0
 
-    by_day, own = _of_nodes(readings, "clusternode.memory.usage.guest", {}), readings.own
+    by_day = _of_nodes(readings, "clusternode.memory.usage.guest", {})
+    own = readings.own
     scale = _scale_to(own, by_day) if own is not None else 1.0
     history = _continued({day: scale * used for day, used in by_day.items()}, readings, assigned_bytes)
     if history.trend is not None and scale != 1:
@@ -165,13 +167,13 @@ def _is_named(name: str, names: Collection[str]) -> bool:
 def volume_history(readings: Readings, volumes: Collection[str]) -> PastUse:
     """Return the used space of some volumes together."""
     with_history = {volume: by_day for volume in volumes if (by_day := _used_by_day(readings, volume))}
-    each = list(with_history.values())
+    histories = list(with_history.values())
     # Before its first day, a volume didn't exist. A gap after that leaves the sum unknown.
-    firsts = [min(by_day) for by_day in each]
+    firsts = [min(by_day) for by_day in histories]
     total = {
-        day: sum(by_day.get(day, 0.0) for by_day in each)
-        for day in {day for by_day in each for day in by_day}
-        if all(day in by_day or day < first for by_day, first in zip(each, firsts, strict=True))
+        day: sum(by_day.get(day, 0.0) for by_day in histories)
+        for day in {day for by_day in histories for day in by_day}
+        if all(day in by_day or day < first for by_day, first in zip(histories, firsts, strict=True))
     }
 
     def used_bytes(reading: Reading) -> float:
@@ -180,7 +182,7 @@ def volume_history(readings: Readings, volumes: Collection[str]) -> PastUse:
     def used_bytes_with_history(reading: Reading) -> float:
         return sum(size.used_bytes for size in reading.volumes if _is_named(size.name, with_history))
 
-    if len(each) < len(volumes) and (read := _of_readings(readings, used_bytes)).trend is not None:
+    if len(histories) < len(volumes) and (read := _of_readings(readings, used_bytes)).trend is not None:
         return read
     return _better(_continued(total, readings, used_bytes_with_history), lambda: _of_readings(readings, used_bytes))
 
@@ -207,4 +209,6 @@ def past_use_of(cluster: Cluster, volume: Volume) -> PastUse:
 def days_until_full(cluster: Cluster, volume: Volume) -> float | None:
     """Return how long the free space of a volume lasts, if its growth is known."""
     growth = past_use_of(cluster, volume).trend
-    return growth.days_until_used(room_bytes(cluster, volume)) if growth else None
+    if growth:
+        return growth.days_until_used(room_bytes(cluster, volume))
+    return None

@@ -9,9 +9,11 @@ from typing import NamedTuple
 from hvgui.cluster.records.past_nights import NightStep, PastNight
 from hvgui.cluster.releases.profiles import Profile
 
-USUAL_INSTALL_SECONDS, USUAL_RESTART_SECONDS = 600.0, 480.0
+USUAL_INSTALL_SECONDS = 600.0
+USUAL_RESTART_SECONDS = 480.0
 """Estimates, for updates of Windows alone."""
-MIN_RESTART_SECONDS, MAX_STEP_SECONDS = 60.0, 86_400.0
+MIN_RESTART_SECONDS = 60.0
+MAX_STEP_SECONDS = 86_400.0
 """What a plan accepts. Our own choice."""
 _DELL = "Dell measured 45 minutes for a node's whole turn with drivers and firmware"
 _INSTALL_ESTIMATES = {

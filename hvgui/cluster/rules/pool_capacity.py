@@ -42,7 +42,10 @@ from hvgui.cluster.values.units import MIB, nanoseconds
 METADATA_SHARE = 0.01
 """What the pool keeps of its drives for itself. An estimate."""
 MAX_RESERVE_DRIVES = 4
-POOL_FROM, NESTED_FROM, REPAIR_SPEED_FROM, FOUR_COPIES_FROM = 9, 10, 11, 12
+POOL_FROM = 9
+NESTED_FROM = 10
+REPAIR_SPEED_FROM = 11
+FOUR_COPIES_FROM = 12
 """The functional levels of Windows Server 2016, 2019, 2022 and 2025."""
 
 _PARITY_WITH_HDD = ((12, 8 / 11), (7, 4 / 6), (0, 2 / 4))
@@ -80,7 +83,8 @@ _WRITTEN_PER_SLAB_BYTES = 8 * MIB
 An estimate. With it, a node of 100 typical VMs misses about as much in a restart as in Microsoft's example for Windows
 Server 2019, 214 GB ("Understand and monitor storage resync").
 """
-_FINER_TRACKING_FROM, _FINER_TRACKING_SHARE = 11, 0.5
+_FINER_TRACKING_FROM = 11
+_FINER_TRACKING_SHARE = 0.5
 """Finer tracking makes a resync "twice as fast" ("What's new in Windows Server 2022")."""
 ASSUMED_IOPS = 100.0
 """What a resync assumes of a guest without a disk load: an estimate, about the average of hvgui's typical VMs."""
@@ -132,7 +136,9 @@ def max_nodes(cluster: Cluster) -> int:
 
 def max_raw_bytes(profile: Profile) -> tuple[int, int]:
     """Return the maximum raw capacity of a server and of the pool."""
-    return (400 * 10**12, 4 * 10**15) if profile.functional_level >= NESTED_FROM else (100 * 10**12, 10**15)
+    if profile.functional_level >= NESTED_FROM:
+        return (400 * 10**12, 4 * 10**15)
+    return (100 * 10**12, 10**15)
 
 
 def usual_resiliency(nodes: int) -> Resiliency:
@@ -148,7 +154,8 @@ def why_unavailable(cluster: Cluster, resiliency: Resiliency) -> str:
 
 def why_not_on(profile: Profile, racks: list[tuple[str, str]], resiliency: Resiliency) -> str:
     """Return why a resiliency isn't possible on nodes in these sites and racks, as a sentence. Empty: it is."""
-    needs, nodes = f"{resiliency.title} requires", len(racks)
+    needs = f"{resiliency.title} requires"
+    nodes = len(racks)
     if resiliency.is_nested and profile.functional_level < NESTED_FROM:
         return f"{needs} Windows Server 2019 or later."
     if resiliency.is_nested and nodes != 2:
@@ -214,7 +221,8 @@ def reserve_bytes(pool: StoragePool) -> int:
 def capacity(pool: StoragePool) -> PoolCapacity:
     """Return how the pool's capacity is used."""
     raw = sum(drive.size_bytes for drive in pool.drives if not drive.is_cache and drive.state is not DriveState.RETIRED)
-    footprint, reserve = _footprint(pool), reserve_bytes(pool)
+    footprint = _footprint(pool)
+    reserve = reserve_bytes(pool)
     unused = max(0, round(raw * (1.0 - METADATA_SHARE)) - footprint)
     return PoolCapacity(raw, footprint, reserve, max(0, unused - reserve), min(unused, reserve))
 
@@ -248,24 +256,33 @@ def drive_used_bytes(pool: StoragePool, drive: Drive) -> int:
 
 def data_shares(pool: StoragePool) -> dict[DriveKey, float]:
     """Return the share of all data that is on each capacity drive in use: by size, once new drives have been filled."""
-    sizes = {one.key: one.size_bytes for one in pool.drives if not one.is_cache and one.state is not DriveState.RETIRED}
-    raw, footprint = max(1, sum(sizes.values())), max(1, _footprint(pool))
+    sizes = {
+        drive.key: drive.size_bytes
+        for drive in pool.drives
+        if not drive.is_cache and drive.state is not DriveState.RETIRED
+    }
+    raw = max(1, sum(sizes.values()))
+    footprint = max(1, _footprint(pool))
     lacking = {} if pool.rebalance is None else pool.rebalance.lacking_bytes
     new = {key: max(0.0, size / raw - lacking[key] / footprint) for key, size in sizes.items() if key in lacking}
-    old_raw, old_share = sum(size for key, size in sizes.items() if key not in new), 1.0 - sum(new.values())
+    old_raw = sum(size for key, size in sizes.items() if key not in new)
+    old_share = 1.0 - sum(new.values())
     return {key: new[key] if key in new else old_share * size / old_raw for key, size in sizes.items()}
 
 
 def with_new_drives(pool: StoragePool, drives: Iterable[Drive], now_ns: int) -> StoragePool:
     """Return the pool with empty drives added, and with the rebalance that gives them their share of the data."""
-    held, footprint = data_shares(pool), _footprint(pool)
+    held = data_shares(pool)
+    footprint = _footprint(pool)
     filling = {} if pool.rebalance is None else pool.rebalance.lacking_bytes
     larger = replace(pool, drives=(*pool.drives, *drives), rebalance=None)
     wanted = {key: share for key, share in data_shares(larger).items() if key not in held or key in filling}
     lacking = tuple((*key, max(0.0, share - held.get(key, 0.0)) * footprint) for key, share in wanted.items())
     left_bytes = sum(size for _, _, size in lacking)
     rebalance = Rebalance(lacking, left_bytes, now_ns + nanoseconds(REBALANCE_AFTER_SECONDS))
-    return replace(larger, rebalance=rebalance) if left_bytes >= 1.0 else larger
+    if left_bytes >= 1.0:
+        return replace(larger, rebalance=rebalance)
+    return larger
 
 
 def has_room_for_repair(pool: StoragePool, *, one_more: bool = False, without: Iterable[DriveKey] = ()) -> bool:
@@ -279,7 +296,8 @@ def has_room_for_repair(pool: StoragePool, *, one_more: bool = False, without: I
         left = [drive for drive in pool.drives if not drive.is_cache and drive.key not in lost]
         largest = {drive.node: drive.key for drive in sorted(left, key=lambda drive: drive.size_bytes)}
         cases.extend([*lost, key] for key in largest.values())
-    footprint, width = _footprint(pool), _width(pool)
+    footprint = _footprint(pool)
+    width = _width(pool)
     return all(footprint <= _room(pool, width, case) for case in cases)
 
 
@@ -293,7 +311,8 @@ def _width(pool: StoragePool) -> int:
 
 def _room(pool: StoragePool, width: int, lost: Iterable[DriveKey]) -> float:
     """Return the largest footprint that fits if each piece is on `width` different nodes."""
-    by_node, gone = Counter[NodeId](), set(lost)
+    by_node = Counter[NodeId]()
+    gone = set(lost)
     for drive in pool.drives:
         if not drive.is_cache and drive.key not in gone:
             by_node[drive.node] += drive.size_bytes
@@ -313,7 +332,8 @@ def write_traffic(copies: float, nodes: int) -> float:
 def as_san(cluster: Cluster, away: Iterable[NodeId] = ()) -> San:
     """Return the pool's record as a SAN, with the speed that its drives and networks give a typical mix of reads and
     writes. Without any drive it keeps its speed, because all its volumes are offline then."""
-    pool, gone = cluster.pool, set(away)
+    pool = cluster.pool
+    gone = set(away)
     san = cluster.sans[pool.san]
     working = [drive for drive in pool.drives if drive.state is DriveState.OK and drive.node not in gone]
     cached = {drive.node for drive in working if drive.is_cache}
@@ -321,9 +341,9 @@ def as_san(cluster: Cluster, away: Iterable[NodeId] = ()) -> San:
     if not drives:
         return san
     sizes = [(volume, cluster.luns[volume.lun].size_bytes) for volume in pool.volumes]
-    size = sum(one for _, one in sizes)
+    size = sum(size_bytes for _, size_bytes in sizes)
     copies = written_copies(cluster) if size else 3.0
-    slowdown = sum(one / volume.resiliency.write_speed for volume, one in sizes) / size if size else 1.0
+    slowdown = sum(size_bytes / volume.resiliency.write_speed for volume, size_bytes in sizes) / size if size else 1.0
     iops = latency = rate = 0.0
     for drive in drives:
         is_cached_hdd = drive.media is Media.HDD and drive.node in cached

@@ -106,7 +106,8 @@ def has_data(cluster: Cluster, volume: PoolVolume, outage: PoolOutage) -> bool:
 
 def pool_quorum(cluster: Cluster, outage: PoolOutage | None = None, *, has_witness: bool = False) -> Tally:
     """Return the votes of the pool, now or in an outage. `has_witness`: as if the cluster had one."""
-    pool, outage = cluster.pool, present_outage(cluster) if outage is None else outage
+    pool = cluster.pool
+    outage = present_outage(cluster) if outage is None else outage
     has_witness = has_witness or model_of(cluster).has_witness
     whole = _votes(pool, frozenset(pool.nodes), outage, has_witness=has_witness)
     if whole.has_quorum or not has_witness:
@@ -153,12 +154,13 @@ def health(cluster: Cluster) -> dict[LunId, Health]:
     if not cluster.pool.exists:
         return {}
     outage = present_outage(cluster)
-    online, found = online_volumes(cluster, outage), {}
+    online = online_volumes(cluster, outage)
+    states = {}
     for volume in cluster.pool.volumes:
         state = Health.DEGRADED if outage or volume.repairs else Health.HEALTHY
         state = Health.REPAIRING if volume.is_repairing else state
-        found[volume.lun] = state if volume.lun in online else Health.OFFLINE
-    return found
+        states[volume.lun] = state if volume.lun in online else Health.OFFLINE
+    return states
 
 
 def follow_pool(cluster: Cluster) -> list[LunId]:
@@ -197,7 +199,8 @@ def offline_without(
 
 def survives_any_two(cluster: Cluster) -> bool:
     """Return whether all volumes are online without any two more nodes, provided that the cluster keeps quorum."""
-    outage, count = present_outage(cluster), len(cluster.pool.volumes)
+    outage = present_outage(cluster)
+    count = len(cluster.pool.volumes)
     nodes = [node for node in cluster.pool.nodes if node not in outage.nodes]
     pairs = combinations(nodes, min(2, len(nodes)))
     return all(len(online_volumes(cluster, outage.plus(pair))) == count for pair in pairs)
@@ -219,7 +222,7 @@ def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, PoolOutage | None]:
     for volume in cluster.pool.volumes:
         lacking = ((repair.node, repair.drive) for repair in volume.repairs)
         alike.setdefault((volume.resiliency, volume.is_unprotected, *lacking), []).append(volume)
-    found: dict[LunId, PoolOutage | None] = dict.fromkeys(volume.lun for volume in cluster.pool.volumes)
+    outages: dict[LunId, PoolOutage | None] = dict.fromkeys(volume.lun for volume in cluster.pool.volumes)
     up = [node.id for node in cluster.nodes.values() if node.is_member and node.is_up]
     voting = cluster if witness_node(cluster) is None else with_assigned_votes(cluster)
     runs: dict[frozenset[NodeId], bool] = {}
@@ -232,8 +235,8 @@ def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, PoolOutage | None]:
         then = outage.plus(further.nodes, further.drives)
         has_quorum = runs[further.nodes] and pool_quorum(cluster, then).has_quorum
         for key in [key for key, same in alike.items() if not (has_quorum and has_data(cluster, same[0], then))]:
-            found.update((volume.lun, further) for volume in alike.pop(key))
-    return found
+            outages.update((volume.lun, further) for volume in alike.pop(key))
+    return outages
 
 
 def _cases(cluster: Cluster, loss: Loss, outage: PoolOutage) -> Iterator[PoolOutage]:
@@ -261,7 +264,8 @@ def _cases(cluster: Cluster, loss: Loss, outage: PoolOutage) -> Iterator[PoolOut
 def would_survive(cluster: Cluster, resiliency: Resiliency, loss: Loss) -> bool:
     """Return whether a new volume would stay online in every failure of this kind, with the nodes and drives that work
     now."""
-    then, lun = cluster.fork(), LunId(len(cluster.luns))
+    then = cluster.fork()
+    lun = LunId(len(cluster.luns))
     then.put(cluster.pool.with_volume(PoolVolume(lun, resiliency, 0)))
     return outlook(then, loss)[lun] is None
 
@@ -314,7 +318,8 @@ def rebalance_progress(pool: StoragePool, now_ns: int | None = None) -> RepairPr
     """Return how far the data has moved onto new drives. None: there are none to fill."""
     if (moving := pool.rebalance) is None:
         return None
-    passed, rate = 0.0 if now_ns is None else max(0.0, in_seconds(now_ns - pool.counted_ns)), moving.bytes_per_second
+    passed = 0.0 if now_ns is None else max(0.0, in_seconds(now_ns - pool.counted_ns))
+    rate = moving.bytes_per_second
     left = max(0.0, moving.left_bytes - rate * passed)
     return RepairProgress(moving.total_bytes - left, moving.total_bytes, rate, left / rate if rate else inf)
 
@@ -338,12 +343,15 @@ def drive_name(cluster: Cluster, drive: DriveKey) -> str:
 
 
 def _node_name(cluster: Cluster, node: NodeId) -> str:
-    return cluster.nodes[node].name if node in cluster.nodes else "a removed server"
+    if node in cluster.nodes:
+        return cluster.nodes[node].name
+    return "a removed server"
 
 
 def why_offline(cluster: Cluster, lun: LunId) -> str:
     """Return why a volume of the pool is offline, as a clause to follow "because". Empty: it's online."""
-    volume, outage = cluster.pool.volume(lun), present_outage(cluster)
+    volume = cluster.pool.volume(lun)
+    outage = present_outage(cluster)
     if volume is None or is_online(cluster, volume, outage):
         return ""
     if pool_quorum(cluster, outage).has_quorum:
@@ -354,21 +362,22 @@ def why_offline(cluster: Cluster, lun: LunId) -> str:
 
 def why_unhealthy(cluster: Cluster, lun: LunId) -> str:
     """Return what a volume of the pool lacks, as clauses such as `NODE2 is down`. Empty: it's healthy."""
-    volume, outage = cluster.pool.volume(lun), present_outage(cluster)
+    volume = cluster.pool.volume(lun)
+    outage = present_outage(cluster)
     if volume is None:
         return ""
-    found = {(node, 0): _why_away(cluster, node) for node in sorted(outage.nodes)}
-    found.update((key, f"{drive_name(cluster, key)} has failed") for key in sorted(outage.drives))
+    reasons = {(node, 0): _why_away(cluster, node) for node in sorted(outage.nodes)}
+    reasons.update((key, f"{drive_name(cluster, key)} has failed") for key in sorted(outage.drives))
     for repair in volume.repairs:
         key = (repair.node, repair.drive)
         what = drive_name(cluster, key) if repair.drive else _node_name(cluster, repair.node)
         if not repair.is_rebuild:
-            found.setdefault(key, f"{what} hasn't caught up yet")
+            reasons.setdefault(key, f"{what} hasn't caught up yet")
         elif repair.bytes_per_second or has_room_for_repair(cluster.pool):
-            found.setdefault(key, f"the data of {what} hasn't been rebuilt yet")
+            reasons.setdefault(key, f"the data of {what} hasn't been rebuilt yet")
         else:
-            found.setdefault(key, f"the pool has no room to rebuild the data of {what}")
-    clauses = list(found.values())
+            reasons.setdefault(key, f"the pool has no room to rebuild the data of {what}")
+    clauses = list(reasons.values())
     if len(clauses) > 3:
         clauses[2:] = [f"{len(clauses) - 2} more nodes or drives are missing"]
     return " and ".join(filter(None, (", ".join(clauses[:-1]), *clauses[-1:])))

@@ -9,7 +9,9 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.calendar import span_text
 from hvgui.cluster.values.names import plural
 
-MINUTE_SECONDS, HOUR_SECONDS, DAY_SECONDS = 60, 3_600, 86_400
+MINUTE_SECONDS = 60
+HOUR_SECONDS = 3_600
+DAY_SECONDS = 86_400
 _LONGEST_CYCLE_SECONDS = 15 * MINUTE_SECONDS
 _CYCLES_OF_A_LAG = 4
 """Three missed cycles, and the one that is due."""

@@ -166,7 +166,9 @@ def witness_site(cluster: Cluster) -> str:
 
     Empty if there is no witness or it has no site.
     """
-    return cluster.quorum.witness_site if cluster.quorum.model is QuorumModel.NODE_AND_SHARE else ""
+    if cluster.quorum.model is QuorumModel.NODE_AND_SHARE:
+        return cluster.quorum.witness_site
+    return ""
 
 
 def has_witness_without_site(cluster: Cluster) -> bool:
@@ -201,7 +203,8 @@ def _is_linked(cluster: Cluster, node: NodeId, network: Network) -> bool:
 
 
 def _group_of_share(cluster: Cluster, network: Network) -> int:
-    site, host = witness_site(cluster), witness_node(cluster)
+    site = witness_site(cluster)
+    host = witness_node(cluster)
     beside = host or next((node for node in cluster.nodes.values() if site and node.site == site), None)
     if beside is not None:
         return network.group_of(beside.id)
@@ -209,10 +212,10 @@ def _group_of_share(cluster: Cluster, network: Network) -> int:
     return -1 if set(cluster.nodes) - grouped else 0
 
 
-def witness_side(cluster: Cluster, found: Sequence[Side]) -> Side:
+def witness_side(cluster: Cluster, all_sides: Sequence[Side]) -> Side:
     """Return the nodes that keep the witness: those with its owner, or else the largest group that can access it; of
     groups of the same size, that with the preferred site. Empty: no node can access it, or there is none."""
-    able = [side for side in found if any(reaches_witness(cluster, node) for node in side)]
+    able = [side for side in all_sides if any(reaches_witness(cluster, node) for node in side)]
     if not able:
         return ()
     lun = witness_lun(cluster) if model_of(cluster).needs_disk else None
@@ -224,20 +227,20 @@ def witness_side(cluster: Cluster, found: Sequence[Side]) -> Side:
     return min(able, key=lambda side: (-len(side), -_preferred_in(cluster, side), side))
 
 
-def _continues_in_split(cluster: Cluster, found: Sequence[Side], holder: Side) -> Side:
+def _continues_in_split(cluster: Cluster, all_sides: Sequence[Side], holder: Side) -> Side:
     """Return the half that continues if neither can access the witness: that with the preferred site, or else with the
     lowest node number. `LowerQuorumPriorityNodeID` names a node whose half stops. Empty: it isn't such a split. A node
     without any network doesn't count as a half.
     """
-    if holder or len(found) != 2 or not cluster.profile.failures.dynamic_witness:
+    if holder or len(all_sides) != 2 or not cluster.profile.failures.dynamic_witness:
         return ()
-    if model_of(cluster) is QuorumModel.DISK_ONLY or not all(has_network(cluster, side[0]) for side in found):
+    if model_of(cluster) is QuorumModel.DISK_ONLY or not all(has_network(cluster, side[0]) for side in all_sides):
         return ()
-    voting = [frozenset(node for node in side if cluster.nodes[node].has_vote) for side in found]
+    voting = [frozenset(node for node in side if cluster.nodes[node].has_vote) for side in all_sides]
     everybody = sum(cluster.nodes[node].has_vote for node in members(cluster))
     if not voting[0] or len(voting[0]) != len(voting[1]) or 2 * len(voting[0]) != everybody:
         return ()
-    return min(found, key=lambda side: (-_preferred_in(cluster, side), side))
+    return min(all_sides, key=lambda side: (-_preferred_in(cluster, side), side))
 
 
 def _preferred_in(cluster: Cluster, side: Side) -> int:
@@ -274,40 +277,40 @@ def quorum_status_among(cluster: Cluster, nodes: Iterable[NodeId], *, is_running
 
     A node that is up but not among them is taken to have failed, with a witness share on it or on its VMs.
     """
-    found = sides(cluster, nodes)
-    holder = () if _lacks_witness_node(cluster, found) else witness_side(cluster, found)
+    all_sides = sides(cluster, nodes)
+    holder = () if _lacks_witness_node(cluster, all_sides) else witness_side(cluster, all_sides)
     best: tuple[Side, Tally] = ((), tally_of(cluster, (), with_witness=False))
-    for side in found:
+    for side in all_sides:
         votes = tally_of(cluster, side, with_witness=side == holder)
         if votes.has_quorum:
             return QuorumStatus(model_of(cluster), side, votes, side == holder)
         if votes.present > best[1].present:
             best = (side, votes)
-    if _is_whole_cluster(cluster, found) and best[1].present:
-        return QuorumStatus(model_of(cluster), found[0], Tally(best[1].present, best[1].present), has_witness=False)
-    half = _continues_in_split(cluster, found, holder) if is_running else ()
+    if _is_whole_cluster(cluster, all_sides) and best[1].present:
+        return QuorumStatus(model_of(cluster), all_sides[0], Tally(best[1].present, best[1].present), has_witness=False)
+    half = _continues_in_split(cluster, all_sides, holder) if is_running else ()
     if half:
         voting = sum(cluster.nodes[node].has_vote for node in half)
         return QuorumStatus(model_of(cluster), half, Tally(voting, 2 * voting - 1), has_witness=False, by_tie=True)
-    for side in found:
+    for side in all_sides:
         if any(node in cluster.quorum.forced for node in side):
             votes = tally_of(cluster, side, with_witness=side == holder)
             return QuorumStatus(model_of(cluster), side, votes, side == holder, forced=True)
     return QuorumStatus(model_of(cluster), (), best[1], bool(holder) and best[0] == holder)
 
 
-def _lacks_witness_node(cluster: Cluster, found: Sequence[Side]) -> bool:
+def _lacks_witness_node(cluster: Cluster, all_sides: Sequence[Side]) -> bool:
     node = witness_node(cluster)
-    return node is not None and is_alive(cluster, node.id) and not any(node.id in side for side in found)
+    return node is not None and is_alive(cluster, node.id) and not any(node.id in side for side in all_sides)
 
 
-def _is_whole_cluster(cluster: Cluster, found: Sequence[Side]) -> bool:
+def _is_whole_cluster(cluster: Cluster, all_sides: Sequence[Side]) -> bool:
     """Return whether all members are together, and so can do without a dynamic witness whatever their last votes were.
 
     Otherwise a witness on a clustered VM could keep the cluster from ever starting that VM.
     """
     is_dynamic = cluster.profile.failures.dynamic_witness and model_of(cluster) is not QuorumModel.DISK_ONLY
-    return is_dynamic and len(found) == 1 and set(found[0]) == set(members(cluster))
+    return is_dynamic and len(all_sides) == 1 and set(all_sides[0]) == set(members(cluster))
 
 
 def assigned_votes(cluster: Cluster, among: Collection[NodeId]) -> tuple[Node | QuorumSettings, ...]:
@@ -315,14 +318,14 @@ def assigned_votes(cluster: Cluster, among: Collection[NodeId]) -> tuple[Node | 
     if not among or not cluster.profile.features.dynamic_quorum:
         return ()
     voting, witness = _votes_among(cluster, among)
-    found: list[Node | QuorumSettings] = [
+    changed: list[Node | QuorumSettings] = [
         replace(cluster.nodes[node], has_vote=node in voting)
         for node in members(cluster)
         if cluster.nodes[node].has_vote != (node in voting)
     ]
     if cluster.quorum.witness_votes != witness:
-        found.append(replace(cluster.quorum, witness_votes=witness))
-    return tuple(found)
+        changed.append(replace(cluster.quorum, witness_votes=witness))
+    return tuple(changed)
 
 
 def _votes_among(cluster: Cluster, among: Collection[NodeId]) -> tuple[frozenset[NodeId], bool]:
@@ -330,7 +333,8 @@ def _votes_among(cluster: Cluster, among: Collection[NodeId]) -> tuple[frozenset
     failed has none until the cluster has tried it again."""
     holds = model_of(cluster).has_witness and any(reaches_witness(cluster, node) for node in among)
     voting = frozenset(node for node in members(cluster) if cluster.nodes[node].has_vote)
-    able, everybody = voters(cluster, among), voters(cluster, members(cluster))
+    able = voters(cluster, among)
+    everybody = voters(cluster, members(cluster))
     has_witness = holds and cluster.quorum.witness_failed_ns is None
     if not able and not has_witness:
         return voting, cluster.quorum.witness_votes  # No node is left that could get a vote.
@@ -416,7 +420,11 @@ class FaultDomain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, ord
     @property
     def kind(self) -> str:
         """Return `site`, `rack` or `chassis`."""
-        return "chassis" if self.chassis else "rack" if self.rack else "site"
+        if self.chassis:
+            return "chassis"
+        if self.rack:
+            return "rack"
+        return "site"
 
     def holds(self, record: Node | San) -> bool:
         """Return whether a node or SAN is in it. A SAN is never in a chassis."""
@@ -453,17 +461,19 @@ def has_witness(cluster: Cluster, place: FaultDomain) -> bool:
 
 def sans_of(cluster: Cluster, vm: VirtualMachine) -> tuple[San, ...]:
     """Return the SANs that hold disks of a VM, starting with the SAN of its first disk."""
-    found: dict[SanId, None] = {}
+    sans: dict[SanId, None] = {}
     for disk in vm.disks:
         lun: LunId | None = cluster.volumes[disk.volume].lun if disk.volume is not None else disk.lun
         if lun is not None:
-            found[cluster.luns[lun].san] = None
-    return tuple(cluster.sans[san] for san in found)
+            sans[cluster.luns[lun].san] = None
+    return tuple(cluster.sans[san] for san in sans)
 
 
 def storage_site(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return the site of a VM's storage; empty: it is in none, or in all of them."""
-    return next((san.site for san in sans_of(cluster, vm) if san.site), "") if _has_storage_sites(cluster) else ""
+    if _has_storage_sites(cluster):
+        return next((san.site for san in sans_of(cluster, vm) if san.site), "")
+    return ""
 
 
 @remembered

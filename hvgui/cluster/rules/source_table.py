@@ -54,6 +54,6 @@ def source_groups(record: ClusterRecord, what: Input) -> Iterator[SourceGroup]:
         if origin := origin_of(record, what, subject):
             subjects[origin.source].append(subject)
             hows[origin.source][origin.how] = None
-    for source, found in subjects.items():
-        if found:
-            yield SourceGroup(source, tuple(found), tuple(filter(None, hows[source])))
+    for source, members in subjects.items():
+        if members:
+            yield SourceGroup(source, tuple(members), tuple(filter(None, hows[source])))

@@ -20,7 +20,8 @@ from hvgui.cluster.rules.host_reserve import HOST_RESERVE_FORMULA, default_host_
 Subject = VirtualMachine | Node | Link | Volume | San | Profile
 """What has inputs. The profile stands for the cluster."""
 
-READ, ENTERED = Origin(Source.READ), Origin(Source.ENTERED)
+READ = Origin(Source.READ)
+ENTERED = Origin(Source.ENTERED)
 ASSUMED_HOST_RESERVE = Origin(Source.ASSUMED, HOST_RESERVE_FORMULA)
 ASSUMED_MIGRATION_SPEED = Origin(Source.ASSUMED, "published measurements of other clusters")
 SIZES = (Input.NODE_MEMORY, Input.NODE_PROCESSORS, Input.VM_MEMORY, Input.VM_PROCESSORS, Input.VOLUME_SIZE)
@@ -88,7 +89,9 @@ def origin_of(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -
     """Return where an object's input comes from. None: the cluster wasn't imported, so its values are simply given."""
     origin, imported = _as_imported(cluster, what, subject)
     if origin is not None and abs(_FIGURES[what].value(subject) - imported) <= _ROUNDING * abs(imported):
-        return _on_this_release(cluster, origin) if what is Input.MIGRATION_SPEED else origin
+        if what is Input.MIGRATION_SPEED:
+            return _on_this_release(cluster, origin)
+        return origin
     if what is Input.HOST_RESERVE and isinstance(subject, Node) and has_assumed_reserve(subject):
         return ASSUMED_HOST_RESERVE
     if not cluster.sources.origins:
@@ -117,7 +120,8 @@ def note_correction(cluster: Cluster, what: Input, subject: Subject) -> None:
     """Note that the present value of an input is that of the real cluster, if it isn't what the import had."""
     if origin_of(cluster, what, subject) != ENTERED:
         return
-    number, kept = subject_of(subject), []
+    number = subject_of(subject)
+    kept = []
     entered = {number: float(_FIGURES[what].value(subject))}
     for shared in cluster.sources.origins:
         if shared.input is not what:
@@ -129,12 +133,14 @@ def note_correction(cluster: Cluster, what: Input, subject: Subject) -> None:
         elif others:
             kept.append(SharedOrigin(what, shared.origin, tuple(others), tuple(others.values())))
     subjects = tuple(sorted(entered))
-    cluster.put(InputSources((*kept, SharedOrigin(what, ENTERED, subjects, tuple(entered[one] for one in subjects)))))
+    values = tuple(entered[subject_number] for subject_number in subjects)
+    cluster.put(InputSources((*kept, SharedOrigin(what, ENTERED, subjects, values))))
 
 
 def note_new_assumption(cluster: Cluster, what: Input, subject: Subject) -> None:
     """Note that the present value of an input replaces the imported one, and is no better known."""
-    number, origins = subject_of(subject), []
+    number = subject_of(subject)
+    origins = []
     for shared in cluster.sources.origins:
         values = list(shared.values)
         if shared.input is what and number in shared.subjects:
@@ -158,7 +164,9 @@ def _on_this_release(cluster: Cluster | ClusterRecord, origin: Origin) -> Origin
     """Return the origin of migration times, which weren't measured on a release that the lab got afterward."""
     release = cluster.past_migrations.release
     is_other = origin.source is Source.MEASURED and release not in ("", cluster.profile.name)
-    return Origin(Source.ESTIMATED, f"{origin.how} on Windows Server {release}") if is_other else origin
+    if is_other:
+        return Origin(Source.ESTIMATED, f"{origin.how} on Windows Server {release}")
+    return origin
 
 
 def has_assumed_reserve(node: Node) -> bool:

@@ -81,7 +81,8 @@ def luns_outside_pool(cluster: Cluster) -> set[LunId]:
 
 def path_is_up(cluster: Cluster, node: NodeId, san: SanId) -> bool:
     """Return whether the SAN and the node's path to it are up."""
-    path, record = cluster.paths.get((node, san)), cluster.sans[san]
+    path = cluster.paths.get((node, san))
+    record = cluster.sans[san]
     if record.network is not None:
         link = cluster.links.get((node, record.network))
         if link is None or not link.up:
@@ -91,8 +92,11 @@ def path_is_up(cluster: Cluster, node: NodeId, san: SanId) -> bool:
 
 def path_bytes_per_second(cluster: Cluster, node: NodeId, san: SanId) -> float:
     """Return the speed of a node's path to a SAN. 0 while it's down."""
-    path, record = cluster.paths.get((node, san)), cluster.sans[san]
-    rate = record.bytes_per_second if path is None else path.bytes_per_second if path.up else 0.0
+    path = cluster.paths.get((node, san))
+    record = cluster.sans[san]
+    rate = record.bytes_per_second
+    if path is not None:
+        rate = path.bytes_per_second if path.up else 0.0
     if cluster.pool.is_san(san):
         return min(rate, storage_link_bytes_per_second(cluster, node) or rate)
     if record.network is None:
@@ -106,7 +110,9 @@ def storage_networks(cluster: Cluster, node: NodeId | None = None) -> tuple[Netw
     allow clients. With a node, only its links that are up count."""
     usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
     if node is not None:
-        usable = [one for one in usable if (link := cluster.links.get((node, one.id))) is not None and link.up]
+        usable = [
+            network for network in usable if (link := cluster.links.get((node, network.id))) is not None and link.up
+        ]
     internal = [network for network in usable if network.role is NetworkRole.CLUSTER_ONLY]
     return tuple(network.id for network in internal or usable)
 
@@ -114,18 +120,19 @@ def storage_networks(cluster: Cluster, node: NodeId | None = None) -> tuple[Netw
 @remembered
 def storage_link_bytes_per_second(cluster: Cluster, node: NodeId) -> float:
     """Return the combined speed of a node's links to the storage networks."""
-    return sum(cluster.links[(node, one)].goodput_bytes_per_second for one in storage_networks(cluster, node))
+    return sum(cluster.links[(node, network)].goodput_bytes_per_second for network in storage_networks(cluster, node))
 
 
 @remembered
 def storage_links(cluster: Cluster) -> dict[LinkKey, float]:
     """Return the links of running nodes to the storage networks, each with its share of its node's traffic."""
-    found: dict[LinkKey, float] = {}
-    for node in (one.id for one in cluster.nodes.values() if one.is_up):
+    shares: dict[LinkKey, float] = {}
+    for node in (node.id for node in cluster.nodes.values() if node.is_up):
         together = storage_link_bytes_per_second(cluster, node)
-        for network in storage_networks(cluster, node) if together else ():
-            found[(node, network)] = cluster.links[(node, network)].goodput_bytes_per_second / together
-    return found
+        if together:
+            for network in storage_networks(cluster, node):
+                shares[(node, network)] = cluster.links[(node, network)].goodput_bytes_per_second / together
+    return shares
 
 
 def reaches_lun(cluster: Cluster, node: NodeId, lun: Lun) -> bool:
@@ -253,7 +260,9 @@ def volume_state(cluster: Cluster, volume: Volume) -> VolumeState:
     ways = [volume_access(cluster, node, volume) for node in cluster.nodes if is_working(cluster, node)]
     if not any(way.is_there for way in ways):
         return VolumeState.OFFLINE
-    return VolumeState.DIRECT if all(way is Access.DIRECT for way in ways) else VolumeState.REDIRECTED
+    if all(way is Access.DIRECT for way in ways):
+        return VolumeState.DIRECT
+    return VolumeState.REDIRECTED
 
 
 def has_failed(cluster: Cluster, volume: Volume) -> bool:
@@ -268,7 +277,8 @@ def _all_reach(cluster: Cluster, volume: Volume) -> bool:
         return False
     if not is_working(cluster, volume.coordinator):
         return False
-    lun, up = cluster.luns[volume.lun], (node.id for node in cluster.nodes.values() if node.is_up)
+    lun = cluster.luns[volume.lun]
+    up = (node.id for node in cluster.nodes.values() if node.is_up)
     return is_open_to_all(cluster, volume) or all(reaches_lun(cluster, node, lun) for node in up)
 
 
@@ -316,8 +326,8 @@ def others_with(cluster: Cluster, disk: VirtualDisk, vm: VmId | None) -> tuple[V
     """Return the other VMs that have this shared disk attached."""
     if not disk.shared or disk.volume is None:
         return ()
-    there = (cluster.vms[one] for one in cluster.vms_on_volume(disk.volume) if one != vm)
-    return tuple(one for one in there if any(held.key == disk.key for held in one.disks))
+    there = (cluster.vms[other] for other in cluster.vms_on_volume(disk.volume) if other != vm)
+    return tuple(other for other in there if any(held.key == disk.key for held in other.disks))
 
 
 def shared_disk(cluster: Cluster, key: DiskKey) -> VirtualDisk | None:
@@ -363,7 +373,9 @@ def _extra_seconds(cluster: Cluster, disks: Iterable[VirtualDisk]) -> float:
 def max_bytes_per_second(cluster: Cluster, disks: Iterable[VirtualDisk]) -> float:
     """Return the maximum speed for reading or writing one file on these disks' storage, regardless of bandwidth."""
     san = slow_san(cluster, disks)
-    return inf if san is None else OUTSTANDING * COPIED_BYTES / san.latency_seconds
+    if san is None:
+        return inf
+    return OUTSTANDING * COPIED_BYTES / san.latency_seconds
 
 
 def guest_slowdown(cluster: Cluster, disks: Iterable[VirtualDisk]) -> float:

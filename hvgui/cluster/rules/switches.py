@@ -30,17 +30,19 @@ def every_switch(cluster: Cluster) -> tuple[VirtualSwitch, ...]:
     """Return the switches on any node: first the network switches that VMs or clients use, then the others."""
     used = {adapter.switch or adapter.network for vm in cluster.vms.values() for adapter in vm.adapters}
     unused = {
-        one.name
-        for one in cluster.networks.values()
-        if one.role is not NetworkRole.CLUSTER_AND_CLIENT and not {one.id, one.name} & used
+        network.name
+        for network in cluster.networks.values()
+        if network.role is not NetworkRole.CLUSTER_AND_CLIENT and not {network.id, network.name} & used
     }
-    return tuple(one for one in possible_switches(cluster) if one.name not in unused or one.name in cluster.switches)
+    return tuple(
+        switch for switch in possible_switches(cluster) if switch.name not in unused or switch.name in cluster.switches
+    )
 
 
 def possible_switches(cluster: Cluster) -> tuple[VirtualSwitch, ...]:
     """Return the switches of `every_switch`, and those of unused networks. This is fast, because no VM is examined."""
-    found = {one.name: default_switch(one) for one in cluster.networks.values()} | cluster.switches
-    return tuple(one for one in found.values() if one.nodes != ())
+    by_name = {network.name: default_switch(network) for network in cluster.networks.values()} | cluster.switches
+    return tuple(switch for switch in by_name.values() if switch.nodes != ())
 
 
 def default_switch(network: Network) -> VirtualSwitch:
@@ -50,10 +52,10 @@ def default_switch(network: Network) -> VirtualSwitch:
 
 def switch_named(cluster: Cluster, name: str) -> VirtualSwitch | None:
     """Return the switch of that name; None: no node has one."""
-    found = cluster.switches.get(name)
-    if found is None:
-        found = next((default_switch(one) for one in cluster.networks.values() if one.name == name), None)
-    return None if found is None or found.nodes == () else found
+    switch = cluster.switches.get(name)
+    if switch is None:
+        switch = next((default_switch(network) for network in cluster.networks.values() if network.name == name), None)
+    return None if switch is None or switch.nodes == () else switch
 
 
 def switch_kind_on(cluster: Cluster, switch: VirtualSwitch, node: NodeId) -> SwitchKind:
@@ -81,7 +83,7 @@ def joined_to_switch(
         return replace(adapter, network=network)
     if network is None:
         return replace(adapter, network=None, switch=None if adapter.switch else adapter.switch)
-    leading = (one for one in possible_switches(cluster) if one.network == network and one.is_on(node))
+    leading = (switch for switch in possible_switches(cluster) if switch.network == network and switch.is_on(node))
     first = next(leading, None)
     is_own = first is None or first.name == cluster.networks[network].name
     return replace(adapter, network=network, switch="" if first is None or is_own else first.name)
@@ -135,10 +137,12 @@ def uncommon_switches(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Ite
 
 def inner_switches(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualSwitch, ...]:
     """Return the switches of a VM that connect it only to its own node: internal and private ones."""
-    switches = [switch_named(cluster, one.switch) for one in vm.adapters if one.switch]
+    switches = [switch_named(cluster, adapter.switch) for adapter in vm.adapters if adapter.switch]
     if not switches:
         return ()
-    return tuple({one.name: one for one in switches if one and one.kind is not SwitchKind.EXTERNAL}.values())
+    return tuple(
+        {switch.name: switch for switch in switches if switch and switch.kind is not SwitchKind.EXTERNAL}.values()
+    )
 
 
 def protected_inner_adapters(cluster: Cluster, vm: VirtualMachine) -> list[int]:
@@ -155,13 +159,13 @@ def protected_inner_adapters(cluster: Cluster, vm: VirtualMachine) -> list[int]:
 def vms_on_switch(cluster: Cluster, name: str) -> tuple[VmId, ...]:
     """Return the VMs with an adapter that is connected to the switch of that name."""
     own = {network.id for network in cluster.networks.values() if network.name == name}
-    found = []
+    users = []
     for vm in cluster.vms.values():  # There are thousands of them.
-        for one in vm.adapters:
-            if one.switch == name if one.switch else one.network in own:
-                found.append(vm.id)
+        for adapter in vm.adapters:
+            if adapter.switch == name if adapter.switch else adapter.network in own:
+                users.append(vm.id)
                 break
-    return tuple(found)
+    return tuple(users)
 
 
 def unbound_switches(cluster: Cluster) -> set[tuple[NodeId, str]]:
@@ -185,7 +189,7 @@ class NetworkOutages:
         self._cluster = cluster
         self._down = {key for key, link in cluster.links.items() if not link.up}
         self._lost = set(self._down)
-        for network in (one for one in cluster.networks.values() if one.partition):
+        for network in (network for network in cluster.networks.values() if network.partition):
             side = _side_of_clients(cluster, network)
             self._lost.update((node, network.id) for node in cluster.nodes if network.group_of(node) != side)
         self._unbound = unbound_switches(cluster)
@@ -204,9 +208,12 @@ class NetworkOutages:
         if lost is None:
             switch = self._unbound_switch(vm, node)
             return switch and f"{switch} isn't external on {self._cluster.nodes[node].name}"
-        network, name = self._cluster.networks[lost].name, self._cluster.nodes[node].name
+        network = self._cluster.networks[lost].name
+        name = self._cluster.nodes[node].name
         is_down = (node, lost) in self._down
-        return f"{network} is down on {name}" if is_down else f"{name} is cut off by a partition of {network}"
+        if is_down:
+            return f"{network} is down on {name}"
+        return f"{name} is cut off by a partition of {network}"
 
     def _unbound_switch(self, vm: VirtualMachine, node: NodeId) -> str:
         if not self._unbound:
@@ -215,7 +222,7 @@ class NetworkOutages:
         return next((name for name in names if (node, name) in self._unbound), "")
 
     def _first(self, vm: VirtualMachine, node: NodeId) -> NetworkId | None:
-        return next((one.network for one in vm.adapters if (node, one.network) in self._lost), None)
+        return next((adapter.network for adapter in vm.adapters if (node, adapter.network) in self._lost), None)
 
 
 def _side_of_clients(cluster: Cluster, network: Network) -> int:
@@ -225,7 +232,9 @@ def _side_of_clients(cluster: Cluster, network: Network) -> int:
     sides when a node fails.
     """
     up = next((node.id for node in cluster.nodes.values() if node.is_up), None)
-    counted = (one for one in cluster.nodes.values() if up is None or one.is_up or can_communicate(cluster, one.id, up))
+    counted = (
+        node for node in cluster.nodes.values() if up is None or node.is_up or can_communicate(cluster, node.id, up)
+    )
     sizes = Counter(network.group_of(node.id) for node in counted)
     return min(sizes, key=lambda group: (-sizes[group], group), default=-1)
 
@@ -240,14 +249,20 @@ def lost_networks(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[N
     """Return the protected networks of a clustered VM whose link is down on a node."""
     if not is_any_link_down(cluster) or not vm.highly_available or not protects_networks(cluster.profile):
         return ()
-    links = (cluster.links.get((node, one.network)) for one in vm.adapters if one.protected and one.network is not None)
+    links = (
+        cluster.links.get((node, adapter.network))
+        for adapter in vm.adapters
+        if adapter.protected and adapter.network is not None
+    )
     return tuple(link.network for link in links if link is not None and not link.up)
 
 
 def loses_networks(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[NetworkId, ...]:
     """Return the protected networks that a VM would lose by moving to another node."""
     there = lost_networks(cluster, vm, to)
-    return tuple(one for one in there if one not in lost_networks(cluster, vm, vm.owner)) if there else ()
+    if there:
+        return tuple(network for network in there if network not in lost_networks(cluster, vm, vm.owner))
+    return ()
 
 
 class SwitchRow(msgspec.Struct, frozen=True):
@@ -286,7 +301,9 @@ def switch_table(cluster: Cluster) -> tuple[SwitchRow, ...]:
 def known_at(cluster: Cluster, vm: VirtualMachine) -> NodeId:
     """Return the node to which the switch sends packets for a VM."""
     task = cluster.tasks.get(vm.task) if vm.task is not None else None
-    return task.source if task is not None and task.phase is Phase.ARP else vm.owner
+    if task is not None and task.phase is Phase.ARP:
+        return task.source
+    return vm.owner
 
 
 def mac_text(number: int) -> str:
@@ -321,7 +338,7 @@ def _first_mac(cluster: Cluster, node: NodeId) -> int:
 def macs_left(cluster: Cluster) -> dict[NodeId, int]:
     """Return how many MAC addresses of each node are free."""
     taken = {_number(adapter.mac) for vm in cluster.vms.values() for adapter in vm.adapters if adapter.mac}
-    return {node: sum(one not in taken for one in pool_of(cluster, node)) for node in cluster.nodes}
+    return {node: sum(address not in taken for address in pool_of(cluster, node)) for node in cluster.nodes}
 
 
 def _number(mac: str) -> int:

@@ -29,22 +29,26 @@ def direct_networks(cluster: Cluster) -> dict[NetworkId, frozenset[NodeId]]:
     for node, network in cluster.links:
         if node in members and cluster.networks[network].role is not NetworkRole.CLUSTER_AND_CLIENT:
             ends.setdefault(network, set()).add(node)
-    found = {network: frozenset(nodes) for network, nodes in ends.items() if len(nodes) == 2}
+    direct = {network: frozenset(nodes) for network, nodes in ends.items() if len(nodes) == 2}
     # If it's always the same pair, the others simply lack their adapters.
-    return found if len(set(found.values())) > 1 else {}
+    return direct if len(set(direct.values())) > 1 else {}
 
 
 def pairs_without_cable(cluster: Cluster, nodes: Iterable[NodeId]) -> list[tuple[NodeId, NodeId]]:
     """Return the pairs of these nodes that a switchless cluster hasn't cabled."""
     cabled = set(direct_networks(cluster).values())
-    return [pair for pair in combinations(nodes, 2) if frozenset(pair) not in cabled] if cabled else []
+    if cabled:
+        return [pair for pair in combinations(nodes, 2) if frozenset(pair) not in cabled]
+    return []
 
 
 def seconds_to_find(cluster: Cluster, order: Iterable[Network], used: NetworkId) -> float:
     """Return how long a live migration tries the cables of other nodes before it gets to the network that it uses."""
-    direct, tried = direct_networks(cluster), 0
-    for network in order if direct else ():
-        if network.id == used:
-            return tried * TRY_SECONDS
-        tried += network.id in direct and direct[network.id] != direct.get(used)
+    direct = direct_networks(cluster)
+    tried = 0
+    if direct:
+        for network in order:
+            if network.id == used:
+                return tried * TRY_SECONDS
+            tried += network.id in direct and direct[network.id] != direct.get(used)
     return 0.0

@@ -22,7 +22,9 @@ ALERT_SHARE = 0.7
 
 def why_not_thin(profile: Profile) -> str:
     """Return why a new volume can't be thin, as a sentence. Empty: it can."""
-    return "" if profile.functional_level >= THIN_FROM else "Thin volumes require Windows Server 2025."
+    if profile.functional_level >= THIN_FROM:
+        return ""
+    return "Thin volumes require Windows Server 2025."
 
 
 def room_bytes(cluster: Cluster, volume: Volume) -> int:
@@ -42,8 +44,8 @@ def is_limited_by_pool(cluster: Cluster, volume: Volume) -> bool:
 
 def allocated_share(pool: StoragePool) -> float:
     """Return how much of the pool's drives the volumes take."""
-    found = capacity(pool)
-    return found.footprint_bytes / max(1, found.raw_bytes)
+    space = capacity(pool)
+    return space.footprint_bytes / max(1, space.raw_bytes)
 
 
 def is_above_alert(pool: StoragePool) -> bool:
@@ -59,11 +61,13 @@ def is_full(pool: StoragePool) -> bool:
 def promised_bytes(cluster: Cluster) -> int:
     """Return how much more of the pool the thin volumes take until they are full."""
     volumes = cluster.pool.thin_volumes
-    return sum(max(0, one.full_bytes(cluster.luns[one.lun].size_bytes) - one.footprint_bytes) for one in volumes)
+    return sum(
+        max(0, volume.full_bytes(cluster.luns[volume.lun].size_bytes) - volume.footprint_bytes) for volume in volumes
+    )
 
 
 def thin_leeway_bytes(pool: StoragePool, volume: PoolVolume) -> float:
     """Return how much a thin volume can change, while all others do too, before the pool is full or at its alert."""
-    found = capacity(pool)
-    raw_bytes = min(unallocated_bytes(pool), abs(ALERT_SHARE * found.raw_bytes - found.footprint_bytes))
+    space = capacity(pool)
+    raw_bytes = min(unallocated_bytes(pool), abs(ALERT_SHARE * space.raw_bytes - space.footprint_bytes))
     return raw_bytes / len(pool.thin_volumes) / volume.thin_factor - 2 * SLAB_BYTES

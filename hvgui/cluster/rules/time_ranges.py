@@ -35,13 +35,16 @@ _FASTER_THAN_ASSUMED = 2.0
 """Nobody has published times of flash, so it may be this much faster than the assumed bandwidth. An estimate."""
 _POOL_SLOWER = 6.0
 """A copy reads and writes, and a pool may be three times as slow as its drives suggest. An estimate."""
-_FEW_COPIES, _MARGIN_OF_FEW, _MARGIN_OF_MANY = 3, 1.3, 1.15
+_FEW_COPIES = 3
+_MARGIN_OF_FEW = 1.3
+_MARGIN_OF_MANY = 1.15
 """By how much the next job may lie outside the earlier copies. An estimate."""
 MIGRATION_FACTOR = 1.5
 """The model is within this factor of all published live migrations."""
 _UNMEASURED_MIGRATION_FACTOR = 2.0
 """The same above the speeds that were published. An estimate."""
-_MEASURED_OVER_TCP, _MEASURED_OVER_SMB = 10 * GIGABIT, 20 * GIGABIT
+_MEASURED_OVER_TCP = 10 * GIGABIT
+_MEASURED_OVER_SMB = 20 * GIGABIT
 """The fastest published migrations: P2 and L11."""
 _UNREAD_LINK_FASTER = 10.0
 """A link that is assumed to have 1 Gbit/s often has 10."""
@@ -177,7 +180,9 @@ def unmeasured_speed_text(cluster: Cluster, tasks: Iterable[Task]) -> str:
 
 
 def _fastest_published(transport: Transport) -> float:
-    return _MEASURED_OVER_SMB if transport is Transport.SMB else _MEASURED_OVER_TCP
+    if transport is Transport.SMB:
+        return _MEASURED_OVER_SMB
+    return _MEASURED_OVER_TCP
 
 
 def _is_beyond_published(cluster: Cluster, task: Task) -> bool:

@@ -34,17 +34,28 @@ from hvgui.cluster.rules.trend_shapes import (
 
 MIN_DAYS = 7
 """A shorter time says too little."""
-_LONGEST_DAYS, _RECENT_DAYS, _WEEKLY_FROM_DAYS = 400, 91, 56
+_LONGEST_DAYS = 400
+_RECENT_DAYS = 91
+_WEEKLY_FROM_DAYS = 56
 _MIN_POINTS_FOR_JUMPS = 4
 _EDGE_DEVIATIONS = 2.0
 _DOMINANT = 4.0
 """Among recurring jumps, one that is so many times as large as is usual doesn't belong to the trend."""
-_RANGE_ERRORS, _LEAST_RANGE, _RANGE_OF_FEW, _RANGE_OF_RISE = 2.0, 0.1, 0.5, 0.2
-_RANGE_OF_STEPS, _STEPS_AT_ONCE, _LEAST_STEP_SHARE = 1.5, 1.75, 1.5
+_RANGE_ERRORS = 2.0
+_LEAST_RANGE = 0.1
+_RANGE_OF_FEW = 0.5
+_RANGE_OF_RISE = 0.2
+_RANGE_OF_STEPS = 1.5
+_STEPS_AT_ONCE = 1.75
+_LEAST_STEP_SHARE = 1.5
 _UNSEEN_STEPS, _UNEVEN_WAITS = 2.0, 0.4
 """Steps come at random unless the waits between them deviate by less than this share of their mean."""
-_ERRORS_OF_LUMPS, _TAKEN_BACK, _LARGEST_LUMP = 3.5, 0.1, 8.0
-_SHORTEST_RISE_DAYS, _SPARSE_DAYS, _STEADY_SHARE = 5, 14, 0.25
+_ERRORS_OF_LUMPS = 3.5
+_TAKEN_BACK = 0.1
+_LARGEST_LUMP = 8.0
+_SHORTEST_RISE_DAYS = 5
+_SPARSE_DAYS = 14
+_STEADY_SHARE = 0.25
 _ROUNDING_SHARE = 1e-6
 """Series are stored as 32-bit floats."""
 
@@ -58,7 +69,8 @@ def trend_of(points: Sequence[tuple[float, float]], source: str = "history") -> 
         return None
     days, used = np.array(points, dtype=np.float64).T
     days = days - days[-1]
-    teeth, rising = sawtooth(days, used), open_rise(days, used)
+    teeth = sawtooth(days, used)
+    rising = open_rise(days, used)
     if teeth is not None and teeth.is_overdue and rising is None:
         first = int(teeth.peaks[-1]) + 1
         per_day = slope_of(days[first:], used[first:]) if first < len(days) - 1 else 0.0
@@ -81,11 +93,13 @@ def _line(all_days: Values, all_used: Values) -> UseTrend:
         days, used = all_days, all_used
     jumps, steps = _jumps(days, used)
     steady = used - np.concatenate(([0.0], np.cumsum(sum(jumps, np.zeros(len(days) - 1)))))
-    per_day, error = slope_of(days, steady), _error(days, steady)
+    per_day = slope_of(days, steady)
+    error = _error(days, steady)
     slopes = [per_day]
     recent = days > -_RECENT_DAYS
     if span_days >= 2 * _RECENT_DAYS and min(recent.sum(), (~recent).sum()) >= _MIN_POINTS_FOR_JUMPS:
-        lately, lately_error = slope_of(days[recent], steady[recent]), _error(days[recent], steady[recent])
+        lately = slope_of(days[recent], steady[recent])
+        lately_error = _error(days[recent], steady[recent])
         if abs(lately - per_day) > lately_error + _LEAST_RANGE * abs(per_day):
             per_day, error = lately, lately_error
         slopes.append(lately)
@@ -108,7 +122,8 @@ def _line(all_days: Values, all_used: Values) -> UseTrend:
     least = _LEAST_RANGE if len(days) >= _MIN_POINTS_FOR_JUMPS else _RANGE_OF_FEW
     spread = max(_RANGE_ERRORS * error, least * abs(per_day))
     tiny = _ROUNDING_SHARE * float(np.abs(used).max()) / span_days
-    slowest, fastest = min(per_day - spread, *slopes), max(per_day + spread, *slopes)
+    slowest = min(per_day - spread, *slopes)
+    fastest = max(per_day + spread, *slopes)
     per_day, slowest, fastest = (0.0 if abs(value) <= tiny else float(value) for value in (per_day, slowest, fastest))
     margin = max(noise, _RANGE_ERRORS * scatter)
     leap = float(np.median(step_sizes)) * min(len(step_sizes), _STEPS_AT_ONCE) if step_sizes else 0.0
@@ -127,7 +142,8 @@ def _line(all_days: Values, all_used: Values) -> UseTrend:
 
 def _missed_by_chance(steps: Mapping[float, float]) -> float:
     """Return how much more than these steps, each a day and a size, the same time may usually bring."""
-    sizes, waits = np.array(list(steps.values())), np.diff(list(steps))
+    sizes = np.array(list(steps.values()))
+    waits = np.diff(list(steps))
     is_regular = len(waits) >= RECURRING and waits.std() < _UNEVEN_WAITS * waits.mean()
     # A count of rare events errs further upward than its square root says.
     unseen = 0.0 if is_regular else _UNSEEN_STEPS * float(sizes.mean())
@@ -142,7 +158,8 @@ def _changes_stay(days: Values, used: Values) -> bool:
 
 def _unseen_step(days: Values, used: Values) -> float:
     """Return the largest gain between readings that are weeks apart, if they are too uneven for steady growth."""
-    waits, gains = np.diff(days), np.diff(used)
+    waits = np.diff(days)
+    gains = np.diff(used)
     if np.median(waits) < _SPARSE_DAYS or (gains / waits).min() >= _STEADY_SHARE * gains.sum() / waits.sum():
         return 0.0
     return max(0.0, float(gains.max()))
@@ -157,7 +174,8 @@ def _below_peaks(days: Values, used: Values) -> float:
 
 def _line_of_peaks(days: Values, used: Values, teeth: Sawtooth) -> UseTrend:
     """Return the trend of a sawtooth, whose peaks reach the limit first."""
-    peak_days, peaks = days[teeth.peaks], used[teeth.peaks]
+    peak_days = days[teeth.peaks]
+    peaks = used[teeth.peaks]
     # Peaks are higher after a long wait, so the values after the cleanups tell the pace better.
     per_day = (slope_of(peak_days, peaks) + slope_of(days, used)) / 2
     per_day = 0.0 if abs(per_day * days[0]) <= _ROUNDING_SHARE * abs(used[-1]) else min(per_day, teeth.per_day)
@@ -172,7 +190,8 @@ def _line_of_peaks(days: Values, used: Values, teeth: Sawtooth) -> UseTrend:
 
 def _with_rise(trend: UseTrend, days: Values, used: Values, rising: OpenRise) -> UseTrend:
     """Return a trend whose range goes from a rise that ends today to one that goes on."""
-    rise, before = rising.rise, slice(rising.first + 1)
+    rise = rising.rise
+    before = slice(rising.first + 1)
     fastest = rise.per_day + max(_RANGE_ERRORS * rising.error_per_day, _RANGE_OF_RISE * rise.per_day)
     if len(days) - 1 - rising.first < RECURRING:
         # It may have begun at any time between two readings.
@@ -204,14 +223,16 @@ def _means(days: Values, used: Values, width_days: int) -> tuple[Values, Values,
         whole = days > -width_days * ((1 - days[0]) // width_days)
         days, used = days[whole], used[whole]
     _, period, counts = np.unique(np.ceil(days / width_days), return_inverse=True, return_counts=True)
-    mean_days, mean_used = np.bincount(period, days) / counts, np.bincount(period, used) / counts
+    mean_days = np.bincount(period, days) / counts
+    mean_used = np.bincount(period, used) / counts
     scatter = deviation_of(used - _between(days, mean_days, mean_used))
     return mean_days, mean_used, scatter
 
 
 def _error(days: Values, used: Values) -> float:
     """Return the standard error of the slope if changes stay, as new VMs and files do. Mere noise errs less."""
-    steps, span_days = np.diff(days), days[-1] - days[0]
+    steps = np.diff(days)
+    span_days = days[-1] - days[0]
     off = np.diff(used) - (used[-1] - used[0]) / span_days * steps
     return float(np.sqrt((off * off).sum() * len(steps) / max(1, len(steps) - 1)) / span_days)
 
@@ -220,7 +241,8 @@ def _jumps(days: Values, used: Values) -> tuple[list[Values], dict[float, float]
     """Return what each jump that is no part of the trend adds between two values, and all jumps up by their days."""
     if len(days) < _MIN_POINTS_FOR_JUMPS:
         return [], {}
-    steps, changes = np.diff(days), np.diff(used)
+    steps = np.diff(days)
+    changes = np.diff(used)
     usual = np.median(changes / steps) * steps
     off = changes - usual
     deviation = deviation_of(off)
@@ -234,7 +256,8 @@ def _jumps(days: Values, used: Values) -> tuple[list[Values], dict[float, float]
             jump = np.zeros(len(off))
             jump[rows] = off[rows]
             jumps.append(jump)
-    ups, downs = [jump for jump in jumps if jump.sum() > 0], [jump for jump in jumps if jump.sum() < 0]
+    ups = [jump for jump in jumps if jump.sum() > 0]
+    downs = [jump for jump in jumps if jump.sum() < 0]
     sizes = {float(days[jump.argmax()]): float(jump.sum()) for jump in ups}
     if len(ups) >= RECURRING:
         return [jump for jump in jumps if abs(jump.sum()) > _DOMINANT * np.median(list(sizes.values()))], sizes

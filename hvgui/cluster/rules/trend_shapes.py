@@ -16,21 +16,33 @@ from hvgui.cluster.values.portable_math import expm1, expm1_each
 
 Values = NDArray[np.float64]
 
-JUMP_DEVIATIONS, LEAST_JUMP_SHARE, LONGEST_JUMP_DAYS = 4.5, 0.005, 42
+JUMP_DEVIATIONS = 4.5
+LEAST_JUMP_SHARE = 0.005
+LONGEST_JUMP_DAYS = 42
 RECURRING = 3
 """So many jumps in one direction are how the use goes."""
 _DEVIATION_PER_MEDIAN = 1.4826
 """Turns the median distance from the median into a standard deviation, if values are normally distributed."""
 _RISE_LENGTHS = (1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 14, 17, 21, 25, 30, 35, 42, 50, 60, 75, 90)
 """In values, which are days in a performance history."""
-_RISE_DEVIATIONS, _LEAST_RISE_SHARE, _RISE_PACES = 4.0, 0.01, 2.0
+_RISE_DEVIATIONS = 4.0
+_LEAST_RISE_SHARE = 0.01
+_RISE_PACES = 2.0
 _FEW_VALUES = 5
 """So few values before a rise say so little about what is usual that it must stand out twice as much."""
-_LARGEST_STEP_SHARE, _ENDED_SHARE, _TAILS = 0.6, 0.3, (3, 7, 14)
+_LARGEST_STEP_SHARE = 0.6
+_ENDED_SHARE = 0.3
+_TAILS = (3, 7, 14)
 _OVERDUE = 1.6
 """A cleanup no longer comes after this many times the longest wait for one."""
-_CURVE_ERRORS, _CURVE_SAFETY, _STEEPEST_CURVE, _MIN_POINTS_FOR_CURVE = 2.5, 1.06, 3.0, 6
-_LIKELY_ERRORS, _BENDS, _BEND_ADVANTAGE, _GROWING_SHARE = 4.0, 8, 1.15, 0.5
+_CURVE_ERRORS = 2.5
+_CURVE_SAFETY = 1.06
+_STEEPEST_CURVE = 3.0
+_MIN_POINTS_FOR_CURVE = 6
+_LIKELY_ERRORS = 4.0
+_BENDS = 8
+_BEND_ADVANTAGE = 1.15
+_GROWING_SHARE = 0.5
 
 
 def deviation_of(distances: Values) -> float:
@@ -69,7 +81,9 @@ def open_rise(days: Values, used: Values) -> OpenRise | None:
 
 def _scored_rise(days: Values, used: Values, first: int) -> tuple[float, OpenRise] | None:
     """Return the rise from a value on, if it is one. The score is highest for the value at which it really began."""
-    length, rise_days, gain = len(days) - 1 - first, float(-days[first]), float(used[-1] - used[first])
+    length = len(days) - 1 - first
+    rise_days = float(-days[first])
+    gain = float(used[-1] - used[first])
     if gain < _LEAST_RISE_SHARE * abs(used[-1]) or (length == 1 and rise_days < 7):
         return None
     earlier = days[: first + 1], used[: first + 1]
@@ -92,7 +106,8 @@ def _scored_rise(days: Values, used: Values, first: int) -> tuple[float, OpenRis
     if is_one_jump or is_in_steps or is_usual_climb:
         return None
     for tail in (tail for tail in (max(1, length // 2), *_TAILS) if tail < length):
-        expected, gained = extra * shares_of_time[-tail:].sum(), extras[-tail:].sum()
+        expected = extra * shares_of_time[-tail:].sum()
+        gained = extras[-tail:].sum()
         if gained < _ENDED_SHARE * expected and expected - gained > 3 * noise:
             return None
     is_pace = length >= RECURRING or rise_days > LONGEST_JUMP_DAYS
@@ -100,13 +115,16 @@ def _scored_rise(days: Values, used: Values, first: int) -> tuple[float, OpenRis
     # The stretch may begin too early, and a rise may speed up.
     half = first + length // 2
     error_per_day = max(noise / rise_days, (slope_of(days[half:], used[half:]) - rise.per_day) / 2)
-    return (extra / math.sqrt(length), OpenRise(rise, first, error_per_day)) if rise.per_day > 0 else None
+    if rise.per_day > 0:
+        return (extra / math.sqrt(length), OpenRise(rise, first, error_per_day))
+    return None
 
 
 def _usual_gain(days: Values, used: Values, lag: int, length: int) -> tuple[float, float]:
     """Return the usual pace over `lag` values, and how far the gain over `length` values then deviates from it."""
     lag = min(lag, len(days) // 2)
-    lag_days, gains = days[lag:] - days[:-lag], used[lag:] - used[:-lag]
+    lag_days = days[lag:] - days[:-lag]
+    gains = used[lag:] - used[:-lag]
     per_day = float(np.median(gains / lag_days))
     off = gains - per_day * lag_days
     # Growth in lumps has many days without any change, so its deviation says too little.
@@ -130,7 +148,8 @@ class Sawtooth(NamedTuple):
 
 def sawtooth(days: Values, used: Values) -> Sawtooth | None:
     """Return the cleanups, if there are several and the use climbs back steadily after each."""
-    steps, changes = np.diff(days), np.diff(used)
+    steps = np.diff(days)
+    changes = np.diff(used)
     usual_per_day = float(np.median(changes / steps))
     deviation = deviation_of(changes - usual_per_day * steps)
     is_drop = changes < -max(JUMP_DEVIATIONS * deviation, LEAST_JUMP_SHARE * abs(used[-1]))
@@ -142,7 +161,9 @@ def sawtooth(days: Values, used: Values) -> Sawtooth | None:
     if (usual_per_day - slope_of(days, used)) * waits.mean() < 0.5 * -changes[is_drop].sum() / len(peaks):
         return None
     per_day = float(changes[~is_drop].sum() / steps[~is_drop].sum())
-    return Sawtooth(peaks, per_day, bool(-days[peaks[-1]] > _OVERDUE * waits.max())) if per_day > 0 else None
+    if per_day > 0:
+        return Sawtooth(peaks, per_day, bool(-days[peaks[-1]] > _OVERDUE * waits.max()))
+    return None
 
 
 # A curve
@@ -150,7 +171,8 @@ def sawtooth(days: Values, used: Values) -> Sawtooth | None:
 
 def steepest_curve(days: Values, used: Values) -> UseCurve | None:
     """Return growth that speeds up, if the values show that, or can't rule out growth by a percentage."""
-    per_day, span_days = slope_of(days, used), float(days[-1] - days[0])
+    per_day = slope_of(days, used)
+    span_days = float(days[-1] - days[0])
     if per_day <= 0 or used.mean() <= 0:
         return None
     share_per_day = per_day / float(used.mean())
@@ -173,7 +195,8 @@ def steepest_curve(days: Values, used: Values) -> UseCurve | None:
 
 def likely_curve(days: Values, used: Values) -> UseCurve | None:
     """Return growth that clearly speeds up all the time. A pace that has changed once is a bend, and no curve."""
-    per_day, span_days = slope_of(days, used), float(days[-1] - days[0])
+    per_day = slope_of(days, used)
+    span_days = float(days[-1] - days[0])
     if len(days) < _MIN_POINTS_FOR_CURVE or per_day <= 0:
         return None
     speedup, error = _speedup(days, used)
@@ -189,14 +212,16 @@ def likely_curve(days: Values, used: Values) -> UseCurve | None:
 
 def _misfit(days: Values, used: Values, shape: Values) -> float:
     """Return the sum of squares that a line and a shape together leave unexplained."""
-    bend, off = off_line(days, shape), off_line(days, used)
+    bend = off_line(days, shape)
+    off = off_line(days, used)
     squares = float((bend * bend).sum())
     return float((off * off).sum()) - (float((bend * off).sum()) ** 2 / squares if squares else 0.0)
 
 
 def _speedup(days: Values, used: Values) -> tuple[float, float]:
     """Return by how much the pace grows each day, from a parabola by least squares, and the error of that."""
-    bend, off = off_line(days, days * days / 2), off_line(days, used)
+    bend = off_line(days, days * days / 2)
+    off = off_line(days, used)
     speedup = float((bend * off).sum() / (bend * bend).sum())
     rest = off - speedup * bend
     squares = float((rest * rest).sum())

@@ -42,7 +42,7 @@ def release_of(cluster: Cluster, node: NodeId) -> Profile:
     """Return the platform of a node. It differs from that of the cluster only during an upgrade."""
     system = cluster.nodes[node].installation.system
     if capabilities(cluster.profile).functional_level and system:
-        named = next((one for one in _NEWEST_FIRST if f"Server {one.name}" in system), None)
+        named = next((release for release in _NEWEST_FIRST if f"Server {release.name}" in system), None)
         return named or cluster.profile
     return cluster.profile
 
@@ -66,7 +66,8 @@ def releases_title(cluster: Cluster) -> str:
 
 def platform_title(cluster: Cluster) -> str:
     """Return the same with the functional level, if that differs: `2019 and 2022 (functional level of 2019)`."""
-    own, level = releases_title(cluster), cluster.profile.title
+    own = releases_title(cluster)
+    level = cluster.profile.title
     return own if own == level else f"{own} (functional level of {level})"
 
 
@@ -83,7 +84,7 @@ def has_next(cluster: Cluster, node: NodeId) -> bool:
 
 def next_release(profile: Profile) -> Profile | None:
     """Return the release to which a cluster can be upgraded node by node; None: there is none."""
-    later = [one for one in PROFILES.values() if one.functional_level == profile.functional_level + 1]
+    later = [release for release in PROFILES.values() if release.functional_level == profile.functional_level + 1]
     return later[0] if later and profile.functional_level else None
 
 
@@ -118,14 +119,16 @@ def compatible_features(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> t
     """Return the processor features that a VM with processor compatibility sees when it starts on a node."""
     processor = cluster.nodes[node].processor
     if sees_common_processors(cluster, vm):
-        return common_features(processor, [one.processor for one in cluster.nodes.values() if one.is_member])
+        return common_features(processor, [node.processor for node in cluster.nodes.values() if node.is_member])
     return seen_with_compatibility(processor.features)
 
 
 def binding_features(cluster: Cluster, vm: VirtualMachine) -> tuple[str, ...]:
     """Return the processor features that a node must have so that a running VM can move to it. With processor
     compatibility there are none, or from 2025 on those that all nodes had in common when the VM started."""
-    return () if vm.processor_compatibility and not sees_common_processors(cluster, vm) else vm.seen_features
+    if vm.processor_compatibility and not sees_common_processors(cluster, vm):
+        return ()
+    return vm.seen_features
 
 
 def needs_slat(profile: Profile) -> bool:
@@ -181,22 +184,26 @@ def _on(vm: VirtualMachine, profile: Profile) -> VirtualMachine:
     if vm.move_type is not MoveType.LIVE and not known.features.drain:
         vm = replace(vm, move_type=MoveType.LIVE)
     able = (
-        one
-        for one in vm.devices
-        if known.functional_level >= first_level_of(one.kind, is_clustered=vm.highly_available)
+        device
+        for device in vm.devices
+        if known.functional_level >= first_level_of(device.kind, is_clustered=vm.highly_available)
     )
     checkpoints = vm.checkpoints if known.features.production_checkpoints else None
-    return replace(vm, devices=tuple(able), checkpoints=checkpoints) if vm.devices or vm.checkpoints else vm
+    if vm.devices or vm.checkpoints:
+        return replace(vm, devices=tuple(able), checkpoints=checkpoints)
+    return vm
 
 
 def _without_cloud(quorum: QuorumSettings) -> QuorumSettings:
     is_in_cloud = quorum.model is QuorumModel.NODE_AND_CLOUD
-    return replace(quorum, model=QuorumModel.NODE_AND_SHARE, cloud_account="") if is_in_cloud else quorum
+    if is_in_cloud:
+        return replace(quorum, model=QuorumModel.NODE_AND_SHARE, cloud_account="")
+    return quorum
 
 
 def _without_shares(record: ClusterRecord) -> ClusterRecord:
-    volumes = {one.id: replace(one, share="") for one in record.volumes}
-    moved = {one.id: (one.path, volumes[one.id].path) for one in record.volumes if one.share}
+    volumes = {volume.id: replace(volume, share="") for volume in record.volumes}
+    moved = {volume.id: (volume.path, volumes[volume.id].path) for volume in record.volumes if volume.share}
     if not moved:
         return record
     vms: list[VirtualMachine] = []

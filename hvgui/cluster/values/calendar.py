@@ -62,7 +62,9 @@ def span_text(days: float) -> str:
     """Return `9 days`, `14 months` or `3 years`."""
     if days < 2 * MONTH_DAYS:
         return "1 day" if days < 1.5 else f"{days:.0f} days"
-    return f"{days // MONTH_DAYS:.0f} months" if days < 2 * YEAR_DAYS else f"{days // YEAR_DAYS:,.0f} years"
+    if days < 2 * YEAR_DAYS:
+        return f"{days // MONTH_DAYS:.0f} months"
+    return f"{days // YEAR_DAYS:,.0f} years"
 
 
 class Calendar(msgspec.Struct, frozen=True, gc=False):
@@ -96,7 +98,9 @@ class Calendar(msgspec.Struct, frozen=True, gc=False):
     def reading(self) -> str:
         """Return when the cluster was read: `20 Oct 2026, 10:35`. Empty: there are no dates."""
         read = self.moment(self.read_ns)
-        return "" if read is None else f"{format_date(read.date())}, {format_time_of_day(self.read_ns)}"
+        if read is None:
+            return ""
+        return f"{format_date(read.date())}, {format_time_of_day(self.read_ns)}"
 
     def weekday(self, time_ns: int) -> str:
         """Return `Saturday`."""
@@ -105,8 +109,11 @@ class Calendar(msgspec.Struct, frozen=True, gc=False):
 
     def day(self, time_ns: int) -> str:
         """Return `Sat 28 Nov`, or `Sat` if there are no dates."""
-        weekday, moment = self.weekday(time_ns)[:3], self.moment(time_ns)
-        return weekday if moment is None else f"{weekday} {moment.day} {_MONTHS[moment.month - 1][:3]}"
+        weekday = self.weekday(time_ns)[:3]
+        moment = self.moment(time_ns)
+        if moment is None:
+            return weekday
+        return f"{weekday} {moment.day} {_MONTHS[moment.month - 1][:3]}"
 
     def weekday_and_time(self, time_ns: int) -> str:
         """Return `Tue 14:00`. That's for what happens every week, and for moments whose date is clear."""
@@ -118,7 +125,9 @@ class Calendar(msgspec.Struct, frozen=True, gc=False):
 
     def night_time(self, time_ns: int, start_ns: int) -> str:
         """Format a moment of a night, with its weekday if it's 12 hours or more after the start."""
-        return format_time_of_day(time_ns) if time_ns - start_ns < DAY_NS // 2 else self.weekday_and_time(time_ns)
+        if time_ns - start_ns < DAY_NS // 2:
+            return format_time_of_day(time_ns)
+        return self.weekday_and_time(time_ns)
 
     def present_ns(self, now_ns: int) -> int:
         """Return the moment from which plans look ahead. The hours before the cluster was read are really over."""
@@ -129,17 +138,17 @@ class Calendar(msgspec.Struct, frozen=True, gc=False):
 
         A date, as in `28 Nov 22:00` or `2026-11-28 22:00`, can also be earlier. Raises ValueError with a sentence.
         """
-        found = _MOMENT.fullmatch(text.strip().lower())
-        named = (found and found["weekday"]) or ""
+        match = _MOMENT.fullmatch(text.strip().lower())
+        named = (match and match["weekday"]) or ""
         days = [day for day in range(len(WEEKDAYS)) if self.weekday(day * DAY_NS).lower().startswith(named)]
-        if found is None or not days or int(found["hour"]) > 23 or int(found["minute"] or 0) > 59:
+        if match is None or not days or int(match["hour"]) > 23 or int(match["minute"] or 0) > 59:
             raise self._not_a_moment(text, earliest_ns)
-        wanted_ns = (60 * int(found["hour"]) + int(found["minute"] or 0)) * MINUTE_NS
-        if not (found["iso"] or found["day"]):
+        wanted_ns = (60 * int(match["hour"]) + int(match["minute"] or 0)) * MINUTE_NS
+        if not (match["iso"] or match["day"]):
             return earliest_ns + min((day * DAY_NS + wanted_ns - earliest_ns) % WEEK_NS for day in days)
         if self.first_day is None:
             raise ValueError(f"Can't find '{text}' because this lab has no dates. Use a format such as Sat 22:00.")
-        dates = [(day - self.first_day).days * DAY_NS for day in _dates(found, self.first_day, earliest_ns)]
+        dates = [(day - self.first_day).days * DAY_NS for day in _dates(match, self.first_day, earliest_ns)]
         if not dates:
             raise self._not_a_moment(text, earliest_ns)
         midnight_ns = min(dates, key=lambda day_ns: abs(day_ns - earliest_ns))
@@ -153,16 +162,16 @@ class Calendar(msgspec.Struct, frozen=True, gc=False):
         return ValueError(f"'{text}' isn't a day and a time. Use a format such as Sat 22:00{dated} or 22:00.")
 
 
-def _dates(found: re.Match[str], first_day: date, near_ns: int) -> list[date]:
+def _dates(match: re.Match[str], first_day: date, near_ns: int) -> list[date]:
     """Return the dates that a text can mean: without a year, those of the years around a moment."""
-    if found["iso"]:
-        year, month, day = map(int, found["iso"].split("-"))
+    if match["iso"]:
+        year, month, day = map(int, match["iso"].split("-"))
         years, months = [year], [month]
     else:
         near_year = (first_day + timedelta(days=near_ns // DAY_NS)).year
-        years = [int(found["year"])] if found["year"] else [near_year - 1, near_year, near_year + 1]
-        months = [number for number, name in enumerate(_MONTHS, 1) if name.lower().startswith(found["month"])]
-        day = int(found["day"])
+        years = [int(match["year"])] if match["year"] else [near_year - 1, near_year, near_year + 1]
+        months = [number for number, name in enumerate(_MONTHS, 1) if name.lower().startswith(match["month"])]
+        day = int(match["day"])
     dates = []
     for year in years:
         with suppress(ValueError, IndexError):

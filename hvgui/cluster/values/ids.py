@@ -40,11 +40,11 @@ class WordedState(enum.Enum):
 
 def every_kind(of: type[R]) -> dict[str, type[R]]:
     """Return all subclasses that have been imported, by tag. Classes without a tag are only bases."""
-    tags = {one: one.__struct_config__.tag for one in _below(of)}
+    tags = {subclass: subclass.__struct_config__.tag for subclass in _below(of)}
     return {
-        str(tag): one
-        for one, tag in sorted(tags.items(), key=lambda pair: str(pair[1]))
-        if tag not in (None, one.__name__)
+        str(tag): subclass
+        for subclass, tag in sorted(tags.items(), key=lambda pair: str(pair[1]))
+        if tag not in (None, subclass.__name__)
     }
 
 
@@ -54,6 +54,6 @@ def any_of(kinds: dict[str, type[R]]) -> Any:
 
 
 def _below(kind: type[R]) -> Iterator[type[R]]:
-    for one in kind.__subclasses__():
-        yield one
-        yield from _below(one)
+    for subclass in kind.__subclasses__():
+        yield subclass
+        yield from _below(subclass)

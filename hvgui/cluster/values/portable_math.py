@@ -18,7 +18,8 @@ if TYPE_CHECKING:  # The start page needs this module, and is painted before num
 
 _T = TypeVar("_T", float, "_Values")
 
-_LN2_HIGH, _LN2_LOW = 0.693145751953125, 1.4286068203094172e-06
+_LN2_HIGH = 0.693145751953125
+_LN2_LOW = 1.4286068203094172e-06
 """ln 2 in two parts, so that multiples of the first are exact."""
 _LN2 = _LN2_HIGH + _LN2_LOW
 _SATURATED = -50.0
@@ -48,7 +49,8 @@ def expm1(x: float) -> float:
         return -1.0
     doublings = round(x / _LN2)
     rest = x - doublings * _LN2_HIGH - doublings * _LN2_LOW
-    scale, (a, b, c, d, e, f, g, h, i, j, k, m, n) = math.ldexp(1.0, doublings), _EXPM1
+    scale = math.ldexp(1.0, doublings)
+    a, b, c, d, e, f, g, h, i, j, k, m, n = _EXPM1
     # This is `_polynomial`, whose loop would take twice as long.
     total = (((((a * rest + b) * rest + c) * rest + d) * rest + e) * rest + f) * rest + g
     total = (((((total * rest + h) * rest + i) * rest + j) * rest + k) * rest + m) * rest + n
@@ -73,7 +75,8 @@ def log1p(x: float) -> float:
         raise ValueError("math domain error")
     mantissa, doublings = math.frexp(1.0 + x)
     if mantissa * mantissa < 0.5:
-        mantissa, doublings = 2.0 * mantissa, doublings - 1
+        mantissa = 2.0 * mantissa
+        doublings = doublings - 1
     # Near 0, x has digits that 1 + x has lost.
     rest = mantissa - 1.0 if doublings else x
     ratio = rest / (2.0 + rest)

@@ -57,7 +57,9 @@ def parse_drive_bytes(text: str) -> int:
     """Parse the size of a physical drive as it is sold: `3.84 TB` is 3.84e12 bytes, unlike `TiB`. Raises ValueError."""
     number, unit = _split(text, "a size such as '3.84 TB' or '960 GB'")
     match = re.fullmatch(r"([kmgt])b?", unit.lower())
-    return parse_bytes(text) if match is None else _whole(number * _RATE[match[1]], text)
+    if match is None:
+        return parse_bytes(text)
+    return _whole(number * _RATE[match[1]], text)
 
 
 def parse_rate(text: str | float) -> float:
@@ -71,7 +73,8 @@ def parse_rate(text: str | float) -> float:
     match = _RATE_UNIT.fullmatch(unit)
     if match is None:
         raise ValueError(f"'{text}' isn't a rate such as '1 Gbit/s' or '125 MB/s'")
-    prefix, kind = match[1].lower(), match[2] or "B"
+    prefix = match[1].lower()
+    kind = match[2] or "B"
     if kind.lower() == "ib":
         return _not_negative(number * _SIZE[prefix], text)
     bits = kind.lower() == "bit" or (kind == "b" and match[3] == "ps")
@@ -122,9 +125,9 @@ def format_whole_bytes(whole_bytes: float, part_bytes: float) -> str:
     """Format the size that a part is compared with: `1,000 GB` beside `980 GB`, where `0.98 TB` would look the same."""
     unit, unit_bytes = _BYTE_UNITS[bisect_right(_NEXT_UNIT_FROM, abs(part_bytes))]
     in_unit = whole_bytes / unit_bytes
-    return (
-        f"{in_unit:,.0f} {unit}" if part_bytes < whole_bytes and 999.5 <= in_unit < 1024 else format_bytes(whole_bytes)
-    )
+    if part_bytes < whole_bytes and 999.5 <= in_unit < 1024:
+        return f"{in_unit:,.0f} {unit}"
+    return format_bytes(whole_bytes)
 
 
 def format_rate(bytes_per_second: float) -> str:
@@ -170,7 +173,9 @@ def format_seconds(duration_seconds: float) -> str:
 
 
 def _in_two(large: int, unit: str, small: int, small_unit: str) -> str:
-    return f"{large} {unit} {small:02d} {small_unit}" if small else f"{large} {unit}"
+    if small:
+        return f"{large} {unit} {small:02d} {small_unit}"
+    return f"{large} {unit}"
 
 
 def format_clock(moment_nanoseconds: int) -> str:
@@ -239,4 +244,6 @@ def seconds_left(from_hour: float | None, until_hour: float | None, time_ns: int
 
 def one_line(text: str) -> str:
     """Return a text with a question mark for each character that can't be printed, including line breaks."""
-    return text if text.isprintable() else "".join(one if one.isprintable() else "?" for one in text)
+    if text.isprintable():
+        return text
+    return "".join(character if character.isprintable() else "?" for character in text)
