@@ -97,7 +97,7 @@ class JobDialog(GraphDialog, Generic[J]):
         view = self.context.cluster_view
         if self._fixes[brief.code] is None and view is not None and not view.health.is_outdated:
             draft: Draft = self.job.draft
-            return draft.fix_of_health(self.job.cluster, brief.code, view.health.report)
+            return draft.fix_of_health(self.job.cluster, brief, view.health.report)
         return self._fixes[brief.code]
 
     # From the user to the job

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.brief import Detail, Remark
+from hvgui.cluster.results.brief import Brief, Detail, Remark
 from hvgui.gui.style.translate import tr
 from hvgui.requests.conditions.checked import check_conditions, checked_detail, fix_for, fix_of_health
 from hvgui.requests.conditions.condition import Fix
@@ -108,10 +108,11 @@ class Draft:
                     return fix_for(cluster, request, problem)
         return None
 
-    def fix_of_health(self, cluster: Cluster, code: str, report: HealthReport | None) -> Fix | None:
-        """Return Health's remedy for the first problem with this code."""
-        for request, problems in self.checks:
+    def fix_of_health(self, cluster: Cluster, brief: Brief, report: HealthReport | None) -> Fix | None:
+        """Return Health's remedy for the first finding that an answer warns of, and that has one."""
+        codes = {brief.code, *(remark.code for remark in brief.remarks)}
+        for request, problems in self.checks[:_MAX_WRITTEN_AT_ONCE]:
             for problem in problems:
-                if problem.code == code:
-                    return fix_of_health(cluster, request, problem, report)
+                if problem.code in codes and (fix := fix_of_health(cluster, request, problem, report)):
+                    return fix
         return None

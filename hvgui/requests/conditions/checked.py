@@ -151,7 +151,9 @@ def fix_of_health(cluster: Cluster, request: Request, problem: Problem, report: 
     finding = report.finding(behind.key)
     if finding is None or not finding.fix.requests:
         return None
-    return Fix(finding.fix.label, finding.fix.requests, question=finding.fix.question)
+    # The button stands beside the answer's sentence, which may be about something else.
+    label = f"{finding.fix.label} ({finding.objects[0].name})"
+    return Fix(label, finding.fix.requests, question=finding.fix.question)
 
 
 def fix_for(cluster: Cluster, request: Request, problem: Problem) -> Fix | None:

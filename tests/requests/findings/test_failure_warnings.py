@@ -80,4 +80,4 @@ def test_warning_has_the_button_of_its_finding() -> None:
     (finding,) = (finding for finding in report.findings if finding.kind == "drive-failing")
     fix = fix_of_health(cluster, request, warning, report)
     assert fix is not None
-    assert (fix.label, fix.first) == ("Replace", finding.fix.requests)
+    assert (fix.label, fix.first) == (f"Replace ({finding.objects[0].name})", finding.fix.requests)

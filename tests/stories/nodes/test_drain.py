@@ -6,6 +6,7 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 
+from endangered_requests import AILMENTS
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -15,6 +16,7 @@ from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.features.nodes.drain.job import Goal
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from small_cluster import small_record, small_vm
@@ -177,3 +179,19 @@ def test_another_node_is_chosen_in_the_picture(qtbot, furnished):
     qtbot.keyClick(cards, Qt.Key.Key_Space)
     qtbot.waitUntil(lambda: "No VM has to move" in dialog.answer.text)
     assert (dialog.windowTitle(), dialog.list.rows()) == ("Drain NODE2", [])
+
+
+@pytest.mark.thorough
+def test_warning_of_a_finding_offers_the_fix_of_health(qtbot, furnished):
+    app = furnished(AILMENTS["drive-failing"].clusters()[1].record())
+    dialog = opened(qtbot, app)
+    health = dialog.context.cluster_view.health
+    qtbot.waitUntil(lambda: health.report is not None and not health.is_outdated)
+    dialog.redraw()
+    fix = dialog.remedy_for(dialog.answer.brief)
+    assert fix is not None, dialog.answer.brief
+    assert fix.label.startswith("Replace (Drive ")
+    dialog.apply_fix(fix)
+    if fix.question:
+        visible_widget(app, QuestionDialog).buttons.main.click()
+    qtbot.waitUntil(lambda: not cluster_of(app).pool.weak_drives)

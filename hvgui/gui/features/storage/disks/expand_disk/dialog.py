@@ -69,5 +69,5 @@ class ExpandDiskDialog(JobDialog[ExpandDiskJob]):
     def remedy_for(self, brief: Brief) -> Fix | None:
         shutdown = ShutDownVm(self.job.vm.id)
         if brief.code != "must-be-off" or shutdown.refusals(self.job.cluster):
-            return None
+            return super().remedy_for(brief)
         return Fix(tr("Shut down {vm}", vm=self.job.vm.name), first=(shutdown,))
