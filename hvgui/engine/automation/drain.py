@@ -118,7 +118,8 @@ def _redirect_waiting_starts(world: World, node: NodeId) -> None:
 
 def _start_migrations(world: World, node: NodeId) -> bool:
     """Start the migrations that are possible now, by priority. Returns whether VMs wait for other tasks to end."""
-    drain, some_wait = world.drains[node], False
+    drain = world.drains[node]
+    some_wait = False
     in_turn = still_there(world.cluster, node)
     while in_turn:
         vm = in_turn.pop(0)
@@ -134,7 +135,7 @@ def _start_migrations(world: World, node: NodeId) -> bool:
         else:
             _begin_migration(world, vm, choice)
         if some_wait and _migrates_live(world.cluster, drain):
-            in_turn = _that_can_overtake(world, in_turn)
+            in_turn = _vms_that_can_overtake(world, in_turn)
     return some_wait
 
 
@@ -145,7 +146,7 @@ def _may_migrate(cluster: Cluster, vm: VirtualMachine, drain: Drain) -> bool:
     return not has_task and vm.state is VmState.RUNNING and drain.tries_of(vm.id) < MAX_TRIES
 
 
-def _that_can_overtake(world: World, vms: list[VirtualMachine]) -> list[VirtualMachine]:
+def _vms_that_can_overtake(world: World, vms: list[VirtualMachine]) -> list[VirtualMachine]:
     """Return the VMs that may leave before one that waits: those that fit into a node with a free slot.
 
     The others wait unchecked, because checking every VM on 64 nodes takes a second, and would follow each migration.

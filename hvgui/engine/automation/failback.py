@@ -99,8 +99,9 @@ def seconds_to_window(policy: FailoverPolicy, now_ns: int) -> float:
     time_of_day = now_ns / NANOSECONDS % _DAY_SECONDS
     opens = policy.from_hour * _HOUR_SECONDS
     closes = policy.to_hour * _HOUR_SECONDS
-    spans_midnight = closes < opens
-    is_open = (time_of_day >= opens or time_of_day < closes) if spans_midnight else opens <= time_of_day < closes
+    is_open = opens <= time_of_day < closes
+    if closes < opens:  # It spans midnight.
+        is_open = time_of_day >= opens or time_of_day < closes
     return 0.0 if is_open else (opens - time_of_day) % _DAY_SECONDS
 
 
