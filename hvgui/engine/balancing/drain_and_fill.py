@@ -22,7 +22,7 @@ MAX_EXAMINED_NODES = 8
 """Maximum nodes to try before concluding that none can be emptied."""
 FILLED_TO: Column = np.where(np.arange(MEASURES) == BalancedColumns.PROCESSOR_LOAD, MAX_PROCESSOR_SHARE, np.inf)
 """The fill limit for each measure."""
-_FULLNESS = [measure for measure in BalancedColumns if measure is not BalancedColumns.VCPUS]
+_FULLNESS_MEASURES = [measure for measure in BalancedColumns if measure is not BalancedColumns.VCPUS]
 MIN_NODES = 2
 """Minimum nodes that stay in service. A single node would have no node to fail over to."""
 DAMAGED_CHAIN = "the chain of its disk files is damaged, so it mustn't be moved"
@@ -30,7 +30,7 @@ DAMAGED_CHAIN = "the chain of its disk files is damaged, so it mustn't be moved"
 
 _MIN_GAIN = 0.01
 """A move isn't worth a migration if it reduces the load of the fuller node by less than this."""
-_COUNTED = [
+_LOAD_MEASURES = [
     BalancedColumns.MEMORY,
     BalancedColumns.PROCESSOR_LOAD,
     BalancedColumns.MEMORY_LOAD,
@@ -44,13 +44,13 @@ def drain(placement: ChangingOwners) -> list[BalancingMove]:
 
     VMs without a suitable node stay. Changes the placement.
     """
-    of = placement.of
-    vms = [vm for node in np.flatnonzero(~of.serves).tolist() for vm in placement.on[node]]
+    tables = placement.of
+    vms = [vm for node in np.flatnonzero(~tables.serves).tolist() for vm in placement.on[node]]
     steps: list[BalancingMove] = []
-    for vm in sorted(vms, key=lambda vm: (-of.memory_bytes[vm], vm)):
-        targets = _targets(placement, vm)
+    for vm in sorted(vms, key=lambda vm: (-tables.memory_bytes[vm], vm)):
+        targets = _possible_targets(placement, vm)
         if len(targets):
-            scores = [_score_with(placement, vm, target) for target in targets.tolist()]
+            scores = [_score_after_move(placement, vm, target) for target in targets.tolist()]
             step = BalancingMove(vm, int(placement.owner[vm]), int(targets[int(np.argmin(scores))]))
             placement.move(step)
             steps.append(step)
@@ -59,8 +59,8 @@ def drain(placement: ChangingOwners) -> list[BalancingMove]:
 
 def why_it_stays(cluster: Cluster, placement: ChangingOwners, vm: VirtualMachine) -> str:
     """Return why `drain` has left a VM on its node, as a clause."""
-    of = placement.of
-    if vm.id not in of.vm_ids:
+    tables = placement.of
+    if vm.id not in tables.vm_ids:
         unmovable = (
             (not vm.is_running, "it isn't running, and plans use only live migration"),
             (not vm.highly_available, "it isn't clustered"),
@@ -68,23 +68,28 @@ def why_it_stays(cluster: Cluster, placement: ChangingOwners, vm: VirtualMachine
             (vm.task is not None, "another task is in progress for it"),
             (bool(neighbours(cluster, vm)), "it shares a LUN with other virtual machines"),
         )
-        held = "its move type, a device of its node or an affinity rule keeps it from being live migrated alone"
-        return next((why for applies, why in unmovable if applies), held)
-    row = of.vm_ids.index(vm.id)
-    apart = np.array([not placement.meets(row, node) for node in range(of.nodes)])
-    can_reserve = True if of.reserves is None else placement.can_reserve(of.reserves[row], np.arange(of.nodes))
+        other_reason = "its move type, a device of its node or an affinity rule keeps it from being live migrated alone"
+        return next((why for applies, why in unmovable if applies), other_reason)
+    row = tables.vm_ids.index(vm.id)
+    apart = np.array([not placement.meets(row, node) for node in range(tables.nodes)])
+    can_reserve: Mask | bool = True
+    if tables.reserves is not None:
+        can_reserve = placement.can_reserve(tables.reserves[row], np.arange(tables.nodes))
     tests = (
-        (of.serves, "no other node accepts virtual machines"),
+        (tables.serves, "no other node accepts virtual machines"),
         (
-            of.goes[of.vm_class[row]],
+            tables.goes[tables.vm_class[row]],
             "no other node is a possible owner with the processor, storage and switches it needs",
         ),
-        (of.rate[of.network[row], of.owner[row]] > 0.0, "no network connects its node to one that could host it"),
+        (
+            tables.rate[tables.network[row], tables.owner[row]] > 0.0,
+            "no network connects its node to one that could host it",
+        ),
         (apart, "every node that could host it has a virtual machine that it must be kept apart from"),
-        (of.memory_bytes[row] <= placement.free, "no node that could host it has enough memory left"),
+        (tables.memory_bytes[row] <= placement.free, "no node that could host it has enough memory left"),
         (can_reserve, "other virtual machines have reserved the processors of every node that could host it"),
     )
-    able = np.ones(of.nodes, dtype=np.bool_)
+    able = np.ones(tables.nodes, dtype=np.bool_)
     for passed, why in tests:
         able &= passed
         if not able.any():
@@ -92,17 +97,17 @@ def why_it_stays(cluster: Cluster, placement: ChangingOwners, vm: VirtualMachine
     return "no node that could host it can run more virtual processors or virtual machines"
 
 
-def _targets(placement: ChangingOwners, vm: int) -> Rows:
-    every = np.arange(placement.of.nodes)
-    targets: Rows = every[placement.fits(np.full(len(every), vm), every)]
+def _possible_targets(placement: ChangingOwners, vm: int) -> Rows:
+    all_nodes = np.arange(placement.of.nodes)
+    targets: Rows = all_nodes[placement.fits(np.full(len(all_nodes), vm), all_nodes)]
     return targets
 
 
-def _score_with(placement: ChangingOwners, vm: int, target: int) -> float:
-    of = placement.of
-    share = placement.share[:, of.serves].copy()
-    column = int(np.count_nonzero(of.serves[:target]))
-    share[:, column] += of.use[:, vm] * of.scale[:, target]
+def _score_after_move(placement: ChangingOwners, vm: int, target: int) -> float:
+    tables = placement.of
+    share = placement.share[:, tables.serves].copy()
+    column = int(np.count_nonzero(tables.serves[:target]))
+    share[:, column] += tables.use[:, vm] * tables.scale[:, target]
     return spread_score(share)
 
 
@@ -117,40 +122,44 @@ def pack(
     """
     steps: list[BalancingMove] = []
     emptied: list[int] = []
-    for examined, node in enumerate(_by_use(placement)):
+    for examined, node in enumerate(_nodes_by_memory_use(placement)):
         on_progress(examined / placement.of.nodes)
         if int(placement.of.serves.sum()) <= least_nodes:
             break
         if placement.of.serves[node] and placement.of.can_be_emptied[node]:
-            steps += _emptied(placement, node)
+            steps += _try_to_empty(placement, node)
             if not placement.of.serves[node]:
                 emptied.append(node)
     return steps, emptied
 
 
 def emptiest(placement: ChangingOwners, able: Mask, ceilings: Column) -> tuple[int, list[BalancingMove]] | None:
-    """Return the least used node that can be emptied without losing N-1 capacity: its row, and the moves. `ceilings`:
-    how full the other nodes may become. Changes the placement."""
+    """Return the row of the least used node that can be emptied without losing N-1 capacity, and the moves.
+
+    `able`: the nodes that may be emptied. `ceilings`: how full the others may become. Changes the placement.
+    """
     if not (NMinus1Capacity(placement).covered() | ~placement.of.serves).all():
         return None
     suited = able & placement.of.serves & placement.of.can_be_emptied
-    for node in [node for node in _by_use(placement) if suited[node]][:MAX_EXAMINED_NODES]:
-        moves = _emptied(placement, node, ceilings, evenly=True)
+    for node in [node for node in _nodes_by_memory_use(placement) if suited[node]][:MAX_EXAMINED_NODES]:
+        moves = _try_to_empty(placement, node, ceilings, evenly=True)
         if not placement.of.serves[node]:
             return node, moves
     return None
 
 
-def _by_use(placement: ChangingOwners) -> list[int]:
+def _nodes_by_memory_use(placement: ChangingOwners) -> list[int]:
     order = np.argsort(placement.share[BalancedColumns.MEMORY], kind="stable")
     return [int(node) for node in order]
 
 
-def _emptied(
+def _try_to_empty(
     placement: ChangingOwners, node: int, ceilings: Column = FILLED_TO, *, evenly: bool = False
 ) -> list[BalancingMove]:
-    """Return the moves that empty a node. None if the others can't host its VMs; then nothing changes. `evenly`: use
-    the least full nodes instead of the fullest suitable ones."""
+    """Empty a node, and return the moves. If the others can't host its VMs, nothing changes and there are no moves.
+
+    `evenly`: use the least full nodes instead of the fullest suitable ones.
+    """
     population = placement.of
     before = NMinus1Capacity(placement).covered()
     serves = population.serves.copy()
@@ -164,8 +173,10 @@ def _emptied(
             break
         steps.append(BalancingMove(vm, node, target))
         placement.move(steps[-1])
-    if not placement.on[node] and (NMinus1Capacity(placement).covered() | ~before | ~serves).all():
-        return steps
+    if not placement.on[node]:
+        loses_cover = before & serves & ~NMinus1Capacity(placement).covered()
+        if not loses_cover.any():
+            return steps
     for step in reversed(steps):
         placement.move(BalancingMove(step.vm, step.target, step.source))
     placement.stranded -= len(placement.on[node])
@@ -175,13 +186,13 @@ def _emptied(
 
 def _best_target(placement: ChangingOwners, vm: int, ceilings: Column, *, evenly: bool) -> int | None:
     """Return the target node for a VM, among those that would stay within their ceilings."""
-    of = placement.of
-    targets = _targets(placement, vm)
-    filled: Column = placement.share[:, targets] + of.use[:, vm, np.newaxis] * of.scale[:, targets]
+    tables = placement.of
+    targets = _possible_targets(placement, vm)
+    filled: Column = placement.share[:, targets] + tables.use[:, vm, np.newaxis] * tables.scale[:, targets]
     suited = (filled <= ceilings[:, np.newaxis]).all(axis=0)
     if not suited.any():
         return None
-    fullness = filled[_FULLNESS].max(axis=0) if evenly else placement.free[targets]
+    fullness = filled[_FULLNESS_MEASURES].max(axis=0) if evenly else placement.free[targets]
     return int(targets[suited][np.argmin(fullness[suited])])
 
 
@@ -200,7 +211,7 @@ def fill(placement: ChangingOwners, empty: list[int], most_moves: int) -> list[B
         source = int(np.argmax(fullness))
         if fullness[source] <= 0.0:
             break
-        step = _best(placement, guard, source, empty, moved)
+        step = _best_filling_move(placement, guard, source, empty, moved)
         if step is None:
             closed[source] = True
             continue
@@ -212,26 +223,29 @@ def fill(placement: ChangingOwners, empty: list[int], most_moves: int) -> list[B
 
 def _fullness(placement: ChangingOwners) -> Column:
     """Return the load of the busiest resource of each node."""
-    fullest: Column = placement.share[_COUNTED].max(axis=0)
+    fullest: Column = placement.share[_LOAD_MEASURES].max(axis=0)
     return fullest
 
 
-def _best(
+def _best_filling_move(
     placement: ChangingOwners, guard: NMinus1Capacity, source: int, empty: list[int], moved: set[int]
 ) -> BalancingMove | None:
-    of = placement.of
+    """Return the move from a node to an empty one after which the fuller of the two has the least load."""
+    tables = placement.of
     before = float(_fullness(placement)[source])
-    here = [vm for vm in placement.on[source] if vm not in moved]
-    vms = np.repeat(np.array(here, dtype=np.int64), len(empty))
-    nodes = np.tile(np.array(empty, np.int64), len(here))
+    movable = [vm for vm in placement.on[source] if vm not in moved]
+    vms = np.repeat(np.array(movable, dtype=np.int64), len(empty))
+    nodes = np.tile(np.array(empty, np.int64), len(movable))
     fits = placement.fits(vms, nodes)
     vms, nodes = vms[fits], nodes[fits]
-    use = of.use[:, vms]
-    there = (placement.share[:, nodes] + use * of.scale[:, nodes])[_COUNTED].max(axis=0)
-    left = (placement.share[:, source, np.newaxis] - use * of.scale[:, source, np.newaxis])[_COUNTED].max(axis=0)
-    fuller = np.maximum(there, left)
-    for candidate in np.lexsort((nodes, vms, fuller)).tolist():
-        if fuller[candidate] > before - _MIN_GAIN:
+    use = tables.use[:, vms]
+    target_load = (placement.share[:, nodes] + use * tables.scale[:, nodes])[_LOAD_MEASURES].max(axis=0)
+    source_load = (placement.share[:, source, np.newaxis] - use * tables.scale[:, source, np.newaxis])[
+        _LOAD_MEASURES
+    ].max(axis=0)
+    higher_load = np.maximum(target_load, source_load)
+    for candidate in np.lexsort((nodes, vms, higher_load)).tolist():
+        if higher_load[candidate] > before - _MIN_GAIN:
             return None
         step = BalancingMove(int(vms[candidate]), source, int(nodes[candidate]))
         if guard.keeps(step):

@@ -50,8 +50,9 @@ from hvgui.requests.verdicts.failures import FailureVerdicts
 
 ProgressCallback = Callable[[float], None]
 """Called often with the progress of a plan (0..1, and 0 while unknown). It may raise an exception to cancel."""
-_DESCENDED, _ARRANGED = 0.7, 0.9
-"""Shares of a large plan's time: the descent alone, and together with the exchanges for cheaper moves."""
+_PROGRESS_AFTER_SEARCH = 0.7
+_PROGRESS_AFTER_SWAPS = 0.9
+"""Shares of a large plan's time: the search for moves alone, and together with the swaps for cheaper moves."""
 _PLANNED_FOR = (Aspect.N_MINUS_1, Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES, Aspect.POOL)
 
 MEASURES_WATCHED = (
@@ -65,7 +66,7 @@ _MIN_RELIEF = 0.005
 """A move that takes less than this share off the node is not worth a migration."""
 _MIN_CHANGE = 0.05
 """A plan that changes no node's load by this share isn't worth its migrations."""
-_BUSY = 0.7
+_BUSY_SHARE = 0.7
 """Above this share, any relief counts."""
 
 
@@ -103,21 +104,21 @@ def plan(
     migrations run, if they differ."""
     wish = wish or Wish()
     on_progress(0.0)
-    of = population(cluster, loads, wish.emptied, wish.stay)
-    if of.no_network is not None:
-        of = replace(of, allowed=of.allowed & ~of.no_network, goes=of.goes & ~of.no_network)
-    of = replace(of, ceiling=ceilings(cluster, ChangingOwners(of)))
-    timing = Timing(cluster, of)
-    place, emptied = arranged(of, wish, timing.usual_seconds, on_progress)
-    if _skips_small_gains(wish) and not _is_worth_migrating(ChangingOwners(of), place):
-        place = ChangingOwners(of)
+    tables = population(cluster, loads, wish.emptied, wish.stay)
+    if tables.no_network is not None:
+        tables = replace(tables, allowed=tables.allowed & ~tables.no_network, goes=tables.goes & ~tables.no_network)
+    tables = replace(tables, ceiling=ceilings(cluster, ChangingOwners(tables)))
+    timing = Timing(cluster, tables)
+    placement, emptied = arranged(tables, wish, timing.usual_seconds, on_progress)
+    if _skips_small_gains(wish) and not _is_worth_migrating(ChangingOwners(tables), placement):
+        placement = ChangingOwners(tables)
     steps = [
-        BalancingMove(vm, int(of.owner[vm]), int(place.owner[vm]))
-        for vm in np.flatnonzero(place.owner != of.owner).tolist()
+        BalancingMove(vm, int(tables.owner[vm]), int(placement.owner[vm]))
+        for vm in np.flatnonzero(placement.owner != tables.owner).tolist()
     ]
-    on_progress(_ARRANGED)
-    order = in_rounds(of, steps, timing.usual_seconds)
-    balance_plan = _as_plan(cluster, of, wish, order, timing, emptied, present or loads)
+    on_progress(_PROGRESS_AFTER_SWAPS)
+    order = in_rounds(tables, steps, timing.usual_seconds)
+    balance_plan = _as_plan(cluster, tables, wish, order, timing, emptied, present or loads)
     if wish.emptied:
         balance_plan = _with_present_cover(balance_plan, population(cluster, loads, absent=wish.stay))
     balance_plan = _with_findings(cluster, balance_plan)
@@ -126,7 +127,7 @@ def plan(
         balance_plan = replace(
             balance_plan, left_out=(*balance_plan.left_out, *_damaged_on_full_nodes(cluster, balance_plan))
         )
-    return _as_assessed(cluster, _with_remaining_vms(cluster, balance_plan, wish, place))
+    return _with_assessed_cover(cluster, _with_remaining_vms(cluster, balance_plan, wish, placement))
 
 
 def _skips_small_gains(wish: Wish) -> bool:
@@ -141,7 +142,7 @@ def _is_worth_migrating(before: ChangingOwners, after: ChangingOwners) -> bool:
     relief = before.share[measures] - after.share[measures]
     if (np.abs(relief) >= _MIN_CHANGE).any():
         return True
-    is_busy = before.share[measures] > _BUSY
+    is_busy = before.share[measures] > _BUSY_SHARE
     if (relief[is_busy] >= _MIN_RELIEF).any():
         return True
     for vm in np.flatnonzero(before.owner != after.owner).tolist():
@@ -153,16 +154,18 @@ def _is_worth_migrating(before: ChangingOwners, after: ChangingOwners) -> bool:
     return bool(gains_capacity.any())
 
 
-def _with_remaining_vms(cluster: Cluster, plan: BalancePlan, wish: Wish, place: ChangingOwners) -> BalancePlan:
+def _with_remaining_vms(cluster: Cluster, plan: BalancePlan, wish: Wish, placement: ChangingOwners) -> BalancePlan:
     """Return the plan with a reason for each VM that stays on a node that was to be emptied, and a warning."""
     left_out = list(plan.left_out)
     warnings = []
     ends = {move.vm: move.target for move in plan.moves}
     explained = {unmoved.vm for unmoved in left_out}
-    for node in sorted(wish.emptied.intersection(place.of.node_ids)):
+    for node in sorted(wish.emptied.intersection(placement.of.node_ids)):
         stay = [cluster.vms[vm] for vm in sorted(cluster.vms_on(node)) if ends.get(vm, node) == node]
         for vm in (vm for vm in stay if vm.id not in explained):
-            why = "it was selected to stay" if vm.id in wish.stay else why_it_stays(cluster, place, vm)
+            why = "it was selected to stay"
+            if vm.id not in wish.stay:
+                why = why_it_stays(cluster, placement, vm)
             left_out.append(LeftOut(vm.id, node, node, why))
         running = [vm.id for vm in stay if vm.state.holds_memory]
         if running:
@@ -212,16 +215,14 @@ def _with_assumed_targets(cluster: Cluster, plan: BalancePlan) -> BalancePlan:
     return replace(plan, assessment=with_statements(plan.assessment, warnings.values()))
 
 
-def _as_assessed(cluster: Cluster, plan: BalancePlan) -> BalancePlan:
+def _with_assessed_cover(cluster: Cluster, plan: BalancePlan) -> BalancePlan:
     """Clear the plan's N-1 flags where the assessment, which also considers quorum and priorities, disagrees."""
-    stated = plan.assessment.node_failure
-    doubt = (
-        stated.reasons[0].text
-        if stated and stated.reasons and stated.reasons[0].code == ReasonCode.NOT_READ.value
-        else ""
-    )
-    before = _not_sustained(cluster)
-    after = _not_sustained(_moved(cluster, plan.moves))
+    verdict = plan.assessment.node_failure
+    doubt = ""
+    if verdict and verdict.reasons and verdict.reasons[0].code == ReasonCode.NOT_READ.value:
+        doubt = verdict.reasons[0].text
+    before = _uncovered_nodes(cluster)
+    after = _uncovered_nodes(_cluster_after(cluster, plan.moves))
     rows = (
         replace(
             row,
@@ -233,14 +234,14 @@ def _as_assessed(cluster: Cluster, plan: BalancePlan) -> BalancePlan:
     return replace(plan, nodes=tuple(rows), doubt=doubt)
 
 
-def _not_sustained(cluster: Cluster) -> set[NodeId]:
+def _uncovered_nodes(cluster: Cluster) -> set[NodeId]:
     """Return the nodes whose failure the cluster can't sustain, or may not because of a fact that wasn't read."""
     verdicts = FailureVerdicts(cluster).of_each_node
     lost = (verdict for verdict in verdicts if verdict.value is VerdictValue.NO or verdict.reason(ReasonCode.NOT_READ))
     return {node for verdict in lost for node in verdict.failure.nodes}
 
 
-def _moved(cluster: Cluster, moves: tuple[PlannedMove, ...]) -> Cluster:
+def _cluster_after(cluster: Cluster, moves: tuple[PlannedMove, ...]) -> Cluster:
     moved = cluster.fork()
     for move in moves:
         moved.put(replace(moved.vms[move.vm], owner=move.target))
@@ -260,69 +261,72 @@ def arranged(
     """Return the best placement, and the nodes that are empty in it. `seconds`: how long each VM's migration takes."""
     if len(of.vm_ids) == 0:
         return ChangingOwners(of), []
-    place = _drained(of)
+    placement = _drained_placement(of)
     if wish.policy is Policy.PACK:
-        return place, pack(place, wish.least_nodes, on_progress)[1]
+        return placement, pack(placement, wish.least_nodes, on_progress)[1]
     # Asking the N-1 rule before each move is slow on a full cluster, and only the end counts. So it is tried without.
-    cover = NMinus1Capacity(place)
+    cover = NMinus1Capacity(placement)
     to_keep = cover.covered() if wish.keep_covered else np.zeros(of.nodes, dtype=np.bool_)
-    _spread(place, wish, seconds, None, lambda fraction: on_progress(_DESCENDED * fraction / 2))
+    _spread(placement, wish, seconds, None, lambda fraction: on_progress(_PROGRESS_AFTER_SEARCH * fraction / 2))
     if to_keep.any() and (to_keep & ~cover.covered()).any():
-        place = _drained(of)
-        guard = NMinus1Capacity(place).keeps
-        _spread(place, wish, seconds, guard, lambda fraction: on_progress(_DESCENDED * (1 + fraction) / 2))
-    on_progress(_DESCENDED)
-    return place, []
+        placement = _drained_placement(of)
+        guard = NMinus1Capacity(placement).keeps
+        _spread(
+            placement, wish, seconds, guard, lambda fraction: on_progress(_PROGRESS_AFTER_SEARCH * (1 + fraction) / 2)
+        )
+    on_progress(_PROGRESS_AFTER_SEARCH)
+    return placement, []
 
 
-def _drained(of: Population) -> ChangingOwners:
-    place = ChangingOwners(of)
-    drain(place)
-    return place
+def _drained_placement(tables: Population) -> ChangingOwners:
+    placement = ChangingOwners(tables)
+    drain(placement)
+    return placement
 
 
 def _spread(
-    place: ChangingOwners, wish: Wish, seconds: Column, guard: Guard | None, on_progress: ProgressCallback
+    placement: ChangingOwners, wish: Wish, seconds: Column, guard: Guard | None, on_progress: ProgressCallback
 ) -> None:
     cost = wish.score_per_second * seconds if wish.score_per_second > 0.0 else None
     if wish.most_moves is None:
-        _separate(place, guard)
-    Descent(place, cost, guard, wish.most_moves, on_progress).run()
-    cheaper(place, seconds, guard)
+        _separate(placement, guard)
+    Descent(placement, cost, guard, wish.most_moves, on_progress).run()
+    cheaper(placement, seconds, guard)
 
 
-def _separate(place: ChangingOwners, guard: Guard | None) -> None:
+def _separate(placement: ChangingOwners, guard: Guard | None) -> None:
     """Separate VMs that share a node in violation of their class or rule: smallest first, each to the emptiest node."""
-    of = place.of
-    nodes = np.arange(place.of.nodes)
-    for vm in sorted(of.apart, key=lambda row: (of.memory_bytes[row], row)):
-        source = int(place.owner[vm])
-        if not place.meets(vm, source):
+    tables = placement.of
+    nodes = np.arange(placement.of.nodes)
+    for vm in sorted(tables.apart, key=lambda row: (tables.memory_bytes[row], row)):
+        source = int(placement.owner[vm])
+        if not placement.meets(vm, source):
             continue
-        fits = place.fits(np.full(of.nodes, vm), nodes)
-        if of.ceiling is not None:
-            fits &= (place.share + of.use[:, [vm]] * of.scale <= of.ceiling).all(axis=0)
-        targets = sorted(nodes[fits].tolist(), key=lambda node: place.share[BalancedColumns.MEMORY, node])
+        fits = placement.fits(np.full(tables.nodes, vm), nodes)
+        if tables.ceiling is not None:
+            fits &= (placement.share + tables.use[:, [vm]] * tables.scale <= tables.ceiling).all(axis=0)
+        targets = sorted(nodes[fits].tolist(), key=lambda node: placement.share[BalancedColumns.MEMORY, node])
         steps = [BalancingMove(vm, source, target) for target in targets]
         step = next((move for move in steps if guard is None or guard(move)), None)
-        if step is None and steps and _is_in_a_rule(of, vm):
+        if step is None and steps and _is_in_a_rule(tables, vm):
             # With as many VMs in a rule as there are nodes, keeping the rule is what costs N-1 capacity.
             step = steps[0]
         if step is not None:
-            place.move(step)
+            placement.move(step)
 
 
-def _is_in_a_rule(of: Population, vm: int) -> bool:
+def _is_in_a_rule(tables: Population, vm: int) -> bool:
     """Return whether an affinity rule binds a VM. The cluster enforces those itself, unlike classes."""
-    rules = () if of.restarts is None else of.restarts.spare.cluster.affinity.in_force
-    return any(of.vm_ids[vm] in rule.vms for rule in rules)
+    rules = () if tables.restarts is None else tables.restarts.spare.cluster.affinity.in_force
+    return any(tables.vm_ids[vm] in rule.vms for rule in rules)
 
 
 class Timing:
     """The durations of live migrations."""
 
     def __init__(self, cluster: Cluster, of: Population) -> None:
-        self._cluster, self._of = cluster, of
+        self._cluster = cluster
+        self._tables = of
         self._vms = [cluster.vms[vm] for vm in of.vm_ids]
         self._timings = migration_timings(cluster)
 
@@ -333,64 +337,69 @@ class Timing:
 
     def usual_seconds_of(self, rows: Rows) -> Column:
         """Return `usual_seconds` of some VMs."""
-        of = self._of
+        tables = self._tables
         memories = [self._vms[row].memory for row in rows.tolist()]
-        guests = guests_of(memories, of.memory_bytes[rows].astype(np.int64).tolist(), self._timings)
-        best = of.rate.max(axis=2) if of.rate.size else np.zeros((1, of.nodes))
-        line = best[of.network[rows], of.owner[rows]]
+        guests = guests_of(memories, tables.memory_bytes[rows].astype(np.int64).tolist(), self._timings)
+        best = tables.rate.max(axis=2) if tables.rate.size else np.zeros((1, tables.nodes))
+        line = best[tables.network[rows], tables.owner[rows]]
         pass_rule = self._cluster.profile.pass_rule
-        return predicted(guests, pass_rule, self._timings, line, of.handover_seconds[rows]).seconds
+        return predicted(guests, pass_rule, self._timings, line, tables.handover_seconds[rows]).seconds
 
     def of_steps(
         self, steps: list[BalancingMove], sharing: Column, busy: Column | None = None
     ) -> tuple[Column, Column]:
         """Return the durations and blackouts of moves. `sharing`: how many migrations share the links of each one.
         `busy`: the processor load of each one's source, which decides how fast it can compress."""
-        of, timings = self._of, self._timings
+        tables = self._tables
+        timings = self._timings
         rows = np.array([step.vm for step in steps], dtype=np.int64)
-        rates = np.array([of.rate[of.network[step.vm], step.source, step.target] for step in steps], dtype=np.float64)
+        rates = np.array(
+            [tables.rate[tables.network[step.vm], step.source, step.target] for step in steps], dtype=np.float64
+        )
         cores = self.cores(steps, np.zeros(len(steps)) if busy is None else busy)
         compressing = cores * timings.compression_core_bytes_per_second / timings.idle_compression
         rates = np.minimum(rates / sharing, np.where(cores > 0.0, compressing, np.inf))
         seconds, blackouts = np.zeros((2, len(steps)))
-        for chosen, sent in ((cores > 0.0, timings), (cores <= 0.0, uncompressed(timings))):
+        for chosen, applied_timings in ((cores > 0.0, timings), (cores <= 0.0, uncompressed(timings))):
             vms = [self._vms[row] for row in rows[chosen].tolist()]
             if not vms:
                 continue
-            guests = guests_of([vm.memory for vm in vms], [vm.memory_bytes for vm in vms], sent)
-            handovers = of.handover_seconds[rows[chosen]]
-            forecast = predicted(guests, self._cluster.profile.pass_rule, sent, rates[chosen], handovers)
+            guests = guests_of([vm.memory for vm in vms], [vm.memory_bytes for vm in vms], applied_timings)
+            handovers = tables.handover_seconds[rows[chosen]]
+            forecast = predicted(guests, self._cluster.profile.pass_rule, applied_timings, rates[chosen], handovers)
             seconds[chosen], blackouts[chosen] = forecast.seconds, forecast.blackout_seconds
         return seconds, blackouts
 
     def cores(self, steps: list[BalancingMove], busy: Column) -> Column:
         """Return how many logical processors each move uses for compression. 0: its memory is sent uncompressed."""
-        of = self._of
+        tables = self._tables
         core_counts = np.zeros(len(steps))
-        for row, step in enumerate(steps if self._timings.idle_compression > 1.0 else ()):
-            source = of.node_ids[step.source]
+        if self._timings.idle_compression <= 1.0:
+            return core_counts
+        for row, step in enumerate(steps):
+            source = tables.node_ids[step.source]
             idle = max(0.0, 1.0 - busy[row]) * self._cluster.logical_processors_of(source)
-            line = float(of.rate[of.network[step.vm], step.source, step.target])
+            line = float(tables.rate[tables.network[step.vm], step.source, step.target])
             core_counts[row] = cores_to_compress(self._cluster, replace(self._vms[step.vm], owner=source), idle, line)
         return core_counts
 
 
 def _as_plan(
-    cluster: Cluster, of: Population, wish: Wish, order: Order, timing: Timing, emptied: list[int], present: Loads
+    cluster: Cluster, tables: Population, wish: Wish, order: Order, timing: Timing, emptied: list[int], present: Loads
 ) -> BalancePlan:
     """Return the ordered moves as a plan with forecasts."""
     steps = [timed.step for timed in order.timed]
-    busy = _source_loads(cluster, of, order, present)
-    seconds, blackouts = timing.of_steps(steps, _sharing(of, order), busy)
+    busy = _source_loads(cluster, tables, order, present)
+    seconds, blackouts = timing.of_steps(steps, _migrations_per_link(tables, order), busy)
     moves = tuple(
         PlannedMove(
-            vm=of.vm_ids[timed.step.vm],
-            source=of.node_ids[timed.step.source],
-            target=of.node_ids[timed.step.target],
+            vm=tables.vm_ids[timed.step.vm],
+            source=tables.node_ids[timed.step.source],
+            target=tables.node_ids[timed.step.target],
             round=timed.round,
             seconds=float(seconds[row]),
             blackout_seconds=float(blackouts[row]),
-            memory_bytes=int(of.memory_bytes[timed.step.vm]),
+            memory_bytes=int(tables.memory_bytes[timed.step.vm]),
             on_the_way=timed.on_the_way,
         )
         for row, timed in enumerate(order.timed)
@@ -398,8 +407,8 @@ def _as_plan(
     longest: dict[int, float] = {}
     for move in moves:
         longest[move.round] = max(longest.get(move.round, 0.0), move.seconds)
-    before = ChangingOwners(of)
-    after = ChangingOwners(of)
+    before = ChangingOwners(tables)
+    after = ChangingOwners(tables)
     for step in steps:
         after.move(step)
     covers = (NMinus1Capacity(before).covered(), NMinus1Capacity(after).covered())
@@ -407,19 +416,21 @@ def _as_plan(
         policy=wish.policy,
         moves=moves,
         left_out=tuple(
-            LeftOut(of.vm_ids[step.vm], of.node_ids[step.source], of.node_ids[step.target], reason)
+            LeftOut(tables.vm_ids[step.vm], tables.node_ids[step.source], tables.node_ids[step.target], reason)
             for step, reason in order.left_out
         ),
         score_before=_score(before, covers[0]),
         score_after=_score(after, covers[1]),
-        nodes=_balances(cluster, before, after, covers),
+        nodes=_node_balances(cluster, before, after, covers),
         seconds=float(sum(longest.values())),
-        emptied=tuple(of.node_ids[node] for node in emptied if not after.on[node]),
-        assessment=_assessed(cluster, moves, after, _assumed_of_times(cluster, moves, timing.cores(steps, busy))),
+        emptied=tuple(tables.node_ids[node] for node in emptied if not after.on[node]),
+        assessment=_assessment_after(
+            cluster, moves, after, _timing_assumptions(cluster, moves, timing.cores(steps, busy))
+        ),
     )
 
 
-def _assumed_of_times(cluster: Cluster, moves: tuple[PlannedMove, ...], cores: Column) -> tuple[str, ...]:
+def _timing_assumptions(cluster: Cluster, moves: tuple[PlannedMove, ...], cores: Column) -> tuple[str, ...]:
     """Return the assumptions behind the move forecasts. `cores`: the processors used for compression in each move."""
     steady = ("guests change their memory at their average rate",) if moves else ()
     if not moves or migration_timings(cluster).idle_compression <= 1.0:
@@ -430,11 +441,11 @@ def _assumed_of_times(cluster: Cluster, moves: tuple[PlannedMove, ...], cores: C
     return (*steady, "nodes keep enough idle processors to compress memory")
 
 
-def _assessed(
+def _assessment_after(
     cluster: Cluster, moves: tuple[PlannedMove, ...], after: ChangingOwners, assumed: tuple[str, ...]
 ) -> Assessment:
     """Return the remaining placement problems after the plan."""
-    moved = _moved(cluster, moves)
+    moved = _cluster_after(cluster, moves)
     # Like the search, the verdict doesn't count on a node that is being emptied.
     idle = (cluster.nodes[node] for node, serves in zip(after.of.node_ids, after.of.serves, strict=True) if not serves)
     emptied = [node for node in idle if node.takes_vms]
@@ -444,56 +455,60 @@ def _assessed(
     assessment = assess(
         moved, dict(zip(after.of.node_ids, after.share[BalancedColumns.PROCESSOR_LOAD].tolist(), strict=True))
     )
-    statements = [
-        statement if moves else replace(statement, forecast=statement.sentence)
-        for statement in assessment.about(*_PLANNED_FOR)
-    ]
-    if emptied:
-        statements = [
-            as_side_effect(statement) if statement.rating is Rating.BAD else statement for statement in statements
-        ]
+    statements = []
+    for statement in assessment.about(*_PLANNED_FOR):
+        adjusted = statement
+        if not moves:
+            adjusted = replace(adjusted, forecast=adjusted.sentence)
+        if emptied and adjusted.rating is Rating.BAD:
+            adjusted = as_side_effect(adjusted)
+        statements.append(adjusted)
     assessment = replace(assessment, statements=tuple(statements), assumed=(*assessment.assumed, *assumed))
     return with_statements(assessment, undone(cluster, after))
 
 
-def _sharing(of: Population, order: Order) -> Column:
+def _migrations_per_link(tables: Population, order: Order) -> Column:
     """Return, for each migration, how many migrations in the same round share its links."""
-    leave, come = np.zeros((2, 1 + max((timed.round for timed in order.timed), default=0), of.nodes))
+    last_round = max((timed.round for timed in order.timed), default=0)
+    outgoing = np.zeros((last_round + 1, tables.nodes))
+    incoming = np.zeros((last_round + 1, tables.nodes))
     for timed in order.timed:
-        leave[timed.round, timed.step.source] += 1
-        come[timed.round, timed.step.target] += 1
-    shared = [max(leave[timed.round, timed.step.source], come[timed.round, timed.step.target]) for timed in order.timed]
+        outgoing[timed.round, timed.step.source] += 1
+        incoming[timed.round, timed.step.target] += 1
+    shared = [
+        max(outgoing[timed.round, timed.step.source], incoming[timed.round, timed.step.target]) for timed in order.timed
+    ]
     return np.array(shared, dtype=np.float64)
 
 
-def _source_loads(cluster: Cluster, of: Population, order: Order, present: Loads) -> Column:
+def _source_loads(cluster: Cluster, tables: Population, order: Order, present: Loads) -> Column:
     """Return the processor load of each move's source at the beginning of its round."""
-    wanted = [float(present.processors[sorted(cluster.vms_on(node))].sum()) for node in of.node_ids]
+    wanted = [float(present.processors[sorted(cluster.vms_on(node))].sum()) for node in tables.node_ids]
     loads: list[float] = []
     for _, of_round in groupby(order.timed, key=lambda timed: timed.round):
         steps = [timed.step for timed in of_round]
-        loads += [wanted[step.source] * of.scale[BalancedColumns.PROCESSOR_LOAD, step.source] for step in steps]
+        loads += [wanted[step.source] * tables.scale[BalancedColumns.PROCESSOR_LOAD, step.source] for step in steps]
         for step in steps:
-            wanted[step.source] -= present.processors[of.vm_ids[step.vm]]
-            wanted[step.target] += present.processors[of.vm_ids[step.vm]]
+            wanted[step.source] -= present.processors[tables.vm_ids[step.vm]]
+            wanted[step.target] += present.processors[tables.vm_ids[step.vm]]
     return np.array(loads, dtype=np.float64)
 
 
-def _score(place: ChangingOwners, covered: Mask) -> float:
-    return place.score() + N1_WEIGHT * float((~covered & place.of.serves).sum())
+def _score(placement: ChangingOwners, covered: Mask) -> float:
+    return placement.score() + N1_WEIGHT * float((~covered & placement.of.serves).sum())
 
 
-def _balances(
+def _node_balances(
     cluster: Cluster, before: ChangingOwners, after: ChangingOwners, covers: tuple[Mask, Mask]
 ) -> tuple[NodeBalance, ...]:
     rows = []
     for row, node in enumerate(before.of.node_ids):
-        stay = len(cluster.vms_on(node)) - len(before.on[row])
+        fixed_vms = len(cluster.vms_on(node)) - len(before.on[row])
         rows.append(
             NodeBalance(
                 node=node,
-                vms_before=stay + len(before.on[row]),
-                vms_after=stay + len(after.on[row]),
+                vms_before=fixed_vms + len(before.on[row]),
+                vms_after=fixed_vms + len(after.on[row]),
                 memory_before=float(before.share[BalancedColumns.MEMORY, row]),
                 memory_after=float(after.share[BalancedColumns.MEMORY, row]),
                 processor_before=float(before.share[BalancedColumns.PROCESSOR_LOAD, row]),
@@ -537,14 +552,14 @@ def in_rounds(of: Population, steps: list[BalancingMove], seconds: Column) -> Or
 class _Rounds:
     """Tracks the placement from round to round."""
 
-    def __init__(self, of: Population) -> None:
+    def __init__(self, tables: Population) -> None:
         self.timed: list[Timed] = []
-        self._of = of
-        self._place = ChangingOwners(of)
+        self._tables = tables
+        self._placement = ChangingOwners(tables)
         self._number = 1
         self._running: list[BalancingMove] = []
-        self._slots = of.slots.copy()
-        self._sent: set[int] = set()
+        self._slots = tables.slots.copy()
+        self._have_stopped_over: set[int] = set()
         """VMs that have already moved to a third node, which each may do only once."""
 
     def is_empty(self) -> bool:
@@ -566,71 +581,80 @@ class _Rounds:
         return True
 
     def _count_room(self, step: BalancingMove, sign: float) -> None:
-        place, of = self._place, self._of
-        place.free[step.target] += sign * (of.memory_bytes[step.vm] + of.shadow_bytes[step.target])
-        place.free_vcpus[step.target] += sign * of.vcpus[step.vm]
-        place.free_places[step.target] += sign
-        if of.reserves is not None:
-            place.free_reserves[step.target] += sign * of.reserves[step.vm]
+        placement = self._placement
+        tables = self._tables
+        placement.free[step.target] += sign * (tables.memory_bytes[step.vm] + tables.shadow_bytes[step.target])
+        placement.free_vcpus[step.target] += sign * tables.vcpus[step.vm]
+        placement.free_places[step.target] += sign
+        if tables.reserves is not None:
+            placement.free_reserves[step.target] += sign * tables.reserves[step.vm]
 
     def end(self) -> None:
         """End the round: its VMs are on their new nodes."""
         for step in self._running:
             self._count_room(step, +1.0)
-            self._place.move(step)
+            self._placement.move(step)
         self._running = []
-        self._slots = self._of.slots.copy()
+        self._slots = self._tables.slots.copy()
         self._number += 1
 
     def make_way(self, waiting: list[BalancingMove]) -> list[BalancingMove]:
         """Temporarily move the smallest possible VM to a third node, when no other move is possible."""
-        for step in sorted(waiting, key=lambda move: (self._of.memory_bytes[move.vm], move.vm)):
-            third = self._third(step)
+        for step in sorted(waiting, key=lambda move: (self._tables.memory_bytes[move.vm], move.vm)):
+            third = self._stopover_node(step)
             if third is not None:
                 way = BalancingMove(step.vm, step.source, third)
                 if self._begin(way, on_the_way=True):
-                    self._sent.add(step.vm)
+                    self._have_stopped_over.add(step.vm)
                     rest = [other for other in waiting if other is not step]
                     return [*rest, BalancingMove(step.vm, third, step.target)]
         return waiting
 
-    def _third(self, step: BalancingMove) -> int | None:
+    def _stopover_node(self, step: BalancingMove) -> int | None:
         """Return the node with the most capacity from which the VM could move on later."""
-        of, place = self._of, self._place
-        if step.vm in self._sent:
+        tables = self._tables
+        placement = self._placement
+        if step.vm in self._have_stopped_over:
             return None
-        every = np.arange(of.nodes)
-        fits = place.fits(np.full(len(every), step.vm), every)
-        fits &= of.rate[of.network[step.vm], :, step.target] > 0.0
+        all_nodes = np.arange(tables.nodes)
+        fits = placement.fits(np.full(len(all_nodes), step.vm), all_nodes)
+        fits &= tables.rate[tables.network[step.vm], :, step.target] > 0.0
         fits[step.target] = False
-        places = every[fits]
-        return int(places[np.argmax(place.free[places])]) if len(places) else None
+        places = all_nodes[fits]
+        return int(places[np.argmax(placement.free[places])]) if len(places) else None
 
     def reason(self, step: BalancingMove) -> str:
         """Return why a move can't begin. Empty: it can."""
-        of, place = self._of, self._place
+        tables = self._tables
+        placement = self._placement
         vm, source, target = step
-        met = place.meets(vm, target) or self._meets_coming(vm, target)
-        is_reserved = of.reserves is not None and not place.can_reserve(of.reserves[vm], target)
+        met = placement.meets(vm, target) or self._meets_arriving_vm(vm, target)
+        is_reserved = tables.reserves is not None and not placement.can_reserve(tables.reserves[vm], target)
         reasons = (
-            (of.rate[of.network[vm], source, target] <= 0.0, "no network connects the two nodes"),
-            (of.memory_bytes[vm] > place.free[target], "the target node doesn't have enough memory at that time"),
-            (of.vcpus[vm] > place.free_vcpus[target], "the target node can't run more virtual processors"),
+            (tables.rate[tables.network[vm], source, target] <= 0.0, "no network connects the two nodes"),
+            (
+                tables.memory_bytes[vm] > placement.free[target],
+                "the target node doesn't have enough memory at that time",
+            ),
+            (tables.vcpus[vm] > placement.free_vcpus[target], "the target node can't run more virtual processors"),
             (is_reserved, "other virtual machines have reserved the processors of the target node"),
-            (place.free_places[target] < 1.0, "the target node can't run more virtual machines"),
+            (placement.free_places[target] < 1.0, "the target node can't run more virtual machines"),
             (met, "the target node hosts a virtual machine with the same anti-affinity class"),
-            (of.slots[source] <= 0 or of.slots[target] <= 0, "one of the two nodes doesn't allow live migrations"),
+            (
+                tables.slots[source] <= 0 or tables.slots[target] <= 0,
+                "one of the two nodes doesn't allow live migrations",
+            ),
         )
         return next((reason for applies, reason in reasons if applies), "")
 
-    def _meets_coming(self, vm: int, target: int) -> bool:
-        others = self._of.apart.get(vm, ())
+    def _meets_arriving_vm(self, vm: int, target: int) -> bool:
+        others = self._tables.apart.get(vm, ())
         return any(running.target == target and running.vm in others for running in self._running)
 
 
 def ceilings(cluster: Cluster, place: ChangingOwners) -> Column | None:
     """Return the maximum share that a plan may fill, by resource and node. None if there is no automatic balancing."""
-    limits = _limits(cluster, place)
+    limits = _balancer_limits(cluster, place)
     if limits is None:
         return None
     serves = place.of.serves
@@ -647,19 +671,19 @@ def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
 
     That happens if one node is overloaded and another has capacity for one of its VMs.
     """
-    of = after.of
-    limits = _limits(cluster, after)
+    tables = after.of
+    limits = _balancer_limits(cluster, after)
     if limits is None:
         return
     room = limits - after.share
     is_full = np.asarray((room < 0.0).any(axis=0))
-    takers = [row for row, node in enumerate(of.node_ids) if cluster.nodes[node].takes_vms and not is_full[row]]
+    takers = [row for row, node in enumerate(tables.node_ids) if cluster.nodes[node].takes_vms and not is_full[row]]
 
     def can_give(row: int) -> bool:
-        use = of.use[:, after.on[row]]
-        return any((use * of.scale[:, [to]] <= room[:, [to]]).all(axis=0).any() for to in takers)
+        use = tables.use[:, after.on[row]]
+        return any((use * tables.scale[:, [to]] <= room[:, [to]]).all(axis=0).any() for to in takers)
 
-    names = [cluster.nodes[of.node_ids[row]].name for row in np.flatnonzero(is_full).tolist() if can_give(row)]
+    names = [cluster.nodes[tables.node_ids[row]].name for row in np.flatnonzero(is_full).tolist() if can_give(row)]
     if names:
         sentence = (
             f"Automatic load balancing will move VMs off {list_names(names)}, where the load stays above its limit. "
@@ -668,25 +692,25 @@ def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
         yield Statement(Aspect.BALANCER, Rating.WARNING, "Load balancing will move VMs", sentence, sentence)
 
 
-def _limits(cluster: Cluster, place: ChangingOwners) -> Column | None:
+def _balancer_limits(cluster: Cluster, placement: ChangingOwners) -> Column | None:
     """Return the share above which VMs are moved away automatically, by resource and node."""
-    of = place.of
+    tables = placement.of
     watch = cluster.load_watch
-    own = cluster.auto_balancer
-    if not of.serves.any():
+    balancer = cluster.auto_balancer
+    if not tables.serves.any():
         return None
-    limits = np.full(place.share.shape, np.inf)
+    limits = np.full(placement.share.shape, np.inf)
     if watch.mode is WatchMode.AUTOMATIC:
         limits[BalancedColumns.PROCESSOR_LOAD :] = np.array(watch.limits)[:, np.newaxis]
         return limits
-    if watch.mode is not WatchMode.OFF or own.mode is not BalancerMode.ALWAYS:
+    if watch.mode is not WatchMode.OFF or balancer.mode is not BalancerMode.ALWAYS:
         return None
     if not cluster.profile.features.auto_balancing:
         return None
     # The cluster compares assigned memory with what a node has for VMs, a plan with all of its memory.
-    for_vms = of.scale[BalancedColumns.MEMORY] / np.maximum(of.scale[BalancedColumns.MEMORY_LOAD], 1e-30)
+    for_vms = tables.scale[BalancedColumns.MEMORY] / np.maximum(tables.scale[BalancedColumns.MEMORY_LOAD], 1e-30)
     for measure, unit in ((BalancedColumns.PROCESSOR_LOAD, 1.0), (BalancedColumns.MEMORY, for_vms)):
-        limits[measure] = unit * LIMITS.get(own.level, (place.share[measure] / unit).mean() + ABOVE_AVERAGE)
+        limits[measure] = unit * LIMITS.get(balancer.level, (placement.share[measure] / unit).mean() + ABOVE_AVERAGE)
     return limits
 
 
@@ -705,23 +729,24 @@ class ReliefFinder:
     """Finds the best migration for each overloaded node in turn. Shared values are calculated once."""
 
     def __init__(self, cluster: Cluster, of: Population) -> None:
-        self._cluster, self._of = cluster, of
-        self._place = ChangingOwners(of)
+        self._cluster = cluster
+        self._tables = of
+        self._placement = ChangingOwners(of)
 
     @cached_property
     def _timing(self) -> Timing:
-        return Timing(self._cluster, self._of)
+        return Timing(self._cluster, self._tables)
 
     @cached_property
     def _guard(self) -> NMinus1Capacity:
-        return NMinus1Capacity(self._place)
+        return NMinus1Capacity(self._placement)
 
     def find(self, source: int, watched: int, limits: Column, margin: float, targets: Mask) -> Relief | None:
         """Return the result of `choose` with the forecast of its duration and blackout."""
         relief = self.choose(source, watched, limits, margin, targets)
         if relief is None:
             return None
-        busy = self._place.share[BalancedColumns.PROCESSOR_LOAD, [source]]
+        busy = self._placement.share[BalancedColumns.PROCESSOR_LOAD, [source]]
         took, blackout = self._timing.of_steps([relief.step], np.ones(1), busy)
         return replace(relief, seconds=float(took[0]), blackout_seconds=float(blackout[0]))
 
@@ -733,28 +758,30 @@ class ReliefFinder:
         It is the quickest migration that brings the node below its limit. If no single one does, it is the one that
         helps most. `limits`: by watched resource. `targets`: nodes that may be given VMs.
         """
-        place, of = self._place, self._of
-        vms, nodes = _possible(place, source, targets)
+        placement = self._placement
+        tables = self._tables
+        vms, nodes = _possible_moves(placement, source, targets)
         after = np.array(
             [
-                place.share[measure, nodes] + of.use[measure, vms] * of.scale[measure, nodes]
+                placement.share[measure, nodes] + tables.use[measure, vms] * tables.scale[measure, nodes]
                 for measure in MEASURES_WATCHED
             ]
         )
         measure = MEASURES_WATCHED[watched]
-        takes = of.use[measure, vms] * of.scale[measure, source]
-        stays_below = (after <= (limits - margin)[:, np.newaxis]).all(axis=0) & (takes >= _MIN_RELIEF)
+        relieved = tables.use[measure, vms] * tables.scale[measure, source]
+        stays_below = (after <= (limits - margin)[:, np.newaxis]).all(axis=0) & (relieved >= _MIN_RELIEF)
         vms = vms[stays_below]
         nodes = nodes[stays_below]
         after = after[:, stays_below]
-        takes = takes[stays_below]
+        relieved = relieved[stays_below]
         if not len(vms):
             return None
-        source_after = place.share[measure, source] - takes
+        source_after = placement.share[measure, source] - relieved
         helps = source_after <= limits[watched]
         seconds = self._timing.usual_seconds_of(vms) if helps.any() else 0.0
         worst = (after / limits[:, np.newaxis]).max(axis=0)
         keys = (nodes, vms, worst, np.where(helps, seconds, source_after), ~helps)
+        # The last key counts most: moves that suffice, then the quickest or most helpful, then the emptiest target.
         for candidate in np.lexsort(keys).tolist():
             step = BalancingMove(int(vms[candidate]), source, int(nodes[candidate]))
             if self._guard.keeps(step):
@@ -763,21 +790,21 @@ class ReliefFinder:
                     np.nan,
                     np.nan,
                     float(source_after[candidate]),
-                    float(place.share[measure, nodes[candidate]]),
+                    float(placement.share[measure, nodes[candidate]]),
                     float(after[watched, candidate]),
                 )
         return None
 
     def begun(self, step: BalancingMove) -> None:
         """Count a VM on its new node from now on, for the remaining searches."""
-        self._place.move(step)
+        self._placement.move(step)
 
 
-def _possible(place: ChangingOwners, source: int, targets: Mask) -> tuple[Rows, Rows]:
+def _possible_moves(placement: ChangingOwners, source: int, targets: Mask) -> tuple[Rows, Rows]:
     """Return all possible (VM, target node) pairs for the VMs of this node."""
-    on = np.array(place.on[source], dtype=np.int64)
-    there = np.flatnonzero(targets)
-    vms = np.repeat(on, len(there))
-    nodes = np.tile(there, len(on))
-    fits = place.fits(vms, nodes)
+    source_vms = np.array(placement.on[source], dtype=np.int64)
+    target_rows = np.flatnonzero(targets)
+    vms = np.repeat(source_vms, len(target_rows))
+    nodes = np.tile(target_rows, len(source_vms))
+    fits = placement.fits(vms, nodes)
     return vms[fits], nodes[fits]

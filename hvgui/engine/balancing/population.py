@@ -8,7 +8,7 @@ VMs with the same requirements (owners, processor, disks) form a class, which is
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Callable, Container
 from operator import attrgetter
 
 import msgspec
@@ -47,7 +47,7 @@ Rows = NDArray[np.int64]
 Mask = NDArray[np.bool_]
 
 _Home = tuple[str, int]
-_Claims = tuple[object, ...]
+_Requirements = tuple[object, ...]
 
 
 class Bound(msgspec.Struct, frozen=True):
@@ -151,26 +151,26 @@ def population(
     nodes = [node for node in cluster.nodes.values() if node.is_up]
     row_of = {node.id: row for row, node in enumerate(nodes)}
     on_luns = {vm for lun in cluster.luns for vm in cluster.vms_on_lun(lun)}
-    movable, stays = _parted(cluster, row_of, absent, on_luns)
+    movable, stays = _movable_and_fixed_vms(cluster, row_of, absent, on_luns)
     reach = Reach(cluster, nodes, emptied)
     use = _uses(movable, loads)
-    held = _Held(cluster, nodes, row_of)
+    remaining = _RemainingCapacity(cluster, nodes, row_of)
     scale = scales(cluster, nodes)
     fixed = np.zeros((MEASURES, len(nodes)))
     for vm in stays:
-        held.add(vm, row_of[vm.owner])
-        held.keeps[row_of[vm.owner]] = True
+        remaining.add(vm, row_of[vm.owner])
+        remaining.keeps[row_of[vm.owner]] = True
         fixed[:, row_of[vm.owner]] += _use_of(vm, loads) * scale[:, row_of[vm.owner]]
     owner = np.array([row_of[vm.owner] for vm in movable], dtype=np.int64)
-    held.free_vcpus -= np.bincount(owner, weights=use[BalancedColumns.VCPUS], minlength=len(nodes))
+    remaining.free_vcpus -= np.bincount(owner, weights=use[BalancedColumns.VCPUS], minlength=len(nodes))
     counts = np.bincount(owner, minlength=len(nodes))
-    held.free_places -= counts
-    held.expect()
+    remaining.free_places -= counts
+    remaining.add_incoming_vms()
     reserves = None
     if any(vm.scheduling.reserve_percent for vm in movable):
         reserves = np.array([reserved_percent((vm,)) for vm in movable], dtype=np.float64)
-        held.free_reserves -= np.bincount(owner, weights=reserves, minlength=len(nodes))
-    fixed[BalancedColumns.MEMORY] += held.reserved_bytes * scale[BalancedColumns.MEMORY]
+        remaining.free_reserves -= np.bincount(owner, weights=reserves, minlength=len(nodes))
+    fixed[BalancedColumns.MEMORY] += remaining.reserved_bytes * scale[BalancedColumns.MEMORY]
     if sources is None:
         classes = [reach.class_of(vm) for vm in movable]
     else:
@@ -188,11 +188,11 @@ def population(
         fixed=fixed,
         free_bytes=np.array([cluster.free_bytes_on(node.id) for node in nodes], dtype=np.float64),
         shadow_bytes=np.array([0.0 if node.processor.slat else SHADOW_BYTES_A_VM for node in nodes]),
-        free_vcpus=held.free_vcpus,
-        free_places=held.free_places,
+        free_vcpus=remaining.free_vcpus,
+        free_places=remaining.free_places,
         slots=np.array([live_migration_limit(cluster, node.id) for node in nodes], dtype=np.int64),
         serves=np.array([node.takes_vms and node.id not in emptied for node in nodes], dtype=np.bool_),
-        can_be_emptied=~held.keeps,
+        can_be_emptied=~remaining.keeps,
         vm_class=np.array(classes, dtype=np.int64),
         allowed=reach.allowed(),
         goes=reach.goes(),
@@ -200,21 +200,21 @@ def population(
         rate=reach.rates(),
         apart=apart,
         apart_from_fixed=apart_from_fixed,
-        handover_seconds=_handovers(cluster, movable, reach, on_luns),
+        handover_seconds=_handover_seconds(cluster, movable, reach, on_luns),
         restarts=RestartNeeds(cluster, tuple(vm.id for vm in movable), tuple(row_of)),
         no_network=reach.no_network(),
         reserves=reserves,
-        free_reserves=held.free_reserves,
+        free_reserves=remaining.free_reserves,
     )
 
 
-def _handovers(cluster: Cluster, movable: list[VirtualMachine], reach: Reach, on_luns: set[VmId]) -> Column:
+def _handover_seconds(cluster: Cluster, movable: list[VirtualMachine], reach: Reach, on_luns: set[VmId]) -> Column:
     timings = migration_timings(cluster)
-    own = np.array([vm.id in on_luns and reach.owns_lun(vm) for vm in movable], dtype=np.float64)
-    return timings.storage_handover_seconds + timings.lun_move_seconds * own
+    owns_lun = np.array([vm.id in on_luns and reach.owns_lun(vm) for vm in movable], dtype=np.float64)
+    return timings.storage_handover_seconds + timings.lun_move_seconds * owns_lun
 
 
-def _parted(
+def _movable_and_fixed_vms(
     cluster: Cluster, row_of: dict[NodeId, int], absent: frozenset[VmId], on_luns: set[VmId]
 ) -> tuple[list[VirtualMachine], list[VirtualMachine]]:
     """Return the VMs that can be live migrated, and the others that use memory on a running node."""
@@ -222,10 +222,13 @@ def _parted(
     stays: list[VirtualMachine] = []
     running = VmState.RUNNING
     for vm in cluster.vms.values():
-        if vm.owner in row_of and (vm.state is running or vm.state.holds_memory):
-            goes = vm.state is running and vm.task is None and vm.highly_available and vm.id not in absent
-            goes = goes and not is_held(cluster, vm) and not (vm.id in on_luns and neighbours(cluster, vm))
-            (movable if goes else stays).append(vm)
+        if vm.owner not in row_of or not (vm.state is running or vm.state.holds_memory):
+            continue
+        is_free = vm.state is running and vm.task is None and vm.highly_available and vm.id not in absent
+        if is_free and not is_held(cluster, vm) and not (vm.id in on_luns and neighbours(cluster, vm)):
+            movable.append(vm)
+        else:
+            stays.append(vm)
     return movable, stays
 
 
@@ -245,9 +248,9 @@ def _use_of(vm: VirtualMachine, loads: Loads) -> Column:
 
 def _uses(movable: list[VirtualMachine], loads: Loads) -> Column:
     ids = np.array([vm.id for vm in movable], dtype=np.int64)
-    own = [[vm.memory_bytes for vm in movable], [vm.vcpus for vm in movable]]
+    sizes = [[vm.memory_bytes for vm in movable], [vm.vcpus for vm in movable]]
     columns = (loads.processors, loads.memory_bytes, loads.disk_bytes_per_second, loads.network_bytes_per_second)
-    return np.array([*own, *(column[ids] for column in columns)], dtype=np.float64).reshape(MEASURES, len(movable))
+    return np.array([*sizes, *(column[ids] for column in columns)], dtype=np.float64).reshape(MEASURES, len(movable))
 
 
 def scales(cluster: Cluster, nodes: list[Node]) -> Column:
@@ -276,13 +279,14 @@ def scales(cluster: Cluster, nodes: list[Node]) -> Column:
     return shares
 
 
-class _Held:
+class _RemainingCapacity:
     """Tracks the remaining capacity of each node."""
 
     def __init__(self, cluster: Cluster, nodes: list[Node], row_of: dict[NodeId, int]) -> None:
         limits = cluster.profile.limits
         ratio = limits.vcpus_per_logical_processor
-        self._cluster, self._row_of = cluster, row_of
+        self._cluster = cluster
+        self._row_of = row_of
         # The ratio for desktops applies only while every guest is a desktop, so it isn't relied on.
         logical = [cluster.logical_processors_of(node.id) for node in nodes]
         most = [min(limits.vcpus_per_node, ratio * processors or limits.vcpus_per_node) for processors in logical]
@@ -298,12 +302,12 @@ class _Held:
         self.free_places[row] -= 1.0
         self.free_reserves[row] -= reserved_percent((vm,))
 
-    def expect(self) -> None:
+    def add_incoming_vms(self) -> None:
         """Count the incoming VMs of each node."""
         for task in self._cluster.tasks.values():
-            self._expect_one(task)
+            self._add_incoming_vm(task)
 
-    def _expect_one(self, task: Task) -> None:
+    def _add_incoming_vm(self, task: Task) -> None:
         row = self._row_of.get(task.target)
         vm = self._cluster.vms.get(task.vm)
         if row is None or vm is None or task.target == vm.owner:
@@ -322,20 +326,20 @@ def _kept_apart(
     classes = rules.classes_apart()
     if not classes and not any(map(attrgetter("anti_affinity"), movable)):
         return {}, {}
-    of = {vm.id: (*vm.anti_affinity, *classes.get(vm.id, ())) for vm in (*movable, *stays)}
+    classes_of = {vm.id: (*vm.anti_affinity, *classes.get(vm.id, ())) for vm in (*movable, *stays)}
     for row, vm in enumerate(movable):
-        for name in of[vm.id]:
+        for name in classes_of[vm.id]:
             members.setdefault(name, []).append(row)
     for vm in stays:
-        for name in of[vm.id]:
+        for name in classes_of[vm.id]:
             places.setdefault(name, set()).add(row_of[vm.owner])
     apart: dict[int, tuple[int, ...]] = {}
     fixed: dict[int, frozenset[int]] = {}
     for row, vm in enumerate(movable):
-        if of[vm.id]:
-            others = {other for name in of[vm.id] for other in members[name]} - {row}
+        if classes_of[vm.id]:
+            others = {other for name in classes_of[vm.id] for other in members[name]} - {row}
             apart[row] = tuple(sorted(others))
-            fixed[row] = frozenset(place for name in of[vm.id] for place in places.get(name, ()))
+            fixed[row] = frozenset(place for name in classes_of[vm.id] for place in places.get(name, ()))
     return apart, fixed
 
 
@@ -346,7 +350,7 @@ class Reach:
         self._cluster = cluster
         self._nodes = nodes
         self._emptied = emptied
-        self._classes: dict[_Claims, int] = {}
+        self._classes: dict[_Requirements, int] = {}
         self._rows: list[Mask] = []
         self._goes: list[Mask] = []
         self._networks: dict[tuple[NetworkId, ...], int] = {}
@@ -370,44 +374,50 @@ class Reach:
         homes = _homes(vm)
         seen = binding_features(self._cluster, vm)
         vendor = vm.booted_vendor or self._cluster.nodes[vm.owner].processor.vendor
-        wanted = self._wanted(vm) if vm.preferred_owners or self._has_sites else None
+        wanted = self._balancing_targets(vm) if vm.preferred_owners or self._has_sites else None
         switches = self._switches(vm)
         version = version_of(self._cluster, vm) if self._is_mixed else 0.0
-        ruled = self._in_domains(vm) if self._cluster.affinity.rules else None
+        ruled = self._nodes_within_rules(vm) if self._cluster.affinity.rules else None
         vcpus = vm.vcpus if vm.vcpus > self._fewest_processors else 0
-        cut, avoided, offline = cuts = self._cut_off(vm) if self._outages.nodes else ((), (), ())
+        refusing: tuple[NodeId, ...] = ()
+        avoided: tuple[NodeId, ...] = ()
+        offline: tuple[NodeId, ...] = ()
+        if self._outages.nodes:
+            refusing, avoided, offline = self._nodes_without_network(vm)
         if self._has_narrow_nodes:
-            cut = (*cut, *nodes_too_narrow_for(self._cluster, vm))
-            cuts = (cut, avoided, offline)
+            refusing = (*refusing, *nodes_too_narrow_for(self._cluster, vm))
         needs = needs_key(vm)
-        claims = (vm.possible_owners, wanted, vendor, seen, homes, switches, version, ruled, needs, vcpus, cuts)
-        number = self._classes.get(claims)
-        if number is None:
-            number = self._classes[claims] = len(self._rows)
-            row = self._logical >= vcpus
-            for home in homes:
-                row &= self._home_row(home)
-            if vm.possible_owners is not None:
-                row &= self._among(vm.possible_owners)
-            if ruled is not None:
-                row &= self._among(ruled)
-            if switches:
-                answers = [not lacking_switches(self._cluster, vm, node.id) for node in self._nodes]
-                row &= np.array(answers, dtype=np.bool_)
-            if needs is not None:
-                row &= np.array([meets_needs(self._cluster, vm, node.id) for node in self._nodes], dtype=np.bool_)
-            if vm.devices:
-                row &= np.array([has_gpus_for(self._cluster, vm, node) for node in self._nodes], dtype=np.bool_)
-            if version:
-                runs = [runs_version(release_of(self._cluster, node.id), version) for node in self._nodes]
-                row &= np.array(runs, dtype=np.bool_)
-            self._starts.append(row & ~self._among(avoided) if avoided else row)
-            self._no_network.append(self._among(offline))
-            row = row & self._processor_row(vm, (vendor, seen))
-            row = row & ~self._among(cut) if cut else row
-            self._rows.append(row)
-            self._goes.append(row if wanted is None else row & self._among(wanted))
-        return number
+        excluded = (refusing, avoided, offline)
+        key = (vm.possible_owners, wanted, vendor, seen, homes, switches, version, ruled, needs, vcpus, excluded)
+        if key in self._classes:
+            return self._classes[key]
+
+        can_start = self._logical >= vcpus
+        for home in homes:
+            can_start &= self._home_row(home)
+        if vm.possible_owners is not None:
+            can_start &= self._among(vm.possible_owners)
+        if ruled is not None:
+            can_start &= self._among(ruled)
+        if switches:
+            can_start &= self._where(lambda node: not lacking_switches(self._cluster, vm, node.id))
+        if needs is not None:
+            can_start &= self._where(lambda node: meets_needs(self._cluster, vm, node.id))
+        if vm.devices:
+            can_start &= self._where(lambda node: has_gpus_for(self._cluster, vm, node))
+        if version:
+            can_start &= self._where(lambda node: runs_version(release_of(self._cluster, node.id), version))
+        can_migrate = can_start & self._processor_row(vm, (vendor, seen)) & ~self._among(refusing)
+
+        self._classes[key] = len(self._rows)
+        self._starts.append(can_start & ~self._among(avoided))
+        self._no_network.append(self._among(offline))
+        self._rows.append(can_migrate)
+        self._goes.append(can_migrate if wanted is None else can_migrate & self._among(wanted))
+        return self._classes[key]
+
+    def _where(self, is_suitable: Callable[[Node], bool]) -> Mask:
+        return np.array([is_suitable(node) for node in self._nodes], dtype=np.bool_)
 
     def add_class_without_targets(self) -> int:
         """Return the index of a new class whose VMs go nowhere."""
@@ -415,14 +425,14 @@ class Reach:
             table.append(self._nowhere)
         return len(self._rows) - 1
 
-    def _cut_off(self, vm: VirtualMachine) -> tuple[tuple[NodeId, ...], ...]:
+    def _nodes_without_network(self, vm: VirtualMachine) -> tuple[tuple[NodeId, ...], ...]:
         """Return the nodes on which the VM lacks a network: those that refuse its live migration, those that a failover
         avoids, and all of them."""
         offline = tuple(node for node in self._outages.nodes if self._outages.network(vm, node))
         avoided = tuple(node for node in offline if lost_networks(self._cluster, vm, node))
         return tuple(node for node in avoided if loses_networks(self._cluster, vm, node)), avoided, offline
 
-    def _in_domains(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
+    def _nodes_within_rules(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
         """Return the nodes on which the VM breaks no rule about fault domains or volumes. None: there is no such rule
         for it."""
         if not any(rule.kind.is_by_domain or rule.volumes for rule in self._cluster.affinity.naming(vm.id)):
@@ -434,13 +444,12 @@ class Reach:
         """Return the virtual switches that the VM uses, if not all nodes have them."""
         switches: tuple[tuple[str, NetworkId | None], ...] = ()
         for adapter in vm.adapters:
-            if (self._switches_differ or adapter.switch) and (
-                plug := (adapter.switch or "", adapter.network)
-            ) not in switches:
+            plug = (adapter.switch or "", adapter.network)
+            if (self._switches_differ or adapter.switch) and plug not in switches:
                 switches += (plug,)
         return switches
 
-    def _wanted(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
+    def _balancing_targets(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
         """Return the nodes to which load balancing may move the VM. None: any. A VM with failback only moves to a
         preferred owner, and one in the site of its storage stays there."""
         if vm.owner in self._emptied or not self._cluster.nodes[vm.owner].takes_vms:
@@ -464,7 +473,7 @@ class Reach:
         number = self._networks.get(order)
         if number is None:
             number = self._networks[order] = len(self._rates)
-            self._rates.append(self._rate(vm))
+            self._rates.append(self._rates_between_nodes(vm))
         return number
 
     def owns_lun(self, vm: VirtualMachine) -> bool:
@@ -503,19 +512,19 @@ class Reach:
     def _home_row(self, home: _Home) -> Mask:
         row = self._homes.get(home)
         if row is None:
-            row = self._homes[home] = self._reaches(home)
+            row = self._homes[home] = self._nodes_reaching(home)
         return row
 
-    def _reaches(self, home: _Home) -> Mask:
+    def _nodes_reaching(self, home: _Home) -> Mask:
         kind, number = home
         if kind == "local":
             return np.array([node.id == number for node in self._nodes], dtype=np.bool_)
         if kind == "volume":
-            return self._reaches_volume(self._cluster.volumes[VolumeId(number)])
+            return self._nodes_reaching_volume(self._cluster.volumes[VolumeId(number)])
         lun = self._cluster.luns[LunId(number)]
         return np.array([reaches_lun(self._cluster, node.id, lun) for node in self._nodes], dtype=np.bool_)
 
-    def _reaches_volume(self, volume: Volume) -> Mask:
+    def _nodes_reaching_volume(self, volume: Volume) -> Mask:
         if volume.going is not None or volume.state in (VolumeState.OFFLINE, VolumeState.MAINTENANCE):
             return np.zeros(len(self._nodes), dtype=np.bool_)
         cluster = self._cluster
@@ -528,7 +537,7 @@ class Reach:
             return np.ones(len(self._nodes), dtype=np.bool_)
         return np.array([volume_access(cluster, node.id, volume).is_there for node in self._nodes], dtype=np.bool_)
 
-    def _rate(self, vm: VirtualMachine) -> Column:
+    def _rates_between_nodes(self, vm: VirtualMachine) -> Column:
         """Return the speed of the first network that connects two nodes, with those that SMB Multichannel adds."""
         window = self._cluster.profile.timings.in_flight_bytes
         rate = np.zeros((len(self._nodes), len(self._nodes)))
@@ -537,14 +546,16 @@ class Reach:
         for network in network_order(self._cluster, vm):
             links = [self._cluster.links.get((node.id, network.id)) for node in self._nodes]
             speeds = np.array([0.0 if link is None else link.goodput_bytes_per_second for link in links])
-            away = np.array([0.0 if link is None else link.latency_seconds for link in links])
+            latencies = np.array([0.0 if link is None else link.latency_seconds for link in links])
             pair = np.minimum(speeds[:, np.newaxis], speeds)
             if network.partition:
                 side = np.array([network.group_of(node.id) for node in self._nodes])
                 pair = np.where(side[:, np.newaxis] == side, pair, 0.0)
             if window > 0:
-                trip = 2.0 * (away[:, np.newaxis] + away)
-                pair = np.minimum(pair, np.divide(window, trip, out=np.full_like(trip, np.inf), where=trip > 0.0))
+                round_trips = 2.0 * (latencies[:, np.newaxis] + latencies)
+                pair = np.minimum(
+                    pair, np.divide(window, round_trips, out=np.full_like(round_trips, np.inf), where=round_trips > 0.0)
+                )
             added += np.where((pair == rate) & (first_has_gateway == network.has_gateway), pair, 0.0)
             first_has_gateway = np.where(rate > 0.0, first_has_gateway, network.has_gateway)
             rate = np.where(rate > 0.0, rate, pair)
@@ -555,6 +566,7 @@ class Reach:
 
 
 def _homes(vm: VirtualMachine) -> tuple[_Home, ...]:
+    """Return where a VM's files and disc are: on nodes' own disks, on volumes, or on LUNs."""
     homes: dict[_Home, None] = {}
     if vm.dvd is not None and vm.dvd.node is not None:
         homes[("local", vm.dvd.node)] = None

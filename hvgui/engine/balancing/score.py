@@ -50,8 +50,8 @@ def deviations(shares: Column) -> Column:
     """Return the standard deviation of each row. A row is a resource, a column a node."""
     if shares.shape[1] == 0:
         return np.zeros(len(shares))
-    apart = shares - shares.mean(axis=1)[:, np.newaxis]
-    spread: Column = np.sqrt((apart * apart).mean(axis=1))
+    from_mean = shares - shares.mean(axis=1)[:, np.newaxis]
+    spread: Column = np.sqrt((from_mean * from_mean).mean(axis=1))
     return spread
 
 

@@ -14,6 +14,7 @@ precision decides.
 
 from __future__ import annotations
 
+import math
 from collections.abc import Callable
 from typing import NamedTuple
 
@@ -57,6 +58,7 @@ class ChangingOwners:
 
     def __init__(self, of: Population) -> None:
         self.of = of
+        """The tables of the cluster whose VMs are placed."""
         self.owner: Rows = of.owner.copy()
         self.on: list[list[int]] = [[] for _ in range(of.nodes)]
         """Rows of the VMs on each node, in ascending order."""
@@ -76,23 +78,24 @@ class ChangingOwners:
 
     def move(self, step: BalancingMove) -> None:
         """Move a VM to another node."""
-        of, (vm, source, target) = self.of, step
+        tables = self.of
+        vm, source, target = step
         self.owner[vm] = target
         self.on[source].remove(vm)
         self.on[target].append(vm)
         self.on[target].sort()
-        use = of.use[:, vm]
-        self.share[:, source] -= use * of.scale[:, source]
-        self.share[:, target] += use * of.scale[:, target]
-        memory, vcpus = of.memory_bytes[vm], of.vcpus[vm]
+        use = tables.use[:, vm]
+        self.share[:, source] -= use * tables.scale[:, source]
+        self.share[:, target] += use * tables.scale[:, target]
+        memory, vcpus = tables.memory_bytes[vm], tables.vcpus[vm]
         for node, sign in ((source, 1.0), (target, -1.0)):
-            self.free[node] += sign * (memory + of.shadow_bytes[node])
+            self.free[node] += sign * (memory + tables.shadow_bytes[node])
             self.free_vcpus[node] += sign * vcpus
             self.free_places[node] += sign
-        if of.reserves is not None:
-            self.free_reserves[source] += of.reserves[vm]
-            self.free_reserves[target] -= of.reserves[vm]
-        self.stranded += int(not of.serves[target]) - int(not of.serves[source])
+        if tables.reserves is not None:
+            self.free_reserves[source] += tables.reserves[vm]
+            self.free_reserves[target] -= tables.reserves[vm]
+        self.stranded += int(not tables.serves[target]) - int(not tables.serves[source])
 
     def score(self) -> float:
         """Return the balancing score of the placement, as hbal calculates it."""
@@ -100,19 +103,20 @@ class ChangingOwners:
 
     def fits(self, vms: Rows, targets: Rows) -> Mask:
         """Return whether each VM can move to its target at the moment."""
-        of, owner = self.of, self.owner[vms]
+        tables = self.of
+        owner = self.owner[vms]
         fits: Mask = (
-            of.serves[targets]
+            tables.serves[targets]
             & (owner != targets)
-            & of.goes[of.vm_class[vms], targets]
-            & (of.rate[of.network[vms], owner, targets] > 0.0)
-            & (of.memory_bytes[vms] <= self.free[targets])
-            & (of.vcpus[vms] <= self.free_vcpus[targets])
+            & tables.goes[tables.vm_class[vms], targets]
+            & (tables.rate[tables.network[vms], owner, targets] > 0.0)
+            & (tables.memory_bytes[vms] <= self.free[targets])
+            & (tables.vcpus[vms] <= self.free_vcpus[targets])
             & (self.free_places[targets] >= 1.0)
         )
-        if of.reserves is not None:
-            fits &= self.can_reserve(of.reserves[vms], targets)
-        if of.apart:
+        if tables.reserves is not None:
+            fits &= self.can_reserve(tables.reserves[vms], targets)
+        if tables.apart:
             for place in np.flatnonzero(fits).tolist():
                 fits[place] = not self.meets(int(vms[place]), int(targets[place]))
         return fits
@@ -158,9 +162,9 @@ class Descent:
         self._cost = cost
         """By VM: how much the score must fall to justify moving it. None: moves are free."""
         self._guard = guard
-        self._most = most_moves
+        self._max_moves = most_moves
         self._on_progress = on_progress
-        self._come = 0.0
+        self._progress = 0.0
         self._serving = np.flatnonzero(placement.of.serves)
 
     def run(self) -> list[BalancingMove]:
@@ -168,17 +172,17 @@ class Descent:
         if len(self._serving) == 0 or len(self.placement.owner) == 0:
             return self.steps
         if len(self._serving) * len(self.placement.owner) <= MAX_PLACES:
-            self._go_down(self._serving)
+            self._improve(self._serving)
         else:
-            self._deal()
+            self._improve_in_groups()
         return self.steps
 
-    def _go_down(self, nodes: Rows) -> None:
+    def _improve(self, nodes: Rows) -> None:
         """Make the best moves among these nodes, until none improves the score."""
         table = PossibleMoves(self.placement, nodes, self._cost)
         score = table.score()
-        while score >= MIN_SCORE and (self._most is None or len(self.steps) < self._most):
-            self._on_progress(self._come)
+        while score >= MIN_SCORE and (self._max_moves is None or len(self.steps) < self._max_moves):
+            self._on_progress(self._progress)
             best = table.best(score - NOTHING)
             if best is None or (score < MIN_GAIN_BELOW and score - best[0] < MIN_GAIN):
                 return
@@ -191,16 +195,16 @@ class Descent:
             table.moved(step)
             score = table.score()
 
-    def _deal(self) -> None:
+    def _improve_in_groups(self) -> None:
         """Improve one group of nodes at a time, until regrouping makes little difference."""
-        groups = -(-len(self._serving) // GROUP_NODES)
+        groups = math.ceil(len(self._serving) / GROUP_NODES)
         for deal in range(DEALS):
             before = self.placement.score()
-            carried = self.placement.share[:, self._serving].sum(axis=0)
-            order = self._serving[np.lexsort((self._serving, carried))]
+            loads = self.placement.share[:, self._serving].sum(axis=0)
+            order = self._serving[np.lexsort((self._serving, loads))]
             for group in range(groups):
-                self._come = (deal + group / groups) / DEALS
-                self._go_down(np.sort(order[group::groups]))
+                self._progress = (deal + group / groups) / DEALS
+                self._improve(np.sort(order[group::groups]))
             if before - self.placement.score() < MIN_GAIN:
                 return
 
@@ -209,33 +213,39 @@ class PossibleMoves:
     """All moves of VMs among some of the nodes."""
 
     def __init__(self, placement: ChangingOwners, nodes: Rows, cost: Column | None) -> None:
-        of = placement.of
+        tables = placement.of
         self.placement = placement
         self.nodes = nodes
         self.vms: Rows = np.array(sorted(vm for node in nodes.tolist() for vm in placement.on[node]), dtype=np.int64)
         self._column = {int(node): column for column, node in enumerate(nodes.tolist())}
         self._row = {int(vm): row for row, vm in enumerate(self.vms.tolist())}
-        self._home: Rows = np.array([self._column[int(node)] for node in placement.owner[self.vms]], dtype=np.int64)
-        weights = spread_weights(of)
+        self._owner_column: Rows = np.array(
+            [self._column[int(node)] for node in placement.owner[self.vms]], dtype=np.int64
+        )
+        weights = spread_weights(tables)
         self._measures = np.flatnonzero(weights)
         self._weights = weights[self._measures]
-        self._use: Column = of.use[np.ix_(self._measures, self.vms)]
-        self._scale: Column = of.scale[np.ix_(self._measures, nodes)]
+        self._use: Column = tables.use[np.ix_(self._measures, self.vms)]
+        self._scale: Column = tables.scale[np.ix_(self._measures, nodes)]
         self._cost: Column = np.zeros(len(self.vms)) if cost is None else cost[self.vms]
-        self._first_mean = self._share().mean(axis=1) if len(nodes) else np.zeros(len(self._measures))
+        self._first_mean: Column = np.zeros(len(self._measures))
+        if len(nodes):
+            self._first_mean = self._share().mean(axis=1)
         uneven = (self._scale != self._scale[:, :1]).any(axis=1)
         self._uneven = np.flatnonzero(uneven)
         shape = (len(self._measures), len(self.vms), len(nodes))
-        self._change: Single = np.zeros(shape, dtype=np.float32)
-        self._tilt: Single = np.zeros((len(self._uneven), *shape[1:]), dtype=np.float32)
+        self._variance_change: Single = np.zeros(shape, dtype=np.float32)
+        """By measure, VM and target: the formula at the top of this file, around `_first_mean`."""
+        self._change_per_drift: Single = np.zeros((len(self._uneven), *shape[1:]), dtype=np.float32)
+        """Corrects that when the mean has drifted, as it does in measures in which the nodes differ in size."""
         self._scratch: Single = np.zeros(shape, dtype=np.float32)
-        self._open: Mask = np.zeros(shape[1:], dtype=np.bool_)
-        every = np.arange(len(self.vms))
-        self._renew(every, np.arange(len(nodes)))
+        self._is_possible: Mask = np.zeros(shape[1:], dtype=np.bool_)
+        all_rows = np.arange(len(self.vms))
+        self._recalculate(all_rows, np.arange(len(nodes)))
 
     def best(self, limit: float) -> tuple[float, BalancingMove] | None:
         """Return the move with the lowest score, and that score, if it is below the limit."""
-        if not self._open.any():
+        if not self._is_possible.any():
             return None
         estimate = self._estimate()
         while True:
@@ -245,7 +255,7 @@ class PossibleMoves:
                 return None
             places = np.flatnonzero(estimate.ravel() <= lowest + margin)
             rows, columns = np.divmod(places, len(self.nodes))
-            scores = self._exactly(rows, columns)
+            scores = self._exact_scores(rows, columns)
             for candidate in np.lexsort((columns, rows, scores)).tolist():
                 row = int(rows[candidate])
                 column = int(columns[candidate])
@@ -260,16 +270,16 @@ class PossibleMoves:
 
     def close(self, step: BalancingMove) -> None:
         """Exclude a move."""
-        self._open[self._row[step.vm], self._column[step.target]] = False
+        self._is_possible[self._row[step.vm], self._column[step.target]] = False
 
     def moved(self, step: BalancingMove) -> None:
         """Update the table after a move."""
         row = self._row[step.vm]
         columns = [self._column[step.source], self._column[step.target]]
-        self._home[row] = columns[1]
-        rows = np.flatnonzero((self._home == columns[0]) | (self._home == columns[1]))
-        self._renew(np.arange(len(self.vms)), np.array(columns))
-        self._renew(rows, np.arange(len(self.nodes)))
+        self._owner_column[row] = columns[1]
+        rows = np.flatnonzero((self._owner_column == columns[0]) | (self._owner_column == columns[1]))
+        self._recalculate(np.arange(len(self.vms)), np.array(columns))
+        self._recalculate(rows, np.arange(len(self.nodes)))
 
     def score(self) -> float:
         """Return the score of the table's nodes only."""
@@ -282,48 +292,52 @@ class PossibleMoves:
     def _variances(self) -> Column:
         """Return the variance of each resource, times the number of nodes."""
         share = self._share()
-        apart = share - share.mean(axis=1)[:, np.newaxis]
-        squares: Column = (apart * apart).sum(axis=1)
+        from_mean = share - share.mean(axis=1)[:, np.newaxis]
+        squares: Column = (from_mean * from_mean).sum(axis=1)
         return squares
 
-    def _renew(self, rows: Rows, columns: Rows) -> None:
+    def _recalculate(self, rows: Rows, columns: Rows) -> None:
         """Recalculate a part of the table."""
-        place, of = self.placement, self.placement.of
+        placement = self.placement
+        tables = placement.of
         share = self._share() - self._first_mean[:, np.newaxis]
-        home, use = self._home[rows], self._use[:, rows]
+        home = self._owner_column[rows]
+        use = self._use[:, rows]
         scale = self._scale[:, columns][:, np.newaxis]
         source = self._scale[:, home][:, :, np.newaxis]
-        bend = source * source + scale * scale - (scale - source) ** 2 / len(self.nodes)
+        curvature = source * source + scale * scale - (scale - source) ** 2 / len(self.nodes)
         slope = scale * share[:, columns][:, np.newaxis] - source * share[:, home][:, :, np.newaxis]
         use = use[:, :, np.newaxis]
         where = np.ix_(rows, columns)
-        self._change[:, where[0], where[1]] = 2.0 * use * slope + use * use * bend
+        self._variance_change[:, where[0], where[1]] = 2.0 * use * slope + use * use * curvature
         if len(self._uneven):
             tilt = use[self._uneven] * (scale[self._uneven] - source[self._uneven])
-            self._tilt[:, where[0], where[1]] = 2.0 * tilt
+            self._change_per_drift[:, where[0], where[1]] = 2.0 * tilt
         vms = self.vms[rows]
         targets = self.nodes[columns]
-        fits = of.goes[of.vm_class[vms]][:, targets] & (home[:, np.newaxis] != columns)
-        fits &= of.rate[of.network[vms][:, np.newaxis], place.owner[vms][:, np.newaxis], targets] > 0.0
-        fits &= of.memory_bytes[vms][:, np.newaxis] <= place.free[targets]
-        fits &= (of.vcpus[vms][:, np.newaxis] <= place.free_vcpus[targets]) & (place.free_places[targets] >= 1.0)
-        if of.reserves is not None:
-            fits &= place.can_reserve(of.reserves[vms][:, np.newaxis], targets)
-        if of.ceiling is not None:
-            for measure in np.flatnonzero((of.ceiling < np.inf).any(axis=1)).tolist():
-                room = of.ceiling[measure, targets] - place.share[measure, targets]
-                fits &= of.use[measure, vms][:, np.newaxis] * of.scale[measure, targets] <= room
-        self._open[where] = fits
+        fits = tables.goes[tables.vm_class[vms]][:, targets] & (home[:, np.newaxis] != columns)
+        fits &= tables.rate[tables.network[vms][:, np.newaxis], placement.owner[vms][:, np.newaxis], targets] > 0.0
+        fits &= tables.memory_bytes[vms][:, np.newaxis] <= placement.free[targets]
+        fits &= (tables.vcpus[vms][:, np.newaxis] <= placement.free_vcpus[targets]) & (
+            placement.free_places[targets] >= 1.0
+        )
+        if tables.reserves is not None:
+            fits &= placement.can_reserve(tables.reserves[vms][:, np.newaxis], targets)
+        if tables.ceiling is not None:
+            for measure in np.flatnonzero((tables.ceiling < np.inf).any(axis=1)).tolist():
+                room = tables.ceiling[measure, targets] - placement.share[measure, targets]
+                fits &= tables.use[measure, vms][:, np.newaxis] * tables.scale[measure, targets] <= room
+        self._is_possible[where] = fits
 
     def _estimate(self) -> Single:
         """Return the approximate score after each move. Infinite: the move isn't possible."""
         after = self._scratch
         variances = self._variances()
-        np.add(self._change, variances.astype(np.float32)[:, np.newaxis, np.newaxis], out=after)
+        np.add(self._variance_change, variances.astype(np.float32)[:, np.newaxis, np.newaxis], out=after)
         if len(self._uneven):
             drift = (self._first_mean - self._share().mean(axis=1))[self._uneven].astype(np.float32)
             for place, measure in enumerate(self._uneven.tolist()):
-                after[measure] += drift[place] * self._tilt[place]
+                after[measure] += drift[place] * self._change_per_drift[place]
         np.maximum(after, 0.0, out=after)
         np.sqrt(after, out=after)
         weights = (self._weights / np.sqrt(len(self.nodes))).astype(np.float32)
@@ -332,22 +346,23 @@ class PossibleMoves:
             after[measure] *= weights[measure]
             estimate += after[measure]
         estimate += self._costs().astype(np.float32)[:, np.newaxis]
-        estimate[~self._open] = np.inf
+        estimate[~self._is_possible] = np.inf
         return estimate
 
     def _costs(self) -> Column:
         """Return the cost of moving each VM. A VM that has already left its original node has no additional cost."""
-        first = self.placement.of.owner[self.vms]
-        costs: Column = self._cost * (self.nodes[self._home] == first)
+        first_owner = self.placement.of.owner[self.vms]
+        costs: Column = self._cost * (self.nodes[self._owner_column] == first_owner)
         return costs
 
-    def _exactly(self, rows: Rows, columns: Rows) -> Column:
+    def _exact_scores(self, rows: Rows, columns: Rows) -> Column:
         share = self._share()
-        apart = share - share.mean(axis=1)[:, np.newaxis]
-        home, use = self._home[rows], self._use[:, rows]
+        from_mean = share - share.mean(axis=1)[:, np.newaxis]
+        home = self._owner_column[rows]
+        use = self._use[:, rows]
         gives = use * self._scale[:, home]
         takes = use * self._scale[:, columns]
-        change = 2.0 * (takes * apart[:, columns] - gives * apart[:, home])
+        change = 2.0 * (takes * from_mean[:, columns] - gives * from_mean[:, home])
         change += gives * gives + takes * takes - (takes - gives) ** 2 / len(self.nodes)
         after = np.maximum(self._variances()[:, np.newaxis] + change, 0.0) / len(self.nodes)
         scores: Column = (self._weights[:, np.newaxis] * np.sqrt(after)).sum(axis=0) + self._costs()[rows]
@@ -359,14 +374,14 @@ def cheaper(placement: ChangingOwners, seconds: Column, guard: Guard | None = No
 
     `seconds`: how long each VM's migration takes. `guard`: decides whether a single move is allowed.
     """
-    of = placement.of
-    moved = np.flatnonzero(placement.owner != of.owner)
+    tables = placement.of
+    moved = np.flatnonzero(placement.owner != tables.owner)
     for vm in moved[np.argsort(-seconds[moved], kind="stable")].tolist():
-        exchange = _exchange(placement, vm, seconds)
-        if exchange is not None:
-            source = int(of.owner[vm])
+        substitute = _faster_substitute(placement, vm, seconds)
+        if substitute is not None:
+            source = int(tables.owner[vm])
             target = int(placement.owner[vm])
-            _swap(placement, BalancingMove(vm, target, source), BalancingMove(exchange, source, target), guard)
+            _swap(placement, BalancingMove(vm, target, source), BalancingMove(substitute, source, target), guard)
 
 
 def _swap(placement: ChangingOwners, back: BalancingMove, instead: BalancingMove, guard: Guard | None) -> None:
@@ -380,58 +395,60 @@ def _swap(placement: ChangingOwners, back: BalancingMove, instead: BalancingMove
     placement.move(instead)
 
 
-def _exchange(placement: ChangingOwners, vm: int, seconds: Column) -> int | None:
+def _faster_substitute(placement: ChangingOwners, vm: int, seconds: Column) -> int | None:
     """Return the VM with the fastest migration that can replace this one."""
-    of = placement.of
-    source = int(of.owner[vm])
+    tables = placement.of
+    source = int(tables.owner[vm])
     target = int(placement.owner[vm])
-    if not (of.serves[source] and of.serves[target]) or placement.meets(vm, source):
+    if not (tables.serves[source] and tables.serves[target]) or placement.meets(vm, source):
         return None
     others = np.array(placement.on[source], dtype=np.int64)
-    others = others[(of.owner[others] == source) & (seconds[others] < seconds[vm])]
-    others = others[_fit_in_place(placement, vm, others, source, target)]
+    others = others[(tables.owner[others] == source) & (seconds[others] < seconds[vm])]
+    others = others[_rows_that_can_swap(placement, vm, others, source, target)]
     if not len(others):
         return None
-    worse = _worsening(placement, vm, others, source, target)
-    for other in others[worse <= _ROUNDING][np.argsort(seconds[others[worse <= _ROUNDING]], kind="stable")].tolist():
+    as_good = others[_worsening(placement, vm, others, source, target) <= _ROUNDING]
+    fastest_first = as_good[np.argsort(seconds[as_good], kind="stable")]
+    for other in fastest_first.tolist():
         if not placement.meets(other, target):
             return int(other)
     return None
 
 
-def _fit_in_place(placement: ChangingOwners, vm: int, others: Rows, source: int, target: int) -> Rows:
-    of = placement.of
-    memory = of.memory_bytes[vm] - of.memory_bytes[others]
-    vcpus = of.vcpus[vm] - of.vcpus[others]
-    fits = of.goes[of.vm_class[others], target] & (of.rate[of.network[others], source, target] > 0.0)
+def _rows_that_can_swap(placement: ChangingOwners, vm: int, others: Rows, source: int, target: int) -> Rows:
+    """Return the positions in `others` of the VMs that fit on the target while this VM stays on the source."""
+    tables = placement.of
+    memory = tables.memory_bytes[vm] - tables.memory_bytes[others]
+    vcpus = tables.vcpus[vm] - tables.vcpus[others]
+    fits = tables.goes[tables.vm_class[others], target] & (tables.rate[tables.network[others], source, target] > 0.0)
     fits &= (placement.free[target] + memory >= 0.0) & (placement.free[source] - memory >= 0.0)
     fits &= (placement.free_vcpus[target] + vcpus >= 0.0) & (placement.free_vcpus[source] - vcpus >= 0.0)
-    if of.reserves is not None:
-        reserves = of.reserves[others] - of.reserves[vm]
+    if tables.reserves is not None:
+        reserves = tables.reserves[others] - tables.reserves[vm]
         fits &= placement.can_reserve(reserves, target) & placement.can_reserve(-reserves, source)
-    if of.ceiling is not None:
-        more = (of.use[:, others] - of.use[:, [vm]]) * of.scale[:, [target]]
-        fits &= (placement.share[:, [target]] + more <= of.ceiling[:, [target]]).all(axis=0)
+    if tables.ceiling is not None:
+        more = (tables.use[:, others] - tables.use[:, [vm]]) * tables.scale[:, [target]]
+        fits &= (placement.share[:, [target]] + more <= tables.ceiling[:, [target]]).all(axis=0)
     places: Rows = np.flatnonzero(fits)
     return places
 
 
 def _worsening(placement: ChangingOwners, vm: int, others: Rows, source: int, target: int) -> Column:
     """Return how much each swap would worsen the score."""
-    of = placement.of
-    nodes = np.flatnonzero(of.serves)
+    tables = placement.of
+    nodes = np.flatnonzero(tables.serves)
     worse = np.zeros(len(others))
-    for measure, weight in enumerate(spread_weights(of).tolist()):
+    for measure, weight in enumerate(spread_weights(tables).tolist()):
         share = placement.share[measure]
-        scale = of.scale[measure]
+        scale = tables.scale[measure]
         mean = share[nodes].mean()
-        apart = share[nodes] - mean
-        now = (apart * apart).sum()
-        back = of.use[measure, vm] - of.use[measure, others]
-        gives = -back * scale[source]
-        takes = -back * scale[target]
+        from_mean = share[nodes] - mean
+        variance = (from_mean * from_mean).sum()
+        difference = tables.use[measure, vm] - tables.use[measure, others]
+        gives = -difference * scale[source]
+        takes = -difference * scale[target]
         change = 2.0 * (takes * (share[target] - mean) - gives * (share[source] - mean))
         change += gives * gives + takes * takes - (takes - gives) ** 2 / len(nodes)
-        after = np.sqrt(np.maximum(now + change, 0.0) / len(nodes))
-        worse += weight * (after - np.sqrt(now / len(nodes)))
+        after = np.sqrt(np.maximum(variance + change, 0.0) / len(nodes))
+        worse += weight * (after - np.sqrt(variance / len(nodes)))
     return worse

@@ -38,40 +38,41 @@ class NMinus1Capacity:
     """Tracks a placement, and checks whether a move would cost a node its N-1 capacity."""
 
     def __init__(self, placement: ChangingOwners) -> None:
-        of = self._of = placement.of
+        tables = self._tables = placement.of
         self._placement = placement
         self._owner = placement.owner.copy()
         self._needs = (
-            RestartTables.of_tables(of.memory_bytes, of.vcpus, of.allowed, of.vm_class)
-            if of.restarts is None
-            else of.restarts.needs
+            RestartTables.of_tables(tables.memory_bytes, tables.vcpus, tables.allowed, tables.vm_class)
+            if tables.restarts is None
+            else tables.restarts.needs
         )
         self._room = self._present_room()
-        self._largest: Column = np.ones((of.nodes, 3))
-        self._takers: Mask = np.zeros((of.nodes, of.nodes), dtype=np.bool_)
+        self._largest: Column = np.ones((tables.nodes, 3))
+        self._takers: Mask = np.zeros((tables.nodes, tables.nodes), dtype=np.bool_)
         """By failed node and other node: whether that accepts all VMs of the failed one."""
-        self._places: Column = np.zeros(of.nodes)
+        self._places: Column = np.zeros(tables.nodes)
         """By failed node: how many VMs of its largest size the others can host."""
-        self._counts = np.zeros(of.nodes, dtype=np.int64)
-        for node in range(of.nodes):
+        self._counts = np.zeros(tables.nodes, dtype=np.int64)
+        for node in range(tables.nodes):
             self._update(node)
         self._answers: dict[int, bool] = {}
-        self._planned: _Planned | None = None
+        self._planned: _PlannedCluster | None = None
 
     def keeps(self, step: BalancingMove) -> bool:
         """Return whether every node that is covered stays covered after the move."""
         self._apply_moves()
-        of, needs = self._of, self._needs
+        tables = self._tables
+        needs = self._needs
         vm, source, target = step
         room = self._room.copy()
         places = self._places.copy()
         counts = self._counts.copy()
         for node, sign in ((source, 1), (target, -1)):
-            room[node] += sign * np.array([of.memory_bytes[vm] + of.shadow_bytes[node], of.vcpus[vm], 1.0])
-            places += self._gained(node, room[node])
+            room[node] += sign * np.array([tables.memory_bytes[vm] + tables.shadow_bytes[node], tables.vcpus[vm], 1.0])
+            places += self._places_gained(node, room[node])
             counts[node] -= sign
         takers = self._takers[target] & needs.accepted[needs.kind[vm]]
-        places[target] = _pieces(room[takers], np.maximum(self._largest[target], needs.sizes[vm])).sum()
+        places[target] = _vms_that_fit(room[takers], np.maximum(self._largest[target], needs.sizes[vm])).sum()
         doubtful = [node for node in np.flatnonzero(places < counts).tolist() if self._answers.get(node, True)]
         if not doubtful:
             return True
@@ -82,7 +83,7 @@ class NMinus1Capacity:
     def covered(self) -> Mask:
         """Return for each node whether the others can host its VMs."""
         self._apply_moves()
-        return np.array([self._is_covered(node) for node in range(self._of.nodes)], dtype=np.bool_)
+        return np.array([self._is_covered(node) for node in range(self._tables.nodes)], dtype=np.bool_)
 
     def _is_covered(self, node: int) -> bool:
         if node not in self._answers:
@@ -92,32 +93,31 @@ class NMinus1Capacity:
 
     def _has_room(self, node: int, owner: Rows, room: Column) -> bool:
         """Return whether a node is covered with these owners, and the room that they leave."""
-        of = self._of
+        tables = self._tables
         needs = self._needs
         vms = np.flatnonzero(owner == node)
         if surely_fit(np.vstack((needs.sizes[vms], *needs.fixed.get(node, ()))), room[self._takers_of(node, vms)]):
             return True
-        if of.restarts is None:
+        if tables.restarts is None:
             return False
-        self._planned = self._planned or _Planned(of, of.restarts.spare)
-        return self._planned.with_owners(owner).has_room_without(of.node_ids[node])
+        self._planned = self._planned or _PlannedCluster(tables, tables.restarts.spare)
+        return self._planned.with_owners(owner).has_room_without(tables.node_ids[node])
 
     def _takers_of(self, node: int, vms: Rows) -> Mask:
         needs = self._needs
         kinds = {*needs.kind[vms].tolist(), *needs.fixed_kinds.get(node, ())}
-        takers: Mask = self._of.serves & needs.accepted[list(kinds)].all(axis=0)
+        takers: Mask = self._tables.serves & needs.accepted[list(kinds)].all(axis=0)
         takers[node] = False
         return takers
 
     def _present_room(self) -> Column:
-        place = self._placement
-        return np.column_stack((place.free, place.free_vcpus, place.free_places))
+        placement = self._placement
+        return np.column_stack((placement.free, placement.free_vcpus, placement.free_places))
 
-    def _gained(self, host: int, room: Column) -> Column:
+    def _places_gained(self, host: int, room: Column) -> Column:
         """Return how many more places the VMs of each node have if a host has this room."""
-        gained: Column = (_pieces(room, self._largest) - _pieces(self._room[host], self._largest)) * self._takers[
-            :, host
-        ]
+        more_places = _vms_that_fit(room, self._largest) - _vms_that_fit(self._room[host], self._largest)
+        gained: Column = more_places * self._takers[:, host]
         return gained
 
     def _update(self, node: int) -> None:
@@ -127,7 +127,7 @@ class NMinus1Capacity:
         self._counts[node] = len(sizes)
         self._largest[node] = sizes.max(axis=0, initial=1.0)
         self._takers[node] = self._takers_of(node, vms)
-        self._places[node] = _pieces(self._room[self._takers[node]], self._largest[node]).sum()
+        self._places[node] = _vms_that_fit(self._room[self._takers[node]], self._largest[node]).sum()
 
     def _apply_moves(self) -> None:
         """Apply the changes to the placement since the last query."""
@@ -138,7 +138,7 @@ class NMinus1Capacity:
         changed = sorted({*owner[moved].tolist(), *self._owner[moved].tolist()})
         room = self._present_room()
         for node in changed:
-            self._places += self._gained(node, room[node])
+            self._places += self._places_gained(node, room[node])
         self._room = room
         self._owner = owner.copy()
         self._answers = {}
@@ -146,31 +146,31 @@ class NMinus1Capacity:
             self._update(node)
 
 
-def _pieces(room: Column, size: Column) -> Column:
+def _vms_that_fit(room: Column, size: Column) -> Column:
     """Return how many VMs of a size fit into a room. The last axis has memory, virtual processors and places."""
     pieces: Column = np.floor(np.maximum(room, 0.0) / size).min(axis=-1)
     return pieces
 
 
-class _Planned:
+class _PlannedCluster:
     """A copy of the cluster that follows the owners of a plan. Nodes that are to be emptied accept no VMs there."""
 
-    def __init__(self, of: Population, now: SpareCapacity) -> None:
-        self._of = of
-        self._owner = of.owner
+    def __init__(self, tables: Population, now: SpareCapacity) -> None:
+        self._tables = tables
+        self._owner = tables.owner
         self._cluster = now.cluster.fork()
-        for node, serves in zip(of.node_ids, of.serves.tolist(), strict=True):
+        for node, serves in zip(tables.node_ids, tables.serves.tolist(), strict=True):
             if not serves and self._cluster.nodes[node].takes_vms:
                 self._cluster.put(replace(self._cluster.nodes[node], state=NodeState.PAUSED))
         self._spare = SpareCapacity(self._cluster)
 
     def with_owners(self, owner: Rows) -> SpareCapacity:
         """Return the spare capacity with these owners. It's valid until the next call."""
-        of = self._of
+        tables = self._tables
         cluster = self._cluster
         moved = np.flatnonzero(owner != self._owner).tolist()
         for row in moved:
-            cluster.put(replace(cluster.vms[of.vm_ids[row]], owner=of.node_ids[owner[row]]))
+            cluster.put(replace(cluster.vms[tables.vm_ids[row]], owner=tables.node_ids[owner[row]]))
         if moved:
             self._owner = owner.copy()
             self._spare = self._spare.after_moves(cluster)
