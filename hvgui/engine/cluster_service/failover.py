@@ -99,7 +99,8 @@ class _PlacementRound:
         """Give each VM its turn, the most urgent one first. With `chances`, only if it still has one by then."""
         if not vms:
             return
-        world, cluster = self._world, self._world.cluster
+        world = self._world
+        cluster = world.cluster
         has_quorum = bool(quorum_status(cluster).active)
         in_turn = self._by_urgency(vms)
         handled: set[VmId] = set()  # A VM takes its whole group along.
@@ -111,14 +112,12 @@ class _PlacementRound:
             vm = cluster.vms.get(vm_id)
             if vm is None or not vm.is_awaited:
                 world.failed_vms.pop(vm_id, None)
-            elif (
-                (chances is not None and not chances.has_chance(vm))
-                or vm_id in handled
-                or vm.task is not None
-                or _is_left_to_its_owner(world, vm)
-            ):
                 continue
-            elif vm.highly_available and not has_quorum:
+            if chances is not None and not chances.has_chance(vm):
+                continue
+            if vm_id in handled or vm.task is not None or _is_left_to_its_owner(world, vm):
+                continue
+            if vm.highly_available and not has_quorum:
                 mark_waiting(world, vm, str(WhyOffline(OfflineCode.NO_QUORUM, vm.name)))
             elif vm.highly_available and (why := self._start_order.waits_for(vm)):
                 mark_waiting(world, vm, why)
@@ -184,17 +183,18 @@ class _PlacementRound:
         go ahead, and the others wait for memory on their node.
         """
         world = self._world
-        of_all = place(world.cluster, group, world.silent_nodes, self.rooms)
-        if of_all.node is not None or len(group) == 1:
-            return group, of_all
-        part, of_part = largest_part(world.cluster, group, of_all, world.silent_nodes, self.rooms)
+        group_placement = place(world.cluster, group, world.silent_nodes, self.rooms)
+        if group_placement.node is not None or len(group) == 1:
+            return group, group_placement
+        part, part_placement = largest_part(world.cluster, group, group_placement, world.silent_nodes, self.rooms)
         for vm in by_importance(group)[len(part) :]:
-            mark_waiting(world, vm, str(reason_for(vm, of_all)), is_without_host=True)
-        return part, of_part
+            mark_waiting(world, vm, str(reason_for(vm, group_placement)), is_without_host=True)
+        return part, part_placement
 
     def _wait_for_node(self, vm: VirtualMachine, why: WhyOffline, *, may_preempt: bool) -> None:
         """Let a VM that no node can host wait, while others are saved for it if that helps."""
-        world, outcome = self._world, RoomOutcome.NO_ROOM
+        world = self._world
+        outcome = RoomOutcome.NO_ROOM
         if may_preempt:
             outcome = self.preemption.help_with(vm, why, may_fail_over=retries.may_fail_over(world, vm))
         if outcome is RoomOutcome.LEFT_FAILED:

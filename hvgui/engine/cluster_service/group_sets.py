@@ -39,27 +39,27 @@ class StartOrder:
 
         Those sets are examined first, because only then is it known which of their VMs can't be placed.
         """
-        own = self._set_of.get(vm)
-        return 0 if own is None else self._turn_of(own)
+        group_set = self._set_of.get(vm)
+        return 0 if group_set is None else self._turn_of(group_set)
 
-    def _turn_of(self, own: GroupSet) -> int:
-        if own.name not in self._turns:
-            self._turns[own.name] = 0
-            before = self._world.cluster.group_sets.before_set(own)
+    def _turn_of(self, group_set: GroupSet) -> int:
+        if group_set.name not in self._turns:
+            self._turns[group_set.name] = 0
+            before = self._world.cluster.group_sets.before_set(group_set)
             failed = (earlier for earlier in before if any(vm in self._world.failed_vms for vm in earlier.vms))
-            self._turns[own.name] = max((1 + self._turn_of(earlier) for earlier in failed), default=0)
-        return self._turns[own.name]
+            self._turns[group_set.name] = max((1 + self._turn_of(earlier) for earlier in failed), default=0)
+        return self._turns[group_set.name]
 
     def waits_for(self, vm: VirtualMachine) -> str:
         """Return what a failed VM is waiting for, as a sentence. Empty: it can start."""
         world = self._world
-        own = self._set_of.get(vm.id)
-        before = () if own is None else world.cluster.group_sets.before_set(own)
-        held = next((earlier for earlier in before if not self._lets_others_start(earlier)), None)
-        if held is None:
+        group_set = self._set_of.get(vm.id)
+        before = () if group_set is None else world.cluster.group_sets.before_set(group_set)
+        unstarted = next((earlier for earlier in before if not self._lets_others_start(earlier)), None)
+        if unstarted is None:
             return ""
         check_soon(world)
-        return f"{vm.name} waits until set {held.name} has started."
+        return f"{vm.name} waits until set {unstarted.name} has started."
 
     def _lets_others_start(self, group_set: GroupSet) -> bool:
         if group_set.name not in self._lets_start:

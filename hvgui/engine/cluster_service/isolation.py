@@ -210,4 +210,6 @@ def _periods_seconds(cluster: Cluster, node: NodeId) -> list[float]:
     vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
     periods = {vm.resiliency_seconds for vm in vms if vm.highly_available}
     # Whether the cause matters is decided once, in `applies`.
-    return sorted({isolation_seconds(cluster.profile, cluster.resiliency, own, cause_is_known=True) for own in periods})
+    return sorted(
+        {isolation_seconds(cluster.profile, cluster.resiliency, seconds, cause_is_known=True) for seconds in periods}
+    )

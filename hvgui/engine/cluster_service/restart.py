@@ -238,7 +238,9 @@ def _first_phase(vm: VirtualMachine, target: NodeId) -> Phase:
 
 def _start_delay_seconds(vm: VirtualMachine) -> float:
     """Return the VM's start delay. A VM that isn't clustered also waits for its automatic start delay."""
-    return vm.start_delay_seconds + (0.0 if vm.highly_available else vm.automatic.delay_seconds)
+    if vm.highly_available:
+        return vm.start_delay_seconds
+    return vm.start_delay_seconds + vm.automatic.delay_seconds
 
 
 def _title(world: World, procedure: Failover) -> str:
