@@ -25,20 +25,20 @@ SAME = 1e-12
 """Relative difference below which a level counts as unchanged."""
 _MARGIN = 1e-6
 """A link with less than this share to spare is poured again, so that rounding never decides whether it's full."""
-_AFRESH_FROM_LINKS = 48
+_FROM_SCRATCH_LINKS = 48
 """If this many links change at once, all links are solved from scratch."""
 
 FlowLinks = tuple[int, ...]
-_NOBODY: dict[int, int] = {}
+_NO_FLOWS: dict[int, int] = {}
 
 
 class Sharing:
     """Links and flows by number. A flow uses one or two links, and may have a maximum speed."""
 
     __slots__ = (
-        "_changed",
+        "_changed_flows",
+        "_changed_links",
         "_least_cap",
-        "_moved",
         "_spare",
         "capacities",
         "caps",
@@ -66,8 +66,8 @@ class Sharing:
         self.rates: dict[int, float] = {}
         self.is_settled = True
         """Whether all speeds are up to date."""
-        self._changed: dict[int, None] = {}
-        self._moved: dict[int, None] = {}
+        self._changed_links: dict[int, None] = {}
+        self._changed_flows: dict[int, None] = {}
         self._spare: dict[int, float] = {}
         """How much is left at least of links that aren't full, as far as that is known. It only saves work."""
 
@@ -80,8 +80,8 @@ class Sharing:
         copy.links_of = self.links_of.copy()
         copy.caps = self.caps.copy()
         copy.rates = self.rates.copy()
-        copy._changed = self._changed.copy()
-        copy._moved = self._moved.copy()
+        copy._changed_links = self._changed_links.copy()
+        copy._changed_flows = self._changed_flows.copy()
         copy._spare = {}
         copy._least_cap = self._least_cap
         copy.is_settled = self.is_settled
@@ -90,15 +90,15 @@ class Sharing:
     @property
     def unsettled(self) -> tuple[list[int], list[int]]:
         """Return the links and flows whose speeds may have to change since the last `settle`."""
-        return list(self._changed), list(self._moved)
+        return list(self._changed_links), list(self._changed_flows)
 
     def restore(self, levels: list[float], rates: dict[int, float], unsettled: tuple[list[int], list[int]]) -> None:
         """Load the saved state of open flows."""
         self.levels = levels
         self.rates = rates
         self._spare = {}
-        self._changed = dict.fromkeys(unsettled[0])
-        self._moved = dict.fromkeys(unsettled[1])
+        self._changed_links = dict.fromkeys(unsettled[0])
+        self._changed_flows = dict.fromkeys(unsettled[1])
         self.is_settled = not any(unsettled)
 
     def renumber(self, places: list[int | None], capacities: list[float]) -> None:
@@ -106,7 +106,8 @@ class Sharing:
         `capacities` are those of the new links."""
         nowhere = len(self.capacities)
         size = len(capacities)
-        self.capacities, before = capacities, self.capacities
+        before = self.capacities
+        self.capacities = capacities
         levels = self.levels
         self.levels = [inf] * (size + 1)
         moved: dict[int, int] = {nowhere: size}
@@ -118,7 +119,7 @@ class Sharing:
             moved[link]: {flow: moved[other] for flow, other in flows.items()} for link, flows in self.members.items()
         }
         self.links_of = {flow: tuple(moved[link] for link in links) for flow, links in self.links_of.items()}
-        self._changed = {moved[link]: None for link in self._changed if link in moved}
+        self._changed_links = {moved[link]: None for link in self._changed_links if link in moved}
         self._spare = {}
         self.is_settled = not any(self.unsettled)
 
@@ -134,11 +135,14 @@ class Sharing:
         self.caps[flow] = cap
         self.rates[flow] = 0.0
         first, last = links[0], links[-1]
-        self.members.setdefault(first, {})[flow] = len(self.capacities) if len(links) == 1 else last
-        if len(links) > 1:
+        if len(links) == 1:
+            self.members.setdefault(first, {})[flow] = len(self.capacities)  # the dummy link
+        else:
+            self.members.setdefault(first, {})[flow] = last
             self.members.setdefault(last, {})[flow] = first
-        self._changed[first] = self._changed[last] = None
-        self._moved[flow], self.is_settled = None, False
+        self._changed_links[first] = self._changed_links[last] = None
+        self._changed_flows[flow] = None
+        self.is_settled = False
 
     def close(self, flow: int) -> None:
         """End a flow."""
@@ -148,9 +152,9 @@ class Sharing:
             del flows[flow]
             if not flows:
                 del self.members[link]
-            self._changed[link] = None
+            self._changed_links[link] = None
         del self.rates[flow]
-        self._moved.pop(flow, None)
+        self._changed_flows.pop(flow, None)
         self.is_settled = False
 
     def set_cap(self, flow: int, cap: float) -> None:
@@ -159,38 +163,40 @@ class Sharing:
             return
         self.caps[flow] = cap
         self._least_cap = min(cap, self._least_cap)
-        self._moved[flow] = None
+        self._changed_flows[flow] = None
         self.is_settled = False
         for link in self.links_of[flow]:
-            self._changed[link] = None
+            self._changed_links[link] = None
 
     def set_capacity(self, link: int, capacity: float) -> None:
         """Change the speed of a link."""
         if self.capacities[link] != capacity:
             self.capacities[link] = capacity
-            self._changed[link], self.is_settled = None, False
+            self._changed_links[link] = None
+            self.is_settled = False
 
     # Solving. These are the engine's innermost loops, where `min` would take twice as long as a comparison.
 
     def settle(self) -> dict[int, float]:
         """Update all speeds, and return the flows whose speed has changed."""
-        granted = dict.fromkeys(self._moved, 0.0)
-        if len(self._changed) >= _AFRESH_FROM_LINKS or not self._ripple(granted):
-            self._moved = dict.fromkeys(granted)
-            self._solve_afresh()
+        granted = dict.fromkeys(self._changed_flows, 0.0)
+        if len(self._changed_links) >= _FROM_SCRATCH_LINKS or not self._propagate_changes(granted):
+            self._changed_flows = dict.fromkeys(granted)
+            self._solve_from_scratch()
         levels, rates = self.levels, self.rates
-        for flow in self._moved:
+        for flow in self._changed_flows:
             links = self.links_of[flow]
             granted[flow] = min(self.caps[flow], levels[links[0]], levels[links[-1]])
+        # Only the flows whose speed differs are returned.
         for flow, _ in granted.items() & rates.items():
             del granted[flow]
         rates.update(granted)
-        self._changed = {}
-        self._moved = {}
+        self._changed_links = {}
+        self._changed_flows = {}
         self.is_settled = True
         return granted
 
-    def _ripple(self, granted: dict[int, float]) -> bool:
+    def _propagate_changes(self, granted: dict[int, float]) -> bool:
         """Update only the links that a change affects, and enter the new speeds of their flows.
 
         Returns False if a full recalculation is faster.
@@ -200,19 +206,19 @@ class Sharing:
         caps = self.caps
         spare = self._spare
         # A comprehension would turn `levels` into a closure variable, which is slower to read.
-        waiting = sorted(zip(map(levels.__getitem__, self._changed), self._changed, strict=True))
+        waiting = sorted(zip(map(levels.__getitem__, self._changed_links), self._changed_links, strict=True))
         # The dummy link counts as queued, so that it's never poured.
-        queued = {*self._changed, len(self.capacities)}
-        patience = 200 + 20 * len(members)
+        queued = {*self._changed_links, len(self.capacities)}
+        steps_left = 200 + 20 * len(members)
         while waiting:
             old, link = heappop(waiting)
             queued.remove(link)
-            flows = members.get(link, _NOBODY)
-            new = self._poured(link, flows)
+            flows = members.get(link, _NO_FLOWS)
+            new = self._level_of(link, flows)
             if new == old or abs(new - old) <= SAME * old < inf:
                 continue
-            patience -= 1
-            if patience < 0:
+            steps_left -= 1
+            if steps_left < 0:
                 return False
             levels[link] = new
             # Flows with a lower limit elsewhere never reach this link's level, before or after the change.
@@ -241,7 +247,7 @@ class Sharing:
                     heappush(waiting, (level, other))
         return True
 
-    def _poured(self, link: int, flows: dict[int, int]) -> float:
+    def _level_of(self, link: int, flows: dict[int, int]) -> float:
         """Return the speed that the link's flows get, given their other limits."""
         levels, left = self.levels, self.capacities[link]
         limits: list[float] = []
@@ -263,7 +269,7 @@ class Sharing:
         self._spare[link] = left - _MARGIN * self.capacities[link]
         return inf
 
-    def _solve_afresh(self) -> None:
+    def _solve_from_scratch(self) -> None:
         flows = list(self.links_of)
         nowhere = len(self.capacities)
         pairs = [(*links, nowhere)[:2] for links in self.links_of.values()]
@@ -276,7 +282,7 @@ class Sharing:
         granted = np.minimum(np.minimum(levels[ends[:, 0]], levels[ends[:, 1]]), caps)
         rates = np.fromiter(self.rates.values(), dtype=np.float64, count=len(flows))
         different = np.flatnonzero(np.abs(granted - rates) > SAME * rates)
-        self._moved.update(dict.fromkeys(flows[index] for index in different))
+        self._changed_flows.update(dict.fromkeys(flows[index] for index in different))
 
 
 def progressive_filling(

@@ -89,8 +89,9 @@ def buffer_at(player: Player, now_ns: int) -> float:
 
 def stall_seconds_at(player: Player, now_ns: int) -> float:
     """Return how long the video has been interrupted so far."""
-    present = (now_ns - player.stalled_since_ns) / NANOSECONDS if player.mode is Mode.STALLED else 0.0
-    return player.ended_stall_seconds + present
+    if player.mode is not Mode.STALLED:
+        return player.ended_stall_seconds
+    return player.ended_stall_seconds + (now_ns - player.stalled_since_ns) / NANOSECONDS
 
 
 def next_edge_ns(player: Player) -> int | None:
@@ -100,7 +101,8 @@ def next_edge_ns(player: Player) -> int | None:
     if player.mode is Mode.PLAYING:
         if slope == 0.0:
             return None
-        span = buffer / -slope if slope < 0.0 else (player.video.buffer_seconds - buffer) / slope
+        edge = 0.0 if slope < 0.0 else player.video.buffer_seconds
+        span = (edge - buffer) / slope
     else:
         if slope <= 0.0:
             return None
@@ -162,7 +164,7 @@ def client_gap_seconds(blackout_seconds: float) -> float:
 
 def connections_lost(clients: Clients, blackout_seconds: float, profile: Profile) -> int:
     """Return how many connections of a VM are lost: all or none."""
-    patience = profile.guest_cluster_timeout_seconds if clients.guest_cluster else profile.tcp_timeout_seconds
-    if client_gap_seconds(blackout_seconds) > patience:
+    timeout_seconds = profile.guest_cluster_timeout_seconds if clients.guest_cluster else profile.tcp_timeout_seconds
+    if client_gap_seconds(blackout_seconds) > timeout_seconds:
         return clients.connections
     return 0

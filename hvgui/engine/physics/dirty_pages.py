@@ -89,12 +89,12 @@ def last_pages(walk: Sequence[DirtySpan], pages: float) -> list[DirtySpan]:
     for span in reversed(walk):
         if missing <= 0.0:
             break
-        held = (span.end_page - span.first_page) * span.share
-        if held <= missing:
+        span_pages = (span.end_page - span.first_page) * span.share
+        if span_pages <= missing:
             kept.append(span)
         else:
             kept.append(DirtySpan(span.end_page - missing / span.share, span.end_page, span.share, span.page_bytes))
-        missing -= held
+        missing -= span_pages
     kept.reverse()
     return kept
 
@@ -103,12 +103,12 @@ def after_bytes(walk: Sequence[DirtySpan], sent_bytes: float) -> list[DirtySpan]
     """Return what is left after this much data has been sent."""
     left = sent_bytes
     for index, span in enumerate(walk):
-        bytes_a_page = span.share * span.page_bytes
-        held = (span.end_page - span.first_page) * bytes_a_page
-        if held > left + SLIVER_PAGES * bytes_a_page:
-            first = span.first_page + left / bytes_a_page
+        bytes_per_page = span.share * span.page_bytes
+        span_bytes = (span.end_page - span.first_page) * bytes_per_page
+        if span_bytes > left + SLIVER_PAGES * bytes_per_page:
+            first = span.first_page + left / bytes_per_page
             return [DirtySpan(first, span.end_page, span.share, span.page_bytes), *walk[index + 1 :]]
-        left = max(0.0, left - held)
+        left = max(0.0, left - span_bytes)
     return []
 
 
@@ -118,8 +118,9 @@ def in_address_order(walk: Iterable[DirtySpan]) -> DirtySet:
 
 
 def union(older: DirtySet, newer: DirtySet) -> DirtySet:
-    """Return the pages that have changed in either set. If both have a share, these are independent: 1 - (1 - a)(1 -
-    b).
+    """Return the pages that have changed in either set.
+
+    Where both have a share, these are independent: 1 - (1 - a)(1 - b).
 
     A page in both counts with the newer set's bytes: it has been written since, so it is no longer a zero page.
     """
@@ -129,10 +130,10 @@ def union(older: DirtySet, newer: DirtySet) -> DirtySet:
         return older + newer
     if newer[-1].end_page <= older[0].first_page:
         return newer + older
-    return _swept(older, newer)
+    return _union_of_overlapping(older, newer)
 
 
-def _swept(older: DirtySet, newer: DirtySet) -> DirtySet:
+def _union_of_overlapping(older: DirtySet, newer: DirtySet) -> DirtySet:
     bounds = {edge for span in older + newer for edge in (span.first_page, span.end_page)}
     edges = sorted(bounds)
     united: list[DirtySpan] = []
@@ -143,8 +144,11 @@ def _swept(older: DirtySet, newer: DirtySet) -> DirtySet:
             old_index += 1
         while new_index < len(newer) and newer[new_index].end_page <= low:
             new_index += 1
-        old = older[old_index] if old_index < len(older) and older[old_index].first_page <= low else None
-        new = newer[new_index] if new_index < len(newer) and newer[new_index].first_page <= low else None
+        old = new = None
+        if old_index < len(older) and older[old_index].first_page <= low:
+            old = older[old_index]
+        if new_index < len(newer) and newer[new_index].first_page <= low:
+            new = newer[new_index]
         _append(united, low, high, old, new)
         low = high
     return tuple(united)

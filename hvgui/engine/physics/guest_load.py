@@ -76,14 +76,15 @@ class Curves:
         self.vms = np.arange(len(curves)) if vms is None else vms
         kinds: dict[LoadCurve, int] = {}
         self._kind_of = np.array([kinds.setdefault(curve, len(kinds)) for curve in curves], dtype=np.int64)
-        self._calm = _Calm(list(kinds))
+        self._noiseless = _NoiselessCurves(list(kinds))
 
         def of_each_vm(values: list[float]) -> NDArray[np.float64]:
             return np.array(values, dtype=np.float64)[self._kind_of]
 
-        self.usual = (
-            of_each_vm([curve.usual for curve in kinds]) if usual is None else np.array(usual, dtype=np.float64)
-        )
+        if usual is None:
+            self.usual = of_each_vm([curve.usual for curve in kinds])
+        else:
+            self.usual = np.array(usual, dtype=np.float64)
         """The usual load: the mean of each curve, or the given value."""
         self._bursty = np.flatnonzero(of_each_vm([curve.kind is CurveKind.BURSTY for curve in kinds]))
         bursty = [curves[row] for row in self._bursty.tolist()]
@@ -105,7 +106,7 @@ class Curves:
         With `every`, the seconds are that far apart.
         """
         seconds = np.arange(first_tick, first_tick + ticks * every, every, dtype=np.float64)[:, np.newaxis]
-        values: NDArray[np.float64] = self._calm.values(seconds).take(self._kind_of, axis=1)
+        values: NDArray[np.float64] = self._noiseless.values(seconds).take(self._kind_of, axis=1)
         self._add_bursts(values, seconds, seed)
         if self._is_noisy:
             random = uniform_rows(seed, self.use.noise, first_tick, ticks, int(self.vms[-1]) + 1, every)
@@ -139,11 +140,11 @@ class Curves:
 
 
 def _highest(curve: LoadCurve) -> float:
-    calm = max([abs(curve.level) + abs(curve.swing), *map(abs, curve.recorded)])
-    return calm * (1.0 + abs(curve.noise)) * (1.0 + _ROUNDING)
+    without_noise = max([abs(curve.level) + abs(curve.swing), *map(abs, curve.recorded)])
+    return without_noise * (1.0 + abs(curve.noise)) * (1.0 + _ROUNDING)
 
 
-class _Calm:
+class _NoiselessCurves:
     """The load curves without randomness."""
 
     def __init__(self, curves: Sequence[LoadCurve]) -> None:
@@ -233,7 +234,9 @@ def share_processors(
     given = wanted.copy()
     for row, node in zip(*(places.tolist() for places in short.nonzero()), strict=True):
         rows = np.flatnonzero(owner == node)
-        given[row, rows] = _claimed(wanted[row, rows], claims.weight[rows], claims.reserve[rows], capacities[node])
+        given[row, rows] = _share_by_claims(
+            wanted[row, rows], claims.weight[rows], claims.reserve[rows], capacities[node]
+        )
     return given
 
 
@@ -255,7 +258,7 @@ def share_one_second(
     return shared
 
 
-def _claimed(
+def _share_by_claims(
     wants: NDArray[np.float64], weight: NDArray[np.float64], reserve: NDArray[np.float64], capacity: float
 ) -> NDArray[np.float64]:
     """Share one node for one second: reserves first, then by weight."""

@@ -60,9 +60,12 @@ def guests_of(
 ) -> GuestMemoryColumns:
     """Return the table for guests with this much memory. Regions beyond it are cut off."""
     # Guests of one kind share their record, so it's read only once.
+    # They are keyed by the record's identity and the size, and each has its row and its record.
     kinds: dict[tuple[int, int], tuple[int, GuestMemory]] = {}
-    guests = zip(memories, assigned_bytes, strict=True)
-    rows = [kinds.setdefault((id(memory), assigned), (len(kinds), memory))[0] for memory, assigned in guests]
+    rows = []
+    for memory, assigned in zip(memories, assigned_bytes, strict=True):
+        row, _ = kinds.setdefault((id(memory), assigned), (len(kinds), memory))
+        rows.append(row)
     shape = (len(kinds), max((len(memory.regions) for _, memory in kinds.values()), default=0))
     first = np.zeros(len(kinds))
     size = np.zeros(shape)
@@ -117,24 +120,27 @@ def predicted(
         line = np.minimum(line, timings.stream_bytes_per_second)
     cap = timings.bandwidth_cap_bytes_per_second
     speed = np.minimum(line, cap) if cap > 0.0 else line
-    goes = speed > 0.0
-    course = _Course(guests, rule, timings, np.where(goes, speed, 1.0))
-    course.run()
-    rest = course.rest * course.wire_share
+    has_network = speed > 0.0
+    copying = _CopyingPasses(guests, rule, timings, np.where(has_network, speed, 1.0))
+    copying.run()
+    rest = copying.rest * copying.wire_share
     in_flight = 0.0 if cap > 0.0 else float(timings.in_flight_bytes)
-    last = rest + np.minimum(in_flight, course.sent) + timings.device_state_bytes
+    blackout_bytes = rest + np.minimum(in_flight, copying.sent) + timings.device_state_bytes
     own_line = timings.stop_line_bytes_per_second
     handover = timings.storage_handover_seconds if handover_seconds is None else handover_seconds
     fixed = timings.stop_seconds + timings.resume_seconds + timings.arp_seconds + handover
-    blackout = fixed + last / (own_line if own_line > 0.0 else np.where(goes, line, 1.0))
+    blackout = fixed + blackout_bytes / (own_line if own_line > 0.0 else np.where(has_network, line, 1.0))
     setup_seconds = timings.setup_seconds if guests.setup_seconds is None else guests.setup_seconds
-    seconds = setup_seconds + course.seconds + blackout - np.minimum(in_flight, course.sent) / course.speed
+    seconds = setup_seconds + copying.seconds + blackout - np.minimum(in_flight, copying.sent) / copying.speed
     return Predicted(
-        np.where(goes, seconds, np.inf), np.where(goes, blackout, np.inf), course.passes, course.sent + rest
+        np.where(has_network, seconds, np.inf),
+        np.where(has_network, blackout, np.inf),
+        copying.passes,
+        copying.sent + rest,
     )
 
 
-class _Course:
+class _CopyingPasses:
     """The copying passes of all migrations, calculated side by side."""
 
     def __init__(self, guests: GuestMemoryColumns, rule: PassRule, timings: MigrationTimings, speed: Column) -> None:
@@ -156,20 +162,20 @@ class _Course:
         wire = self.guests.first_bytes.copy()
         # Idle pages compress better than written ones, which doesn't make the memory smaller.
         size = wire / self.wire_share * (self.timings.idle_compression / self.timings.busy_compression)
-        going = np.ones(len(wire), dtype=np.bool_)
+        is_copying = np.ones(len(wire), dtype=np.bool_)
         limit = min(self.rule.max_passes or _MAX_PASSES, _MAX_PASSES)
         for number in range(1, limit + 1):
-            rest = self._pass(wire, going, first=number == 1)
+            rest = self._pass(wire, is_copying, first=number == 1)
             ends = rest < np.maximum(float(PAGE_BYTES), self._threshold)
             if self.rule.stop is StopRule.HYPER_V:
                 ends |= rest > self.rule.not_shrinking_ratio * size
-            self.rest = np.where(going, rest, self.rest)
-            going &= ~ends
-            if not going.any():
+            self.rest = np.where(is_copying, rest, self.rest)
+            is_copying &= ~ends
+            if not is_copying.any():
                 return
             size, wire = rest, rest * self.wire_share
 
-    def _pass(self, wire: Column, going: NDArray[np.bool_], *, first: bool) -> Column:
+    def _pass(self, wire: Column, is_copying: NDArray[np.bool_], *, first: bool) -> Column:
         """Calculate one pass, and return the memory that changed during it."""
         unsent = np.zeros(len(wire))
         if self.rule.stop is not StopRule.HYPER_V:
@@ -179,9 +185,9 @@ class _Course:
         dirtied = dirtied_bytes(self.guests, span)
         left = unsent / self.wire_share
         overlap = dirtied * left / np.maximum(wire / self.wire_share, 1.0)
-        self.seconds += np.where(going, span, 0.0)
-        self.sent += np.where(going, carried, 0.0)
-        self.passes += going
+        self.seconds += np.where(is_copying, span, 0.0)
+        self.sent += np.where(is_copying, carried, 0.0)
+        self.passes += is_copying
         rest: Column = left + dirtied - np.minimum(overlap, left)
         return rest
 

@@ -236,7 +236,7 @@ def begin(
         PACED_LOOK_SECONDS if paced else LOOK_SECONDS,
         zero_pages,
     )
-    planned = _plan(course, walk, bandwidth_bytes_per_second)
+    planned = _planned_bytes(course, walk, bandwidth_bytes_per_second)
     return Precopy(
         course=course,
         walk=walk,
@@ -263,14 +263,14 @@ def end_flow(state: Precopy, bandwidth_bytes_per_second: float, more_work_second
     """
     work_seconds = state.work_seconds + more_work_seconds
     if state.course.rule.stop is _HYPER_V:  # Each pass sends its whole set.
-        return _gather(state, (), bandwidth_bytes_per_second, work_seconds)
-    planned = _plan(state.course, state.walk, bandwidth_bytes_per_second, state.planned_bytes)
+        return _finish_pass(state, (), bandwidth_bytes_per_second, work_seconds)
+    planned = _planned_bytes(state.course, state.walk, bandwidth_bytes_per_second, state.planned_bytes)
     more = planned - state.planned_bytes
     if more > 0.0:
         longer = msgspec.structs.replace(state, planned_bytes=planned, flow_bytes=more, work_seconds=work_seconds)
         return Step(StepKind.MORE, longer)
     left = dirty_pages.after_bytes(state.walk, state.planned_bytes)
-    return _gather(state, left, bandwidth_bytes_per_second, work_seconds)
+    return _finish_pass(state, left, bandwidth_bytes_per_second, work_seconds)
 
 
 def sent_bytes(state: Precopy, flow_left_bytes: float) -> float:
@@ -339,7 +339,9 @@ def _threshold_pages(rule: PassRule, bandwidth_bytes_per_second: float) -> float
     return bandwidth_bytes_per_second * rule.blackout_target_seconds / PAGE_BYTES
 
 
-def _plan(course: Course, walk: Sequence[DirtySpan], bandwidth_bytes_per_second: float, sent: float = 0.0) -> float:
+def _planned_bytes(
+    course: Course, walk: Sequence[DirtySpan], bandwidth_bytes_per_second: float, sent: float = 0.0
+) -> float:
     """Return how much data a pass must send before it can end."""
     total_bytes = dirty_pages.wire_bytes(walk)
     if course.rule.stop is _HYPER_V or bandwidth_bytes_per_second <= 0.0:
@@ -353,7 +355,9 @@ def _plan(course: Course, walk: Sequence[DirtySpan], bandwidth_bytes_per_second:
     return min(total_bytes, sent + looks * look)
 
 
-def _gather(state: Precopy, left: Sequence[DirtySpan], bandwidth_bytes_per_second: float, work_seconds: float) -> Step:
+def _finish_pass(
+    state: Precopy, left: Sequence[DirtySpan], bandwidth_bytes_per_second: float, work_seconds: float
+) -> Step:
     """Combine the pages that weren't sent with those that have changed, and decide how to continue."""
     course = state.course
     dirty, dirtied_pages, phases = dirty_pages.write(course.writers, state.phases, work_seconds, course.page_bytes)
@@ -377,7 +381,7 @@ def _gather(state: Precopy, left: Sequence[DirtySpan], bandwidth_bytes_per_secon
         cursor = state.walk[-1].end_page
     is_in_order = len(dirty) == 1 and dirty[0].end_page <= cursor
     walk = dirty if is_in_order else tuple(dirty_pages.walk_from(dirty, cursor))
-    planned = 0.0 if reason else _plan(course, walk, bandwidth_bytes_per_second)
+    planned = 0.0 if reason else _planned_bytes(course, walk, bandwidth_bytes_per_second)
     following = Precopy(
         course=course,
         walk=walk,

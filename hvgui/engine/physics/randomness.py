@@ -74,7 +74,7 @@ def key_of_seed(seed: int) -> int:
     `uniform` and `uniform_at` add seed and object, so with plain seeds, object 5 of seed 1 would be object 4 of seed 2.
     The default seed, 1, is its own key, so that the samples run as they did in earlier releases.
     """
-    return (_finalised_one((seed - 1) % _WORD) + 1) % _WORD
+    return (_mix_word((seed - 1) % _WORD) + 1) % _WORD
 
 
 def uniform_rows(
@@ -99,25 +99,26 @@ def uniform_at(
 ) -> NDArray[np.float64]:
     """Return a random value in [0, 1) for each pair of object and number."""
     start = np.uint64((seed * _GOLDEN + int(stream) * _STREAM_STEP) % _WORD)
-    mixed = _finalised(objects.astype(np.uint64) * np.uint64(_GOLDEN) + start)
-    mixed = _finalised(mixed ^ (indices.astype(np.uint64) * np.uint64(_INDEX_STEP)))
+    mixed = _mix_words(objects.astype(np.uint64) * np.uint64(_GOLDEN) + start)
+    mixed = _mix_words(mixed ^ (indices.astype(np.uint64) * np.uint64(_INDEX_STEP)))
     return (mixed >> np.uint64(11)).astype(np.float64) * 2.0**-53
 
 
 def uniform(seed: int, stream: RandomStream, number: int, index: int) -> float:
     """Return a random value in [0, 1) for one object and number. It's the same as that of `uniform_at`, but faster."""
     start = seed * _GOLDEN + int(stream) * _STREAM_STEP
-    mixed = _finalised_one((number * _GOLDEN + start) % _WORD)
-    return (_finalised_one(mixed ^ (index * _INDEX_STEP % _WORD)) >> 11) * 2.0**-53
+    mixed = _mix_word((number * _GOLDEN + start) % _WORD)
+    return (_mix_word(mixed ^ (index * _INDEX_STEP % _WORD)) >> 11) * 2.0**-53
 
 
-def _finalised_one(word: int) -> int:
+def _mix_word(word: int) -> int:
+    """Apply the finaliser of SplitMix64."""
     word = (word ^ (word >> 30)) * _FIRST_FACTOR % _WORD
     word = (word ^ (word >> 27)) * _SECOND_FACTOR % _WORD
     return word ^ (word >> 31)
 
 
-def _finalised(words: NDArray[np.uint64]) -> NDArray[np.uint64]:
+def _mix_words(words: NDArray[np.uint64]) -> NDArray[np.uint64]:
     for shift, factor in _ROUNDS:
         words = (words ^ (words >> shift)) * factor
     words ^= words >> _LAST_SHIFT

@@ -133,12 +133,12 @@ def serve(
     san = layout.san_of_entries
     moving = want.bytes_per_second * network_part
     on_path = summed(want.path, moving, len(layout.path_bytes_per_second))
-    path_part = _part(layout.path_bytes_per_second - taken_on_paths, on_path)
+    path_part = _served_share(layout.path_bytes_per_second - taken_on_paths, on_path)
     part = network_part * path_part[want.path]
     on_san = summed(san, want.bytes_per_second * part, sans)
     operations = summed(san, want.iops * part, sans)
     san_part = np.minimum(
-        _part(layout.san_bytes_per_second - taken_on_sans, on_san), _part(layout.san_iops, operations)
+        _served_share(layout.san_bytes_per_second - taken_on_sans, on_san), _served_share(layout.san_iops, operations)
     )
     part = part * san_part[san]
     with np.errstate(divide="ignore", invalid="ignore"):
@@ -159,7 +159,7 @@ def summed(rows: Rows, figures: Column, size: int) -> Column:
     return np.bincount(rows, weights=figures, minlength=size).astype(np.float64, copy=False)
 
 
-def _part(capacity: Column, wanted_there: Column) -> Column:
+def _served_share(capacity: Column, wanted_there: Column) -> Column:
     """Return the share of the demand that a capacity allows."""
     left = np.maximum(capacity, 0.0)
     part: Column = np.divide(left, wanted_there, out=np.ones(len(left)), where=wanted_there > left)
