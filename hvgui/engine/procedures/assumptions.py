@@ -1,4 +1,4 @@
-"""Takes other assumed values where a default of the import stands in the way of a request: a guess never refuses."""
+"""Changes an assumed value of an imported cluster if it would block a request, because a guess never refuses."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def _assume(world: World, assumption: Assumption) -> None:
 
 
 def _enlarge_volume(world: World, problem: AssumedSpaceWarning) -> None:
-    """Its size stays an assumption."""
+    """Make room on a volume whose size wasn't read. The new size still counts as assumed."""
     cluster = world.cluster
     volume = cluster.volumes[problem.volume]
     origin = origin_of(cluster, Input.VOLUME_SIZE, volume)

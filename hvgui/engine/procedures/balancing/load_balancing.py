@@ -74,7 +74,7 @@ MEAN_SECONDS, SAMPLES = 300, 10
 """Processor load is averaged over this period, from this many samples. The period is Microsoft's."""
 _JOIN_CHECK_SECONDS = 10
 """The interval for checking whether a node has joined. Our own choice."""
-_WATCHED = ("processors", "memory")
+_BALANCED_RESOURCES = ("processors", "memory")
 _NO_LIMIT = 1e9
 _ROUNDING = 1e-9
 
@@ -102,14 +102,14 @@ def record_samples(world: World, shares: Column, wants: Column) -> None:
     """Record samples. The window restarts for nodes that are down or have migrations."""
     world.watch.add_samples(shares, wants)
     nodes = world.cluster.nodes.values()
-    restless = [int(node.id) for node in nodes if not node.is_up or _is_in_migration(world, node.id)]
-    if restless:
-        world.watch.start_anew(restless)
+    unsteady = [int(node.id) for node in nodes if not node.is_up or _is_in_migration(world, node.id)]
+    if unsteady:
+        world.watch.start_anew(unsteady)
 
 
 def has_tips_that_may_end(world: World) -> bool:
     """Return whether `forget_ended_tips` may have something to do in the next second."""
-    return any(tip.state is TipState.UNDER_WAY or _why_over(world, tip) for tip in world.cluster.tips.all)
+    return any(tip.state is TipState.UNDER_WAY or _withdrawal_reason(world, tip) for tip in world.cluster.tips.all)
 
 
 def _is_in_migration(world: World, node: NodeId) -> bool:
@@ -118,39 +118,43 @@ def _is_in_migration(world: World, node: NodeId) -> bool:
 
 def forget_ended_tips(world: World) -> None:
     """Remove recommendations that were carried out or don't apply anymore."""
-    kept: list[Tip] = []
+    remaining: list[Tip] = []
     for tip in world.cluster.tips.all:
         if tip.state is TipState.UNDER_WAY:
             if tip.task in world.cluster.tasks:
-                kept.append(tip)
+                remaining.append(tip)
             continue
-        why = _why_over(world, tip)
+        why = _withdrawal_reason(world, tip)
         if not why:
-            kept.append(tip)
+            remaining.append(tip)
         elif tip.state is TipState.OPEN:
             vm = tip.vm if tip.vm is not None and tip.vm in world.cluster.vms else None
             world.log_event("tip-withdrawn", why, vm=vm, node=tip.node)
-    if len(kept) != len(world.cluster.tips.all):
-        world.cluster.put(Tips(tuple(kept)))
+    if len(remaining) != len(world.cluster.tips.all):
+        world.cluster.put(Tips(tuple(remaining)))
 
 
-def _why_over(world: World, tip: Tip) -> str:
+def _withdrawal_reason(world: World, tip: Tip) -> str:
     """Return why a recommendation no longer applies, or an empty string if it still does."""
     cluster = world.cluster
     node = cluster.nodes.get(tip.node)
     vm = cluster.vms.get(tip.vm) if tip.vm is not None else None
-    if node is None or not node.is_up:
-        return (
-            f"The recommendation for {node.name if node is not None else 'a node'} was withdrawn because the node "
-            "isn't up"
-        )
-    if tip.state is TipState.OPEN and tip.vm is not None and (vm is None or vm.owner != tip.node):
-        cause = f"{vm.name} is on another node" if vm is not None else "its virtual machine was deleted"
-        return f"The recommendation for {node.name} was withdrawn because {cause}"
-    return ""
+    if node is None:
+        return "The recommendation for a node was withdrawn because the node isn't up"
+    if not node.is_up:
+        cause = "the node isn't up"
+    elif tip.state is not TipState.OPEN or tip.vm is None:
+        return ""
+    elif vm is None:
+        cause = "its virtual machine was deleted"
+    elif vm.owner != tip.node:
+        cause = f"{vm.name} is on another node"
+    else:
+        return ""
+    return f"The recommendation for {node.name} was withdrawn because {cause}"
 
 
-def _is_begun_anew(world: World, watch: LoadWatch) -> bool:
+def _is_renewal_due(world: World, watch: LoadWatch) -> bool:
     """Return whether open recommendations are due for an update."""
     return world.guests.tick // watch.sample_seconds % WINDOW_SAMPLES == 0
 
@@ -166,29 +170,29 @@ def _update_tips(world: World, watch: LoadWatch) -> None:
     means = world.watch.means()
     columns = world.watch
     limits = np.array(watch.limits)
-    counts = columns.filled >= WINDOW_SAMPLES
-    above = (means > limits[:, np.newaxis]) & counts
+    has_full_window = columns.filled >= WINDOW_SAMPLES
+    above = (means > limits[:, np.newaxis]) & has_full_window
     if not (above.any() or columns.held.any() or world.cluster.tips.all):
         return  # nearly always
-    calm = (means < (limits - watch.hysteresis)[:, np.newaxis]) & counts
+    calm = (means < (limits - watch.hysteresis)[:, np.newaxis]) & has_full_window
     columns.held = np.where(above, columns.held + 1, np.where(calm, 0, columns.held))
     _withdraw(world, calm)
-    waits = (columns.held >= PATIENCE[watch.aggressiveness].samples) & above
-    raised = [node for node in np.flatnonzero(waits.any(axis=0)).tolist() if _may_have_tip(world, NodeId(node))]
+    needs_tip = (columns.held >= PATIENCE[watch.aggressiveness].samples) & above
+    raised = [node for node in np.flatnonzero(needs_tip.any(axis=0)).tolist() if _may_have_tip(world, NodeId(node))]
     acts = watch.mode is WatchMode.AUTOMATIC and watch.acts_at(world.now_ns)
     open_tips = [tip for tip in world.cluster.tips.all if tip.state is TipState.OPEN]
-    acts_or_due = acts or _is_begun_anew(world, watch)
-    again = [tip.node for tip in open_tips if acts_or_due or _is_impossible(world, tip)]
-    if not raised and not again:
+    acts_or_due = acts or _is_renewal_due(world, watch)
+    to_renew = [tip.node for tip in open_tips if acts_or_due or _is_impossible(world, tip)]
+    if not raised and not to_renew:
         return
     adviser = _Adviser(world, watch, means, limits)
     for node in raised:
-        excess = np.where(waits[:, node], means[:, node] - limits, -np.inf)
+        excess = np.where(needs_tip[:, node], means[:, node] - limits, -np.inf)
         adviser.raise_tip(NodeId(node), int(np.argmax(excess)))
-    for node in again:
+    for node in to_renew:
         adviser.renew(node)
     if acts:
-        _act(world)
+        _implement_open_tips(world)
 
 
 def _may_have_tip(world: World, node: NodeId) -> bool:
@@ -222,12 +226,12 @@ class _Adviser:
     # A tip whose node has no full window is left as it is, and then nothing needs to be examined.
 
     @cached_property
-    def _of(self) -> Population:
+    def _tables(self) -> Population:
         return population(self._world.cluster, Loads(*self._world.watch.vm_means))
 
     @cached_property
     def _finder(self) -> ReliefFinder:
-        return ReliefFinder(self._world.cluster, self._of)
+        return ReliefFinder(self._world.cluster, self._tables)
 
     def raise_tip(self, node: NodeId, watched: int) -> None:
         """Create a recommendation for a node."""
@@ -252,7 +256,7 @@ class _Adviser:
                 evidence=self._evidence(node, watched),
             )
         )
-        self._keep((*self._world.cluster.tips.all, tip))
+        self._world.cluster.put(Tips((*self._world.cluster.tips.all, tip)))
         self._world.log_event("tip-raised", tip.reason, Level.WARNING, vm=tip.vm, node=node)
 
     def renew(self, node: NodeId) -> None:
@@ -270,14 +274,14 @@ class _Adviser:
         return tuple(self._world.watch.samples[:, watched, node].tolist())
 
     def _with_move(self, tip: Tip) -> Tip:
-        relief = self._find(tip)
+        relief = self._find_relief(tip)
         if relief is None:
             return tip
         step = relief.step
         return msgspec.structs.replace(
             tip,
-            vm=self._of.vm_ids[step.vm],
-            target=self._of.node_ids[step.target],
+            vm=self._tables.vm_ids[step.vm],
+            target=self._tables.node_ids[step.target],
             seconds=relief.seconds,
             blackout_seconds=relief.blackout_seconds,
             source_after=relief.source_after,
@@ -285,8 +289,8 @@ class _Adviser:
             target_after=relief.target_after,
         )
 
-    def _find(self, tip: Tip) -> Relief | None:
-        nodes = self._of.node_ids
+    def _find_relief(self, tip: Tip) -> Relief | None:
+        nodes = self._tables.node_ids
         if tip.node not in nodes:
             return None
         targets = self._world.watch.filled[list(nodes)] >= WINDOW_SAMPLES
@@ -294,11 +298,8 @@ class _Adviser:
         margin = PATIENCE[self._watch.aggressiveness].margin
         return self._finder.find(nodes.index(tip.node), watched, self._limits, margin, targets)
 
-    def _keep(self, tips: tuple[Tip, ...]) -> None:
-        self._world.cluster.put(Tips(tips))
 
-
-def _act(world: World) -> None:
+def _implement_open_tips(world: World) -> None:
     """Carry out recommendations for nodes without other migrations."""
     for tip in world.cluster.tips.all:
         if tip.state is TipState.OPEN and tip.vm is not None and tip.target is not None:
@@ -346,8 +347,8 @@ def _dismiss(world: World, request: DismissTip) -> None:
     tip = request.found(world.cluster)
     if tip is None:
         raise AssertionError("a tip that is not open is dismissed")
-    quiet = msgspec.structs.replace(tip, state=TipState.DISMISSED)
-    _replace_tip(world, quiet)
+    dismissed = msgspec.structs.replace(tip, state=TipState.DISMISSED)
+    _replace_tip(world, dismissed)
     world.log_event("tip-dismissed", f"Recommendation dismissed: {tip.reason}", node=tip.node)
 
 
@@ -413,9 +414,9 @@ def tick_auto_balancer(world: World) -> None:
     settings = world.cluster.auto_balancer
     if tick % EVERY_SECONDS and tuple(world.balanced_nodes) == taking_vms(world.cluster):
         return
-    here = dict.fromkeys(taking_vms(world.cluster))
-    has_joined = bool(world.balanced_nodes) and not here.keys() <= world.balanced_nodes.keys()
-    world.balanced_nodes = here
+    available = dict.fromkeys(taking_vms(world.cluster))
+    has_joined = bool(world.balanced_nodes) and not available.keys() <= world.balanced_nodes.keys()
+    world.balanced_nodes = available
     is_off = settings.mode is BalancerMode.OFF or world.cluster.load_watch.mode is not WatchMode.OFF
     is_due = settings.mode is BalancerMode.ALWAYS and tick > 0 and tick % EVERY_SECONDS == 0
     if not is_off and (has_joined or is_due):
@@ -439,26 +440,26 @@ def _balance(world: World, settings: AutoBalancer) -> None:
     nodes = [node for node in world.cluster.nodes.values() if node.is_up]
     if len(nodes) < 2:
         return
-    loads = _pressure(world)
-    scale = scales(world.cluster, nodes)[list(MEASURES_WATCHED)][: len(_WATCHED)]
+    loads = _recent_loads(world)
+    scale = scales(world.cluster, nodes)[list(MEASURES_WATCHED)][: len(_BALANCED_RESOURCES)]
     shares = _loads_of_nodes(world, loads, nodes) * scale
     if settings.level is BalancerLevel.HIGH:
         limits = shares.mean(axis=1) + ABOVE_AVERAGE
     else:
-        limits = np.full(len(_WATCHED), LIMITS[settings.level])
+        limits = np.full(len(_BALANCED_RESOURCES), LIMITS[settings.level])
     excess = (shares - limits[:, np.newaxis]).max(axis=0)
     if (excess <= 0.0).all():
         return  # the common case, which avoids examining every VM
     if not _can_help(world, loads, nodes, limits[:, np.newaxis] - shares, scale):
         return
     overloaded = {nodes[row].id for row in np.flatnonzero(excess > 0.0).tolist()}
-    of = population(world.cluster, loads, sources=overloaded)
+    tables = population(world.cluster, loads, sources=overloaded)
     row_of = {node.id: row for row, node in enumerate(nodes)}
-    order = [row_of[node] for node in of.node_ids]
+    order = [row_of[node] for node in tables.node_ids]
     shares, excess = shares[:, order], excess[order]
-    takes = np.array([world.cluster.nodes[node].takes_vms for node in of.node_ids], dtype=np.bool_)
-    every = np.concatenate([limits, np.full(len(MEASURES_WATCHED) - len(_WATCHED), _NO_LIMIT)])
-    finder = ReliefFinder(world.cluster, of)
+    takes_vms = np.array([world.cluster.nodes[node].takes_vms for node in tables.node_ids], dtype=np.bool_)
+    all_limits = np.concatenate([limits, np.full(len(MEASURES_WATCHED) - len(_BALANCED_RESOURCES), _NO_LIMIT)])
+    finder = ReliefFinder(world.cluster, tables)
     for row in np.argsort(-excess, kind="stable").tolist():
         if excess[row] <= 0.0:
             return
@@ -467,11 +468,11 @@ def _balance(world: World, settings: AutoBalancer) -> None:
         for _ in range(world.cluster.profile.balanced_at_once):
             if share <= limits[watched]:
                 break
-            relief = finder.choose(row, watched, every, 0.0, takes & (excess < 0.0))
+            relief = finder.choose(row, watched, all_limits, 0.0, takes_vms & (excess < 0.0))
             if relief is None:
                 break
-            move = LiveMigrate(of.vm_ids[relief.step.vm], of.node_ids[relief.step.target], queue=True)
-            if not _begin(world, move, _WATCHED[watched], share):
+            move = LiveMigrate(tables.vm_ids[relief.step.vm], tables.node_ids[relief.step.target], queue=True)
+            if not _begin_balancing_move(world, move, _BALANCED_RESOURCES[watched], share):
                 break
             finder.begun(relief.step)
             share = relief.source_after
@@ -494,7 +495,7 @@ def _can_help(world: World, loads: Loads, nodes: list[Node], room: Column, scale
     )
 
 
-def _begin(world: World, move: LiveMigrate, resource: str, share: float) -> bool:
+def _begin_balancing_move(world: World, move: LiveMigrate, resource: str, share: float) -> bool:
     """Start a migration, and return whether it was possible."""
     if obstacles(move.check(world.cluster)):
         return False
@@ -508,7 +509,7 @@ def _begin(world: World, move: LiveMigrate, resource: str, share: float) -> bool
     return True
 
 
-def _pressure(world: World) -> Loads:
+def _recent_loads(world: World) -> Loads:
     """Return the processor load of the last minutes and the present memory use of each node."""
     active = world.guests.running
     vcpus = world.guests.vcpus

@@ -86,40 +86,40 @@ def tick(world: World) -> None:
     """Continue power optimization in this second."""
     cluster = world.cluster
     off = _turned_off(cluster)
-    course = cluster.power
-    if not (off or cluster.load_watch.saves_power or course.step is not PowerStep.NONE or course.woken):
+    power = cluster.power
+    if not (off or cluster.load_watch.saves_power or power.step is not PowerStep.NONE or power.woken):
         return
-    _forget_who_stays(world)
+    _release_kept_nodes(world)
     _advance_emptying(world)
-    _give_to_woken(world)
+    _fill_woken_nodes(world)
     _power_on_if_needed(world, off)
-    if _samples_now(world) and cluster.power.step is PowerStep.NONE and cluster.load_watch.saves_power:
+    if _is_sample_due(world) and cluster.power.step is PowerStep.NONE and cluster.load_watch.saves_power:
         _begin_emptying(world)
 
 
 def next_due(world: World, latest: int) -> int:
     """Return the next second, up to `latest`, in which power optimization may do something."""
     cluster = world.cluster
-    course = world.cluster.power
+    power = world.cluster.power
     watch = world.cluster.load_watch
     following = world.guests.tick + 1
     is_any_off = bool(_turned_off(cluster))
-    is_in_progress = course.step is not PowerStep.NONE or course.woken
-    if is_in_progress or (course.kept_on and (is_any_off or watch.saves_power)):
+    is_in_progress = power.step is not PowerStep.NONE or power.woken
+    if is_in_progress or (power.kept_on and (is_any_off or watch.saves_power)):
         return following
-    due = min(latest, world.next_multiple(watch.sample_seconds)) if watch.saves_power else latest
+    due = latest
+    if watch.saves_power:
+        due = min(latest, world.next_multiple(watch.sample_seconds))
     if not is_any_off:
         return due
-    if (
-        world.failed_vms
-        or lost_from(course.serving, in_service(world))
-        or any(_is_lost(cluster, n) for n in cluster.nodes)
-    ):
+    if world.failed_vms or lost_from(power.serving, in_service(world)):
         return following
-    waits = COVER_SECONDS - in_seconds(world.next_tick_ns - course.covered_ns)
+    if any(_is_lost(cluster, node) for node in cluster.nodes):
+        return following
+    quiet_seconds = COVER_SECONDS - in_seconds(world.next_tick_ns - power.covered_ns)
     if watch.saves_power:
-        waits = min(waits, watch.power.seconds_left(world.next_tick_ns) - NODE_BOOT_SECONDS)
-    return min(due, following + max(0, int(waits) - 1))
+        quiet_seconds = min(quiet_seconds, watch.power.seconds_left(world.next_tick_ns) - NODE_BOOT_SECONDS)
+    return min(due, following + max(0, int(quiet_seconds) - 1))
 
 
 @remembered
@@ -127,19 +127,19 @@ def _turned_off(cluster: Cluster) -> tuple[NodeId, ...]:
     return tuple(node.id for node in cluster.nodes.values() if node.saves_power)
 
 
-def _samples_now(world: World) -> bool:
+def _is_sample_due(world: World) -> bool:
     watch = world.cluster.load_watch
     return watch.mode is not WatchMode.OFF and world.guests.tick % watch.sample_seconds == 0
 
 
-def _forget_who_stays(world: World) -> None:
+def _release_kept_nodes(world: World) -> None:
     """Allow nodes that were kept on during the last scheduled hours to be turned off again."""
-    course = world.cluster.power
+    power = world.cluster.power
     settings = world.cluster.load_watch.power
-    if course.kept_on:
+    if power.kept_on:
         all_day = settings.from_hour is None or settings.until_hour is None
         if not settings.may_act_at(world.now_ns) or (all_day and hour_of(world.now_ns) == 0.0):
-            world.cluster.put(replace(course, kept_on=()))
+            world.cluster.put(replace(power, kept_on=()))
 
 
 # Emptying nodes and turning them off
@@ -155,12 +155,11 @@ def _begin_emptying(world: World) -> None:
         return
     name = cluster.nodes[choice.node].name
     count = len(choice.targets)
-    vms = (
-        "has no virtual machines and will be turned off"
-        if not count
-        else f"is being drained ({count} {plural(count, 'virtual machine', 'virtual machines')})"
-    )
-    world.log_event("power-emptying", f"{name} {vms} for power optimization: {choice.reason}", node=choice.node)
+    if count:
+        action = f"is being drained ({count} {plural(count, 'virtual machine', 'virtual machines')})"
+    else:
+        action = "has no virtual machines and will be turned off"
+    world.log_event("power-emptying", f"{name} {action} for power optimization: {choice.reason}", node=choice.node)
     serving = tuple(node for node in in_service(world) if node != choice.node)
     step = replace(cluster.power, step=PowerStep.EMPTYING, node=choice.node, reason=choice.reason, serving=serving)
     cluster.put(replace(step, covered_ns=world.now_ns))
@@ -177,21 +176,21 @@ def _advance_emptying(world: World) -> None:
         if record.is_up:
             kept = tuple(sorted({*world.cluster.power.kept_on, node}))
             world.cluster.put(replace(world.cluster.power, kept_on=kept))
-        _end(world, node, why)
+        _end_emptying(world, node, why)
     elif record.drain is DrainState.COMPLETED:
-        _finish(world, node)
+        _turn_off_emptied(world, node)
     elif record.drain is not DrainState.IN_PROGRESS:
         _cancel_emptying(world, node, "not all of its virtual machines could be moved as planned")
 
 
-def _finish(world: World, node: NodeId) -> None:
+def _turn_off_emptied(world: World, node: NodeId) -> None:
     """Turn off a node that is empty, if that is still possible."""
     cluster = world.cluster
     record = cluster.nodes[node]
-    held = [volume for volume in cluster.volumes.values() if volume.coordinator == node]
-    if any(volume.moving_to is not None for volume in held) or cluster.tasks_on(node):
+    volumes = [volume for volume in cluster.volumes.values() if volume.coordinator == node]
+    if any(volume.moving_to is not None for volume in volumes) or cluster.tasks_on(node):
         return
-    if cluster.vms_on(node) or held:
+    if cluster.vms_on(node) or volumes:
         _cancel_emptying(world, node, "no other node can take over its remaining virtual machines or volumes")
     elif record.service is not ServiceState.RUNNING or not may_be_off(world, node):
         _cancel_emptying(world, node, "too few nodes would remain")
@@ -205,12 +204,12 @@ def _finish(world: World, node: NodeId) -> None:
 
 def _cancel_emptying(world: World, node: NodeId, why: str) -> None:
     """Resume a node instead of turning it off, and delay the next attempt."""
-    _end(world, node, why)
+    _end_emptying(world, node, why)
     if world.cluster.nodes[node].state is NodeState.PAUSED:
         pause_and_drain.resume(world, node)
 
 
-def _end(world: World, node: NodeId, why: str) -> None:
+def _end_emptying(world: World, node: NodeId, why: str) -> None:
     cluster = world.cluster
     ended = replace(cluster.power, step=PowerStep.NONE, node=None, reason="", changed_ns=world.now_ns)
     cluster.put(ended)
@@ -229,37 +228,37 @@ def _power_on_if_needed(world: World, off: tuple[NodeId, ...]) -> None:
     if not off and emptied is None:
         return
     candidates = off if emptied is None else (emptied, *off)
-    wanted, why = _need(world, candidates)
+    wanted, why = _needed_nodes(world, candidates)
     if emptied is not None and wanted:
         _cancel_emptying(world, emptied, why)
     wake(world, tuple(node for node in wanted if node != emptied), why)
 
 
-def _need(world: World, off: tuple[NodeId, ...]) -> Need:
+def _needed_nodes(world: World, off: tuple[NodeId, ...]) -> Need:
     watch = world.cluster.load_watch
     if watch.saves_power and watch.power.seconds_left(world.now_ns) <= NODE_BOOT_SECONDS:
         return off, "the hours for power optimization have ended"
-    for need in (pending_need, quorum_need, _cover_need):
-        result = need(world, off)
-        if result[0]:
-            return result
-    if watch.saves_power and _samples_now(world):
+    for find_need in (pending_need, quorum_need, _cover_need):
+        nodes, why = find_need(world, off)
+        if nodes:
+            return nodes, why
+    if watch.saves_power and _is_sample_due(world):
         return load_need(world, off)
     return NOTHING
 
 
 def _cover_need(world: World, off: tuple[NodeId, ...]) -> Need:
     """Return the nodes that are needed for N-1 capacity. It's only checked from time to time."""
-    course = world.cluster.power
+    power = world.cluster.power
     serving = in_service(world)
-    is_lost = lost_from(course.serving, serving)
-    if course.step is PowerStep.EMPTYING:
+    is_lost = lost_from(power.serving, serving)
+    if power.step is PowerStep.EMPTYING:
         if is_lost:
             return (off[:1], "another node has left the cluster")
         return NOTHING
-    if not is_lost and seconds_since(world, course.covered_ns) < COVER_SECONDS:
+    if not is_lost and seconds_since(world, power.covered_ns) < COVER_SECONDS:
         return NOTHING
-    world.cluster.put(replace(course, serving=serving, covered_ns=world.now_ns))
+    world.cluster.put(replace(power, serving=serving, covered_ns=world.now_ns))
     return n_minus_1_need(world, off)
 
 
@@ -277,24 +276,24 @@ def wake(world: World, wanted: tuple[NodeId, ...], why: str) -> None:
 
 def end_saving(world: World, why: str) -> None:
     """Turn on all nodes, because power optimization was turned off."""
-    course = world.cluster.power
-    if course.step is PowerStep.EMPTYING and course.node is not None:
-        _cancel_emptying(world, course.node, why)
+    power = world.cluster.power
+    if power.step is PowerStep.EMPTYING and power.node is not None:
+        _cancel_emptying(world, power.node, why)
     wake(world, tuple(node.id for node in world.cluster.nodes.values() if node.saves_power), why)
 
 
-def _give_to_woken(world: World) -> None:
+def _fill_woken_nodes(world: World) -> None:
     """Move VMs to the nodes that have been turned on."""
     cluster = world.cluster
-    course = world.cluster.power
-    if not course.woken:
+    power = world.cluster.power
+    if not power.woken:
         return
-    waits = [node for node in course.woken if cluster.nodes[node].state in (NodeState.JOINING, NodeState.ISOLATED)]
-    joined = [node for node in course.woken if cluster.nodes[node].takes_vms]
-    if any(cluster.nodes[node].state is NodeState.JOINING for node in waits):
+    booting = [node for node in power.woken if cluster.nodes[node].state in (NodeState.JOINING, NodeState.ISOLATED)]
+    joined = [node for node in power.woken if cluster.nodes[node].takes_vms]
+    if any(cluster.nodes[node].state is NodeState.JOINING for node in booting):
         return
-    if joined or len(waits) < len(course.woken):
-        cluster.put(replace(course, woken=tuple(waits)))
+    if joined or len(booting) < len(power.woken):
+        cluster.put(replace(power, woken=tuple(booting)))
     if joined and cluster.load_watch.saves_power:
         _fill(world, joined)
 
@@ -303,15 +302,17 @@ def _fill(world: World, joined: list[NodeId]) -> None:
     cluster = world.cluster
     known = world.watch.vm_means.shape[1] >= cluster.vm_rows
     loads = Loads(*world.watch.vm_means) if known else present_loads(world)
-    of = population(cluster, loads)
-    rows = [row for row, node in enumerate(of.node_ids) if node in joined]
-    steps = fill(ChangingOwners(of), rows, MAX_FILLING * len(rows))
+    tables = population(cluster, loads)
+    rows = [row for row, node in enumerate(tables.node_ids) if node in joined]
+    steps = fill(ChangingOwners(tables), rows, MAX_FILLING * len(rows))
     for node in joined:
-        count = sum(of.node_ids[step.target] == node for step in steps)
-        vms = "one virtual machine is moved" if count == 1 else f"{count or 'no'} virtual machines are moved"
+        count = sum(tables.node_ids[step.target] == node for step in steps)
+        vms = f"{count or 'no'} virtual machines are moved"
+        if count == 1:
+            vms = "one virtual machine is moved"
         world.log_event("power-filling", f"{cluster.nodes[node].name} is available again, and {vms} to it", node=node)
     for step in steps:
-        request = LiveMigrate(of.vm_ids[step.vm], of.node_ids[step.target], queue=True)
+        request = LiveMigrate(tables.vm_ids[step.vm], tables.node_ids[step.target], queue=True)
         if not obstacles(request.check(cluster)):
             make_optional(world, dispatch.begin(world, request))
 
@@ -328,7 +329,7 @@ class NodeToEmpty(msgspec.Struct, frozen=True):
 def is_time_to_save(world: World) -> bool:
     """Return whether a node may be turned off at the moment."""
     watch = world.cluster.load_watch
-    course = world.cluster.power
+    power = world.cluster.power
     settings = watch.power
     # A pool needs the drives of every node.
     if not settings.may_act_at(world.now_ns) or world.cluster.pool.exists:
@@ -336,22 +337,17 @@ def is_time_to_save(world: World) -> bool:
     # A node should stay off for a while, or the migrations aren't worth it.
     if settings.seconds_left(world.now_ns) < settings.rest_seconds + AHEAD_SECONDS:
         return False
-    if course.changed_ns >= 0 and seconds_since(world, course.changed_ns) < settings.rest_seconds:
+    if power.changed_ns >= 0 and seconds_since(world, power.changed_ns) < settings.rest_seconds:
         return False
-    if course.tried_ns >= 0 and seconds_since(world, course.tried_ns) < watch.window_seconds:
+    if power.tried_ns >= 0 and seconds_since(world, power.tried_ns) < watch.window_seconds:
         return False
     return _is_quiet(world)
 
 
 def _is_quiet(world: World) -> bool:
-    busy = (
-        world.failed_vms
-        or world.silent_nodes
-        or world.drains
-        or world.booting_nodes
-        or world.cluster.maintenance.present is not None
-    )
-    if busy:
+    if world.failed_vms or world.silent_nodes or world.drains or world.booting_nodes:
+        return False
+    if world.cluster.maintenance.present is not None:
         return False
     kinds = {task.kind for task in world.cluster.tasks.values()}
     return not any(kind.is_migration or kind in _MOVES_VMS for kind in kinds)
@@ -370,25 +366,25 @@ def choose_node_to_empty(world: World) -> NodeToEmpty | None:
     cluster = world.cluster
     watch = world.cluster.load_watch
     serving = list(in_service(world))
-    able = {node for node in serving if _can_be_given_up(world, node) and may_be_off(world, node)}
+    able = {node for node in serving if _can_be_emptied(world, node) and may_be_off(world, node)}
     if not able or not set(serving) <= set(quorum_status(cluster).active):
         return None
-    swell = _swell(world, watch, serving)
-    if swell is None:
+    peak_factors = _peak_factors(world, watch, serving)
+    if peak_factors is None:
         return None
-    of = population(cluster, Loads(*world.watch.vm_means))
+    tables = population(cluster, Loads(*world.watch.vm_means))
     most = FILLED_TO.copy()
-    most[list(MEASURES_WATCHED)] = ceilings(watch) / swell
-    mask = np.array([node in able for node in of.node_ids], dtype=np.bool_)
-    choice = emptiest(ChangingOwners(of), mask, most)
+    most[list(MEASURES_WATCHED)] = ceilings(watch) / peak_factors
+    mask = np.array([node in able for node in tables.node_ids], dtype=np.bool_)
+    choice = emptiest(ChangingOwners(tables), mask, most)
     if choice is None:
         return None
     row, steps = choice
-    targets = tuple(sorted((of.vm_ids[step.vm], of.node_ids[step.target]) for step in steps))
-    return NodeToEmpty(of.node_ids[row], targets, _why(world, serving))
+    targets = tuple(sorted((tables.vm_ids[step.vm], tables.node_ids[step.target]) for step in steps))
+    return NodeToEmpty(tables.node_ids[row], targets, _low_load_text(world, serving))
 
 
-def _can_be_given_up(world: World, node: NodeId) -> bool:
+def _can_be_emptied(world: World, node: NodeId) -> bool:
     """Return whether all VMs can leave a node and it isn't being kept on."""
     cluster = world.cluster
     if node in cluster.power.kept_on or not cluster.nodes[node].takes_vms:
@@ -397,15 +393,15 @@ def _can_be_given_up(world: World, node: NodeId) -> bool:
         vm = cluster.vms[vm_id]
         if not vm.highly_available:
             return False
-        rests = vm.state in (VmState.OFF, VmState.SAVED)
-        if rests and (vm.task is not None or offline_vms.best_node(world, vm, (node,)) is None):
+        is_offline = vm.state in (VmState.OFF, VmState.SAVED)
+        if is_offline and (vm.task is not None or offline_vms.best_node(world, vm, (node,)) is None):
             return False
-        if not rests and vm.state is not VmState.RUNNING:
+        if not is_offline and vm.state is not VmState.RUNNING:
             return False
     return True
 
 
-def _swell(world: World, watch: LoadWatch, serving: list[NodeId]) -> Column | None:
+def _peak_factors(world: World, watch: LoadWatch, serving: list[NodeId]) -> Column | None:
     """Return how far the total load of each resource has recently exceeded its average, or None if a node was or
     will be overloaded."""
     columns = world.watch
@@ -413,16 +409,16 @@ def _swell(world: World, watch: LoadWatch, serving: list[NodeId]) -> Column | No
         return None
     shares = columns.samples[:, :, serving]
     totals = shares.sum(axis=2)
-    swell: Column = np.maximum(1.0, totals.max(axis=0) / np.maximum(totals.mean(axis=0), 1e-9))
-    at_ease = near(watch) - watch.hysteresis
+    peak_factors: Column = np.maximum(1.0, totals.max(axis=0) / np.maximum(totals.mean(axis=0), 1e-9))
+    safe_limits = near(watch) - watch.hysteresis
     rest = watch.power.rest_seconds + AHEAD_SECONDS
     ahead = ahead_of(shares, watch.sample_seconds, rest, _STANDARD_ERRORS_TO_TURN_OFF)
-    if (np.maximum(shares.mean(axis=0) * swell[:, np.newaxis], ahead) > at_ease[:, np.newaxis]).any():
+    if (np.maximum(shares.mean(axis=0) * peak_factors[:, np.newaxis], ahead) > safe_limits[:, np.newaxis]).any():
         return None
-    return swell
+    return peak_factors
 
 
-def _why(world: World, serving: list[NodeId]) -> str:
+def _low_load_text(world: World, serving: list[NodeId]) -> str:
     """Return a description of the fullest node."""
     means = world.watch.means()[:, serving]
     row, column = np.unravel_index(int(np.argmax(means)), means.shape)
@@ -444,10 +440,9 @@ def in_service(world: World) -> tuple[NodeId, ...]:
 def pending_need(world: World, off: tuple[NodeId, ...]) -> Need:
     """Return the nodes that are needed for failed VMs without a node."""
     cluster = world.cluster
-    if (
-        not any(cluster.vms[vm].pending for vm in world.failed_vms if vm in cluster.vms)
-        or not quorum_status(cluster).active
-    ):
+    failed = [cluster.vms[vm] for vm in world.failed_vms if vm in cluster.vms]
+    pending = [vm for vm in failed if vm.pending]
+    if not pending or not quorum_status(cluster).active:
         return NOTHING
     fork = cluster.fork()
     free = {node: cluster.free_bytes_on(node) for node in (*world.booting_nodes, *off)}
@@ -455,16 +450,15 @@ def pending_need(world: World, off: tuple[NodeId, ...]) -> Need:
         _mark_started(fork, node)
     wanted: dict[NodeId, None] = {}
     waiting: list[VmId] = []
-    for vm_id in sorted(world.failed_vms, key=lambda vm: (-cluster.vms[vm].priority if vm in cluster.vms else 0, vm)):
-        vm = cluster.vms.get(vm_id)
-        if vm is None or not vm.pending or vm.task is not None or vm.is_failed or not vm.highly_available:
+    for vm in sorted(pending, key=lambda vm: (-vm.priority, vm.id)):
+        if vm.task is not None or vm.is_failed or not vm.highly_available:
             continue
         group = moving_group(cluster, vm)
         to = next((node for node in free if vm.memory_bytes <= free[node] and not refusal_of(fork, group, node)), None)
         if to is not None:
             free[to] -= vm.memory_bytes
             wanted[to] = None
-            waiting.append(vm_id)
+            waiting.append(vm.id)
     nodes = tuple(node for node in wanted if node in off)
     if nodes:
         return (nodes, f"no node can host {vm_names(cluster, waiting)}")
@@ -476,11 +470,11 @@ def quorum_need(world: World, off: tuple[NodeId, ...]) -> Need:
     cluster = world.cluster
     if not any(_is_lost(cluster, node) for node in cluster.nodes):
         return NOTHING
-    now = quorum_status(cluster)
-    if not now.active:
+    quorum = quorum_status(cluster)
+    if not quorum.active:
         return off, "the cluster has no quorum"
     booting = sum(node in cluster.nodes and cluster.nodes[node].is_member for node in world.booting_nodes)
-    if now.tally.spare + booting >= 1 or cluster.profile.features.dynamic_quorum:
+    if quorum.tally.spare + booting >= 1 or cluster.profile.features.dynamic_quorum:
         return NOTHING
     return off[:1], "the cluster would stop if one more vote was lost"
 
@@ -528,14 +522,16 @@ def load_need(world: World, off: tuple[NodeId, ...]) -> Need:
     if not hot:
         return NOTHING
     wanted = len(hot) - sum(node in world.booting_nodes for node in world.cluster.power.woken)
-    return (off[: max(0, wanted)], hot[0]) if wanted > 0 else NOTHING
+    if wanted <= 0:
+        return NOTHING
+    return off[:wanted], hot[0]
 
 
 def hottest(world: World, watch: LoadWatch) -> list[str]:
     """Return why each node is overloaded or soon will be, as a sentence fragment."""
     samples = world.watch.samples
     filled = world.watch.filled
-    names = world.cluster.nodes
+    records = world.cluster.nodes
     nodes = [node for node in in_service(world) if node < len(filled) and filled[node] >= _RECENT]
     if not nodes:
         return []
@@ -546,7 +542,7 @@ def hottest(world: World, watch: LoadWatch) -> list[str]:
     reasons = []
     for column, node in enumerate(nodes):
         for row, resource in enumerate(WatchedResource):
-            uses = f"{names[node].name} uses {recent[row, column]:.0%} of its {label(resource)}"
+            uses = f"{records[node].name} uses {recent[row, column]:.0%} of its {label(resource)}"
             if recent[row, column] > most[row]:
                 reasons.append(uses)
                 break
@@ -560,6 +556,7 @@ def ahead_of(samples: Column, sample_seconds: int, seconds: float, doubt: float)
     """Return the expected loads in this many seconds, by resource and node. A load only counts as rising if the samples
     show it clearly."""
     count = len(samples)
+    # A straight line is fitted by least squares. `doubt` standard errors are taken off its slope.
     times = (np.arange(count) - (count - 1) / 2.0) * sample_seconds
     spread = float((times * times).sum())
     mean: Column = samples.mean(axis=0)

@@ -81,7 +81,7 @@ def _move_companion(world: World, other: VmId, request: LiveMigrate | QuickMigra
 
 @handles(AddAffinityRule)
 def _add_rule(world: World, request: AddAffinityRule) -> None:
-    _keep(world, (*world.cluster.affinity.rules, request.rule()))
+    _apply_rules(world, (*world.cluster.affinity.rules, request.rule()))
     world.log_event("affinity-changed", f"The affinity rule {request.name} was added")
 
 
@@ -90,7 +90,7 @@ def _set_rule(world: World, request: SetAffinityRule) -> None:
     rules = world.cluster.affinity.rules
     before = next(rule for rule in rules if rule.name.casefold() == request.name.casefold())
     after = request.rule(before)
-    _keep(world, tuple(after if rule is before else rule for rule in rules))
+    _apply_rules(world, tuple(after if rule is before else rule for rule in rules))
     how = "changed"
     if after.enabled is not before.enabled:
         how = "turned on" if after.enabled else "turned off"
@@ -99,13 +99,13 @@ def _set_rule(world: World, request: SetAffinityRule) -> None:
 
 @handles(RemoveAffinityRule)
 def _remove_rule(world: World, request: RemoveAffinityRule) -> None:
-    _keep(
+    _apply_rules(
         world, tuple(rule for rule in world.cluster.affinity.rules if rule.name.casefold() != request.name.casefold())
     )
     world.log_event("affinity-changed", f"The affinity rule {request.name} was removed")
 
 
-def _keep(world: World, rules: tuple[AffinityRule, ...]) -> None:
+def _apply_rules(world: World, rules: tuple[AffinityRule, ...]) -> None:
     """Apply new rules. VMs that an old rule kept offline may now be placed, and coordinators are moved as needed."""
     world.cluster.put(replace(world.cluster.affinity, rules=rules))
     world.retry_failed_vms()

@@ -11,7 +11,6 @@ from hvgui.cluster.records.failover import GroupSets
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.rules.gaps import mark_entered
-from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.cluster_service.failback_timer import check_failback_now
 from hvgui.engine.cluster_service.retries import expire_failovers_later
 from hvgui.engine.state import register
@@ -33,13 +32,12 @@ if TYPE_CHECKING:
 @handles(SetOwners)
 def _set_owners(world: World, request: SetOwners) -> None:
     vm = world.cluster.vms[request.vm]
-    owners = "all nodes" if request.possible is None else _names(world, request.possible)
+    owners = "all nodes" if request.possible is None else node_names(world.cluster, request.possible)
     register.keep_vm(world, replace(vm, preferred_owners=request.preferred, possible_owners=request.possible))
     mark_entered(world.cluster, Topic.POSSIBLE_OWNERS, vm.id)
     mark_entered(world.cluster, Topic.PREFERRED_OWNERS, vm.id)
-    text = (
-        f"The possible owners of {vm.name} are {owners}. Preferred owners: {_names(world, request.preferred) or 'none'}"
-    )
+    preferred = node_names(world.cluster, request.preferred) or "none"
+    text = f"The possible owners of {vm.name} are {owners}. Preferred owners: {preferred}"
     world.log_event("owners-set", text, vm=vm.id)
     # Lost VMs may start now.
     world.pending.placement_changed()
@@ -78,10 +76,6 @@ def _set_move_type(world: World, request: SetMoveType) -> None:
     world.log_event("move-type-set", f"The move type of {vm.name} is {label(vm.move_type)}", vm=vm.id)
 
 
-def _names(world: World, nodes: tuple[NodeId, ...]) -> str:
-    return node_names(world.cluster, nodes)
-
-
 @handles(SetGroupSet)
 def _set_group_set(world: World, request: SetGroupSet) -> None:
     world.cluster.put(with_set(world.cluster.group_sets, request.group_set()))
@@ -92,12 +86,12 @@ def _set_group_set(world: World, request: SetGroupSet) -> None:
 @handles(RemoveGroupSet)
 def _remove_group_set(world: World, request: RemoveGroupSet) -> None:
     name = request.name.casefold()
-    left = (group_set for group_set in world.cluster.group_sets.sets if group_set.name.casefold() != name)
-    # No set waits for it anymore, or for a later set with the same name.
-    kept = tuple(
-        replace(group_set, after=tuple(earlier for earlier in group_set.after if earlier.casefold() != name))
-        for group_set in left
-    )
-    world.cluster.put(GroupSets(kept))
+    remaining = []
+    for group_set in world.cluster.group_sets.sets:
+        if group_set.name.casefold() != name:
+            # No set waits for it anymore, or for a later set with the same name.
+            after = tuple(earlier for earlier in group_set.after if earlier.casefold() != name)
+            remaining.append(replace(group_set, after=after))
+    world.cluster.put(GroupSets(tuple(remaining)))
     world.retry_failed_vms()
     world.log_event("group-sets-changed", f"Set {request.name} was removed")

@@ -32,12 +32,8 @@ def _set_fault_domain(world: World, request: SetFaultDomain) -> None:
     world.cluster.put(node)
     where = ", ".join(filter(None, (request.site, request.rack, request.chassis)))
     text = f"{node.name} is in {where}" if where else f"{node.name} was removed from its site"
-    world.log_event(
-        "fault-domain-set",
-        text,
-        node=node.id,
-        details=about_places(world.cluster, *(place for place in places(world.cluster) if place.holds(node))),
-    )
+    domains = [place for place in places(world.cluster) if place.holds(node)]
+    world.log_event("fault-domain-set", text, node=node.id, details=about_places(world.cluster, *domains))
     reassign_votes(world)
     if world.cluster.pool.exists:
         world.pending.connectivity_changed()
@@ -49,13 +45,9 @@ def _set_san_fault_domain(world: World, request: SetSanFaultDomain) -> None:
     world.cluster.put(san)
     where = ", ".join(filter(None, (request.site, request.rack)))
     text = f"{san.name} is in {where}" if where else f"{san.name} was removed from its site"
-    world.log_event(
-        "fault-domain-set",
-        text,
-        details=replace(
-            about_places(world.cluster, *(place for place in places(world.cluster) if place.holds(san))), sans=(san.id,)
-        ),
-    )
+    domains = [place for place in places(world.cluster) if place.holds(san)]
+    details = replace(about_places(world.cluster, *domains), sans=(san.id,))
+    world.log_event("fault-domain-set", text, details=details)
 
 
 @handles(SetPreferredSite)
@@ -73,7 +65,7 @@ def _set_preferred_site(world: World, request: SetPreferredSite) -> None:
     world.log_event("preferred-site-set", text, vm=request.vm, details=about_places(cluster, FaultDomain(request.site)))
 
 
-def _all_parts(world: World, request: PlaceRequest) -> None:
+def _apply_to_all_parts(world: World, request: PlaceRequest) -> None:
     """Fail or start everything in the fault domain at the same time."""
     for part in request.parts(world.cluster):
         HANDLERS[type(part)](world, part)
@@ -83,22 +75,22 @@ def _all_parts(world: World, request: PlaceRequest) -> None:
 def _fail(world: World, request: FailPlace) -> None:
     world.log_event(
         "place-failed",
-        f"{_place(world, request)} has failed",
+        f"{_place_name(world, request)} has failed",
         Level.ERROR,
         details=about_places(world.cluster, request.place),
     )
-    _all_parts(world, request)
+    _apply_to_all_parts(world, request)
 
 
 @handles(RestorePlace)
 def _restore(world: World, request: RestorePlace) -> None:
     world.log_event(
         "place-restored",
-        f"{_place(world, request)} has power again",
+        f"{_place_name(world, request)} has power again",
         details=about_places(world.cluster, request.place),
     )
-    _all_parts(world, request)
+    _apply_to_all_parts(world, request)
 
 
-def _place(world: World, request: PlaceRequest) -> str:
+def _place_name(world: World, request: PlaceRequest) -> str:
     return capitalized(request.names(world.cluster)["place"])

@@ -72,8 +72,8 @@ def force_quorum(world: World, node: NodeId) -> None:
     world.log_event("quorum-forced", f"{record.name} was forced to start without quorum", Level.WARNING, node=node)
 
 
-handles(FailWitnessShare)(lambda world, _one: set_share(world, up=False))
-handles(RestoreWitnessShare)(lambda world, _one: set_share(world, up=True))
+handles(FailWitnessShare)(lambda world, _request: set_share(world, up=False))
+handles(RestoreWitnessShare)(lambda world, _request: set_share(world, up=True))
 handles(ForceQuorum)(lambda world, request: force_quorum(world, request.node))
 
 
@@ -101,9 +101,9 @@ def _set_vote(world: World, request: SetNodeVote) -> None:
 def _set_heartbeat(world: World, request: SetHeartbeat) -> None:
     """Change the heartbeat settings. They also apply to heartbeats that are being missed."""
     world.cluster.put(request.heartbeat)
-    beat = request.heartbeat
+    settings = request.heartbeat
     text = (
-        f"Heartbeats are sent every {beat.same_subnet_delay_ms} ms, and a node counts as down after "
-        f"{beat.same_subnet_threshold} missed heartbeats"
+        f"Heartbeats are sent every {settings.same_subnet_delay_ms} ms, and a node counts as down after "
+        f"{settings.same_subnet_threshold} missed heartbeats"
     )
     world.log_event("heartbeat-set", text)

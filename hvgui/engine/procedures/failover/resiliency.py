@@ -26,13 +26,13 @@ def _set_resiliency(world: World, request: SetResiliency) -> None:
 
 
 @handles(SetVmResiliency)
-def _set_vm(world: World, request: SetVmResiliency) -> None:
+def _set_vm_resiliency(world: World, request: SetVmResiliency) -> None:
     vm = world.cluster.vms[request.vm]
     if request.resiliency_seconds is not None:
         vm = replace(vm, resiliency_seconds=request.resiliency_seconds)
-        period = (
-            f"for {format_seconds(vm.resiliency_seconds)}" if vm.resiliency_seconds else "as long as the cluster says"
-        )
+        period = "as long as the cluster says"
+        if vm.resiliency_seconds:
+            period = f"for {format_seconds(vm.resiliency_seconds)}"
         world.log_event("resiliency-set", f"{vm.name} stays with an isolated node {period}", vm=vm.id)
     if request.storage_pause_seconds is not None:
         vm = replace(vm, storage_pause_seconds=request.storage_pause_seconds)
@@ -50,5 +50,5 @@ def _set_vm(world: World, request: SetVmResiliency) -> None:
 
 
 @handles(ClearQuarantine)
-def _clear(world: World, request: ClearQuarantine) -> None:
+def _clear_quarantine(world: World, request: ClearQuarantine) -> None:
     quarantine.end(world, request.node, f"The quarantine of {world.cluster.nodes[request.node].name} was cleared")

@@ -19,7 +19,7 @@ _MAX_TASKS = 100
 
 
 def copy_seconds_left(world: World) -> dict[TaskId, float]:
-    """Return the time until each copy ends. It lacks those that stand still, and all if there are too many tasks."""
+    """Return the seconds until each copy ends. Stalled copies are left out, and all are if there are too many tasks."""
     if not 1 < len(world.procedures) <= _MAX_TASKS:
         return {}
     return _CopyRehearsal(world).play()

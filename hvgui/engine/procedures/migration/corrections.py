@@ -32,26 +32,27 @@ _HALVINGS = 24
 def _enter_migration_time(world: World, request: EnterMigrationTime) -> None:
     cluster = world.cluster
     vm = cluster.vms[request.vm]
-    cluster.put(replace(cluster.profile, timings=_fitted(cluster, vm, request.took_seconds)))
+    cluster.put(replace(cluster.profile, timings=_fitted_timings(cluster, vm, request.took_seconds)))
     text = f"An earlier live migration of {vm.name} was entered: it took {format_seconds(request.took_seconds)}"
     world.log_event("input-corrected", text, vm=vm.id)
 
 
-def _fitted(cluster: Cluster, vm: VirtualMachine, took_seconds: float) -> MigrationTimings:
+def _fitted_timings(cluster: Cluster, vm: VirtualMachine, took_seconds: float) -> MigrationTimings:
+    """Return the timings with which the VM's migration takes that long. The stretch is found by bisection."""
     link_rate = link_bytes_per_second(cluster, vm)
     trial = cluster.fork()
     low, high = _MIN_STRETCH, _MAX_STRETCH
     for _ in range(_HALVINGS):
         stretch = sqrt(low * high)
-        trial.put(replace(cluster.profile, timings=_stretched(cluster, link_rate, stretch)))
-        if _seconds(trial, vm, link_rate) < took_seconds:
+        trial.put(replace(cluster.profile, timings=_stretched_timings(cluster, link_rate, stretch)))
+        if _migration_seconds(trial, vm, link_rate) < took_seconds:
             low = stretch
         else:
             high = stretch
     return trial.profile.timings
 
 
-def _stretched(cluster: Cluster, link_rate: float, stretch: float) -> MigrationTimings:
+def _stretched_timings(cluster: Cluster, link_rate: float, stretch: float) -> MigrationTimings:
     """Return the cluster's timings, with a setup and a copying that take `stretch` times as long as the release's."""
     usual = PROFILES.get(cluster.profile.name, cluster.profile).timings
     timings = replace(
@@ -70,7 +71,7 @@ def _stretched(cluster: Cluster, link_rate: float, stretch: float) -> MigrationT
     return replace(timings, stream_bytes_per_second=stream_rate / stretch, smb_bytes_per_second=link_rate / stretch)
 
 
-def _seconds(cluster: Cluster, vm: VirtualMachine, link_rate: float) -> float:
+def _migration_seconds(cluster: Cluster, vm: VirtualMachine, link_rate: float) -> float:
     timings = migration_timings(cluster, vm)
     rate = link_rate
     cores = cores_to_compress(cluster, vm, inf, link_rate)

@@ -143,7 +143,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
     """Whether the cluster started it. If so, it is canceled instead of queued when its target can't host the VM."""
 
     def timer(self, world: World) -> None:
-        _WHEN_DUE[self.step](world, self)
+        _ON_TIMER[self.step](world, self)
 
     def flow_ended(self, world: World) -> None:
         if self.blackout is None:
@@ -231,9 +231,11 @@ def set_up(world: World, procedure: LiveMigration) -> None:
     world.log_event("live-migrate-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
     timings = world.cluster.profile.timings
     ready_ns = world.now_ns + nanoseconds(timings.setup_seconds)
+    seconds = timings.setup_seconds
     if timings.setup_apart_seconds > 0.0:
-        ready_ns = max(ready_ns, _turn_ns(world, procedure, nanoseconds(timings.setup_apart_seconds)))
-    seconds = in_seconds(ready_ns - world.now_ns) if timings.setup_apart_seconds > 0.0 else timings.setup_seconds
+        ready_ns = max(ready_ns, _next_setup_slot_ns(world, procedure, nanoseconds(timings.setup_apart_seconds)))
+        seconds = in_seconds(ready_ns - world.now_ns)
+    # The part that grows with the VM's memory.
     seconds += timings.setup_seconds_of(world.cluster.vms[procedure.vm].assigned_bytes) - timings.setup_seconds
     if direct_networks(world.cluster):
         order = network_order(world.cluster, world.cluster.vms[procedure.vm])
@@ -241,7 +243,7 @@ def set_up(world: World, procedure: LiveMigration) -> None:
     keep_until(world, replace(procedure, ready_ns=ready_ns), seconds)
 
 
-def _turn_ns(world: World, procedure: LiveMigration, apart_ns: int) -> int:
+def _next_setup_slot_ns(world: World, procedure: LiveMigration, apart_ns: int) -> int:
     """Return when the source can start on this VM. It sets up one migration at a time."""
     last_ns, setting_up = -apart_ns, LiveStep.SETUP
     for other in map(world.procedures.get, world.cluster.task_ids_on(procedure.source)):
@@ -250,10 +252,10 @@ def _turn_ns(world: World, procedure: LiveMigration, apart_ns: int) -> int:
     return last_ns + apart_ns
 
 
-def _join(world: World, procedure: LiveMigration) -> None:
+def _open_flow(world: World, procedure: LiveMigration) -> None:
     """Begin to send memory. The speed is calculated at the end of this moment."""
     links = _links(world, procedure, procedure.network)
-    procedure = replace(procedure, most_cores=_cores(world, procedure, links))
+    procedure = replace(procedure, most_cores=_compression_cores(world, procedure, links))
     cap = pass_rate(world, procedure)
     flow = world.flows.open(procedure.task, links, cap)
     vm = world.cluster.vms[procedure.vm]
@@ -275,7 +277,7 @@ def _drop_channel(world: World, procedure: LiveMigration, network: NetworkId) ->
             _update_cap(world, procedure, {})
 
 
-def _cores(world: World, procedure: LiveMigration, links: tuple[int, int]) -> float:
+def _compression_cores(world: World, procedure: LiveMigration, links: tuple[int, int]) -> float:
     """Return how many processors may compress memory. Guests have priority, so a busy source sends it uncompressed."""
     if not max_cores(world, procedure):
         return 0.0
@@ -295,7 +297,7 @@ def _line_rate(world: World, links: tuple[int, ...]) -> float:
     return min(capacities[links[0]], capacities[links[1]])
 
 
-def _copy(world: World, procedure: LiveMigration) -> None:
+def _begin_copying(world: World, procedure: LiveMigration) -> None:
     """Begin the first pass."""
     vm = world.cluster.vms[procedure.vm]
     flow = _flow(procedure)
@@ -366,7 +368,7 @@ def _end_pass(world: World, procedure: LiveMigration) -> None:
     procedure = replace(
         procedure, step=LiveStep.SENDING, copy=copy, work_mark=mark, passes=passes, blackout=blackout, halted_ns=now_ns
     )
-    _stop(world, procedure, flow, blackout)
+    _begin_blackout(world, procedure, flow, blackout)
 
 
 def worked(world: World, procedure: LiveMigration) -> tuple[Precopy, float]:
@@ -388,7 +390,7 @@ def _finished_pass(world: World, procedure: LiveMigration, state: Precopy) -> Me
     )
 
 
-def _stop(world: World, procedure: LiveMigration, flow: int, blackout: Blackout) -> None:
+def _begin_blackout(world: World, procedure: LiveMigration, flow: int, blackout: Blackout) -> None:
     """Pause the guest for the switchover."""
     register.halt(world, procedure.vm)
     why = "" if blackout.reason is StopReason.FITS else f" (limited because {REASONS[blackout.reason]})"
@@ -413,8 +415,8 @@ def _hand_over(world: World, procedure: LiveMigration) -> None:
     world.flows.close(_flow(procedure))
     seconds = blackout.storage_handover_seconds + blackout.resume_seconds
     seconds += HANDOVER_CROSSINGS * path_seconds(world, procedure)
-    kept = keep_until(world, replace(procedure, step=LiveStep.HANDOVER, flow=None, cores=0.0), seconds)
-    release_bandwidth(world, kept, procedure)
+    handing_over = keep_until(world, replace(procedure, step=LiveStep.HANDOVER, flow=None, cores=0.0), seconds)
+    release_bandwidth(world, handing_over, procedure)
 
 
 def _stun(world: World, procedure: LiveMigration) -> None:
@@ -514,12 +516,12 @@ def migrate_to_files(world: World, begun: Procedure, network: NetworkId, files: 
     step = LiveStep.QUEUED if waits else LiveStep.SETUP
     procedure = LiveMigration(**shared, step=step, network=network, files=files)
     if waits:
-        _wait(world, procedure)
+        _enqueue(world, procedure)
     else:
         set_up(world, procedure)
 
 
-def _wait(world: World, procedure: LiveMigration) -> None:
+def _enqueue(world: World, procedure: LiveMigration) -> None:
     """Queue the migration until both nodes have a free slot."""
     world.procedures[procedure.task] = procedure
     world.queued_migrations[procedure.task] = None
@@ -550,7 +552,7 @@ def _live_migrate(world: World, request: LiveMigrate) -> TaskId:
         network=network.id,
     )
     if waits:
-        _wait(world, procedure)
+        _enqueue(world, procedure)
     else:
         set_up(world, procedure)
     return task
@@ -623,7 +625,7 @@ def speed_limit(world: World, procedure: LiveMigration) -> SpeedLimit:
 
 def _smb_share(world: World, node: NodeId) -> float:
     """Return what each migration of a node gets of its limit for SMB."""
-    sharing = sum(_is_over_smb(world, other) for other in _copying(world, node))
+    sharing = sum(_is_over_smb(world, other) for other in _sending_migrations(world, node))
     return smb_limit(world.cluster, node) / max(1, sharing)
 
 
@@ -662,15 +664,15 @@ def share_limits(world: World, procedure: LiveMigration) -> None:
 
 def update_smb_limit(world: World, nodes: Iterable[NodeId]) -> None:
     """Update the maximum speeds of the migrations from and to these nodes."""
-    concerned = {migration.task: migration for node in nodes for migration in _copying(world, node)}
+    concerned = {migration.task: migration for node in nodes for migration in _sending_migrations(world, node)}
     shares: dict[NodeId, float] = {}
     for _, migration in sorted(concerned.items()):
         _update_cap(world, migration, shares)
 
 
 def _update_cap(world: World, migration: LiveMigration, shares: dict[NodeId, float]) -> None:
-    rate = pass_rate(world, migration, shares) if migration.blackout is None else max_rate(world, migration, shares)
-    world.flows.set_cap(_flow(migration), rate)
+    rate_of = pass_rate if migration.blackout is None else max_rate
+    world.flows.set_cap(_flow(migration), rate_of(world, migration, shares))
 
 
 def release_bandwidth(world: World, now: LiveMigration, before: LiveMigration) -> None:
@@ -693,7 +695,7 @@ def _is_over_smb(world: World, procedure: LiveMigration) -> bool:
     return transport_of(world.cluster, world.cluster.vms.get(procedure.vm)) is Transport.SMB
 
 
-def _copying(world: World, node: NodeId) -> list[LiveMigration]:
+def _sending_migrations(world: World, node: NodeId) -> list[LiveMigration]:
     """Return the live migrations of a node that are sending data."""
     procedures = map(world.procedures.get, world.cluster.task_ids_on(node))
     return [procedure for procedure in procedures if type(procedure) is LiveMigration and procedure.flow is not None]
@@ -705,16 +707,16 @@ def succeed(world: World, procedure: LiveMigration) -> None:
     register.make_reachable(world, procedure.vm)
     announce_new_port(world, procedure)
     took = format_seconds(result.duration_seconds)
-    dark = format_seconds(result.blackout_seconds)
+    blackout = format_seconds(result.blackout_seconds)
     passes = "1 pass" if result.passes == 1 else f"{result.passes} passes"
     network = world.cluster.networks[procedure.network].name
-    text = f"{title(world, procedure)} over {network} succeeded in {took}: {passes}, blackout {dark}"
+    text = f"{title(world, procedure)} over {network} succeeded in {took}: {passes}, blackout {blackout}"
     register.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
 
 
-_WHEN_DUE = {
-    LiveStep.SETUP: _join,
-    LiveStep.JOINING: _copy,
+_ON_TIMER = {
+    LiveStep.SETUP: _open_flow,
+    LiveStep.JOINING: _begin_copying,
     LiveStep.STUNNED: _end_stun,
     LiveStep.SENDING: _hand_over,
     LiveStep.HANDOVER: _resume_on_target,
@@ -733,8 +735,8 @@ def fail(
 ) -> None:
     """Fail a migration. A paused VM resumes on the source."""
     halted = procedure.vm in world.halted
-    dark = seconds_since(world, procedure.halted_ns) if halted else 0.0
-    result = _result(world, procedure, dark, 0)
+    blackout_seconds = seconds_since(world, procedure.halted_ns) if halted else 0.0
+    result = _result(world, procedure, blackout_seconds, 0)
     if lost:
         result = replace(result, connections_lost=world.cluster.vms[procedure.vm].clients.connections)
     if procedure.files is not None:

@@ -108,7 +108,7 @@ class QuickMigration(Procedure, frozen=True, kw_only=True, tag="quick-migration"
             case QuickStep.FLUSHING:
                 _move(world, self)
             case QuickStep.MOVING:
-                _read(world, self)
+                _read_state(world, self)
             case QuickStep.READING:
                 _start(world, self)
             case QuickStep.STARTING:
@@ -128,19 +128,19 @@ class QuickMigration(Procedure, frozen=True, kw_only=True, tag="quick-migration"
         if node == self.source:
             if self.step in (QuickStep.SAVING, QuickStep.FLUSHING):
                 register.lose_vm(world, self.vm)
-                _fail(world, self, " before the state was saved, together with the virtual machine", node)
+                _fail_with_node(world, self, " before the state was saved, together with the virtual machine", node)
         elif self.step in (QuickStep.MOVING, QuickStep.WAITING):
-            _fail(world, self, _saved(world, self), node)
+            _fail_with_node(world, self, _restore_sentence(world, self), node)
         elif self.step is QuickStep.READING:
             register.release(world, self.task)
             register.change_owner(
                 world,
                 replace(vm, owner=self.source, state=VmState.SAVED, assigned_bytes=0, saved_bytes=vm.memory_bytes),
             )
-            _fail(world, self, _saved(world, self), node)
+            _fail_with_node(world, self, _restore_sentence(world, self), node)
         elif self.step is QuickStep.STARTING:
             register.lose_vm(world, self.vm)
-            _fail(world, self, ", together with the virtual machine", node)
+            _fail_with_node(world, self, ", together with the virtual machine", node)
 
     @property
     def waits_for_group(self) -> bool:
@@ -150,16 +150,16 @@ class QuickMigration(Procedure, frozen=True, kw_only=True, tag="quick-migration"
         _move_ownership(world, self)
 
     def group_broken(self, world: World, why: str) -> None:
-        _fail_for(world, self, f"{why}{_saved(world, self)}")
+        _fail_because(world, self, f"{why}{_restore_sentence(world, self)}")
 
     def storage_lost(self, world: World, cause: str) -> None:
         """See Procedure.storage_lost and the table of this module."""
         if self.step in (QuickStep.SAVING, QuickStep.FLUSHING):
             register.stop_critical(world, self.vm, cause)
-            _fail_for(world, self, cause)
+            _fail_because(world, self, cause)
         elif self.step in (QuickStep.READING, QuickStep.STARTING):
             register.stop_vm(world, world.cluster.vms[self.vm], VmState.SAVED)
-            _fail_for(world, self, f"{cause}{_saved(world, self)}")
+            _fail_because(world, self, f"{cause}{_restore_sentence(world, self)}")
 
     def storage_changed(self, world: World) -> None:
         flow = transfers.reroute_state_flow(world, self, self.flow)
@@ -192,16 +192,16 @@ def _move(world: World, procedure: QuickMigration) -> None:
     procedure = replace(procedure, saved_bytes=transfers.saved_state_plan(world.cluster, vm).state_bytes)
     register.stop_vm(world, vm, VmState.SAVED)
     if world.cluster.nodes[procedure.target].is_up:
-        _wait_or_go(world, procedure)
+        _move_with_lun_group(world, procedure)
         return
-    _fail(world, procedure, f" meanwhile{_saved(world, procedure)}", procedure.target)
+    _fail_with_node(world, procedure, f" meanwhile{_restore_sentence(world, procedure)}", procedure.target)
 
 
-def _wait_or_go(world: World, procedure: QuickMigration) -> None:
+def _move_with_lun_group(world: World, procedure: QuickMigration) -> None:
     """Move the LUN, or wait for other VMs that share it."""
-    hinders = hindered_by(world, procedure)
-    if hinders:
-        _fail_for(world, procedure, f"{hinders} still uses its LUN{_saved(world, procedure)}")
+    lun_user = hindered_by(world, procedure)
+    if lun_user:
+        _fail_because(world, procedure, f"{lun_user} still uses its LUN{_restore_sentence(world, procedure)}")
     elif waits_for_lun_group(world, procedure):
         register.enter(world, procedure.task, Phase.WAITING_FOR_LUN)
         keep(world, replace(procedure, step=QuickStep.WAITING))
@@ -217,11 +217,11 @@ def _move_ownership(world: World, procedure: QuickMigration) -> None:
     keep_until(world, replace(procedure, step=QuickStep.MOVING), seconds)
 
 
-def _read(world: World, procedure: QuickMigration) -> None:
+def _read_state(world: World, procedure: QuickMigration) -> None:
     vm = world.cluster.vms[procedure.vm]
     problems = blockers(storage_problems(world.cluster, vm, procedure.target))
     if problems:
-        _fail_for(world, procedure, f"{problems[0].message.removesuffix('.')}{_saved(world, procedure)}")
+        _fail_because(world, procedure, f"{problems[0].message.removesuffix('.')}{_restore_sentence(world, procedure)}")
         return
     register.release(world, procedure.task)
     vm = replace(world.cluster.vms[procedure.vm], owner=procedure.target)
@@ -249,17 +249,17 @@ def _succeed(world: World, procedure: QuickMigration) -> None:
     register.keep_vm(world, replace(world.cluster.vms[procedure.vm], state=VmState.RUNNING))
     announce_new_port(world, procedure)
     result = _result(world, procedure)
-    dark = format_seconds(result.blackout_seconds)
-    text = f"{_title(world, procedure)} succeeded with {dark} of downtime"
+    downtime = format_seconds(result.blackout_seconds)
+    text = f"{_title(world, procedure)} succeeded with {downtime} of downtime"
     register.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
 
 
-def _fail(world: World, procedure: QuickMigration, consequence: str, node: NodeId) -> None:
+def _fail_with_node(world: World, procedure: QuickMigration, consequence: str, node: NodeId) -> None:
     record = world.cluster.nodes[node]
-    _fail_for(world, procedure, f"{record.name} {record.fate}{consequence}")
+    _fail_because(world, procedure, f"{record.name} {record.fate}{consequence}")
 
 
-def _fail_for(world: World, procedure: QuickMigration, why: str) -> None:
+def _fail_because(world: World, procedure: QuickMigration, why: str) -> None:
     if procedure.flow is not None:
         world.flows.close(procedure.flow)
     text = f"{_title(world, procedure)} failed: {why}"
@@ -271,7 +271,7 @@ def _fail_for(world: World, procedure: QuickMigration, why: str) -> None:
     break_up_lun_group(world, procedure, f"{vm.name} can't be moved together with the others")
 
 
-def _saved(world: World, procedure: QuickMigration) -> str:
+def _restore_sentence(world: World, procedure: QuickMigration) -> str:
     """Return the state of a saved VM after a failure, as a sentence."""
     return f". The cluster restores {world.cluster.vms[procedure.vm].name} from its saved state."
 
@@ -369,27 +369,27 @@ class Move(Procedure, frozen=True, kw_only=True, tag="move"):
         _move_ownership_offline(world, self)
 
     def group_broken(self, world: World, why: str) -> None:
-        _fail_move_for(world, self, f"{why}{_state_after_failure(world, self)}")
+        _fail_move_because(world, self, f"{why}{_state_after_failure(world, self)}")
 
     def node_lost(self, world: World, node: NodeId) -> None:
         """See Procedure.node_lost and the table of this module."""
         if node == self.source and self.step is MoveStep.SHUTTING_DOWN:
             register.lose_vm(world, self.vm)
-            _fail_move(world, self, node, ", together with the virtual machine")
+            _fail_move_with_node(world, self, node, ", together with the virtual machine")
         elif node == self.target and self.step in (MoveStep.MOVING, MoveStep.WAITING):
-            _fail_move(world, self, node, _state_after_failure(world, self))
+            _fail_move_with_node(world, self, node, _state_after_failure(world, self))
         elif node == self.target and self.step is MoveStep.STARTING:
             register.lose_vm(world, self.vm)
-            _fail_move(world, self, node, ", together with the virtual machine")
+            _fail_move_with_node(world, self, node, ", together with the virtual machine")
 
     def storage_lost(self, world: World, cause: str) -> None:
         """See Procedure.storage_lost and the table of this module."""
         if self.step is MoveStep.SHUTTING_DOWN:
             register.stop_critical(world, self.vm, cause)
-            _fail_move_for(world, self, cause)
+            _fail_move_because(world, self, cause)
         elif self.step is MoveStep.STARTING:
             register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
-            _fail_move_for(world, self, f"{cause}{_state_after_failure(world, self)}")
+            _fail_move_because(world, self, f"{cause}{_state_after_failure(world, self)}")
 
 
 def take_offline(world: World, procedure: Move, vm: VirtualMachine) -> None:
@@ -411,11 +411,11 @@ def take_offline(world: World, procedure: Move, vm: VirtualMachine) -> None:
 def change_group(world: World, procedure: Move) -> None:
     """Move the stopped VM to the target."""
     if not world.cluster.nodes[procedure.target].is_up:
-        _fail_move(world, procedure, procedure.target, f" meanwhile{_state_after_failure(world, procedure)}")
+        _fail_move_with_node(world, procedure, procedure.target, f" meanwhile{_state_after_failure(world, procedure)}")
         return
-    hinders = hindered_by(world, procedure)
-    if hinders:
-        _fail_move_for(world, procedure, f"{hinders} still uses its LUN{_state_after_failure(world, procedure)}")
+    lun_user = hindered_by(world, procedure)
+    if lun_user:
+        _fail_move_because(world, procedure, f"{lun_user} still uses its LUN{_state_after_failure(world, procedure)}")
     elif waits_for_lun_group(world, procedure):
         register.enter(world, procedure.task, Phase.WAITING_FOR_LUN)
         keep(world, replace(procedure, step=MoveStep.WAITING))
@@ -426,15 +426,15 @@ def change_group(world: World, procedure: Move) -> None:
 
 def _move_ownership_offline(world: World, procedure: Move) -> None:
     register.enter(world, procedure.task, Phase.MOVING_OWNERSHIP)
-    more = register.lun_move_seconds(world.cluster, world.cluster.vms[procedure.vm])
-    seconds = world.cluster.profile.timings.group_move_seconds + more
+    lun_seconds = register.lun_move_seconds(world.cluster, world.cluster.vms[procedure.vm])
+    seconds = world.cluster.profile.timings.group_move_seconds + lun_seconds
     keep_until(world, replace(procedure, step=MoveStep.MOVING), seconds)
 
 
 def _arrive(world: World, procedure: Move) -> None:
     problems = blockers(storage_problems(world.cluster, world.cluster.vms[procedure.vm], procedure.target))
     if problems:
-        _fail_move_for(
+        _fail_move_because(
             world, procedure, f"{problems[0].message.removesuffix('.')}{_state_after_failure(world, procedure)}"
         )
         return
@@ -457,12 +457,12 @@ def _succeed_move(world: World, procedure: Move) -> None:
     register.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
 
 
-def _fail_move(world: World, procedure: Move, node: NodeId, consequence: str) -> None:
+def _fail_move_with_node(world: World, procedure: Move, node: NodeId, consequence: str) -> None:
     record = world.cluster.nodes[node]
-    _fail_move_for(world, procedure, f"{record.name} {record.fate}{consequence}")
+    _fail_move_because(world, procedure, f"{record.name} {record.fate}{consequence}")
 
 
-def _fail_move_for(world: World, procedure: Move, why: str) -> None:
+def _fail_move_because(world: World, procedure: Move, why: str) -> None:
     text = f"{_title_of_move(world, procedure)} failed: {why}"
     result = replace(_result_of_move(world, procedure), converged=False)
     register.end_task(world, procedure.task, TaskState.FAILED, text, result)
@@ -476,10 +476,17 @@ def _result_of_move(world: World, procedure: Move) -> MigrationResult:
     """Return the measurements of a move. The VM is unavailable throughout, and clients are disconnected."""
     vm = world.cluster.vms[procedure.vm]
     seconds = seconds_since(world, procedure.started_ns)
-    dark = seconds if procedure.ran else 0.0
-    lost = max(connections_lost(vm.clients, dark, world.cluster.profile), vm.clients.connections * procedure.ran)
+    downtime_seconds = seconds if procedure.ran else 0.0
+    lost = max(
+        connections_lost(vm.clients, downtime_seconds, world.cluster.profile), vm.clients.connections * procedure.ran
+    )
     return MigrationResult(
-        duration_seconds=seconds, passes=0, blackout_seconds=dark, sent_bytes=0, converged=True, connections_lost=lost
+        duration_seconds=seconds,
+        passes=0,
+        blackout_seconds=downtime_seconds,
+        sent_bytes=0,
+        converged=True,
+        connections_lost=lost,
     )
 
 
@@ -516,9 +523,9 @@ def _move_vm(world: World, request: MoveVm) -> TaskId:
         ran=runs,
     )
     world.procedures[task] = procedure
-    with_it = [open_task(world, other, request.to) for other in running_neighbours(world, vm)]
-    tasks = tuple(partner.task for partner in with_it)
-    for partner in with_it:
+    partners = [open_task(world, other, request.to) for other in running_neighbours(world, vm)]
+    tasks = tuple(partner.task for partner in partners)
+    for partner in partners:
         others = (task, *(other for other in tasks if other != partner.task))
         save_first(world, replace(partner, group=others), world.cluster.vms[partner.vm])
     take_offline(world, replace(procedure, group=tasks), world.cluster.vms[vm.id])

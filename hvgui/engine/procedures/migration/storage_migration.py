@@ -72,7 +72,7 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         written = links_to(world, self.source, disk)
         if read is None or written is None or set(read) & set(written):
             return read or written
-        return _narrow_place(world, read), _narrow_place(world, written)
+        return _bottleneck(world, read), _bottleneck(world, written)
 
     def offload(self, world: World, disk: VirtualDisk) -> Offload:
         if self.network is not None:
@@ -101,8 +101,10 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
     def _original(self, world: World, disk: VirtualDisk) -> VirtualDisk:
         vm = world.cluster.vms[self.vm]
         key = next(key for key, file in self.going.files if file.key == disk.key)
-        every = (*vm.disks, *(original for held in vm.snapshots for original in held.disks))
-        return next((original for original in every if original.key == key), disk)
+        originals = list(vm.disks)
+        for snapshot in vm.snapshots:
+            originals += snapshot.disks
+        return next((original for original in originals if original.key == key), disk)
 
     def complete(self, world: World) -> None:
         before = world.cluster.vms[self.vm]
@@ -142,7 +144,7 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         _fail(world, self, "was canceled because the VM was turned off", TaskState.CANCELLED)
 
 
-def _narrow_place(world: World, rows: tuple[int, int]) -> int:
+def _bottleneck(world: World, rows: tuple[int, int]) -> int:
     """Return the bottleneck: the path or its SAN. In a tie it's the SAN, because other nodes share it."""
     capacities = world.flows.sharing.capacities
     return min(reversed(rows), key=lambda row: capacities[row])
@@ -165,17 +167,16 @@ def _move_storage(world: World, request: MoveStorage) -> TaskId:
     waits = bool(busy_nodes(cluster, vm.owner, target))
     going = relocation(cluster, vm, request)
     network = migration_network(cluster, vm, target) if target != vm.owner else None
+    network_id = None if network is None else network.id
     phase = Phase.QUEUED if waits else Phase.COPYING_FILES
-    task = register.open_task(
-        world, TaskKind.STORAGE_MIGRATION, vm, target, phase, network=None if network is None else network.id
-    )
+    task = register.open_task(world, TaskKind.STORAGE_MIGRATION, vm, target, phase, network=network_id)
     growth.reserve_relocation(world, going)
     cluster.put(replace(cluster.tasks[task], moving_in=going.bytes_by_volume))
     procedure = StorageMigration(
         **procedure_fields(world, task, vm, target),
         files=tuple(file for _, file in going.files),
         going=going,
-        network=None if network is None else network.id,
+        network=network_id,
         waits=waits,
     )
     if waits:
@@ -257,7 +258,7 @@ def _start_others(world: World, procedure: StorageMigration) -> None:
         start_next(world, node)
 
 
-def _place(cluster: Cluster, file: VirtualDisk) -> str:
+def _location_name(cluster: Cluster, file: VirtualDisk) -> str:
     if file.volume is not None:
         return volume_name(cluster, file.volume)
     return "a local disk" if file.lun is None else lun_name(cluster, file.lun)
@@ -267,6 +268,6 @@ def _title(world: World, procedure: StorageMigration) -> str:
     cluster = world.cluster
     name = world.cluster.vms[procedure.vm].name
     if procedure.network is None:
-        return f"Moving the storage of {name} to {_place(cluster, procedure.files[0])}"
+        return f"Moving the storage of {name} to {_location_name(cluster, procedure.files[0])}"
     network = cluster.networks[procedure.network].name
     return f"Moving {name} and its storage to {cluster.nodes[procedure.target].name} over {network}"

@@ -55,11 +55,10 @@ def set_address(world: World, request: SetAddress) -> None:
     link = replace(world.cluster.links[(request.node, request.network)], address=request.address)
     world.cluster.put(link)
     where = f"{world.cluster.nodes[request.node].name} on {world.cluster.networks[request.network].name}"
-    text = (
-        f"The address of {where} was changed to {request.address}"
-        if request.address
-        else f"The address of {where} was removed"
-    )
+    if request.address:
+        text = f"The address of {where} was changed to {request.address}"
+    else:
+        text = f"The address of {where} was removed"
     world.log_event("address", text, node=request.node, details=about_networks(request.network))
     world.pending.connectivity_changed()
 
@@ -84,7 +83,7 @@ def cut_link(world: World, key: LinkKey) -> None:
     _set_link(world, replace(world.cluster.links[key], up=False))
     world.log_event(
         "link-cut",
-        f"The link from {_place(world, key)} is down",
+        f"The link from {_link_name(world, key)} is down",
         Level.ERROR,
         node=key[0],
         details=about_networks(key[1]),
@@ -104,7 +103,7 @@ def restore_link(world: World, key: LinkKey) -> None:
     """Restore a link."""
     _set_link(world, replace(world.cluster.links[key], up=True))
     world.log_event(
-        "link-restored", f"The link from {_place(world, key)} is up", node=key[0], details=about_networks(key[1])
+        "link-restored", f"The link from {_link_name(world, key)} is up", node=key[0], details=about_networks(key[1])
     )
     world.pending.capacity_freed(key[0])
 
@@ -112,7 +111,7 @@ def restore_link(world: World, key: LinkKey) -> None:
 def set_link_speed(world: World, key: LinkKey, bytes_per_second: float) -> None:
     """Change the speed of a link."""
     _set_link(world, replace(world.cluster.links[key], bytes_per_second=bytes_per_second))
-    text = f"The speed of the link from {_place(world, key)} was set to {format_link_speed(bytes_per_second)}"
+    text = f"The speed of the link from {_link_name(world, key)} was set to {format_link_speed(bytes_per_second)}"
     world.log_event("link-speed", text, node=key[0], details=about_networks(key[1]))
 
 
@@ -132,7 +131,7 @@ def _set_link(world: World, link: Link) -> None:
             world.flows.sharing.set_capacity(row, link.goodput_bytes_per_second)
 
 
-def _place(world: World, key: LinkKey) -> str:
+def _link_name(world: World, key: LinkKey) -> str:
     return f"{world.cluster.nodes[key[0]].name} to {world.cluster.networks[key[1]].name}"
 
 
@@ -151,23 +150,24 @@ def partition(world: World, network: NetworkId | None, groups: Groups) -> None:
     named = {node for group in groups for node in group}
     rest = [node.name for node in world.cluster.nodes.values() if node.id not in named]
     if rest:
-        names.append(", ".join(rest) if len(groups) > 1 or len(rest) <= len(named) else "the others")
+        is_large_majority = len(groups) <= 1 and len(rest) > len(named)
+        names.append("the others" if is_large_majority else ", ".join(rest))
     where = network_name(world.cluster, network)
     verb = "are" if network is None else "is"
     text = f"{where[0].upper()}{where[1:]} {verb} partitioned: {' | '.join(names)}"
-    world.log_event("network-partitioned", text, Level.ERROR, details=_about_meant(world, network))
+    world.log_event("network-partitioned", text, Level.ERROR, details=_network_details(world, network))
     for task in sorted(world.procedures):
         procedure = world.procedures.get(task)
-        way: NetworkId | None = getattr(procedure, "network", None)
-        if procedure is None or way is None:
+        task_network: NetworkId | None = getattr(procedure, "network", None)
+        if procedure is None or task_network is None:
             continue
         # SMB Multichannel may have added other networks. Its own comes last, because losing that ends the task.
-        for other in sorted(world.cluster.networks.values(), key=lambda other: other.id == way):
+        for other in sorted(world.cluster.networks.values(), key=lambda other: other.id == task_network):
             if other.separates(procedure.source, procedure.target):
                 procedure.link_lost(world, (procedure.target, other.id))
 
 
-def _about_meant(world: World, network: NetworkId | None) -> EventDetails:
+def _network_details(world: World, network: NetworkId | None) -> EventDetails:
     return about_networks(*(record.id for record in networks_meant(world.cluster, network)))
 
 
@@ -178,7 +178,7 @@ def heal(world: World, network: NetworkId | None) -> None:
     world.log_event(
         "network-healed",
         f"The partition of {network_name(world.cluster, network)} has ended",
-        details=_about_meant(world, network),
+        details=_network_details(world, network),
     )
     world.pending.capacity_freed(*world.cluster.nodes)
 

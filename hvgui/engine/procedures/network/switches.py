@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 def add_switch(world: World, request: AddSwitch) -> None:
     """Add a switch to nodes. Waiting VMs are examined again."""
     new_switch = request.made(world.cluster)
-    _put(world, new_switch, new_switch.name)
+    _store_switch(world, new_switch, new_switch.name)
     where = node_names(world.cluster, request.nodes) if request.nodes else "All nodes"
     verb = plural(len(request.nodes), "has", "have")
     world.log_event(
@@ -44,7 +44,7 @@ def set_switch(world: World, request: SetSwitch) -> None:
     changed_switch = request.made(before)
     if changed_switch.name != before.name:
         world.cluster.put(replace(before, nodes=()))
-    _put(world, changed_switch, before.name)
+    _store_switch(world, changed_switch, before.name)
     renamed = f" and renamed to {changed_switch.name}" if changed_switch.name != before.name else ""
     world.log_event(
         "switch-changed",
@@ -60,7 +60,7 @@ def remove_switch(world: World, request: RemoveSwitch) -> None:
     if before is None:
         return
     left = tuple(node for node in world.cluster.nodes if before.is_on(node) and node not in request.nodes)
-    _put(world, replace(before, nodes=left if request.nodes else ()), before.name)
+    _store_switch(world, replace(before, nodes=left if request.nodes else ()), before.name)
     where = f" from {node_names(world.cluster, request.nodes)}" if request.nodes else ""
     world.log_event(
         "switch-removed",
@@ -69,7 +69,7 @@ def remove_switch(world: World, request: RemoveSwitch) -> None:
     )
 
 
-def _put(world: World, switch: VirtualSwitch, name: str) -> None:
+def _store_switch(world: World, switch: VirtualSwitch, name: str) -> None:
     """Save a switch, and connect the VMs that refer to its name."""
     cluster = world.cluster
     network = None if switch.network is None else cluster.networks[switch.network]
@@ -95,10 +95,10 @@ def _reconnected(world: World, vm: VirtualMachine, before: str, name: str) -> Vi
             for adapter in adapters
         )
 
-    snapshots = tuple(
-        snapshot
-        if snapshot.held is None
-        else replace(snapshot, held=replace(snapshot.held, adapters=reconnect(snapshot.held.adapters)))
-        for snapshot in vm.snapshots
-    )
-    return replace(vm, adapters=reconnect(vm.adapters), snapshots=snapshots)
+    snapshots = []
+    for snapshot in vm.snapshots:
+        settings = snapshot.held
+        if settings is not None:
+            settings = replace(settings, adapters=reconnect(settings.adapters))
+        snapshots.append(replace(snapshot, held=settings))
+    return replace(vm, adapters=reconnect(vm.adapters), snapshots=tuple(snapshots))

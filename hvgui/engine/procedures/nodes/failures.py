@@ -56,8 +56,8 @@ def crash_node(world: World, node: NodeId) -> None:
     world.booting_nodes.pop(node, None)
     world.hung_nodes.pop(node, None)
     world.drains.pop(node, None)
-    was_in = connectivity.is_alive(cluster, node)
-    unnoticed = was_in or record.is_unnoticed
+    was_active = connectivity.is_alive(cluster, node)
+    unnoticed = was_active or record.is_unnoticed
     cluster.put(
         replace(
             record, state=NodeState.DOWN, service=ServiceState.RUNNING, is_unnoticed=unnoticed, drain=DrainState.NONE
@@ -82,8 +82,8 @@ def power_on_node(world: World, node: NodeId, boot_seconds: float = NODE_BOOT_SE
     due = world.now_ns + nanoseconds(boot_seconds)
     world.agenda.add(due, Class.NODE, NodeDue(node, world.now_ns))
     for vm in [world.cluster.vms[vm_id] for vm_id in world.cluster.vms_on(node)]:
-        rests = vm.state in (VmState.OFF, VmState.SAVED) and vm.task is None and vm.can_run
-        if rests and not vm.highly_available and vm.automatic.start is StartAction.ALWAYS:
+        is_offline = vm.state in (VmState.OFF, VmState.SAVED) and vm.task is None and vm.can_run
+        if is_offline and not vm.highly_available and vm.automatic.start is StartAction.ALWAYS:
             register.start_again(world, vm.id)
 
 

@@ -90,7 +90,7 @@ def begin(world: World, request: PatchNodes) -> None:
     """Begin a plan with its first nodes."""
     wanted = request.meant(world.cluster)
     before = world.cluster.maintenance
-    release = _release(world, request)
+    release = _target_release(world, request)
     plan = MaintenancePlan(
         PlanState.RUNNING,
         wanted,
@@ -118,8 +118,11 @@ def begin(world: World, request: PatchNodes) -> None:
     _begin_batch(world)
 
 
-def _release(world: World, request: PatchNodes) -> str:
-    following = next_release(capabilities(world.cluster.profile)) if isinstance(request, UpgradeNodes) else None
+def _target_release(world: World, request: PatchNodes) -> str:
+    """Return the name of the release that an upgrade installs. Empty: the request only installs updates."""
+    if not isinstance(request, UpgradeNodes):
+        return ""
+    following = next_release(capabilities(world.cluster.profile))
     return "" if following is None else following.name
 
 
@@ -134,17 +137,17 @@ def advance(world: World) -> None:
     if world.cluster.maintenance.saved:
         shutdown.start_again(world)
     if world.cluster.maintenance.resting:
-        _start_resting(world)
+        _start_stopped_vms(world)
     plan = world.cluster.maintenance
     if plan.present is not None:
         _note_offline_volumes(world)
-        _GO_ON[plan.step](world)
+        _CONTINUE_STEP[plan.step](world)
 
 
 # The record
 
 
-def _note(world: World, turn: NodeTurn) -> None:
+def _store_turn(world: World, turn: NodeTurn) -> None:
     plan = world.cluster.maintenance
     turns = {known.node: known for known in plan.turns} | {turn.node: turn}
     world.cluster.put(replace(plan, turns=tuple(turns.values())))
@@ -159,7 +162,9 @@ def _begin_step(world: World, step: PlanStep, nodes: Iterable[NodeId] | None = N
     beginning = plan.batch if nodes is None else nodes
     for node in beginning:
         turn = world.cluster.maintenance.turn_of(node)
-        _note(world, replace(turn, steps=(*turn.steps, StepTime(step, world.now_ns)), outcome=NodeOutcome.RUNNING))
+        _store_turn(
+            world, replace(turn, steps=(*turn.steps, StepTime(step, world.now_ns)), outcome=NodeOutcome.RUNNING)
+        )
 
 
 def _end_step(world: World, node: NodeId) -> None:
@@ -169,9 +174,9 @@ def _end_step(world: World, node: NodeId) -> None:
     if turn.step is None:
         return
     if turn.step is PlanStep.DRAINING:
-        away = (vm for vm in turn.vms if vm in vms and vms[vm].owner != node)
-        turn = replace(turn, moved=tuple(vm for vm in away if vm not in turn.stopped))
-    _note(world, replace(turn, steps=(*turn.steps[:-1], replace(turn.steps[-1], ended_ns=world.now_ns))))
+        moved_away = (vm for vm in turn.vms if vm in vms and vms[vm].owner != node)
+        turn = replace(turn, moved=tuple(vm for vm in moved_away if vm not in turn.stopped))
+    _store_turn(world, replace(turn, steps=(*turn.steps[:-1], replace(turn.steps[-1], ended_ns=world.now_ns))))
 
 
 def _end_turn(world: World, node: NodeId, outcome: NodeOutcome, message: str = "") -> None:
@@ -179,7 +184,7 @@ def _end_turn(world: World, node: NodeId, outcome: NodeOutcome, message: str = "
     turn = world.cluster.maintenance.turn_of(node)
     vms = world.cluster.vms
     returned = tuple(vm for vm in turn.moved if vm in vms and vms[vm].owner == node)
-    _note(world, replace(turn, outcome=outcome, message=message, returned=returned, held_back=()))
+    _store_turn(world, replace(turn, outcome=outcome, message=message, returned=returned, held_back=()))
 
 
 def _note_offline_volumes(world: World) -> None:
@@ -193,7 +198,7 @@ def _note_offline_volumes(world: World) -> None:
 def _note_stopped(world: World, node: NodeId, vms: Iterable[VmId]) -> None:
     turn = world.cluster.maintenance.turn_of(node)
     if new := tuple(vm for vm in vms if vm not in turn.stopped):
-        _note(world, replace(turn, stopped=(*turn.stopped, *new)))
+        _store_turn(world, replace(turn, stopped=(*turn.stopped, *new)))
 
 
 # Waiting and draining
@@ -216,7 +221,7 @@ def _begin_batch(world: World) -> None:
     # All are paused before the first VM leaves, so that none moves to another node of the batch.
     for node in plan.batch:
         vms = tuple(sorted(vm.id for vm in still_there(cluster, node)))
-        _note(world, replace(cluster.maintenance.turn_of(node), vms=vms))
+        _store_turn(world, replace(cluster.maintenance.turn_of(node), vms=vms))
         pause_and_drain.drain(world, node, DrainKind.PAUSE)
     if plan.unmovable is not Unmovable.STOP_PLAN:
         for node in plan.batch:
@@ -234,8 +239,10 @@ def _why_not_drained(world: World) -> dict[NodeId, str]:
             return {node: interruption_text(cluster, interrupted)}
     votes = restart_problems(cluster, plan.batch) if plan.restarts else ()
     volumes = turn_problems(cluster, plan.batch, restarts=plan.restarts)
-    problem = next(iter((*together_problems(cluster, plan.batch), *votes, *volumes)), None)
-    return {} if problem is None else dict.fromkeys(plan.batch, str(problem))
+    problems = (*together_problems(cluster, plan.batch), *votes, *volumes)
+    if problems:
+        return dict.fromkeys(plan.batch, str(problems[0]))
+    return {}
 
 
 def _after_drain(world: World) -> None:
@@ -307,15 +314,15 @@ def _stop_unmovable(world: World, node: NodeId, vms: Iterable[VmId]) -> bool:
     return bool(stopped)
 
 
-def _start_resting(world: World) -> None:
+def _start_stopped_vms(world: World) -> None:
     """Start the VMs that were stopped for a node's turn when the node is back, even if the plan has ended."""
     before = world.cluster.maintenance.resting
-    left = tuple((vm, home) for vm, home in before if _still_rests(world, vm, home))
+    left = tuple((vm, home) for vm, home in before if _start_or_keep_waiting(world, vm, home))
     if left != before:
         world.cluster.put(replace(world.cluster.maintenance, resting=left))
 
 
-def _still_rests(world: World, vm_id: VmId, home: NodeId) -> bool:
+def _start_or_keep_waiting(world: World, vm_id: VmId, home: NodeId) -> bool:
     """Start a VM on its node if possible. Returns whether it still has to wait."""
     cluster = world.cluster
     plan = world.cluster.maintenance
@@ -350,14 +357,16 @@ def _still_rests(world: World, vm_id: VmId, home: NodeId) -> bool:
 def _are_starting(world: World, node: NodeId) -> bool:
     """Return whether VMs that were stopped for a node's turn are starting. One that lacks memory may never."""
     stopped = world.cluster.maintenance.turn_of(node).stopped
-    tasks = (task for task in world.cluster.tasks.values() if task.vm in stopped) if stopped else ()
+    if not stopped:
+        return False
+    tasks = (task for task in world.cluster.tasks.values() if task.vm in stopped)
     return any(task.is_start and task.phase is not Phase.WAITING_FOR_MEMORY for task in tasks)
 
 
 # Installing and restarting
 
 
-def _factor(world: World, node: NodeId, step: PlanStep) -> float:
+def _duration_factor(world: World, node: NodeId, step: PlanStep) -> float:
     """Return how much longer than planned a step takes on a node."""
     # The node is part of the index, not the object: stored labs depend on that.
     drawn = uniform(world.random_key, RandomStream.MAINTENANCE, 0, 2 * node + (step is PlanStep.RESTARTING))
@@ -367,7 +376,7 @@ def _factor(world: World, node: NodeId, step: PlanStep) -> float:
 def _installed_ns(world: World, node: NodeId) -> int:
     """Return when a node of the batch that is installing has finished."""
     plan = world.cluster.maintenance
-    return plan.step_since_ns + nanoseconds(plan.install_seconds * _factor(world, node, PlanStep.INSTALLING))
+    return plan.step_since_ns + nanoseconds(plan.install_seconds * _duration_factor(world, node, PlanStep.INSTALLING))
 
 
 def _install(world: World) -> None:
@@ -380,7 +389,7 @@ def _install(world: World) -> None:
             world.log_event("node-installs", f"{world.cluster.nodes[node].name} is installing updates", node=node)
         world.agenda.add(_installed_ns(world, node), Class.NODE, StepDue(PlanStep.INSTALLING, world.now_ns))
     if plan.release:
-        _fail_another(world)
+        _crash_planned_node(world)
 
 
 class StepDue(AgendaEntry, frozen=True, gc=False, tag="maintenance-step"):
@@ -455,8 +464,8 @@ def _why_not_restarted(world: World) -> dict[NodeId, str]:
     if unhealthy := unhealthy_problems(cluster, plan.batch):
         return dict.fromkeys(plan.batch, f"Can't restart {batch_names(cluster, plan.batch)}. {unhealthy[0]}")
     volumes = turn_problems(cluster, plan.batch, restarts=True)
-    if problem := next(iter((*restart_problems(cluster, plan.batch), *volumes)), None):
-        return dict.fromkeys(plan.batch, str(problem))
+    if problems := (*restart_problems(cluster, plan.batch), *volumes):
+        return dict.fromkeys(plan.batch, str(problems[0]))
     for node in plan.batch:
         if started := [vm.id for vm in still_there(cluster, node)]:
             text = f"Can't restart {cluster.nodes[node].name} because {vm_names(cluster, started)}"
@@ -477,7 +486,7 @@ def _switch_off(world: World, node: NodeId) -> None:
         world.log_event("node-restarts", f"{name} is restarting to install updates", node=node)
 
 
-def _fail_another(world: World) -> None:
+def _crash_planned_node(world: World) -> None:
     """Crash the node that is meant to fail while one of the batch is off."""
     plan = world.cluster.maintenance
     nodes = world.cluster.nodes
@@ -494,7 +503,7 @@ def _restart(world: World) -> None:
         if world.cluster.nodes[node].has_power:
             _switch_off(world, node)
         _boot_later(world, node, world.now_ns)
-    _fail_another(world)
+    _crash_planned_node(world)
     if plan.restart_limit_seconds is not None:
         # A node that joins at the very limit is in time.
         due_ns = world.now_ns + nanoseconds(plan.restart_limit_seconds)
@@ -504,7 +513,7 @@ def _restart(world: World) -> None:
 def _boot_later(world: World, node: NodeId, since_ns: int) -> None:
     """Let a node that is off boot so that it joins when its restart is over."""
     plan = world.cluster.maintenance
-    factor = _factor(world, node, PlanStep.RESTARTING)
+    factor = _duration_factor(world, node, PlanStep.RESTARTING)
     if plan.restart_seconds is None:
         off_seconds = plan.offline_seconds
         boot_seconds = NODE_BOOT_SECONDS
@@ -574,18 +583,20 @@ def _resume(world: World) -> None:
         _end_step(world, node)
         if _is_paused(world, node):
             if plan.failback and repairs_first:
-                _note(world, replace(cluster.maintenance.turn_of(node), held_back=cluster.nodes[node].drained_vms))
+                _store_turn(
+                    world, replace(cluster.maintenance.turn_of(node), held_back=cluster.nodes[node].drained_vms)
+                )
             pause_and_drain.resume(world, node, failback=plan.failback and not repairs_first)
     # The nodes aren't out anymore. Their stopped VMs get memory before others move back.
     cluster.put(replace(cluster.maintenance, step=PlanStep.RETURNING))
-    _start_resting(world)
+    _start_stopped_vms(world)
     if repairs_first:
-        _repair(world)
+        _wait_for_repair(world)
     else:
-        _return(world)
+        _begin_return(world)
 
 
-def _repair(world: World) -> None:
+def _wait_for_repair(world: World) -> None:
     plan = world.cluster.maintenance
     unhealthy = unhealthy_problems(world.cluster)
     _begin_step(world, PlanStep.REPAIRING)
@@ -611,15 +622,15 @@ def _after_repair(world: World) -> None:
         turn = cluster.maintenance.turn_of(node)
         if turn.held_back:
             pause_and_drain.move_back(world, node, turn.held_back)
-            _note(world, replace(turn, held_back=()))
-    _return(world)
+            _store_turn(world, replace(turn, held_back=()))
+    _begin_return(world)
 
 
 def _is_returning(world: World, node: NodeId) -> bool:
     return node in world.returns or _are_starting(world, node)
 
 
-def _return(world: World) -> None:
+def _begin_return(world: World) -> None:
     if nodes := [node for node in world.cluster.maintenance.batch if _is_returning(world, node)]:
         _begin_step(world, PlanStep.RETURNING, nodes)
     else:
@@ -641,7 +652,7 @@ def _finish_batch(world: World) -> None:
     cluster = world.cluster
     plan = world.cluster.maintenance
     if plan.repair_wait is RepairWait.AFTER_FAILBACK and unhealthy_problems(cluster):
-        _repair(world)
+        _wait_for_repair(world)
         return
     if plan.message:
         _fail(world, dict.fromkeys(plan.batch, plan.message))
@@ -658,7 +669,7 @@ def _finish_batch(world: World) -> None:
     _end(world, PlanState.COMPLETED, f"{plan.title(names)} succeeded in {took}")
 
 
-_GO_ON = {
+_CONTINUE_STEP = {
     PlanStep.WAITING: _begin_batch,
     PlanStep.DRAINING: _after_drain,
     PlanStep.INSTALLING: _after_install,
@@ -704,7 +715,7 @@ def _end(world: World, state: PlanState, text: str, about: NodeId | None = None)
             cluster.put(replace(record, resumes_paused=False))
         if plan.release and plan.step is PlanStep.INSTALLING and not record.has_power:
             _boot_later(world, node, max(world.now_ns, _installed_ns(world, node)))
-    _start_resting(world)
+    _start_stopped_vms(world)
 
 
 @handles(UpdateFunctionalLevel)

@@ -32,14 +32,14 @@ def stop_cleanly(world: World, node: NodeId, level: Level = Level.WARNING) -> No
     """Stop the Cluster service in an orderly way, so that the other nodes know at once."""
     cluster = world.cluster
     record = cluster.nodes[node]
-    was_in = connectivity.is_alive(cluster, node)
+    was_active = connectivity.is_alive(cluster, node)
     world.booting_nodes.pop(node, None)
     paused = record.resumes_paused
     votes.hand_over_votes(world, node)
     membership.stop_service(world, node, NodeState.DOWN)
     cluster.put(replace(cluster.nodes[node], resumes_paused=paused))
     world.log_event("service-stopped", f"The Cluster service on {record.name} was stopped", level, node=node)
-    _finish_leaving(world, node, was_in=was_in)
+    _finish_leaving(world, node, was_active=was_active)
 
 
 def switch_off(world: World, node: NodeId, level: Level = Level.WARNING, *, resumes_paused: bool = False) -> None:
@@ -51,8 +51,8 @@ def switch_off(world: World, node: NodeId, level: Level = Level.WARNING, *, resu
     lost_vms.lose_vms(world, node)
 
 
-def _finish_leaving(world: World, node: NodeId, *, was_in: bool) -> None:
-    if was_in:
+def _finish_leaving(world: World, node: NodeId, *, was_active: bool) -> None:
+    if was_active:
         membership.hand_over_storage(world, node)
         offline_vms.move_from(world, node)
         votes.reassign_votes(world)
@@ -76,7 +76,7 @@ def evict(world: World, node: NodeId) -> None:
     count_power_saved(world, node)
     record = cluster.nodes[node]
     had_power = record.has_power
-    was_in = connectivity.is_alive(cluster, node)
+    was_active = connectivity.is_alive(cluster, node)
     world.booting_nodes.pop(node, None)
     world.log_event("node-evicted", f"{record.name} was evicted from {cluster.name}", Level.WARNING, node=node)
     if had_power:
@@ -84,7 +84,7 @@ def evict(world: World, node: NodeId) -> None:
         membership.stop_service(world, node, NodeState.DOWN)
     cluster.put(replace(cluster.nodes[node], is_member=False, is_unnoticed=False, resumes_paused=False))
     heartbeats.end_silence(world, node)
-    _finish_leaving(world, node, was_in=was_in or not had_power)
+    _finish_leaving(world, node, was_active=was_active or not had_power)
 
 
 def add(world: World, node: NodeId) -> None:

@@ -59,14 +59,14 @@ def drain(world: World, node: NodeId, kind: DrainKind, targets: tuple[tuple[VmId
         record = replace(record, drained_vms=_own_vms(world, node))
     world.cluster.put(record)
     world.drains[node] = Drain(kind, targets=targets)
-    then = {
+    purposes = {
         DrainKind.STOP_SERVICE: " before its Cluster service stops",
         DrainKind.SAVE_POWER: " before it is turned off by power optimization",
     }
     reason = EventReason.POWER_OPTIMIZATION if kind is DrainKind.SAVE_POWER else None
     world.log_event(
         "drain-began",
-        f"{record.name} is being drained{then.get(kind, '')}",
+        f"{record.name} is being drained{purposes.get(kind, '')}",
         node=node,
         details=EventDetails(reason=reason),
     )
@@ -79,10 +79,12 @@ def _own_vms(world: World, node: NodeId) -> tuple[VmId, ...]:
     """Return a node's clustered VMs, including those already drained from it and excluding those drained to it."""
     cluster = world.cluster
     paused = [other for other in cluster.nodes.values() if other.state is NodeState.PAUSED or other.resumes_paused]
-    guests = {vm for other in paused if other.id != node for vm in other.drained_vms}
-    earlier = [vm for other in paused if other.id == node for vm in other.drained_vms]
-    there = (vm for vm in cluster.vms_on(node) if cluster.vms[vm].highly_available and vm not in guests)
-    return tuple(sorted({*earlier, *there}))
+    drained_from_others = {vm for other in paused if other.id != node for vm in other.drained_vms}
+    already_drained = [vm for other in paused if other.id == node for vm in other.drained_vms]
+    still_here = (
+        vm for vm in cluster.vms_on(node) if cluster.vms[vm].highly_available and vm not in drained_from_others
+    )
+    return tuple(sorted({*already_drained, *still_here}))
 
 
 def _set_state(world: World, node: NodeId, state: NodeState, code: str, change: str) -> None:

@@ -87,18 +87,18 @@ def _stop_chaos(world: World, _request: StopChaos) -> None:
 
 def _random_key(world: World) -> int:
     """Return what decides the failures: their own seed if they have one, and otherwise the lab's."""
-    own = world.cluster.chaos.seed
+    chaos_seed = world.cluster.chaos.seed
     if not world.mixes_seeds:
-        return own
+        return chaos_seed
     # Own seeds are below the bit, so failures that follow the lab's seed 3 aren't those of the own seed 3.
-    return key_of_seed(own or world.seed ^ _LAB_SEED_BIT)
+    return key_of_seed(chaos_seed or world.seed ^ _LAB_SEED_BIT)
 
 
 def _plan_next_failure(world: World) -> None:
     """Schedule the next failure at a random time."""
     chaos = world.cluster.chaos
-    luck = uniform(_random_key(world), RandomStream.CHAOS, chaos.last_fault + 1, 0)
-    seconds = -log1p(-luck) * _HOUR_SECONDS / chaos.faults_per_hour
+    chance = uniform(_random_key(world), RandomStream.CHAOS, chaos.last_fault + 1, 0)
+    seconds = -log1p(-chance) * _HOUR_SECONDS / chaos.faults_per_hour
     entry = ChaosDue(chaos.last_fault + 1, chaos.since_ns)
     world.agenda.add(world.now_ns + nanoseconds(seconds), Class.NODE, entry)
 
@@ -117,14 +117,22 @@ def due(world: World, _entry: ChaosDue) -> None:
 
     kinds = chaos.kinds_with(has_pool=world.cluster.pool.exists)
     fault = _FAULTS[kinds[draw(len(kinds))]](world.cluster, draw)
-    luck = uniform(_random_key(world), RandomStream.CHAOS_MENDING, chaos.last_fault, 0)
-    if fault is not None and not obstacles(fault[0].check(world.cluster)):
-        world.log_event("chaos", f"Random failure: {fault[0].title(world.cluster)}", details=about_request(fault[0]))
-        dispatch.begin(world, fault[0])
-        if fault[1] is not None:
-            seconds = -log1p(-luck) * chaos.mended_after_seconds
-            world.agenda.add(world.now_ns + nanoseconds(seconds), Class.NODE, MendDue(fault[1]))
+    if fault is not None:
+        _cause(world, fault, chaos)
     _plan_next_failure(world)
+
+
+def _cause(world: World, fault: Fault, chaos: Chaos) -> None:
+    """Cause a failure unless it's refused, and plan its end."""
+    failure, repair = fault
+    if obstacles(failure.check(world.cluster)):
+        return
+    world.log_event("chaos", f"Random failure: {failure.title(world.cluster)}", details=about_request(failure))
+    dispatch.begin(world, failure)
+    if repair is not None:
+        chance = uniform(_random_key(world), RandomStream.CHAOS_MENDING, chaos.last_fault, 0)
+        seconds = -log1p(-chance) * chaos.mended_after_seconds
+        world.agenda.add(world.now_ns + nanoseconds(seconds), Class.NODE, MendDue(repair))
 
 
 @handles(MendDue)
@@ -137,17 +145,17 @@ def end_failure(world: World, entry: MendDue) -> None:
         dispatch.begin(world, request)
 
 
-def _node(cluster: Cluster, draw: Draw) -> NodeId:
+def _random_node(cluster: Cluster, draw: Draw) -> NodeId:
     nodes = sorted(cluster.nodes)
     return nodes[draw(len(nodes))]
 
 
-def _crash(cluster: Cluster, draw: Draw) -> Fault:
-    node = _node(cluster, draw)
+def _crash_fault(cluster: Cluster, draw: Draw) -> Fault:
+    node = _random_node(cluster, draw)
     return CrashNode(node), PowerOnNode(node)
 
 
-def _link(cluster: Cluster, draw: Draw) -> Fault | None:
+def _link_fault(cluster: Cluster, draw: Draw) -> Fault | None:
     keys = sorted(cluster.links)
     if not keys:
         return None
@@ -155,20 +163,20 @@ def _link(cluster: Cluster, draw: Draw) -> Fault | None:
     return CutLink(node, network), RestoreLink(node, network)
 
 
-def _partition(cluster: Cluster, draw: Draw) -> Fault:
+def _partition_fault(cluster: Cluster, draw: Draw) -> Fault:
     group = tuple(node for node in sorted(cluster.nodes) if draw(2))
-    return PartitionNetwork((group or (_node(cluster, draw),),)), HealNetwork()
+    return PartitionNetwork((group or (_random_node(cluster, draw),),)), HealNetwork()
 
 
-def _hang(cluster: Cluster, draw: Draw) -> Fault:
-    return HangClusterService(_node(cluster, draw)), None
+def _hang_fault(cluster: Cluster, draw: Draw) -> Fault:
+    return HangClusterService(_random_node(cluster, draw)), None
 
 
-def _service(cluster: Cluster, draw: Draw) -> Fault:
-    return CrashClusterService(_node(cluster, draw)), None
+def _service_fault(cluster: Cluster, draw: Draw) -> Fault:
+    return CrashClusterService(_random_node(cluster, draw)), None
 
 
-def _heartbeats(cluster: Cluster, draw: Draw) -> Fault | None:
+def _heartbeat_fault(cluster: Cluster, draw: Draw) -> Fault | None:
     networks = sorted(network.id for network in cluster.networks.values() if network.role is not NetworkRole.NONE)
     if not networks:
         return None
@@ -176,47 +184,53 @@ def _heartbeats(cluster: Cluster, draw: Draw) -> Fault | None:
     return SetHeartbeatLoss(network, (50 + draw(51)) / 100), SetHeartbeatLoss(network, 0.0)
 
 
-def _san(cluster: Cluster, draw: Draw) -> Fault | None:
+def _san_fault(cluster: Cluster, draw: Draw) -> Fault | None:
     sans = sorted(cluster.sans)
-    san = sans[draw(len(sans))] if sans else None
-    return None if san is None else (FailSan(san), RestoreSan(san))
-
-
-def _lun(cluster: Cluster, draw: Draw) -> Fault | None:
-    luns = sorted(cluster.luns)
-    lun = luns[draw(len(luns))] if luns else None
-    return None if lun is None else (FailLun(lun), RestoreLun(lun))
-
-
-def _path(cluster: Cluster, draw: Draw) -> Fault | None:
-    sans = sorted(cluster.sans)
-    node = _node(cluster, draw)
-    san = sans[draw(len(sans))] if sans else None
-    if san is None:
+    if not sans:
         return None
-    return (FailPath(node, san), RestorePath(node, san))
+    san = sans[draw(len(sans))]
+    return FailSan(san), RestoreSan(san)
 
 
-def _drive(cluster: Cluster, draw: Draw) -> Fault | None:
+def _lun_fault(cluster: Cluster, draw: Draw) -> Fault | None:
+    luns = sorted(cluster.luns)
+    if not luns:
+        return None
+    lun = luns[draw(len(luns))]
+    return FailLun(lun), RestoreLun(lun)
+
+
+def _path_fault(cluster: Cluster, draw: Draw) -> Fault | None:
+    sans = sorted(cluster.sans)
+    node = _random_node(cluster, draw)
+    if not sans:
+        return None
+    san = sans[draw(len(sans))]
+    return FailPath(node, san), RestorePath(node, san)
+
+
+def _drive_fault(cluster: Cluster, draw: Draw) -> Fault | None:
     drives = cluster.pool.drives
-    key = drives[draw(len(drives))].key if drives else None
-    return None if key is None else (FailDrive(*key), ReplaceDrive(*key))
+    if not drives:
+        return None
+    key = drives[draw(len(drives))].key
+    return FailDrive(*key), ReplaceDrive(*key)
 
 
-def _witness(_cluster: Cluster, _draw: Draw) -> Fault:
+def _witness_fault(_cluster: Cluster, _draw: Draw) -> Fault:
     return FailWitnessShare(), RestoreWitnessShare()
 
 
 _FAULTS: dict[FaultKind, Callable[[Cluster, Draw], Fault | None]] = {
-    FaultKind.CRASH: _crash,
-    FaultKind.LINK: _link,
-    FaultKind.PARTITION: _partition,
-    FaultKind.HANG: _hang,
-    FaultKind.HEARTBEATS: _heartbeats,
-    FaultKind.SAN: _san,
-    FaultKind.LUN: _lun,
-    FaultKind.PATH: _path,
-    FaultKind.WITNESS: _witness,
-    FaultKind.SERVICE: _service,
-    FaultKind.DRIVE: _drive,
+    FaultKind.CRASH: _crash_fault,
+    FaultKind.LINK: _link_fault,
+    FaultKind.PARTITION: _partition_fault,
+    FaultKind.HANG: _hang_fault,
+    FaultKind.HEARTBEATS: _heartbeat_fault,
+    FaultKind.SAN: _san_fault,
+    FaultKind.LUN: _lun_fault,
+    FaultKind.PATH: _path_fault,
+    FaultKind.WITNESS: _witness_fault,
+    FaultKind.SERVICE: _service_fault,
+    FaultKind.DRIVE: _drive_fault,
 }

@@ -51,7 +51,7 @@ def remove_server(world: World, request: RemoveServer) -> None:
             world.cluster.put(replace(lun, paths=tuple(path for path in lun.paths if path != node)))
     pool.remove_drives(world, node)
     world.cluster.remove_node(node)
-    for moments in (
+    for by_node in (
         world.booting_nodes,
         world.silent_nodes,
         world.lossy_nodes,
@@ -59,7 +59,7 @@ def remove_server(world: World, request: RemoveServer) -> None:
         world.drains,
         world.pending.freed_nodes,
     ):
-        moments.pop(node, None)
+        by_node.pop(node, None)
     _update_tables(world)
     world.watch.narrow(max(world.cluster.nodes, default=-1) + 1)
     # The reasons why VMs can't start list every existing server.

@@ -83,7 +83,7 @@ def _start_cluster(world: World, request: StartCluster) -> None:
 
 
 def _begin(world: World, shutdown: Shutdown) -> None:
-    _keep(world, shutdown)
+    _store(world, shutdown)
     world.log_event("shutdown-began", f"{_name(world, shutdown)} is being shut down", node=shutdown.node)
     world.pending.placement_changed()
 
@@ -92,7 +92,7 @@ def _key(shutdown: Shutdown) -> int:
     return _CLUSTER if shutdown.node is None else shutdown.node
 
 
-def _keep(world: World, shutdown: Shutdown) -> None:
+def _store(world: World, shutdown: Shutdown) -> None:
     world.shutdowns[_key(shutdown)] = shutdown
 
 
@@ -153,18 +153,17 @@ def _stop_vms(world: World, shutdown: Shutdown) -> None:
             snapshots.interrupt_merge(world, request)
             HANDLERS[type(request)](world, request)
             vm = cluster.vms[vm_id]
-        is_busy = is_busy or (
-            vm.task is not None and (vm.state.holds_memory or cluster.tasks[vm.task].kind.is_migration)
-        )
+        if vm.task is not None and (vm.state.holds_memory or cluster.tasks[vm.task].kind.is_migration):
+            is_busy = True
     shutdown = replace(shutdown, stopped=tuple(stopped))
-    _keep(world, shutdown)
+    _store(world, shutdown)
     if is_busy:
         return
     shutdown = replace(shutdown, note=_fate_of_vms(world, shutdown))
     if shutdown.node is None:
         _stop_cluster(world, shutdown)
         return
-    _keep(world, replace(shutdown, step=ShutdownStep.DRAIN))
+    _store(world, replace(shutdown, step=ShutdownStep.DRAIN))
     if cluster.nodes[shutdown.node].is_up:
         membership.stop_requested(world, shutdown.node)
     world.pending.placement_changed()
@@ -174,12 +173,12 @@ def _fate_of_vms(world: World, shutdown: Shutdown) -> str:
     """Return sentences that list the VMs that were saved, were turned off, or couldn't be stopped."""
     cluster = world.cluster
     stopped = [cluster.vms[vm] for vm in shutdown.stopped if vm in cluster.vms]
-    there = (cluster.vms[vm] for node in _nodes(world, shutdown) for vm in cluster.vms_on(node))
+    on_nodes = (cluster.vms[vm] for node in _nodes(world, shutdown) for vm in cluster.vms_on(node))
     fates = {
         "saved": [vm.id for vm in stopped if vm.state is VmState.SAVED],
         "stopped": [vm.id for vm in stopped if vm.state is VmState.OFF],
         "not stopped in an orderly way": [
-            vm.id for vm in there if vm.state.holds_memory and _is_stopped_by(shutdown, vm)
+            vm.id for vm in on_nodes if vm.state.holds_memory and _is_stopped_by(shutdown, vm)
         ],
     }
     return " ".join(
@@ -216,7 +215,7 @@ class WindowsDue(AgendaEntry, frozen=True, gc=False, tag="windows-down"):
 
 
 def _stop_windows(world: World, shutdown: Shutdown) -> None:
-    _keep(world, replace(shutdown, step=ShutdownStep.WINDOWS))
+    _store(world, replace(shutdown, step=ShutdownStep.WINDOWS))
     entry = WindowsDue(_key(shutdown), shutdown.began_ns)
     world.agenda.add(world.now_ns + nanoseconds(WINDOWS_SECONDS), Class.NODE, entry)
 
@@ -300,7 +299,7 @@ def stop_of(cluster: Cluster, vm: VirtualMachine, action: StopAction) -> Request
         wanted = (TurnOffVm(vm.id), *wanted)
     elif action is StopAction.SHUT_DOWN:
         wanted = (ShutDownVm(vm.id), *wanted)
-    return next((action for action in wanted if not obstacles(action.check(cluster))), None)
+    return next((request for request in wanted if not obstacles(request.check(cluster))), None)
 
 
 def _stop_action(vm: VirtualMachine) -> StopAction:

@@ -112,9 +112,8 @@ class FormatDisksProcedure(AddDisksProcedure, frozen=True, kw_only=True, tag="fo
 
     def file_written(self, world: World, disk: VirtualDisk) -> None:
         # Disk Management of this guest, or of one that shares the disk, may have been faster.
-        if any(
-            attached.slot == disk.slot and guests.is_blank(attached) for attached in world.cluster.vms[self.vm].disks
-        ):
+        attached_disks = world.cluster.vms[self.vm].disks
+        if any(attached.slot == disk.slot and guests.is_blank(attached) for attached in attached_disks):
             initialise_and_format(world, self.vm, disk.slot)
 
     def complete(self, world: World) -> None:
@@ -127,13 +126,13 @@ class FormatDisksProcedure(AddDisksProcedure, frozen=True, kw_only=True, tag="fo
 def writes_to_new_disks(world: World) -> dict[tuple[VmId, Slot], float]:
     """Return the bytes per second that are written to disks that are being created, formatted or expanded."""
     rates = world.flows.sharing.rates
-    return {
-        (procedure.vm, procedure.now.slot): procedure.local_bytes_per_second
-        if procedure.flow is None
-        else rates[procedure.flow]
-        for procedure in world.procedures.values()
-        if isinstance(procedure, AddDisksProcedure | ExpandDiskProcedure) and procedure.now is not None
-    }
+    writes = {}
+    for procedure in world.procedures.values():
+        if not isinstance(procedure, AddDisksProcedure | ExpandDiskProcedure) or procedure.now is None:
+            continue
+        rate = procedure.local_bytes_per_second if procedure.flow is None else rates[procedure.flow]
+        writes[procedure.vm, procedure.now.slot] = rate
+    return writes
 
 
 def add(world: World, procedure: AddDisksProcedure) -> None:
@@ -221,11 +220,11 @@ def attach(world: World, vm_id: VmId, plan: DiskPlan, *, replicates: bool = Fals
         if disk.key in uncounted and disk.volume is not None:
             storage_growth.occupy(world, disk.volume, disk.file_bytes)
     names = list_names([disk.name for disk in plan.disks], commas_only=True)
-    _put(world, _with_replication(vm, plan, replicates=replicates))
-    back = ". The guest recognized it, so it isn't foreign" if recognized else ""
+    _store_vm(world, _with_replication(vm, plan, replicates=replicates))
+    remark = ". The guest recognized it, so it isn't foreign" if recognized else ""
     world.log_event(
         "disks-added",
-        f"Added to {vm.name}: {names}{back}",
+        f"Added to {vm.name}: {names}{remark}",
         vm=vm_id,
         node=vm.owner,
         details=about_disks(cluster, plan.disks),
@@ -255,16 +254,18 @@ def detach(world: World, vm_id: VmId, slot: Slot, *, delete_file: bool) -> None:
     cluster = world.cluster
     vm = guests.with_known_disks(cluster.vms[vm_id])
     disk = next(other for other in vm.disks if other.slot == slot)
-    rest = tuple(other for other in vm.disks if other.slot != slot)
+    other_disks = tuple(other for other in vm.disks if other.slot != slot)
     sharers = others_with(cluster, disk, vm_id)
-    _put(
+    _store_vm(
         world,
-        replace(vm, disks=rest, scsi_controllers=vm.scsi_controller_count, protection=protection_without(vm, slot)),
+        replace(
+            vm, disks=other_disks, scsi_controllers=vm.scsi_controller_count, protection=protection_without(vm, slot)
+        ),
     )
     if disk.kind is DiskKind.PHYSICAL and disk.lun is not None:
         cluster.put(replace(cluster.luns[disk.lun], use=LunUse.AVAILABLE, contents=disk.contents))
     elif delete_file:
-        _deleted(world, disk)
+        _release_space(world, disk)
     elif not sharers and real_path(vm, disk) == disk.path:
         loose = replace(with_path(world, vm, disk), shared=False, away=False)
         cluster.put(DetachedDisk(loose, vm.name))
@@ -281,13 +282,13 @@ def detach(world: World, vm_id: VmId, slot: Slot, *, delete_file: bool) -> None:
 def delete_detached(world: World, detached: DetachedDisk) -> None:
     """Delete a file that isn't attached to any VM."""
     world.cluster.remove_detached_disk(detached.key)
-    _deleted(world, detached.disk)
+    _release_space(world, detached.disk)
     world.log_event(
         "disk-deleted", f"{detached.disk.name} was deleted", details=about_disks(world.cluster, (detached.disk,))
     )
 
 
-def _deleted(world: World, disk: VirtualDisk) -> None:
+def _release_space(world: World, disk: VirtualDisk) -> None:
     if disk.volume is not None:
         storage_growth.occupy(world, disk.volume, -disk.file_bytes)
     elif disk.lun is not None:
@@ -310,7 +311,7 @@ def with_path(world: World, vm: VirtualMachine, disk: VirtualDisk) -> VirtualDis
     return replace(disk, path=path)
 
 
-def _put(world: World, vm: VirtualMachine) -> None:
+def _store_vm(world: World, vm: VirtualMachine) -> None:
     register.keep_vm(world, vm)
     world.pending.vm_changed(vm.id)
 

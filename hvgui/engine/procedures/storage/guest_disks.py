@@ -32,14 +32,16 @@ if TYPE_CHECKING:
 def initialise(world: World, request: InitialiseDisk) -> None:
     """Write a partition table."""
     how = f"was initialized as {label(request.style)}"
-    _rewrite(world, request.vm, request.slot, lambda contents: replace(contents, style=request.style), how)
+    _change_for_all_sharers(
+        world, request.vm, request.slot, lambda contents: replace(contents, style=request.style), how
+    )
 
 
 @handles(SetDiskOnline)
 def set_online(world: World, request: SetDiskOnline) -> None:
     """Take a disk offline or bring it online."""
     how = "is online" if request.online else "is offline in the guest"
-    _change(world, request.vm, request.slot, lambda contents: replace(contents, online=request.online), how)
+    _change_in_guest(world, request.vm, request.slot, lambda contents: replace(contents, online=request.online), how)
 
 
 @handles(CreatePartition)
@@ -54,13 +56,16 @@ def create_partition(world: World, request: CreatePartition) -> None:
             letter=request.letter,
             mount_path=request.mount_path,
         )
-        part = replace(part, used_bytes=metadata_bytes(part.size_bytes) if part.file_system else 0)
+        if part.file_system:
+            part = replace(part, used_bytes=metadata_bytes(part.size_bytes))
         return replace(contents, partitions=(*contents.partitions, part))
 
     disk = _disk(world, request.vm, request.slot)
-    how = f"has a new volume{f' {request.letter}:' if request.letter else ''}"
-    _rewrite(world, request.vm, request.slot, lambda contents: added(contents, disk.size_bytes), how)
-    _written(world, request.vm, request.slot)
+    how = "has a new volume"
+    if request.letter:
+        how += f" {request.letter}:"
+    _change_for_all_sharers(world, request.vm, request.slot, lambda contents: added(contents, disk.size_bytes), how)
+    _grow_file(world, request.vm, request.slot)
 
 
 @handles(FormatPartition)
@@ -71,9 +76,9 @@ def format_partition(world: World, request: FormatPartition) -> None:
         part = replace(part, file_system=request.file_system, label=request.label)
         return replace(part, used_bytes=metadata_bytes(part.size_bytes))
 
-    change = _on_part(request.number_on_disk, formatted)
-    _rewrite(world, request.vm, request.slot, change, "was formatted")
-    _written(world, request.vm, request.slot)
+    change = _on_partition(request.number_on_disk, formatted)
+    _change_for_all_sharers(world, request.vm, request.slot, change, "was formatted")
+    _grow_file(world, request.vm, request.slot)
 
 
 @handles(ChangeDriveLetter)
@@ -84,7 +89,7 @@ def change_letter(world: World, request: ChangeDriveLetter) -> None:
         return replace(part, letter=request.letter, mount_path=request.mount_path)
 
     new = f"{request.letter}:" if request.letter else request.mount_path or "no drive letter"
-    _change(world, request.vm, request.slot, _on_part(request.number_on_disk, changed), f"has {new} now")
+    _change_in_guest(world, request.vm, request.slot, _on_partition(request.number_on_disk, changed), f"has {new} now")
 
 
 @handles(DeletePartition)
@@ -96,7 +101,7 @@ def delete_partition(world: World, request: DeletePartition) -> None:
         parts = contents.partitions
         return replace(contents, partitions=(*parts[: number - 1], *parts[number:]))
 
-    _rewrite(world, request.vm, request.slot, without, f"no longer has volume {number}")
+    _change_for_all_sharers(world, request.vm, request.slot, without, f"no longer has volume {number}")
 
 
 def initialise_and_format(world: World, vm: VmId, slot: Slot) -> None:
@@ -107,15 +112,15 @@ def initialise_and_format(world: World, vm: VmId, slot: Slot) -> None:
     how += f" as {letter}:" if letter else ", without a drive letter"
     if guests.is_linux(world.cluster.vms[vm].guest):
         how = "was partitioned and formatted"
-    _rewrite(world, vm, slot, lambda _: contents, how)
-    _written(world, vm, slot)
+    _change_for_all_sharers(world, vm, slot, lambda _: contents, how)
+    _grow_file(world, vm, slot)
 
 
 def _disk(world: World, vm: VmId, slot: Slot) -> VirtualDisk:
     return next(disk for disk in world.cluster.vms[vm].disks if disk.slot == slot)
 
 
-def _on_part(number: int, change: Callable[[Partition], Partition]) -> Callable[[DiskContents], DiskContents]:
+def _on_partition(number: int, change: Callable[[Partition], Partition]) -> Callable[[DiskContents], DiskContents]:
     def changed(contents: DiskContents) -> DiskContents:
         parts = tuple(
             change(part) if position == number else part for position, part in enumerate(contents.partitions, start=1)
@@ -125,20 +130,24 @@ def _on_part(number: int, change: Callable[[Partition], Partition]) -> Callable[
     return changed
 
 
-def _rewrite(world: World, vm_id: VmId, slot: Slot, change: Callable[[DiskContents], DiskContents], how: str) -> None:
+def _change_for_all_sharers(
+    world: World, vm_id: VmId, slot: Slot, change: Callable[[DiskContents], DiskContents], how: str
+) -> None:
     """Change a disk's contents. Other VMs that share it see the same contents, with their own drive letters."""
-    _change(world, vm_id, slot, change, how)
+    _change_in_guest(world, vm_id, slot, change, how)
     disk = _disk(world, vm_id, slot)
     for other in map(guests.with_known_disks, others_with(world.cluster, disk, vm_id)):
-        held = next(shared for shared in other.disks if shared.key == disk.key)
-        if held.contents is not None:
-            rest = replace(other, disks=tuple(shared for shared in other.disks if shared.key != disk.key))
-            arrived = guests.arrived_disk(rest, replace(held, contents=change(held.contents)))
+        their_disk = next(shared for shared in other.disks if shared.key == disk.key)
+        if their_disk.contents is not None:
+            without_disk = replace(other, disks=tuple(shared for shared in other.disks if shared.key != disk.key))
+            arrived = guests.arrived_disk(without_disk, replace(their_disk, contents=change(their_disk.contents)))
             disks = tuple(arrived if shared.key == disk.key else shared for shared in other.disks)
             register.keep_vm(world, replace(other, disks=disks))
 
 
-def _change(world: World, vm_id: VmId, slot: Slot, change: Callable[[DiskContents], DiskContents], how: str) -> None:
+def _change_in_guest(
+    world: World, vm_id: VmId, slot: Slot, change: Callable[[DiskContents], DiskContents], how: str
+) -> None:
     vm = guests.with_known_disks(world.cluster.vms[vm_id])
     number = next(guest_disk.number for guest_disk in guests.guest_disks(vm) if guest_disk.disk.slot == slot)
     disks = tuple(
@@ -149,18 +158,19 @@ def _change(world: World, vm_id: VmId, slot: Slot, change: Callable[[DiskContent
     world.log_event("guest-disk", f"Disk {number} of {vm.name} {how}", vm=vm_id, node=vm.owner)
 
 
-def _written(world: World, vm_id: VmId, slot: Slot) -> None:
+def _grow_file(world: World, vm_id: VmId, slot: Slot) -> None:
     """Enlarge the file of a dynamically expanding disk by what was written."""
     vm = world.cluster.vms[vm_id]
     disk = _disk(world, vm_id, slot)
     if disk.kind not in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING):
         return
-    used = sum(part.used_bytes for part in disk.contents.partitions) if disk.contents is not None else 0
-    more = storage_growth.with_room(world, disk, max(0, used - disk.file_bytes))
+    partitions = () if disk.contents is None else disk.contents.partitions
+    used = sum(part.used_bytes for part in partitions)
+    more_bytes = storage_growth.with_room(world, disk, max(0, used - disk.file_bytes))
     disks = tuple(
-        replace(other, file_bytes=other.file_bytes + more) if other.slot == slot else other for other in vm.disks
+        replace(other, file_bytes=other.file_bytes + more_bytes) if other.slot == slot else other for other in vm.disks
     )
     register.keep_vm(world, replace(vm, disks=disks))
-    storage_growth.update_shared_disk(world, vm, replace(disk, file_bytes=disk.file_bytes + more))
+    storage_growth.update_shared_disk(world, vm, replace(disk, file_bytes=disk.file_bytes + more_bytes))
     if disk.volume is not None:
-        storage_growth.occupy(world, disk.volume, more)
+        storage_growth.occupy(world, disk.volume, more_bytes)

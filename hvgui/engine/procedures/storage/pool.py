@@ -38,10 +38,10 @@ def create_volume(world: World, request: CreateVolume) -> None:
         world.cluster.put(record)
     created = pool.volumes[-1]
     text = f"{volume.name} was created with {format_bytes(volume.size_bytes)} as {created.resiliency.value}"
-    taken = (
-        "space of the pool as it fills" if created.is_thin else f"{format_bytes(created.footprint_bytes)} of the pool"
-    )
-    text += f", and takes {taken}"
+    if created.is_thin:
+        text += ", and takes space of the pool as it fills"
+    else:
+        text += f", and takes {format_bytes(created.footprint_bytes)} of the pool"
     world.log_event("pool-volume-created", text, node=volume.coordinator, details=about_pool(world.cluster, lun.id))
     world.pending.storage_changed(lun.id)
     world.pending.connectivity_changed()
@@ -111,7 +111,7 @@ def set_maintenance_mode(world: World, request: StorageMaintenanceRequest) -> No
     if node in pool.drained:
         return  # The request has warned that only the resume ends the mode.
     world.cluster.put(replace(pool, in_maintenance=tuple(sorted({*pool.in_maintenance} ^ {node}))))
-    now = "resumed" if node in pool.in_maintenance else "suspended"
-    text = f"The drives of {world.cluster.nodes[node].name} were {now}"
+    change = "resumed" if node in pool.in_maintenance else "suspended"
+    text = f"The drives of {world.cluster.nodes[node].name} were {change}"
     world.log_event("storage-maintenance", text, node=node, details=about_pool(world.cluster))
     world.pending.connectivity_changed()

@@ -51,7 +51,7 @@ def set_san(world: World, san_id: SanId, *, up: bool) -> None:
             details=about_san(san_id),
         )
         coordinators.log_paused_volumes(world, coordinators.volumes_on(world.cluster, san_id), f"{san.name} has failed")
-    _changed(world, _luns_of(world, san_id))
+    _recheck_access(world, _luns_of(world, san_id))
 
 
 def set_lun(world: World, lun_id: LunId, *, up: bool) -> None:
@@ -69,7 +69,7 @@ def set_lun(world: World, lun_id: LunId, *, up: bool) -> None:
         )
         volumes = [volume for volume in world.cluster.volumes.values() if volume.lun == lun_id]
         coordinators.log_paused_volumes(world, volumes, f"{lun.name} has failed")
-    _changed(world, (lun_id,))
+    _recheck_access(world, (lun_id,))
 
 
 def set_path(world: World, node: NodeId, san: SanId, *, up: bool) -> None:
@@ -84,7 +84,7 @@ def set_path(world: World, node: NodeId, san: SanId, *, up: bool) -> None:
             "path-failed", f"{where} has lost its path to {target}", Level.ERROR, node=node, details=about_san(san)
         )
         coordinators.log_redirected_volumes(world, node, coordinators.volumes_on(world.cluster, san))
-    _changed(world, _luns_of(world, san))
+    _recheck_access(world, _luns_of(world, san))
 
 
 def set_path_speed(world: World, node: NodeId, san: SanId, bytes_per_second: float) -> None:
@@ -94,7 +94,7 @@ def set_path_speed(world: World, node: NodeId, san: SanId, bytes_per_second: flo
     world.log_event(
         "path-speed", f"{text} has a speed of {format_link_speed(bytes_per_second)}", node=node, details=about_san(san)
     )
-    _changed(world, ())
+    _recheck_access(world, ())
 
 
 def _path(world: World, node: NodeId, san: SanId) -> StoragePath:
@@ -112,7 +112,7 @@ def _luns_of(world: World, san: SanId) -> tuple[LunId, ...]:
     return tuple(lun.id for lun in world.cluster.luns.values() if lun.san == san)
 
 
-def _changed(world: World, luns: Iterable[LunId]) -> None:
+def _recheck_access(world: World, luns: Iterable[LunId]) -> None:
     world.pending.connectivity_changed()
     world.pending.storage_changed(*luns)
     storage_io.share(world)
@@ -174,9 +174,11 @@ def set_reservations(world: World, request: SetReservations) -> None:
     """Set whether a storage system supports persistent reservations. Only cluster validation checks this."""
     san = replace(world.cluster.sans[request.san], persistent_reservations=request.supported)
     world.cluster.put(san)
-    knows = "supports" if request.supported else "doesn't support"
+    supports = "supports" if request.supported else "doesn't support"
     level = Level.INFORMATION if request.supported else Level.WARNING
-    world.log_event("san-reservations", f"{san.name} {knows} persistent reservations", level, details=about_san(san.id))
+    world.log_event(
+        "san-reservations", f"{san.name} {supports} persistent reservations", level, details=about_san(san.id)
+    )
 
 
 @handles(PresentLun)

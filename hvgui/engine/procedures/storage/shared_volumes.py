@@ -109,7 +109,9 @@ def _relocate(
     """Change the path of a detached disk, also for the disks that depend on it."""
     disk = detached.disk
     old_path = detached.disk.path
-    rest = old_path[len(before) :] if old_path.lower().startswith(before.lower()) else f"\\{disk.name}"
+    rest = f"\\{disk.name}"
+    if old_path.lower().startswith(before.lower()):
+        rest = old_path[len(before) :]
     path = f"{after}{rest}"
     world.cluster.remove_detached_disk(detached.key)
     moved = replace(detached, disk=replace(disk, volume=volume, lun=lun, path=path))
@@ -156,20 +158,20 @@ def create_lun(world: World, san: SanId, name: str, size_bytes: int) -> None:
     )
 
 
-handles(EnableSharedVolumes)(lambda world, _one: enable(world))
+handles(EnableSharedVolumes)(lambda world, _request: enable(world))
 handles(AddSharedVolume)(lambda world, request: add(world, request.lun))
 handles(AddFileShare)(lambda world, request: add(world, request.lun, request.path(world.cluster)))
 handles(RemoveSharedVolume)(lambda world, request: remove(world, request.volume))
 handles(CreateLun)(lambda world, request: create_lun(world, request.san, request.name, request.size_bytes))
 handles(TurnOnRedirectedAccess)(lambda world, request: set_redirected(world, request.volume, on=True))
 handles(TurnOffRedirectedAccess)(lambda world, request: set_redirected(world, request.volume, on=False))
-handles(TurnOnMaintenance)(lambda world, request: _leave(world, request, VolumeState.MAINTENANCE))
-handles(TakeVolumeOffline)(lambda world, request: _leave(world, request, VolumeState.OFFLINE))
+handles(TurnOnMaintenance)(lambda world, request: _make_unavailable(world, request, VolumeState.MAINTENANCE))
+handles(TakeVolumeOffline)(lambda world, request: _make_unavailable(world, request, VolumeState.OFFLINE))
 handles(TurnOffMaintenance)(lambda world, request: bring_online(world, request.volume))
 handles(BringVolumeOnline)(lambda world, request: bring_online(world, request.volume))
 
 
-def _leave(world: World, request: LeaveRequest, state: VolumeState) -> None:
+def _make_unavailable(world: World, request: LeaveRequest, state: VolumeState) -> None:
     """Begin to make a volume unavailable. Its VMs are saved first."""
     volume = world.cluster.volumes[request.volume]
     world.cluster.put(replace(volume, going=state))

@@ -44,7 +44,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm, Generalise, ImportVm, R
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
-_DOING = {
+_VERBS = {
     TaskKind.IMPORT: ("imported", "Importing"),
     TaskKind.CLONE: ("copied", "Copying to"),
     TaskKind.CREATE: ("created", "Creating"),
@@ -145,7 +145,7 @@ def _originals(world: World, origin: ImportOrigin | None) -> tuple[VirtualDisk, 
 def log_start(world: World, vm: VirtualMachine, task: TaskId) -> None:
     """Report that an import or a clone has begun."""
     kind = world.cluster.tasks[task].kind
-    world.log_event(f"{kind.value}-began", f"{vm.name} is being {_DOING[kind][0]}", vm=vm.id, node=vm.owner, task=task)
+    world.log_event(f"{kind.value}-began", f"{vm.name} is being {_VERBS[kind][0]}", vm=vm.id, node=vm.owner, task=task)
 
 
 def registered(world: World, machine: VirtualMachine) -> VirtualMachine:
@@ -160,7 +160,7 @@ def registered(world: World, machine: VirtualMachine) -> VirtualMachine:
         if is_unused(cluster, lun):
             cluster.put(replace(cluster.luns[lun], use=LunUse.VM, owner=vm.owner))
     register.add_vm(world, vm)
-    for disk, size in _occupied(vm):
+    for disk, size in _files_with_sizes(vm):
         if disk.volume is not None:
             storage_growth.occupy(world, disk.volume, size)
     world.pending.vm_changed(vm.id)
@@ -172,7 +172,7 @@ def _luns_of(vm: VirtualMachine) -> list[LunId]:
     return [lun for volume, lun in needs_of(vm) if volume is None and lun is not None]
 
 
-def _occupied(vm: VirtualMachine) -> list[tuple[VirtualDisk, int]]:
+def _files_with_sizes(vm: VirtualMachine) -> list[tuple[VirtualDisk, int]]:
     """Return every file with its size. The saved memory of snapshots counts with their first disk."""
     sizes = [(disk, disk.file_bytes) for disk in vm.disks]
     for snapshot in vm.snapshots:
@@ -195,7 +195,7 @@ def _mark_original(world: World, machine: VirtualMachine) -> None:
 def _undo_import(world: World, procedure: ImportProcedure, state: TaskState, how: str) -> None:
     procedure.close_flow(world)
     vm = world.cluster.vms[procedure.vm]
-    doing = _DOING[world.cluster.tasks[procedure.task].kind][1]
+    doing = _VERBS[world.cluster.tasks[procedure.task].kind][1]
     register.end_task(world, procedure.task, state, f"{doing} {vm.name} {how}")
     remove(world, vm, deletes_files=True)
     for lun in _luns_of(vm):

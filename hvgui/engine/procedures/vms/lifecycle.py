@@ -147,11 +147,11 @@ def _resume(world: World, request: ResumeVm) -> None:
 def _reset(world: World, request: ResetVm) -> None:
     vm = world.cluster.vms[request.vm]
     register.stop_vm(world, vm, VmState.OFF)
-    there = register.power_on(world, world.cluster.vms[vm.id], VmState.RUNNING)
-    lacks = -world.cluster.free_bytes_on(vm.owner)
-    if lacks > 0:
+    restarted = register.power_on(world, world.cluster.vms[vm.id], VmState.RUNNING)
+    lacking_bytes = -world.cluster.free_bytes_on(vm.owner)
+    if lacking_bytes > 0:
         # Smart paging provides the memory from disk until other VMs have released some.
-        register.keep_vm(world, replace(there, assigned_bytes=there.assigned_bytes - lacks))
+        register.keep_vm(world, replace(restarted, assigned_bytes=restarted.assigned_bytes - lacking_bytes))
     world.pending.vm_changed(vm.id)
     world.log_event("reset", f"{vm.name} was reset", Level.WARNING, vm=vm.id, node=vm.owner)
 
@@ -186,10 +186,10 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
         if self.step is StartStep.WAITING:
             _give_up_waiting(world, self)
         else:
-            _runs(world, self)
+            _finish_start(world, self)
 
     def flow_ended(self, world: World) -> None:
-        _runs(world, self)
+        _finish_start(world, self)
 
     def report_running(self, world: World) -> None:
         """End the task, because the VM is running."""
@@ -207,7 +207,7 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
 
     def turn_to_start(self, world: World) -> None:
         if self.step is StartStep.IN_TURN:
-            _in_turn(world, self)
+            _start_in_turn(world, self)
             return
         register.release(world, self.task)
         self.room_made(world)
@@ -228,46 +228,46 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
         vm = world.cluster.vms[self.vm]
         record = world.cluster.nodes[node]
         cause = f"{record.name} {record.fate}"
-        _close(world, self.flow)
+        _close_flow(world, self.flow)
         if self.step in _NOT_BEGUN:
             _stop_waiting(world, self, f"Starting {vm.name} failed because {cause}")
-            _again(world, self)
+            _retry_start(world, self)
             return
         if self.step is StartStep.READING:
             register.stop_vm(world, vm, VmState.SAVED)
-            what = f"Restoring {vm.name} failed because {cause}. The saved state is still available"
+            text = f"Restoring {vm.name} failed because {cause}. The saved state is still available"
         else:
             register.lose_vm(world, self.vm)
-            what = f"Starting {vm.name} failed because {cause}"
-        register.end_task(world, self.task, TaskState.FAILED, what)
-        _again(world, self)
+            text = f"Starting {vm.name} failed because {cause}"
+        register.end_task(world, self.task, TaskState.FAILED, text)
+        _retry_start(world, self)
 
     def turned_off(self, world: World) -> None:
         name = world.cluster.vms[self.vm].name
         if self.step in _NOT_BEGUN:
             register.end_task(world, self.task, TaskState.CANCELLED, f"Starting {name} was canceled")
             return
-        _close(world, self.flow)
+        _close_flow(world, self.flow)
         register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
         register.end_task(world, self.task, TaskState.CANCELLED, f"{name} was turned off while it was starting")
 
     def storage_lost(self, world: World, cause: str) -> None:
         if self.step in _NOT_BEGUN:
             return
-        _close(world, self.flow)
+        _close_flow(world, self.flow)
         vm = world.cluster.vms[self.vm]
         reading = self.step is StartStep.READING
         register.stop_vm(world, vm, VmState.SAVED if reading else VmState.OFF)
-        left = "The saved state is still available" if reading else "The virtual machine is off"
+        outcome = "The saved state is still available" if reading else "The virtual machine is off"
         doing = "Restoring" if reading else "Starting"
-        register.end_task(world, self.task, TaskState.FAILED, f"{doing} {vm.name} failed because {cause}. {left}")
-        _again(world, self)
+        register.end_task(world, self.task, TaskState.FAILED, f"{doing} {vm.name} failed because {cause}. {outcome}")
+        _retry_start(world, self)
 
     def storage_changed(self, world: World) -> None:
         _reroute(world, self)
 
 
-def _again(world: World, procedure: Start) -> None:
+def _retry_start(world: World, procedure: Start) -> None:
     """Let the cluster start the VM again, because a failure interrupted it."""
     if world.cluster.vms[procedure.vm].state in (VmState.OFF, VmState.SAVED):
         register.start_again(world, procedure.vm)
@@ -297,7 +297,7 @@ def begin_start(world: World, procedure: Start, vm: VirtualMachine) -> None:
     _log_step(world, procedure, "start-waits", text)
 
 
-def _in_turn(world: World, procedure: Start) -> None:
+def _start_in_turn(world: World, procedure: Start) -> None:
     """Start a VM once the earlier sets have started. It keeps waiting while its node is at its limit of starts."""
     vm = world.cluster.vms[procedure.vm]
     if vm.state is VmState.OFF and not register.has_boot_slot(world, vm.owner):
@@ -331,11 +331,11 @@ def _power_on(world: World, procedure: Start, vm: VirtualMachine) -> None:
         return
     vm = register.power_on(world, vm, VmState.RESTORING)
     _log_step(world, procedure, "start-began", f"{vm.name} is being restored from its saved state")
-    _carry(world, procedure, vm)
+    _transfer_state(world, procedure, vm)
 
 
-def _runs(world: World, procedure: Start) -> None:
-    _close(world, procedure.flow)
+def _finish_start(world: World, procedure: Start) -> None:
+    _close_flow(world, procedure.flow)
     vm = replace(world.cluster.vms[procedure.vm], state=VmState.RUNNING)
     register.keep_vm(world, vm)
     procedure.report_running(world)
@@ -351,10 +351,10 @@ class ShutDown(Procedure, frozen=True, kw_only=True, tag="shut-down"):
         register.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} has shut down")
 
     def node_lost(self, world: World, node: NodeId) -> None:
-        _lost_with(world, self, node, f"Shutting down {world.cluster.vms[self.vm].name}")
+        _fail_with_node(world, self, node, f"Shutting down {world.cluster.vms[self.vm].name}")
 
     def storage_lost(self, world: World, cause: str) -> None:
-        _stands_still(world, self, cause, f"Shutting down {world.cluster.vms[self.vm].name}")
+        _fail_without_storage(world, self, cause, f"Shutting down {world.cluster.vms[self.vm].name}")
 
 
 def begin_shut_down(world: World, procedure: ShutDown, vm: VirtualMachine) -> None:
@@ -389,17 +389,17 @@ class Save(Procedure, frozen=True, kw_only=True, tag="save"):
         self._flush(world)
 
     def _flush(self, world: World) -> None:
-        _close(world, self.flow)
+        _close_flow(world, self.flow)
         flushing = replace(self, step=SaveStep.FLUSHING, flow=None)
         keep_until(world, flushing, world.cluster.profile.timings.quick_flush_seconds)
 
     def node_lost(self, world: World, node: NodeId) -> None:
-        _close(world, self.flow)
-        _lost_with(world, self, node, f"Saving {world.cluster.vms[self.vm].name}")
+        _close_flow(world, self.flow)
+        _fail_with_node(world, self, node, f"Saving {world.cluster.vms[self.vm].name}")
 
     def storage_lost(self, world: World, cause: str) -> None:
-        _close(world, self.flow)
-        _stands_still(world, self, cause, f"Saving {world.cluster.vms[self.vm].name}")
+        _close_flow(world, self.flow)
+        _fail_without_storage(world, self, cause, f"Saving {world.cluster.vms[self.vm].name}")
 
     def storage_changed(self, world: World) -> None:
         _reroute(world, self)
@@ -409,10 +409,10 @@ def begin_save(world: World, procedure: Save, vm: VirtualMachine) -> None:
     """Stop a VM and begin to save its memory."""
     register.keep_vm(world, replace(vm, state=VmState.SAVING))
     _log_step(world, procedure, "save-began", f"{vm.name} is being saved")
-    _carry(world, procedure, vm)
+    _transfer_state(world, procedure, vm)
 
 
-def _carry(world: World, procedure: Start | Save, vm: VirtualMachine) -> None:
+def _transfer_state(world: World, procedure: Start | Save, vm: VirtualMachine) -> None:
     flow = transfers.open_state_flow(world, procedure.task, vm)
     if flow is None:
         keep_until(world, procedure, transfers.local_seconds(world.cluster, vm))
@@ -420,7 +420,7 @@ def _carry(world: World, procedure: Start | Save, vm: VirtualMachine) -> None:
         keep(world, replace(procedure, flow=flow))
 
 
-def _close(world: World, flow: int | None) -> None:
+def _close_flow(world: World, flow: int | None) -> None:
     if flow is not None:
         world.flows.close(flow)
 
@@ -431,13 +431,13 @@ def _reroute(world: World, procedure: Start | Save) -> None:
         keep(world, replace(procedure, flow=flow))
 
 
-def _stands_still(world: World, procedure: Procedure, cause: str, doing: str) -> None:
+def _fail_without_storage(world: World, procedure: Procedure, cause: str, doing: str) -> None:
     """Pause the VM until it can access its disks."""
     register.stop_critical(world, procedure.vm, cause)
     register.end_task(world, procedure.task, TaskState.FAILED, f"{doing} failed because {cause}")
 
 
-def _lost_with(world: World, procedure: Procedure, node: NodeId, doing: str) -> None:
+def _fail_with_node(world: World, procedure: Procedure, node: NodeId, doing: str) -> None:
     register.lose_vm(world, procedure.vm)
     record = world.cluster.nodes[node]
     text = f"{doing} failed because {record.name} {record.fate}, together with the virtual machine"

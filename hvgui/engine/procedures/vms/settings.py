@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.events import EventDetails
+from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.vm_settings import AutomaticActions, DvdImage, Guest
 from hvgui.cluster.records.vms import computer_name_of, discs_to_eject, with_discs
 from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
@@ -42,12 +43,12 @@ def rename(world: World, request: RenameVm) -> None:
     def named(guest: Guest) -> Guest:
         return replace(guest, computer_name=guest.computer_name or computer)
 
-    snapshots = tuple(
-        snapshot
-        if snapshot.held is None
-        else replace(snapshot, held=replace(snapshot.held, guest=named(snapshot.held.guest)))
-        for snapshot in vm.snapshots
-    )
+    def with_named_guest(snapshot: Snapshot) -> Snapshot:
+        if snapshot.held is None:
+            return snapshot
+        return replace(snapshot, held=replace(snapshot.held, guest=named(snapshot.held.guest)))
+
+    snapshots = tuple(map(with_named_guest, vm.snapshots))
     role = "" if request.role_after(vm) == request.name else request.role_after(vm)
     register.keep_vm(world, replace(vm, name=request.name, role=role, guest=named(vm.guest), snapshots=snapshots))
     details = EventDetails(vms=(vm.id,), former_name=vm.name)
@@ -89,7 +90,9 @@ def set_dvd_drive(world: World, request: SetDvdDrive) -> None:
     path = request.path
     image = DvdImage(path, home_of(world.cluster, vm, path)) if path else None
     ejected = discs_to_eject(vm)
-    discs = [disc for disc in vm.discs if disc not in ejected] if image is None else [image, *vm.more_dvds]
+    discs = [disc for disc in vm.discs if disc not in ejected]
+    if image is not None:
+        discs = [image, *vm.more_dvds]
     changed = with_discs(vm, discs)
     if image is not None and vm.dvd_slots == ():
         # The real VM gets a drive for the disc, whose slot no disk can have afterward.

@@ -90,7 +90,7 @@ from hvgui.requests.vms.snapshots import (
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
-_ENDINGS = {"vhdx": "avhdx", "avhdx": "avhdx"}
+_DIFFERENCING_EXTENSIONS = {"vhdx": "avhdx", "avhdx": "avhdx"}
 
 
 class TakeSnapshotProcedure(Procedure, frozen=True, kw_only=True, tag="take-snapshot"):
@@ -111,12 +111,12 @@ class TakeSnapshotProcedure(Procedure, frozen=True, kw_only=True, tag="take-snap
         _finish_snapshot(world, self)
 
     def cancel(self, world: World) -> None:
-        _end(world, self, TaskState.CANCELLED, "was canceled. No files were created")
+        _abort_snapshot(world, self, TaskState.CANCELLED, "was canceled. No files were created")
 
     def node_lost(self, world: World, node: NodeId) -> None:
         register.lose_vm(world, self.vm)
         record = world.cluster.nodes[node]
-        _end(
+        _abort_snapshot(
             world,
             self,
             TaskState.FAILED,
@@ -124,7 +124,7 @@ class TakeSnapshotProcedure(Procedure, frozen=True, kw_only=True, tag="take-snap
         )
 
     def storage_lost(self, world: World, cause: str) -> None:
-        _end(world, self, TaskState.FAILED, f"failed because {cause}")
+        _abort_snapshot(world, self, TaskState.FAILED, f"failed because {cause}")
 
     def storage_changed(self, world: World) -> None:
         flow = transfers.reroute_state_flow(world, self, self.flow)
@@ -132,7 +132,7 @@ class TakeSnapshotProcedure(Procedure, frozen=True, kw_only=True, tag="take-snap
             keep(world, replace(self, flow=flow))
 
 
-def _end(world: World, procedure: TakeSnapshotProcedure, state: TaskState, how: str) -> None:
+def _abort_snapshot(world: World, procedure: TakeSnapshotProcedure, state: TaskState, how: str) -> None:
     """End without a snapshot. The VM continues as before."""
     if procedure.flow is not None:
         world.flows.close(procedure.flow)
@@ -143,12 +143,12 @@ def _end(world: World, procedure: TakeSnapshotProcedure, state: TaskState, how: 
 def take_snapshot(world: World, vm_id: VmId, name: str, then_apply: int = 0) -> TaskId | None:
     """Take a snapshot, at once or after the memory has been saved. Then apply another one, if requested."""
     vm = world.cluster.vms[vm_id]
-    called = name.strip() or default_name(vm.name, world.now_ns)
+    full_name = name.strip() or default_name(vm.name, world.now_ns)
     if vm.state in (VmState.OFF, VmState.SAVED) or takes_disks_alone(world.cluster, vm):
-        _freeze(world, vm, called, vm.saved_bytes)
+        _freeze(world, vm, full_name, vm.saved_bytes)
         world.log_event(
             "snapshot-taken",
-            f"The {in_terms_of(world.cluster.profile, 'snapshot')} '{called}' of {vm.name} was taken",
+            f"The {in_terms_of(world.cluster.profile, 'snapshot')} '{full_name}' of {vm.name} was taken",
             vm=vm.id,
             node=vm.owner,
         )
@@ -159,7 +159,7 @@ def take_snapshot(world: World, vm_id: VmId, name: str, then_apply: int = 0) -> 
     task = register.open_task(world, kind, vm, vm.owner, Phase.SAVING)
     procedure = TakeSnapshotProcedure(
         **procedure_fields(world, task, vm, vm.owner),
-        name=called,
+        name=full_name,
         memory_bytes=vm.assigned_bytes,
         then_apply=then_apply,
         size_bytes=transfers.saved_state_plan(world.cluster, vm).state_bytes,
@@ -185,7 +185,7 @@ def _finish_snapshot(world: World, procedure: TakeSnapshotProcedure) -> None:
     # Regardless of the VM's current state: one that is paused for lack of space would seem to need none.
     no_room = blockers(tuple(room_problems(world.cluster, vm, procedure.memory_bytes)))
     if no_room:
-        _end(world, procedure, TaskState.FAILED, f"failed: {no_room[0].message}")
+        _abort_snapshot(world, procedure, TaskState.FAILED, f"failed: {no_room[0].message}")
         return
     if procedure.flow is not None:
         world.flows.close(procedure.flow)
@@ -212,11 +212,13 @@ def _freeze(world: World, vm: VirtualMachine, name: str, memory_bytes: int) -> N
         memory_bytes=memory_bytes,
         seen_features=vm.seen_features,
         processor_compatibility=vm.processor_compatibility,
-        held=_held(vm),
+        held=_settings_to_keep(vm),
         taken_of=_taken_of(vm, memory_bytes),
     )
-    now = tuple(disks_above_snapshot(disk, number) for disk in vm.disks)
-    frozen = replace(vm, snapshots=(*vm.snapshots, snapshot), current_snapshot=number, last_snapshot=number, disks=now)
+    new_disks = tuple(disks_above_snapshot(disk, number) for disk in vm.disks)
+    frozen = replace(
+        vm, snapshots=(*vm.snapshots, snapshot), current_snapshot=number, last_snapshot=number, disks=new_disks
+    )
     register.keep_vm(world, frozen)
     for disk in snapshot.disks[:1]:
         occupy_files(world, disk, memory_bytes)
@@ -229,7 +231,7 @@ def _taken_of(vm: VirtualMachine, memory_bytes: int) -> TakenOf:
     return TakenOf.RUNNING if vm.state.holds_memory else TakenOf.SAVED
 
 
-def _held(vm: VirtualMachine) -> HeldSettings:
+def _settings_to_keep(vm: VirtualMachine) -> HeldSettings:
     return HeldSettings(
         adapters=vm.adapters,
         guest=vm.guest,
@@ -258,7 +260,7 @@ def apply(world: World, vm_id: VmId, snapshot_id: int) -> str:
     number = vm.last_snapshot + 1
     # The demand is a share of the startup memory, so rescale it to stay the same in bytes.
     load = with_demand(vm.load, vm.memory.settings.startup_bytes / snapshot.memory.settings.startup_bytes)
-    back = replace(
+    restored = replace(
         vm,
         state=VmState.SAVED if snapshot.memory_bytes else VmState.OFF,
         saved_bytes=snapshot.memory_bytes,
@@ -273,9 +275,9 @@ def apply(world: World, vm_id: VmId, snapshot_id: int) -> str:
         last_snapshot=number,
     )
     # If it was based on a deleted snapshot, nothing depends on that snapshot anymore.
-    register.keep_vm(world, _with_settings(world.cluster, _without_leaves(world, back), snapshot.held))
+    register.keep_vm(world, _with_settings(world.cluster, _without_leaves(world, restored), snapshot.held))
     world.pending.vm_changed(vm_id)
-    text = f"{vm.name} was returned to '{snapshot.name}' and is {label(back.state)}. Start it to continue"
+    text = f"{vm.name} was returned to '{snapshot.name}' and is {label(restored.state)}. Start it to continue"
     world.log_event("snapshot-applied", text, vm=vm.id, node=vm.owner)
     return text
 
@@ -288,7 +290,7 @@ def _with_settings(cluster: Cluster, vm: VirtualMachine, held: HeldSettings | No
     guest = replace(held.guest, identity=held.guest.identity or vm.guest.identity)
     return replace(
         vm,
-        adapters=_adapters(cluster, vm, held.adapters),
+        adapters=_restored_adapters(cluster, vm, held.adapters),
         guest=guest,
         scheduling=held.scheduling,
         notes=held.notes,
@@ -297,7 +299,9 @@ def _with_settings(cluster: Cluster, vm: VirtualMachine, held: HeldSettings | No
     )
 
 
-def _adapters(cluster: Cluster, vm: VirtualMachine, held: tuple[NetworkAdapter, ...]) -> tuple[NetworkAdapter, ...]:
+def _restored_adapters(
+    cluster: Cluster, vm: VirtualMachine, held: tuple[NetworkAdapter, ...]
+) -> tuple[NetworkAdapter, ...]:
     """Return the network adapters in the snapshot with their present MAC addresses. Those whose network doesn't exist
     anymore are disconnected."""
     macs = [adapter.mac for adapter in vm.adapters]
@@ -337,7 +341,9 @@ def rename(world: World, vm_id: VmId, snapshot_id: int, name: str) -> None:
 def delete(world: World, vm_id: VmId, snapshot_id: int, *, subtree: bool) -> None:
     """Delete a snapshot. Files that no other one depends on are deleted, others are merged later."""
     vm = world.cluster.vms[vm_id]
-    deleted = {snapshot_id, *(snapshot.id for snapshot in descendants(vm.snapshots, snapshot_id) if subtree)}
+    deleted = {snapshot_id}
+    if subtree:
+        deleted.update(snapshot.id for snapshot in descendants(vm.snapshots, snapshot_id))
     name = by_id(vm.snapshots)[snapshot_id].name
     for snapshot in vm.snapshots:
         if snapshot.id in deleted and snapshot.memory_bytes:
@@ -351,10 +357,10 @@ def delete(world: World, vm_id: VmId, snapshot_id: int, *, subtree: bool) -> Non
     register.keep_vm(world, left)
     world.pending.vm_changed(vm_id)
     more = f" and {len(deleted) - 1} below it" if len(deleted) > 1 else ""
-    waits = ". Its files will be merged" if any(snapshot.is_deleted for snapshot in left.snapshots) else ""
+    remark = ". Its files will be merged" if any(snapshot.is_deleted for snapshot in left.snapshots) else ""
     world.log_event(
         "snapshot-deleted",
-        f"The {in_terms_of(world.cluster.profile, 'snapshot')} '{name}' of {vm.name}{more} was deleted{waits}",
+        f"The {in_terms_of(world.cluster.profile, 'snapshot')} '{name}' of {vm.name}{more} was deleted{remark}",
         vm=vm.id,
     )
 
@@ -410,13 +416,13 @@ class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"
         return Offload(self.gain, self.max_bytes_per_second or inf, self.is_inside_array)
 
     def timer(self, world: World) -> None:
-        _merged(world, self)
+        _finish_merge(world, self)
 
     def flow_ended(self, world: World) -> None:
-        _merged(world, self)
+        _finish_merge(world, self)
 
     def cancel(self, world: World) -> None:
-        _mark(world, self.vm, self.snapshot, is_put_off=True)
+        _mark_snapshot(world, self.vm, self.snapshot, is_put_off=True)
         _end_merge(world, self, TaskState.CANCELLED, "was canceled. The files weren't changed")
 
     def node_lost(self, world: World, node: NodeId) -> None:
@@ -457,7 +463,7 @@ def _end_merge(world: World, procedure: MergeProcedure, state: TaskState, how: s
     register.end_task(world, procedure.task, state, text)
 
 
-def _mark(world: World, vm_id: VmId, snapshot: int, **marks: bool) -> None:
+def _mark_snapshot(world: World, vm_id: VmId, snapshot: int, **marks: bool) -> None:
     vm = world.cluster.vms[vm_id]
     tree = tuple(replace(other, **marks) if other.id == snapshot else other for other in vm.snapshots)
     register.keep_vm(world, replace(vm, snapshots=tree))
@@ -486,18 +492,18 @@ def start_merges(world: World, vms: tuple[VmId, ...]) -> None:
         if vm is None or vm.task is not None or any(snapshot.is_put_off for snapshot in vm.snapshots):
             continue
         merging = next_merging(vm)
-        if merging is None or state_problem(world.cluster, vm) is not None or _waits(world, vm, merging):
+        if merging is None or state_problem(world.cluster, vm) is not None or _is_storage_moving(world, vm, merging):
             continue
-        short = room_problem(world.cluster, vm, merging)
-        if short is None:
-            _begin(world, vm, merging)
+        lack_of_room = room_problem(world.cluster, vm, merging)
+        if lack_of_room is None:
+            _begin_merge(world, vm, merging)
         elif not merging.lower.is_short:
-            _mark(world, vm_id, merging.lower.id, is_short=True)
-            text = f"{short.message} The files are merged as soon as there is enough space."
+            _mark_snapshot(world, vm_id, merging.lower.id, is_short=True)
+            text = f"{lack_of_room.message} The files are merged as soon as there is enough space."
             world.log_event("merge-waits", text, Level.WARNING, vm=vm_id, node=vm.owner)
 
 
-def _waits(world: World, vm: VirtualMachine, merging: Merging) -> bool:
+def _is_storage_moving(world: World, vm: VirtualMachine, merging: Merging) -> bool:
     """Return whether a file's storage is currently moving to another node."""
     disks = (*merging.lower.disks, *(upper for upper, _ in merging.pairs))
     return any(disk_access(world.cluster, vm.owner, disk) is Access.WAITING for disk in disks)
@@ -510,7 +516,7 @@ def merge_now(world: World, request: MergeSnapshots) -> TaskId | None:
     vm = replace(vm, snapshots=taken_up_again(vm.snapshots))
     register.keep_vm(world, vm)
     merging = next_merging(vm)
-    return _begin(world, vm, merging) if merging is not None else None
+    return _begin_merge(world, vm, merging) if merging is not None else None
 
 
 def _offload_of_merge(world: World, merging: Merging) -> Offload:
@@ -519,9 +525,9 @@ def _offload_of_merge(world: World, merging: Merging) -> Offload:
     return offloads.pop() if len(offloads) == 1 else NO_OFFLOAD
 
 
-def _begin(world: World, vm: VirtualMachine, merging: Merging) -> TaskId:
+def _begin_merge(world: World, vm: VirtualMachine, merging: Merging) -> TaskId:
     if merging.lower.is_short:
-        _mark(world, vm.id, merging.lower.id, is_short=False)
+        _mark_snapshot(world, vm.id, merging.lower.id, is_short=False)
         vm = world.cluster.vms[vm.id]
     size = merging.moved_bytes
     task = register.open_task(world, TaskKind.MERGE, vm, vm.owner, Phase.MERGING)
@@ -550,30 +556,30 @@ def _begin(world: World, vm: VirtualMachine, merging: Merging) -> TaskId:
 # The result of a merge
 
 
-def _merged(world: World, procedure: MergeProcedure) -> None:
+def _finish_merge(world: World, procedure: MergeProcedure) -> None:
     """Replace the two files with the merged one, if there is still enough space."""
     vm = world.cluster.vms[procedure.vm]
     lower = by_id(vm.snapshots)[procedure.snapshot]
     merging = merging_of(vm, lower)
-    short = room_problem(world.cluster, vm, merging)
-    if short is not None:
-        _mark(world, vm.id, lower.id, is_short=True)
+    lack_of_room = room_problem(world.cluster, vm, merging)
+    if lack_of_room is not None:
+        _mark_snapshot(world, vm.id, lower.id, is_short=True)
         _end_merge(
             world,
             procedure,
             TaskState.FAILED,
-            f"was interrupted. {short.message} It continues as soon as there is enough space.",
+            f"was interrupted. {lack_of_room.message} It continues as soon as there is enough space.",
         )
         return
     if procedure.flow is not None:
         world.flows.close(procedure.flow)
-    _account(world, vm, merging)
-    register.keep_vm(world, _as_one(vm, merging))
+    _book_merged_space(world, vm, merging)
+    register.keep_vm(world, _with_merged_files(vm, merging))
     text = f"The files of '{lower.name}' of {vm.name} were merged"
     register.end_task(world, procedure.task, TaskState.SUCCEEDED, text)
 
 
-def _account(world: World, vm: VirtualMachine, merging: Merging) -> None:
+def _book_merged_space(world: World, vm: VirtualMachine, merging: Merging) -> None:
     """Count the space that the files use after the merge."""
     lower = {disk.path: disk for disk in merging.lower.disks}
     for upper, merged in merging.pairs:
@@ -587,7 +593,7 @@ def _account(world: World, vm: VirtualMachine, merging: Merging) -> None:
             delete_files(world, vm, disk, below)
 
 
-def _as_one(vm: VirtualMachine, merging: Merging) -> VirtualMachine:
+def _with_merged_files(vm: VirtualMachine, merging: Merging) -> VirtualMachine:
     """Return the VM with the merged file instead of both."""
     lower = merging.lower
     above = children(vm.snapshots, lower.id)
@@ -597,18 +603,19 @@ def _as_one(vm: VirtualMachine, merging: Merging) -> VirtualMachine:
         return replace(vm, snapshots=tree, disks=disks, current_snapshot=lower.parent)
     moved = {upper.path: merged.path for upper, merged in merging.pairs}
     changed = replace(above[0], parent=lower.parent, disks=disks)
-    tree = tuple(_on_moved(changed if snapshot.id == changed.id else snapshot, moved) for snapshot in tree)
-    return replace(vm, snapshots=tree, disks=tuple(_moved(disk, moved) for disk in vm.disks))
+    tree = tuple(changed if snapshot.id == changed.id else snapshot for snapshot in tree)
+    tree = tuple(_with_new_parents(snapshot, moved) for snapshot in tree)
+    return replace(vm, snapshots=tree, disks=tuple(_with_new_parent(disk, moved) for disk in vm.disks))
 
 
-def _moved(disk: VirtualDisk, moved: dict[str, str]) -> VirtualDisk:
+def _with_new_parent(disk: VirtualDisk, moved: dict[str, str]) -> VirtualDisk:
     if disk.parent in moved:
         return replace(disk, parent=moved[disk.parent])
     return disk
 
 
-def _on_moved(snapshot: Snapshot, moved: dict[str, str]) -> Snapshot:
-    disks = tuple(_moved(disk, moved) for disk in snapshot.disks)
+def _with_new_parents(snapshot: Snapshot, moved: dict[str, str]) -> Snapshot:
+    disks = tuple(_with_new_parent(disk, moved) for disk in snapshot.disks)
     if disks != snapshot.disks:
         return replace(snapshot, disks=disks)
     return snapshot
@@ -616,7 +623,7 @@ def _on_moved(snapshot: Snapshot, moved: dict[str, str]) -> Snapshot:
 
 def disks_above_snapshot(disk: VirtualDisk, number: int) -> VirtualDisk:
     """Return a new, empty differencing disk based on a disk of a snapshot. `number` becomes a part of its name."""
-    ending = _ENDINGS.get(disk.path.rpartition(".")[2].lower(), "avhd")
+    ending = _DIFFERENCING_EXTENSIONS.get(disk.path.rpartition(".")[2].lower(), "avhd")
     path = f"{_stem(disk.path)}_{number:04d}.{ending}"
     kind = DiskKind.DIFFERENCING
     return replace(disk, kind=kind, file_bytes=0, rewritten_bytes=0, path=path, parent=disk.path, origin="")
@@ -627,8 +634,8 @@ def _stem(path: str) -> str:
     stem, dot, ending = path.rpartition(".")
     if not dot or "\\" in ending:
         return path
-    head, line, number = stem.rpartition("_")
-    numbered = line and len(number) >= 4 and number.isdigit() and ending.lower() in ("avhd", "avhdx")
+    head, underscore, number = stem.rpartition("_")
+    numbered = underscore and len(number) >= 4 and number.isdigit() and ending.lower() in ("avhd", "avhdx")
     return head if numbered else stem
 
 
