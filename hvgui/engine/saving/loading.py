@@ -50,18 +50,18 @@ _MAX_NS = 2**62
 _MAX_FIGURE = 2.0**50
 
 
-class _Headed(msgspec.Struct):
+class _Header(msgspec.Struct):
     """Only the format number of saved data."""
 
     format: int
 
 
-_HEADS = msgspec.msgpack.Decoder(_Headed)
+_HEADER_DECODER = msgspec.msgpack.Decoder(_Header)
 
 
 def in_our_format(data: bytes) -> bytes:
     """Convert data of any older format. Raises ValueError with a message for the user, or msgspec.DecodeError."""
-    number = _HEADS.decode(data).format
+    number = _HEADER_DECODER.decode(data).format
     if number == FORMAT:
         return data
     if number > FORMAT:
@@ -104,7 +104,8 @@ def check_ids(cluster: ClusterRecord) -> None:
     """Check that IDs aren't too large, because tables have a row for each."""
     ids = [*(vm.id for vm in cluster.vms), *(node.id for node in cluster.nodes)]
     last = (cluster.last_vm_id, cluster.last_node_id)
-    if (ids and not 0 <= min(ids) <= max(ids) < _MAX_ROWS) or not all(-1 <= last_id < _MAX_ROWS for last_id in last):
+    are_ids_valid = all(0 <= object_id < _MAX_ROWS for object_id in ids)
+    if not are_ids_valid or not all(-1 <= last_id < _MAX_ROWS for last_id in last):
         raise ContradictionError("an id is out of range")
 
 
@@ -124,17 +125,17 @@ def check_references(cluster: ClusterRecord) -> None:
     volumes = {volume.id for volume in cluster.volumes}
     sans = {san.id for san in cluster.sans}
     vms = {vm.id for vm in cluster.vms}
-    _all_in("a VM's owner", (vm.owner for vm in cluster.vms), nodes)
-    _all_in("a VM's home", (vm.fails_back_to for vm in cluster.vms if vm.fails_back_to is not None), nodes)
-    _all_in("a link's node", (link.node for link in cluster.links), nodes)
-    _all_in("a link's network", (link.network for link in cluster.links), networks)
-    _all_in("a LUN's SAN", (lun.san for lun in cluster.luns), sans)
-    _all_in("a volume's LUN", (volume.lun for volume in cluster.volumes), luns)
+    _check_exist("a VM's owner", (vm.owner for vm in cluster.vms), nodes)
+    _check_exist("a VM's home", (vm.fails_back_to for vm in cluster.vms if vm.fails_back_to is not None), nodes)
+    _check_exist("a link's node", (link.node for link in cluster.links), nodes)
+    _check_exist("a link's network", (link.network for link in cluster.links), networks)
+    _check_exist("a LUN's SAN", (lun.san for lun in cluster.luns), sans)
+    _check_exist("a volume's LUN", (volume.lun for volume in cluster.volumes), luns)
     disks = [disk for vm in cluster.vms for disk in vm.disks]
-    _all_in("a disk's volume", (disk.volume for disk in disks if disk.volume is not None), volumes)
-    _all_in("a disk's LUN", (disk.lun for disk in disks if disk.lun is not None), luns)
-    _all_in("a task's VM", (task.vm for task in cluster.tasks), vms)
-    _all_in("a task's node", (node for task in cluster.tasks for node in (task.source, task.target)), nodes)
+    _check_exist("a disk's volume", (disk.volume for disk in disks if disk.volume is not None), volumes)
+    _check_exist("a disk's LUN", (disk.lun for disk in disks if disk.lun is not None), luns)
+    _check_exist("a task's VM", (task.vm for task in cluster.tasks), vms)
+    _check_exist("a task's node", (node for task in cluster.tasks for node in (task.source, task.target)), nodes)
 
 
 def check_snapshots(cluster: ClusterRecord) -> None:
@@ -143,15 +144,17 @@ def check_snapshots(cluster: ClusterRecord) -> None:
     luns = {lun.id for lun in cluster.luns}
     for vm in (vm for vm in cluster.vms if vm.snapshots or vm.current_snapshot):
         ids = {snapshot.id for snapshot in vm.snapshots}
-        if len(ids) != len(vm.snapshots) or not all(
-            0 <= snapshot.parent < snapshot.id <= vm.last_snapshot for snapshot in vm.snapshots
-        ):
+        are_ordered = all(0 <= snapshot.parent < snapshot.id <= vm.last_snapshot for snapshot in vm.snapshots)
+        if len(ids) != len(vm.snapshots) or not are_ordered:
             raise ContradictionError(f"the snapshots of {vm.name} don't form a tree")
-        _all_in("the snapshot below another", (snapshot.parent for snapshot in vm.snapshots if snapshot.parent), ids)
-        _all_in("the snapshot below Now", [vm.current_snapshot] if vm.current_snapshot else [], ids)
+        _check_exist(
+            "the snapshot below another", (snapshot.parent for snapshot in vm.snapshots if snapshot.parent), ids
+        )
+        if vm.current_snapshot:
+            _check_exist("the snapshot below Now", [vm.current_snapshot], ids)
         disks = [*vm.disks, *(disk for snapshot in vm.snapshots for disk in snapshot.disks)]
-        _all_in("a frozen disk's volume", (disk.volume for disk in disks if disk.volume is not None), volumes)
-        _all_in("a frozen disk's LUN", (disk.lun for disk in disks if disk.lun is not None), luns)
+        _check_exist("a frozen disk's volume", (disk.volume for disk in disks if disk.volume is not None), volumes)
+        _check_exist("a frozen disk's LUN", (disk.lun for disk in disks if disk.lun is not None), luns)
         sizes = [size for disk in disks for size in (disk.size_bytes, disk.file_bytes, disk.rewritten_bytes)]
         sizes += [snapshot.memory_bytes for snapshot in vm.snapshots]
         startups = (snapshot.memory.settings.startup_bytes for snapshot in vm.snapshots)
@@ -207,31 +210,39 @@ def check_under_way(
     by_task = {procedure.task: procedure for procedure in procedures}
     if len(by_task) != len(procedures) or set(by_task) != tasks:
         raise ContradictionError("its tasks don't match its procedures")
-    _all_in("the task of a VM", (vm.task for vm in cluster.vms if vm.task is not None), tasks)
-    _all_in("a stream's VM", plain.streams, vms)
-    _all_in("a procedure's VM", (procedure.vm for procedure in procedures), vms)
-    _all_in("a recovery's VM", (recovery.task.vm for recovery in plain.recoveries.values()), vms)
+    _check_exist("the task of a VM", (vm.task for vm in cluster.vms if vm.task is not None), tasks)
+    _check_exist("a stream's VM", plain.streams, vms)
+    _check_exist("a procedure's VM", (procedure.vm for procedure in procedures), vms)
+    _check_exist("a recovery's VM", (recovery.task.vm for recovery in plain.recoveries.values()), vms)
     nodes = {node.id for node in cluster.nodes}
     ends = (node for procedure in procedures for node in (procedure.source, procedure.target))
-    _all_in("a procedure's node", ends, nodes)
-    blackouts = (part for procedure in procedures if isinstance(part := getattr(procedure, "blackout", None), Blackout))
-    spans = [
-        span
-        for blackout in blackouts
-        for span in (blackout.storage_handover_seconds, blackout.resume_seconds, blackout.arp_seconds)
-    ]
-    if not all(0 <= span < _MAX_FIGURE for span in spans):
-        raise ContradictionError("the blackout of a migration is out of range")
-    copies = (part for procedure in procedures if isinstance(part := getattr(procedure, "copy", None), Precopy))
-    sizes = [size for copy in copies for size in (copy.planned_bytes, copy.sent_before_bytes, copy.course.zero_pages)]
-    if not all(abs(size) < 2.0**80 for size in sizes):
-        raise ContradictionError("the data that a migration has sent is out of range")
-    networks = (part for procedure in procedures if (part := getattr(procedure, "network", None)) is not None)
-    _all_in("the network of a migration", networks, (network.id for network in cluster.networks))
+    _check_exist("a procedure's node", ends, nodes)
+    _check_migrations(cluster, procedures)
     rows = {(_flow_of(procedure), int(task)) for task, procedure in by_task.items()}
     rows |= {(stream.flow, ~int(vm)) for vm, stream in plain.streams.items()} | redirected
-    if {row for row in rows if row[0] is not None} != {(flow.row, flow.owner) for flow in flows}:
+    owned = {(row, owner) for row, owner in rows if row is not None}
+    if owned != {(flow.row, flow.owner) for flow in flows}:
         raise ContradictionError("its flows don't match their owners")
+
+
+def _check_migrations(cluster: ClusterRecord, procedures: Sequence[Procedure]) -> None:
+    """Check the blackouts, sizes and networks of those procedures that have any."""
+    networks = []
+    for procedure in procedures:
+        blackout = getattr(procedure, "blackout", None)
+        if isinstance(blackout, Blackout):
+            times = (blackout.storage_handover_seconds, blackout.resume_seconds, blackout.arp_seconds)
+            if not all(0 <= seconds < _MAX_FIGURE for seconds in times):
+                raise ContradictionError("the blackout of a migration is out of range")
+        copy = getattr(procedure, "copy", None)
+        if isinstance(copy, Precopy):
+            sizes = (copy.planned_bytes, copy.sent_before_bytes, copy.course.zero_pages)
+            if not all(abs(size) < 2.0**80 for size in sizes):
+                raise ContradictionError("the data that a migration has sent is out of range")
+        network = getattr(procedure, "network", None)
+        if network is not None:
+            networks.append(network)
+    _check_exist("the network of a migration", networks, (network.id for network in cluster.networks))
 
 
 def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterable[tuple[NodeId, VolumeId]]) -> None:
@@ -245,29 +256,33 @@ def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterabl
     vms = {vm.id for vm in cluster.vms}
     owners = [*(volume.coordinator for volume in cluster.volumes), *(volume.moving_to for volume in cluster.volumes)]
     owners += [*(lun.owner for lun in cluster.luns), *(lun.moving_to for lun in cluster.luns)]
-    _all_in("a volume's or LUN's node", (owner for owner in owners if owner is not None), nodes)
-    _all_in("a path's node", (path.node for path in cluster.paths), nodes)
-    _all_in("a path's SAN", (path.san for path in cluster.paths), sans)
-    loose = [detached.disk for detached in cluster.detached_disks]
-    _all_in("a detached disk's volume", (disk.volume for disk in loose if disk.volume is not None), volumes)
-    _all_in("a detached disk's LUN", (disk.lun for disk in loose if disk.lun is not None), luns)
-    _all_in("a VM that waits for its disk", [*plain.waiting_for_disk, *plain.pending.changed_vms], vms)
-    _all_in("a VM that makes room", plain.preempted, vms)
-    _all_in("a task that boots a VM", plain.boots, {task.id for task in cluster.tasks})
+    _check_exist("a volume's or LUN's node", (owner for owner in owners if owner is not None), nodes)
+    _check_exist("a path's node", (path.node for path in cluster.paths), nodes)
+    _check_exist("a path's SAN", (path.san for path in cluster.paths), sans)
+    detached_disks = [detached.disk for detached in cluster.detached_disks]
+    _check_exist(
+        "a detached disk's volume", (disk.volume for disk in detached_disks if disk.volume is not None), volumes
+    )
+    _check_exist("a detached disk's LUN", (disk.lun for disk in detached_disks if disk.lun is not None), luns)
+    _check_exist("a VM that waits for its disk", [*plain.waiting_for_disk, *plain.pending.changed_vms], vms)
+    _check_exist("a VM that makes room", plain.preempted, vms)
+    _check_exist("a task that boots a VM", plain.boots, {task.id for task in cluster.tasks})
     on_nodes = Counter(node for node, _ in plain.boots.values())
     from_sans = Counter(san for _, san in plain.boots.values())
     # A Counter treats missing keys as 0, and either side may omit them.
     if on_nodes != Counter(plain.boots_on) or from_sans != Counter(plain.boots_from):
         raise ContradictionError("the VMs that boot are counted wrongly")
-    _all_in("a node that brings drives", plain.bringing_drives, nodes)
-    _all_in("a volume of the pool that is written", plain.pool_writes, {volume.lun for volume in cluster.pool.volumes})
+    _check_exist("a node that brings drives", plain.bringing_drives, nodes)
+    _check_exist(
+        "a volume of the pool that is written", plain.pool_writes, {volume.lun for volume in cluster.pool.volumes}
+    )
     if not all(0 <= figure < _MAX_FIGURE for written in plain.pool_writes.values() for figure in written):
         raise ContradictionError("what is written to its pool is out of range")
-    _all_in("a volume that moves", plain.volume_moves, volumes)
-    _all_in("a LUN that moves", [*plain.lun_moves, *plain.pending.changed_luns], luns)
+    _check_exist("a volume that moves", plain.volume_moves, volumes)
+    _check_exist("a LUN that moves", [*plain.lun_moves, *plain.pending.changed_luns], luns)
     ways = list(redirected)
-    _all_in("a redirected node", (node for node, _ in ways), nodes)
-    _all_in("a redirected volume", (volume for _, volume in ways), volumes)
+    _check_exist("a redirected node", (node for node, _ in ways), nodes)
+    _check_exist("a redirected volume", (volume for _, volume in ways), volumes)
     if not set(plain.background) <= sans or not all(0 <= figure < _MAX_FIGURE for figure in plain.background.values()):
         raise ContradictionError("the disk load of other guests is out of range")
     figures = [*(path.bytes_per_second for path in cluster.paths)]
@@ -286,10 +301,10 @@ def check_silence(cluster: ClusterRecord, missing: dict[NodeId, int], now_ns: in
 
 def check_membership(cluster: ClusterRecord, watched: Iterable[NodeId]) -> None:
     """Check the settings of heartbeats and failover."""
-    _all_in("a node that is watched", watched, {node.id for node in cluster.nodes})
-    beat = cluster.heartbeat
-    delays = (beat.same_subnet_delay_ms, beat.cross_subnet_delay_ms, beat.cross_site_delay_ms)
-    thresholds = (beat.same_subnet_threshold, beat.cross_subnet_threshold, beat.cross_site_threshold)
+    _check_exist("a node that is watched", watched, {node.id for node in cluster.nodes})
+    heartbeat = cluster.heartbeat
+    delays = (heartbeat.same_subnet_delay_ms, heartbeat.cross_subnet_delay_ms, heartbeat.cross_site_delay_ms)
+    thresholds = (heartbeat.same_subnet_threshold, heartbeat.cross_subnet_threshold, heartbeat.cross_site_threshold)
     if not all(0 < delay < _MAX_ROWS for delay in delays) or not all(0 < threshold <= 1000 for threshold in thresholds):
         raise ContradictionError("its heartbeat settings are out of range")
     losses = [
@@ -312,7 +327,7 @@ def check_membership(cluster: ClusterRecord, watched: Iterable[NodeId]) -> None:
 def _check_plan(cluster: ClusterRecord) -> None:
     plan = cluster.maintenance
     named = (*plan.nodes, *plan.done, *(turn.node for turn in plan.turns))
-    _all_in("a node of the plan", named, {node.id for node in cluster.nodes})
+    _check_exist("a node of the plan", named, {node.id for node in cluster.nodes})
     times = (plan.offline_seconds, plan.install_seconds, plan.restart_seconds or 0, plan.restart_limit_seconds or 0)
     is_in_range = all(0 <= seconds < _MAX_ROWS for seconds in times) and 0 <= plan.spread < 1 <= plan.at_once
     if not is_in_range or not 0 <= plan.began_ns < _MAX_NS:
@@ -323,12 +338,12 @@ def check_entries(entries: Iterable[AgendaEntry], cluster: ClusterRecord, plain:
     """Check that scheduled events refer to existing VMs and nodes."""
     vms = {vm.id for vm in cluster.vms}
     nodes = {node.id for node in cluster.nodes}
-    _all_in("a halted VM", (*plain.halted, *plain.unreachable), vms)
-    _all_in("a node that boots", plain.booting_nodes, nodes)
+    _check_exist("a halted VM", (*plain.halted, *plain.unreachable), vms)
+    _check_exist("a node that boots", plain.booting_nodes, nodes)
     for entry in entries:
-        if (isinstance(entry, NodeDue) and entry.node not in nodes) or (
-            isinstance(entry, StreamDue | ProcedureDue) and entry.stamp < 0
-        ):
+        lacks_node = isinstance(entry, NodeDue) and entry.node not in nodes
+        has_bad_stamp = isinstance(entry, StreamDue | ProcedureDue) and entry.stamp < 0
+        if lacks_node or has_bad_stamp:
             raise ContradictionError("its agenda refers to something that is missing")
 
 
@@ -337,7 +352,7 @@ def _flow_of(procedure: Procedure) -> int | None:
     return flow
 
 
-def _all_in(subject: str, wanted: Iterable[int], there: Iterable[int]) -> None:
-    missing = set(wanted).difference(there)
+def _check_exist(subject: str, wanted: Iterable[int], existing: Iterable[int]) -> None:
+    missing = set(wanted).difference(existing)
     if missing:
         raise ContradictionError(f"{subject} (number {min(missing)}) is missing")

@@ -112,7 +112,7 @@ class _Columns(msgspec.Struct, frozen=True, kw_only=True):
     """This and the field before it are the pending work that a new world may have before its first instant."""
 
 
-def _written(field: msgspec.structs.FieldInfo) -> tuple[str, Any, Any]:
+def _saved_field(field: msgspec.structs.FieldInfo) -> tuple[str, Any, Any]:
     """Return the name, type and default with which a field is saved. Sets become lists."""
     if get_args(field.type)[1:] == (None,):
         return field.encode_name, list[get_args(field.type)[0]], []  # type: ignore[misc]  # known at run time only
@@ -121,7 +121,7 @@ def _written(field: msgspec.structs.FieldInfo) -> tuple[str, Any, Any]:
 
 
 _FIELDS = [field for field in msgspec.structs.fields(PlainState) if field.name != "pending"]
-_PLAIN = [_written(field) for field in _FIELDS]
+_PLAIN = [_saved_field(field) for field in _FIELDS]
 _SETS = {name for name, _, default in _PLAIN if default == []}
 
 
@@ -191,27 +191,27 @@ def _record(world: World, cluster: ClusterRecord) -> _Columns:
         agenda_serial=world.agenda.serial,
         procedures=list(world.procedures.values()),
         tick=guests.tick,
-        delivered=_bytes(guests.delivered),
-        pace=_bytes(guests.pace),
-        work=_bytes(guests.work),
+        delivered=_column_bytes(guests.delivered),
+        pace=_column_bytes(guests.pace),
+        work=_column_bytes(guests.work),
         flows=[
             _Flow(row, flows.owners[row], links, None if sharing.caps[row] == np.inf else sharing.caps[row])
             for row, links in sharing.links_of.items()
         ],
         channels=[_Channels(row, rows, sharing.rates[row]) for row, rows in flows.channels.items()],
         flow_rows=(
-            _bytes(np.array(flows.remaining, dtype=np.float64)),
-            _bytes(np.array(flows.rate, dtype=np.float64)),
-            _bytes(np.array(flows.since_ns, dtype=np.int64)),
-            _bytes(flows.end_ns),
+            _column_bytes(np.array(flows.remaining, dtype=np.float64)),
+            _column_bytes(np.array(flows.rate, dtype=np.float64)),
+            _column_bytes(np.array(flows.since_ns, dtype=np.int64)),
+            _column_bytes(flows.end_ns),
         ),
         free_rows=flows.free_rows,
-        levels=_bytes(np.array(sharing.levels)),
+        levels=_column_bytes(np.array(sharing.levels)),
         unsettled=sharing.unsettled,
         redirected=[(node, volume, row) for (node, volume), row in world.redirected.items()],
-        memory_average=_bytes(world.memory.average),
-        memory_before=_bytes(world.memory.last_demand),
-        memory_visible=_bytes(world.memory.visible),
+        memory_average=_column_bytes(world.memory.average),
+        memory_before=_column_bytes(world.memory.last_demand),
+        memory_visible=_column_bytes(world.memory.visible),
         memory_moving=[VmId(row) for row in np.flatnonzero(world.memory.moving).tolist()],
         storage_capacities={
             **{row: sharing.capacities[row] for row in world.rows.storage if row in sharing.members},
@@ -233,7 +233,7 @@ def restore(data: bytes, *, shortcuts: bool = True) -> World:
     if len(data) > MAX_BYTES:
         raise ValueError(f"The saved state has {len(data):,} bytes, which is more than hvgui supports.")
     try:
-        world = _world(_decoded(data))
+        world = _restore_world(_decoded(data))
         return with_shortcuts(world) if shortcuts else world
     except msgspec.DecodeError as error:
         raise ValueError(f"The saved state is damaged: {error}.") from error
@@ -256,7 +256,7 @@ def _plain_state(record: _Columns) -> PlainState:
     return plain
 
 
-def _world(record: _Columns) -> World:
+def _restore_world(record: _Columns) -> World:
     plain = _plain_state(record)
     _check(record, plain)
     cluster = Cluster(with_silence(record.cluster, plain.silent_nodes))
@@ -279,9 +279,9 @@ def _world(record: _Columns) -> World:
             for start in record.procedures
             if isinstance(start, Start | Failover) and start.step in (StartStep.WAITING, FailoverStep.WAITING)
         },
-        guests=_guests(cluster, record, plain),
-        memory=_memory(cluster, record, plain),
-        flows=_flows(cluster, rows, record),
+        guests=_restore_guests(cluster, record, plain),
+        memory=_restore_memory(cluster, record, plain),
+        flows=_restore_flows(cluster, rows, record),
     )
     world.failed_vms = awaited_vms(world)
     add_missing_expiries(world)
@@ -298,10 +298,10 @@ def _check(record: _Columns, plain: PlainState) -> None:
     loading.check_figures(cluster)
     owners = {(row, redirection_owner(node, volume)) for node, volume, row in record.redirected}
     owners |= {(row, repair_owner(node)) for row, node in plain.repair_flows.items()}
-    for joined in record.channels:
-        owners |= {
-            (channel, flow.owner) for flow in record.flows if flow.row == joined.row for channel in joined.channels
-        }
+    for with_channels in record.channels:
+        for flow in record.flows:
+            if flow.row == with_channels.row:
+                owners.update((channel, flow.owner) for channel in with_channels.channels)
     for procedure in record.procedures:
         _check_snapshot_procedure(cluster, procedure)
     loading.check_under_way(cluster, record.procedures, plain, record.flows, owners)
@@ -319,27 +319,28 @@ def _check_snapshot_procedure(cluster: ClusterRecord, procedure: AnyProcedure) -
         wanted = procedure.snapshot
     elif isinstance(procedure, TakeSnapshotProcedure):
         wanted = procedure.then_apply
-    if wanted and not any(
-        snapshot.id == wanted for vm in cluster.vms if vm.id == procedure.vm for snapshot in vm.snapshots
-    ):
+    if not wanted:
+        return
+    snapshots = next((vm.snapshots for vm in cluster.vms if vm.id == procedure.vm), ())
+    if not any(snapshot.id == wanted for snapshot in snapshots):
         raise loading.ContradictionError(f"it refers to snapshot {wanted}, which is missing")
 
 
-def _guests(cluster: Cluster, record: _Columns, plain: PlainState) -> Guests:
+def _restore_guests(cluster: Cluster, record: _Columns, plain: PlainState) -> Guests:
     guests = Guests(cluster)
     size = len(guests.work)
     guests.tick = record.tick
-    delivered = _figures(record.delivered, size, "delivered")
-    pace = _figures(record.pace, size, "pace")
-    guests.restore(delivered, pace, _figures(record.work, size, "work"))
+    delivered = _checked_floats(record.delivered, size, "delivered")
+    pace = _checked_floats(record.pace, size, "pace")
+    guests.restore(delivered, pace, _checked_floats(record.work, size, "work"))
     for vm in plain.halted:
         guests.update_state(cluster.vms[vm], stands_still=True)
-    for node, cores in _burdens(record).items():
+    for node, cores in _compression_cores(record).items():
         guests.set_own_processors(node, cores)
     return guests
 
 
-def _burdens(record: _Columns) -> dict[NodeId, float]:
+def _compression_cores(record: _Columns) -> dict[NodeId, float]:
     """Return the processor time that compression for live migrations takes, by node."""
     cores_by_node: dict[NodeId, float] = {}
     for procedure in sorted(record.procedures, key=lambda procedure: procedure.task):
@@ -348,14 +349,14 @@ def _burdens(record: _Columns) -> dict[NodeId, float]:
     return cores_by_node
 
 
-def _memory(cluster: Cluster, record: _Columns, plain: PlainState) -> MemoryColumns:
+def _restore_memory(cluster: Cluster, record: _Columns, plain: PlainState) -> MemoryColumns:
     memory = MemoryColumns(cluster)
     size = len(memory.average)
     if record.memory_average:
         memory.restore(
-            _figures(record.memory_average, size, "memory average"),
-            _figures(record.memory_before, size, "memory before"),
-            _figures(record.memory_visible, size, "memory visible"),
+            _checked_floats(record.memory_average, size, "memory average"),
+            _checked_floats(record.memory_before, size, "memory before"),
+            _checked_floats(record.memory_visible, size, "memory visible"),
         )
     for vm in plain.halted:
         memory.update_state(cluster, cluster.vms[vm], stands_still=True)
@@ -366,7 +367,7 @@ def _memory(cluster: Cluster, record: _Columns, plain: PlainState) -> MemoryColu
     return memory
 
 
-def _flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
+def _restore_flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
     flows = Flows(rows.capacities(cluster))
     remaining, rate, since, end = record.flow_rows
     size = len(rate) // 8
@@ -376,8 +377,8 @@ def _flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
     flows.restore_rows(
         _floats(remaining, size, "remaining"),
         _floats(rate, size, "rate"),
-        _moments(since, size, "since"),
-        _moments(end, size, "end"),
+        _integers(since, size, "since"),
+        _integers(end, size, "end"),
         list(record.free_rows),
         len(used),
     )
@@ -387,17 +388,20 @@ def _flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
             raise ValueError("The saved state is damaged: a flow uses a link that is missing.")
         flows.owners[flow.row] = flow.owner
         flows.sharing.open(flow.row, flow.links, np.inf if flow.cap is None else flow.cap)
-    taken = {flow.row for flow in record.flows}
-    if not taken.issuperset(record.unsettled[1]) or not all(
-        0 <= link < len(levels) - 1 for link in record.unsettled[0]
-    ):
+    open_rows = {flow.row for flow in record.flows}
+    changed_links, changed_flows = record.unsettled
+    have_links = all(0 <= link < len(levels) - 1 for link in changed_links)
+    if not open_rows.issuperset(changed_flows) or not have_links:
         raise ValueError("The saved state is damaged: a change refers to a flow or link that is missing.")
     rates = {flow.row: flows.rate[flow.row] for flow in record.flows}
-    for joined in record.channels:
-        if not taken.issuperset((joined.row, *joined.channels)) or not 0.0 <= joined.own_rate < 2.0**50:
+    for with_channels in record.channels:
+        if (
+            not open_rows.issuperset((with_channels.row, *with_channels.channels))
+            or not 0.0 <= with_channels.own_rate < 2.0**50
+        ):
             raise ValueError("The saved state is damaged: a channel of a flow is missing.")
-        flows.set_channels(joined.row, joined.channels)
-        rates[joined.row] = joined.own_rate
+        flows.set_channels(with_channels.row, with_channels.channels)
+        rates[with_channels.row] = with_channels.own_rate
     flows.sharing.restore(levels, rates, record.unsettled)
     shared = rows.shared_with_storage(cluster)
     for row, capacity in record.storage_capacities.items():
@@ -416,7 +420,7 @@ def _levels(cluster: Cluster, rows: LinkRows, record: _Columns) -> list[float]:
     return [*_floats(record.levels, size, "levels").tolist()]
 
 
-def _bytes(column: NDArray[np.float64] | NDArray[np.int64]) -> bytes:
+def _column_bytes(column: NDArray[np.float64] | NDArray[np.int64]) -> bytes:
     return column.astype(column.dtype.newbyteorder("<")).tobytes()
 
 
@@ -425,14 +429,14 @@ def _floats(data: bytes, size: int, name: str) -> NDArray[np.float64]:
     return np.frombuffer(data, dtype="<f8").astype(np.float64)
 
 
-def _figures(data: bytes, size: int, name: str) -> NDArray[np.float64]:
+def _checked_floats(data: bytes, size: int, name: str) -> NDArray[np.float64]:
     figures = _floats(data, size, name)
     if not ((figures >= 0.0) & (figures < 2.0**50)).all():
         raise ValueError(f"The saved state is damaged: its column '{name}' contains an invalid number.")
     return figures
 
 
-def _moments(data: bytes, size: int, name: str) -> NDArray[np.int64]:
+def _integers(data: bytes, size: int, name: str) -> NDArray[np.int64]:
     _check_size(data, size, name)
     return np.frombuffer(data, dtype="<i8").astype(np.int64)
 
@@ -502,11 +506,11 @@ def _check_settings(cluster: ClusterRecord) -> None:
     known = all(tip.node in nodes and (tip.target is None or tip.target in nodes) for tip in tips)
     if not (known and len({tip.node for tip in tips}) == len(tips)):
         raise ValueError("The saved state contradicts itself: a recommendation refers to a node that is missing.")
-    course = cluster.power
-    named = {*course.serving, *course.woken, *course.kept_on}
-    if course.node is not None:
-        named.add(course.node)
-    moments = [course.changed_ns, course.tried_ns, course.covered_ns, course.saved_ns]
-    moments += [0 if node.saving_since_ns is None else node.saving_since_ns for node in cluster.nodes]
+    power = cluster.power
+    named = {*power.serving, *power.woken, *power.kept_on}
+    if power.node is not None:
+        named.add(power.node)
+    moments = [power.changed_ns, power.tried_ns, power.covered_ns, power.saved_ns]
+    moments += [node.saving_since_ns or 0 for node in cluster.nodes]
     if not named <= nodes or not all(-1 <= moment < _MAX_NS for moment in moments):
         raise ValueError("The saved state contradicts itself: the settings of power optimization are out of range.")

@@ -65,9 +65,10 @@ def _values(record: msgspec.Struct, before: bytes) -> Iterator[tuple[bytes, obje
         before = b""
 
 
-def _head(kind: tuple[int, bytes, bytes], length: int) -> bytes:
+def _head(markers: tuple[int, bytes, bytes], length: int) -> bytes:
+    short, medium, long = markers
     if length < 2**4:
-        return bytes([kind[0] + length])
+        return bytes([short + length])
     if length < 2**16:
-        return kind[1] + length.to_bytes(2, "big")
-    return kind[2] + length.to_bytes(4, "big")
+        return medium + length.to_bytes(2, "big")
+    return long + length.to_bytes(4, "big")
