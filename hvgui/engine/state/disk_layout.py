@@ -80,16 +80,16 @@ def _shares_by_lun(cluster: Cluster, disks: tuple[VirtualDisk, ...]) -> list[tup
 
 def read_layout(cluster: Cluster, guest_disks: GuestDisks) -> StorageLayout:
     """Add to the guests' disks how each node reaches each LUN, and how fast the SANs and paths are."""
-    carried = {volume.lun: volume for volume in cluster.volumes.values()}
+    volume_by_lun = {volume.lun: volume for volume in cluster.volumes.values()}
     rows = max(cluster.luns, default=-1) + 1
     san_of = np.full(rows, 0)
     volume_of = np.full(rows, -1)
     coordinator_of = np.full(rows, 0)
     for lun in cluster.luns.values():
         san_of[lun.id] = lun.san
-        if (volume := carried.get(lun.id)) is not None:
+        if (volume := volume_by_lun.get(lun.id)) is not None:
             volume_of[lun.id], coordinator_of[lun.id] = volume.id, volume.coordinator
-    way = _ways(cluster, carried, rows)
+    way = _ways(cluster, volume_by_lun, rows)
     sans = [cluster.sans[san] for san in sorted(cluster.sans)]
     paths = [path_bytes_per_second(cluster, NodeId(node), san.id) for node in range(len(way)) for san in sans]
     return StorageLayout(
@@ -107,28 +107,31 @@ def read_layout(cluster: Cluster, guest_disks: GuestDisks) -> StorageLayout:
     )
 
 
-def _ways(cluster: Cluster, carried: dict[LunId, Volume], rows: int) -> NDArray[np.int8]:
+def _ways(cluster: Cluster, volume_by_lun: dict[LunId, Volume], rows: int) -> NDArray[np.int8]:
     """Return how each node (row) accesses each LUN (column)."""
     nodes = max(cluster.nodes, default=-1) + 1
     table = np.zeros((nodes, rows), dtype=np.int8)
     broken = {path.san for path in cluster.paths.values() if not path.up}
     for lun in cluster.luns.values():
-        volume = carried.get(lun.id)
+        volume = volume_by_lun.get(lun.id)
         if volume is not None:
-            _volume_ways(cluster, lun, volume, broken, table)
+            _enter_volume_access(cluster, lun, volume, broken, table)
         elif lun.use is not LunUse.SHARED_VOLUME and lun.owner is not None:
             table[lun.owner, lun.id] = _WAYS[lun_access(cluster, lun.owner, lun)]
     return table
 
 
-def _volume_ways(cluster: Cluster, lun: Lun, volume: Volume, broken: set[SanId], table: NDArray[np.int8]) -> None:
+def _enter_volume_access(
+    cluster: Cluster, lun: Lun, volume: Volume, broken: set[SanId], table: NDArray[np.int8]
+) -> None:
     """Record how each node accesses a volume. Nodes are only checked individually after a failure.
 
     `broken`: the SANs to which a path is down.
     """
-    plain = volume.state is VolumeState.DIRECT and volume.moving_to is None and lun.paths is None and not volume.share
+    is_direct = volume.state is VolumeState.DIRECT and volume.moving_to is None and not volume.share
+    has_all_paths = lun.paths is None and lun.san not in broken
     coordinator = volume.coordinator
-    if plain and lun.san not in broken and is_working(cluster, coordinator) and reaches_lun(cluster, coordinator, lun):
+    if is_direct and has_all_paths and is_working(cluster, coordinator) and reaches_lun(cluster, coordinator, lun):
         table[:, lun.id] = DIRECT
         return
     for node in cluster.nodes:

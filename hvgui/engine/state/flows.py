@@ -28,6 +28,7 @@ _LONGEST_NS = 2.0**62
 """A transfer that would take this long never ends."""
 _FIRST_ROWS = 16
 
+# Owners of flows are numbers: tasks from 0 up, and below 0 first streams, then redirected access, then repairs.
 _REDIRECTIONS = 2**40
 _VOLUMES = 2**20
 _REPAIRS = 2**60
@@ -37,7 +38,7 @@ class Flows:
     """All flows by row number. Rows of finished flows are used again."""
 
     _COLUMNS = ("end_ns", "rate", "remaining", "since_ns")
-    __slots__ = (*_COLUMNS, "_first", "_flow_of", "_free", "_unsummed", "_used", "channels", "owners", "sharing")
+    __slots__ = (*_COLUMNS, "_next_end", "_flow_of", "_free", "_unsummed", "_used", "channels", "owners", "sharing")
 
     def __init__(self, capacities: list[float]) -> None:
         self.sharing = Sharing(capacities)
@@ -60,7 +61,7 @@ class Flows:
         """The flows whose channels have changed since the last `settle`."""
         self._free: list[int] = []
         self._used = 0
-        self._first: tuple[int, int] | None = None
+        self._next_end: tuple[int, int] | None = None
 
     def fork(self) -> Flows:
         """Return an independent copy."""
@@ -75,7 +76,7 @@ class Flows:
         copy.channels = self.channels.copy()
         copy._flow_of = self._flow_of.copy()
         copy._unsummed = self._unsummed.copy()
-        copy._used, copy._first = self._used, self._first
+        copy._used, copy._next_end = self._used, self._next_end
         return copy
 
     @property
@@ -99,7 +100,7 @@ class Flows:
         self.end_ns = end_ns
         self._free = free
         self._used = used
-        self._first = None
+        self._next_end = None
 
     # Opening and closing
 
@@ -176,7 +177,7 @@ class Flows:
         """Let a flow keep its share of the links, with nothing to send."""
         self.remaining[row] = inf
         self.end_ns[row] = NEVER
-        self._first = None
+        self._next_end = None
 
     def left_bytes(self, row: int, now_ns: int) -> float:
         """Return how much a flow still has to send."""
@@ -187,9 +188,9 @@ class Flows:
         """Recalculate the rates if anything has changed, and return the flows whose rate changed."""
         changed = self.sharing.settle()
         if self.channels:
-            self._move(self._with_channels(changed), now_ns)
+            self._apply_rates(self._with_channels(changed), now_ns)
         elif changed:
-            self._move(changed, now_ns)
+            self._apply_rates(changed, now_ns)
         return changed
 
     def _with_channels(self, changed: dict[int, float]) -> dict[int, float]:
@@ -216,7 +217,7 @@ class Flows:
         others = ((stream_of(owners[row]), rates[row]) for row in rates if owners[row] < 0)
         return [(vm, rate) for vm, rate in others if vm is not None]
 
-    def _move(self, rates: dict[int, float], now_ns: int) -> None:
+    def _apply_rates(self, rates: dict[int, float], now_ns: int) -> None:
         """Account for what these flows have sent at their old rates, and apply the new rates."""
         remaining = self.remaining
         rate = self.rate
@@ -231,26 +232,26 @@ class Flows:
             rate[row] = new_rate
             span = left / new_rate * 1e9 if new_rate > 0.0 else inf
             end_ns[row] = from_ns + ceil(span) if span < _LONGEST_NS else NEVER
-        self._first = None
+        self._next_end = None
 
     # Ending
 
     def next_end(self) -> tuple[int, int]:
         """Return when the next flow finishes, and its row. `NEVER`: none does."""
-        if self._first is None:
+        if self._next_end is None:
             row = int(self.end_ns.argmin())
-            self._first = (self.end_ns.item(row), row)
-        return self._first
+            self._next_end = (self.end_ns.item(row), row)
+        return self._next_end
 
     def _set_end(self, row: int, end_ns: int) -> None:
         self.end_ns[row] = end_ns
-        if self._first is not None:
-            if self._first[1] == row:
-                self._first = None
-            elif end_ns < self._first[0]:
-                self._first = (end_ns, row)
-            elif end_ns == self._first[0] != NEVER:
-                self._first = None
+        if self._next_end is not None:
+            if self._next_end[1] == row:
+                self._next_end = None
+            elif end_ns < self._next_end[0]:
+                self._next_end = (end_ns, row)
+            elif end_ns == self._next_end[0] != NEVER:
+                self._next_end = None
 
 
 def stream_owner(vm: VmId) -> int:
@@ -279,8 +280,10 @@ def stream_of(owner: int) -> VmId | None:
 
 
 class LinkRows:
-    """The number of each link: the sending and receiving side of every node's network links, SANs, and paths to them. A
-    change of servers makes a new one."""
+    """Numbers the links: the sending and receiving side of each node's network links, the SANs, and the paths to them.
+
+    It never changes. When servers are added or removed, it is replaced.
+    """
 
     __slots__ = ("_down", "_keys", "_nodes", "_path", "_san", "_up", "link_nodes")
 
@@ -336,7 +339,7 @@ class LinkRows:
             (self._san, other._san),
             (self._path, other._path),
         )
-        places = {row: there.get(key) for here, there in ways for key, row in here.items()}
+        places = {row: other_rows.get(key) for own_rows, other_rows in ways for key, row in own_rows.items()}
         return [places[row] for row in range(len(places))]
 
     def client_links_first(self, cluster: Cluster) -> list[int]:

@@ -36,7 +36,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.settings import PlanState, PlanStep
-from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.records.storage import Volume, VolumeState
 from hvgui.cluster.records.tasks import EndedTask, Operation, Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
@@ -57,12 +57,10 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 End = tuple[TaskState, str]
-_GONE: End = (TaskState.CANCELLED, "The object no longer exists.")
-
-# Snapshots
+_OBJECT_GONE: End = (TaskState.CANCELLED, "The object no longer exists.")
 
 
-_FOR_A_PERSON = frozenset({"not-off", "branches", "put-off"})
+_NEEDS_USER = frozenset({"not-off", "branches", "put-off"})
 """Reasons for unmerged files that only a user can fix. For other reasons, the merge waits automatically."""
 
 AT_ONCE = {
@@ -102,11 +100,8 @@ def begin(world: World, request: Request) -> TaskId | None:
         snapshot=0 if getattr(request, "subtree", False) else getattr(request, "snapshot", 0),
     )
     if name in AT_ONCE:
-        event = next(
-            item
-            for item in reversed(world.undelivered_events)
-            if isinstance(item, Event) and item.code == AT_ONCE[name]
-        )
+        events = (item for item in reversed(world.undelivered_events) if isinstance(item, Event))
+        event = next(event for event in events if event.code == AT_ONCE[name])
         state = TaskState.FAILED if event.level is Level.ERROR else TaskState.SUCCEEDED
         end(world, operation, state, event.message.removesuffix(".") + ".")
         return None
@@ -153,19 +148,19 @@ def end_on_node(world: World, request: str, node: NodeId | None, state: TaskStat
 # Nodes
 
 
-def _drained(world: World, operation: Operation) -> End | None:
+def _drain_result(world: World, operation: Operation) -> End | None:
     node = _node(world, operation)
     if node is None:
-        return _GONE
+        return _OBJECT_GONE
     if operation.node in world.drains:
         return None
     return _interrupted(node, "all of its virtual machines were moved")
 
 
-def _stopped(world: World, operation: Operation) -> End | None:
+def _service_stop_result(world: World, operation: Operation) -> End | None:
     node = _node(world, operation)
     if node is None:
-        return _GONE
+        return _OBJECT_GONE
     if operation.node in world.drains:
         return None
     if node.state is NodeState.DOWN and node.service is ServiceState.STOPPED:
@@ -173,10 +168,10 @@ def _stopped(world: World, operation: Operation) -> End | None:
     return _interrupted(node, "its Cluster service had stopped")
 
 
-def _failed_back(world: World, operation: Operation) -> End | None:
+def _failback_result(world: World, operation: Operation) -> End | None:
     node = _node(world, operation)
     if node is None:
-        return _GONE
+        return _OBJECT_GONE
     if node.id in world.returns:
         return None
     return (TaskState.SUCCEEDED, f"{node.name} was resumed.")
@@ -187,21 +182,21 @@ def _ended_elsewhere(_world: World, _operation: Operation) -> End | None:
     return None
 
 
-def _cluster_started(world: World, operation: Operation) -> End | None:
+def _cluster_start_result(world: World, operation: Operation) -> End | None:
     cluster = world.cluster
     nodes = [node for node in cluster.nodes.values() if node.is_member]
     starts = any(task.kind is TaskKind.FAILOVER for task in cluster.tasks.values())
     if world.booting_nodes or starts or (world.failed_vms and world.sets_check_ns >= world.now_ns):
         return None
-    out = [node.id for node in nodes if not node.is_up]
-    if len(out) == len(nodes):
+    absent = [node.id for node in nodes if not node.is_up]
+    if len(absent) == len(nodes):
         waiting = next((node.id for node in nodes if node.state is NodeState.ISOLATED), None)
         why = "" if waiting is None else why_node_waits(cluster, waiting)
         return TaskState.FAILED, f"{cluster.name} didn't start. {why}".rstrip()
     took = format_seconds(in_seconds(world.now_ns - operation.asked_ns))
-    without = f", without {node_names(cluster, out)}" if out else ""
-    waits = f" {vm_names(cluster, sorted(world.failed_vms))} can't start yet." if world.failed_vms else ""
-    return TaskState.SUCCEEDED, f"{cluster.name} has started in {took}{without}.{waits}"
+    without = f", without {node_names(cluster, absent)}" if absent else ""
+    remark = f" {vm_names(cluster, sorted(world.failed_vms))} can't start yet." if world.failed_vms else ""
+    return TaskState.SUCCEEDED, f"{cluster.name} has started in {took}{without}.{remark}"
 
 
 def _interrupted(node: Node, before: str) -> End:
@@ -210,10 +205,10 @@ def _interrupted(node: Node, before: str) -> End:
     return TaskState.FAILED, f"{node.name} {node.fate} before {before}."
 
 
-def _joined(world: World, operation: Operation) -> End | None:
+def _join_result(world: World, operation: Operation) -> End | None:
     node = _node(world, operation)
     if node is None:
-        return _GONE
+        return _OBJECT_GONE
     if node.is_up:
         return TaskState.SUCCEEDED, f"{node.name} has joined the cluster."
     if node.id in world.booting_nodes or node.is_starting or (node.state is NodeState.ISOLATED and node.is_member):
@@ -231,7 +226,7 @@ def _joined(world: World, operation: Operation) -> End | None:
     return TaskState.SUCCEEDED, f"{node.name} has started. It didn't join the cluster because {why}."
 
 
-def _maintained(world: World, operation: Operation) -> End | None:
+def _maintenance_result(world: World, operation: Operation) -> End | None:
     plan = world.cluster.maintenance
     if plan.state is PlanState.RUNNING and plan.began_ns == operation.asked_ns:
         return None
@@ -256,10 +251,16 @@ def _node(world: World, operation: Operation) -> Node | None:
 # Storage
 
 
-def _volume_left(world: World, operation: Operation) -> End | None:
-    volume = world.cluster.volumes.get(operation.volume) if operation.volume is not None else None
+def _volume(world: World, operation: Operation) -> Volume | None:
+    if operation.volume is None:
+        return None
+    return world.cluster.volumes.get(operation.volume)
+
+
+def _volume_state_result(world: World, operation: Operation) -> End | None:
+    volume = _volume(world, operation)
     if volume is None:
-        return _GONE
+        return _OBJECT_GONE
     if volume.going is not None:
         return None
     wanted = VolumeState.MAINTENANCE if operation.request == "turn-on-maintenance" else VolumeState.OFFLINE
@@ -271,47 +272,44 @@ def _volume_left(world: World, operation: Operation) -> End | None:
     return TaskState.FAILED, f"{volume.name} stays online{why}."
 
 
-def _coordinator_moved(world: World, operation: Operation) -> End | None:
-    volume = world.cluster.volumes.get(operation.volume) if operation.volume is not None else None
+def _coordinator_move_result(world: World, operation: Operation) -> End | None:
+    volume = _volume(world, operation)
     if volume is None:
-        return _GONE
+        return _OBJECT_GONE
     if volume.moving_to is not None:
         return None
-    return _owned(world, operation, volume.name, volume.coordinator)
+    return _owner_change_result(world, operation, volume.name, volume.coordinator)
 
 
-def _lun_moved(world: World, operation: Operation) -> End | None:
+def _lun_move_result(world: World, operation: Operation) -> End | None:
     lun = world.cluster.luns.get(operation.lun) if operation.lun is not None else None
     if lun is None:
-        return _GONE
+        return _OBJECT_GONE
     if lun.moving_to is not None:
         return None
-    return _owned(world, operation, lun.name, lun.owner)
+    return _owner_change_result(world, operation, lun.name, lun.owner)
 
 
-def _owned(world: World, operation: Operation, name: str, owner: NodeId | None) -> End:
+def _owner_change_result(world: World, operation: Operation, name: str, owner: NodeId | None) -> End:
     to = node_name(world.cluster, operation.to) if operation.to is not None else "no node"
     if owner == operation.to:
         return TaskState.SUCCEEDED, f"{name} has moved to {to}."
     return TaskState.FAILED, f"Can't move {name} to {to} because the node can't access it."
 
 
-def _merged(world: World, operation: Operation) -> End | None:
+# Snapshots
+def _merge_result(world: World, operation: Operation) -> End | None:
     vm = world.cluster.vms.get(operation.vm) if operation.vm is not None else None
     if vm is None:
-        return _GONE
+        return _OBJECT_GONE
     deleted = [snapshot for snapshot in vm.snapshots if snapshot.is_deleted and operation.snapshot in (0, snapshot.id)]
+    deletion = f"The {in_terms_of(world.cluster.profile, 'snapshot')} of {vm.name} was deleted"
     if not deleted:
-        return TaskState.SUCCEEDED, (
-            f"The {in_terms_of(world.cluster.profile, 'snapshot')} of {vm.name} was deleted, and its files were merged."
-        )
+        return TaskState.SUCCEEDED, f"{deletion}, and its files were merged."
     pending = why_pending(world.cluster, vm) if vm.task is None else None
-    if pending is None or pending.code not in _FOR_A_PERSON:
+    if pending is None or pending.code not in _NEEDS_USER:
         return None
-    return TaskState.SUCCEEDED, (
-        f"The {in_terms_of(world.cluster.profile, 'snapshot')} of {vm.name} was deleted. Its files haven't been "
-        f"merged yet. {pending}"
-    )
+    return TaskState.SUCCEEDED, f"{deletion}. Its files haven't been merged yet. {pending}"
 
 
 def waits_for(cluster: Cluster, operation: Operation) -> str:
@@ -320,8 +318,10 @@ def waits_for(cluster: Cluster, operation: Operation) -> str:
     if vm is not None and vm.task is None:
         pending = why_pending(cluster, vm)
         return str(pending) if pending is not None else ""
-    about = cluster.maintenance.present if operation.request in ("patch-nodes", "upgrade-nodes") else operation.node
-    node = cluster.nodes.get(about) if about is not None else None
+    node_id = operation.node
+    if operation.request in ("patch-nodes", "upgrade-nodes"):
+        node_id = cluster.maintenance.present
+    node = cluster.nodes.get(node_id) if node_id is not None else None
     if node is None:
         return ""
     if operation.node is None and cluster.maintenance.step in (PlanStep.WAITING, PlanStep.REPAIRING):
@@ -342,23 +342,23 @@ def _remaining_vms_text(cluster: Cluster, node: Node) -> str:
 
 
 ENDINGS: dict[str, Callable[[World, Operation], End | None]] = {
-    "drain-node": _drained,
-    "stop-cluster-service": _stopped,
-    "resume-node": _failed_back,
+    "drain-node": _drain_result,
+    "stop-cluster-service": _service_stop_result,
+    "resume-node": _failback_result,
     "shut-down-node": _ended_elsewhere,
     "shut-down-cluster": _ended_elsewhere,
-    "start-cluster": _cluster_started,
-    "patch-nodes": _maintained,
-    "upgrade-nodes": _maintained,
-    "power-on-node": _joined,
-    "start-cluster-service": _joined,
-    "add-node": _joined,
-    "force-quorum": _joined,
-    "turn-on-maintenance": _volume_left,
-    "take-volume-offline": _volume_left,
-    "move-coordinator": _coordinator_moved,
-    "move-lun": _lun_moved,
-    "delete-snapshot": _merged,
+    "start-cluster": _cluster_start_result,
+    "patch-nodes": _maintenance_result,
+    "upgrade-nodes": _maintenance_result,
+    "power-on-node": _join_result,
+    "start-cluster-service": _join_result,
+    "add-node": _join_result,
+    "force-quorum": _join_result,
+    "turn-on-maintenance": _volume_state_result,
+    "take-volume-offline": _volume_state_result,
+    "move-coordinator": _coordinator_move_result,
+    "move-lun": _lun_move_result,
+    "delete-snapshot": _merge_result,
     "repair-volume": _ended_elsewhere,
     "rebalance-pool": _ended_elsewhere,
 }
@@ -367,20 +367,21 @@ ENDINGS: dict[str, Callable[[World, Operation], End | None]] = {
 
 def remember_task(world: World, task: Task) -> None:
     """Remember a finished task."""
-    world.ended_tasks[task.id] = _named(world, task)
+    world.ended_tasks[task.id] = _with_vm_name(world, task)
     if len(world.ended_tasks) > MAX_ENDED:
         oldest = world.ended_tasks.pop(next(iter(world.ended_tasks))).task
         if _has_passes(oldest):
-            _drop_first(world, oldest.vm)
+            _forget_oldest_passes(world, oldest.vm)
     if _has_passes(task):
-        world.ended_with_passes[task.vm] = drawn = (*world.ended_with_passes.get(task.vm, ()), task.id)
-        if len(drawn) > WITH_PASSES:
-            older = world.ended_tasks[drawn[0]]
-            world.ended_tasks[drawn[0]] = replace(older, task=_without_passes(older.task))
-            _drop_first(world, task.vm)
+        migrations = (*world.ended_with_passes.get(task.vm, ()), task.id)
+        world.ended_with_passes[task.vm] = migrations
+        if len(migrations) > WITH_PASSES:
+            older = world.ended_tasks[migrations[0]]
+            world.ended_tasks[migrations[0]] = replace(older, task=_without_passes(older.task))
+            _forget_oldest_passes(world, task.vm)
 
 
-def _drop_first(world: World, vm: VmId) -> None:
+def _forget_oldest_passes(world: World, vm: VmId) -> None:
     rest = world.ended_with_passes.pop(vm)[1:]
     if rest:
         world.ended_with_passes[vm] = rest
@@ -407,10 +408,13 @@ def _without_passes(task: Task) -> Task:
 
 def ended_by_now(world: World) -> tuple[EndedTask, ...]:
     """Return all finished tasks, including those whose result isn't final yet."""
-    return (*world.ended_tasks.values(), *(_named(world, recovery.task) for recovery in world.recoveries.values()))
+    return (
+        *world.ended_tasks.values(),
+        *(_with_vm_name(world, recovery.task) for recovery in world.recoveries.values()),
+    )
 
 
-def _named(world: World, task: Task) -> EndedTask:
+def _with_vm_name(world: World, task: Task) -> EndedTask:
     vm = world.cluster.vms.get(task.vm)
     if vm is not None:
         return EndedTask(task, vm.name)
@@ -421,25 +425,19 @@ def _named(world: World, task: Task) -> EndedTask:
 def ended_task_by_id(ended: Sequence[EndedTask], last_task: int) -> dict[TaskId, EndedTask]:
     """Return the remembered tasks by ID. Raises ValueError if they are invalid."""
     by_id = {entry.task.id: entry for entry in ended}
-    if (
-        len(by_id) != len(ended)
-        or len(by_id) > MAX_ENDED
-        or not all(_makes_sense(entry.task, last_task) for entry in ended)
-    ):
+    has_duplicates = len(by_id) != len(ended)
+    if has_duplicates or len(by_id) > MAX_ENDED or not all(_is_valid(entry.task, last_task) for entry in ended):
         raise ValueError("The saved state is damaged: a finished task isn't valid.")
     return by_id
 
 
-def _makes_sense(task: Task, last_task: int) -> bool:
+def _is_valid(task: Task, last_task: int) -> bool:
     moments = [task.asked_ns, task.started_ns or 0, task.ended_ns or 0]
     figures = [0.0]
     if task.result is not None:
         figures = [task.result.duration_seconds, task.result.blackout_seconds, task.result.stall_seconds]
-        moments += [
-            moment
-            for memory_pass in task.result.memory_passes
-            for moment in (memory_pass.started_ns, memory_pass.ended_ns)
-        ]
+        for memory_pass in task.result.memory_passes:
+            moments += [memory_pass.started_ns, memory_pass.ended_ns]
     return (
         0 <= task.id <= last_task
         and task.state.has_ended

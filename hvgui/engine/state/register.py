@@ -140,9 +140,9 @@ def remove_vm(world: World, vm: VmId) -> None:
     world.uncounted_bytes.pop(vm, None)
     world.macs_from.pop(vm, None)
     _recheck_witness(world, world.cluster.vms[vm], None)
-    for news in world.undelivered_events:
-        if isinstance(news, Task) and news.vm == vm:
-            world.ended_tasks[news.id] = EndedTask(news, world.cluster.vms[vm].name)
+    for undelivered in world.undelivered_events:
+        if isinstance(undelivered, Task) and undelivered.vm == vm:
+            world.ended_tasks[undelivered.id] = EndedTask(undelivered, world.cluster.vms[vm].name)
     world.cluster.remove_vm(vm)
     rules = world.cluster.affinity
     sets = world.cluster.group_sets
@@ -157,7 +157,8 @@ def halt(world: World, vm: VmId) -> None:
     """Stop the processors of a VM for the switchover. Clients lose contact."""
     world.halted[vm] = None
     world.unreachable[vm] = None
-    _update_motion(world, record := world.cluster.vms[vm])
+    record = world.cluster.vms[vm]
+    _update_motion(world, record)
     _update_stream(world, record)
 
 
@@ -272,8 +273,8 @@ def stop_vm(world: World, vm: VirtualMachine, state: VmState) -> None:
         vm = replace(vm, snapshots=taken_up_again(vm.snapshots))
     seen: tuple[str, ...] = vm.seen_features if state is VmState.SAVED else ()
     saved = vm.memory_bytes if state is VmState.SAVED else 0
-    rests = replace(attached_again(vm), state=state, assigned_bytes=0, saved_bytes=saved, seen_features=seen)
-    keep_vm(world, replace(rests, pending="", is_failed=False, starts_again=False))
+    stopped = replace(attached_again(vm), state=state, assigned_bytes=0, saved_bytes=saved, seen_features=seen)
+    keep_vm(world, replace(stopped, pending="", is_failed=False, starts_again=False))
 
 
 def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine:
@@ -288,7 +289,9 @@ def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine
         vm = replace(vm, state=state, assigned_bytes=vm.memory_bytes, saved_bytes=0)
     else:
         guest = vm.guest
-        seen = compatible_features(world.cluster, vm, vm.owner) if vm.processor_compatibility else processor.features
+        seen = processor.features
+        if vm.processor_compatibility:
+            seen = compatible_features(world.cluster, vm, vm.owner)
         if guest.components_at_restart:
             guest = replace(guest, integration_components=True, components_at_restart=False)
         vm = replace(
@@ -376,9 +379,9 @@ def end_task(
     world: World, task_id: TaskId, state: TaskState, message: str, result: MigrationResult | None = None
 ) -> None:
     """Finish a task and report it. The report may wait for a video stream."""
-    open_one = world.cluster.tasks[task_id]
+    running = world.cluster.tasks[task_id]
     task = replace(
-        open_one,
+        running,
         state=state,
         phase=Phase.ENDED,
         ended_ns=world.now_ns,
@@ -414,11 +417,11 @@ def lun_move_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
 def timings_for(cluster: Cluster, vm: VirtualMachine) -> MigrationTimings:
     """Return the durations of a migration, including the move of dedicated LUNs and the wait for slow storage."""
     timings = migration_timings(cluster, vm)
-    more = lun_move_seconds(cluster, vm)
-    more += handover_delay_seconds(cluster, vm.disks)
-    if not more:
+    extra_seconds = lun_move_seconds(cluster, vm)
+    extra_seconds += handover_delay_seconds(cluster, vm.disks)
+    if not extra_seconds:
         return timings
-    return replace(timings, storage_handover_seconds=timings.storage_handover_seconds + more)
+    return replace(timings, storage_handover_seconds=timings.storage_handover_seconds + extra_seconds)
 
 
 def with_temporary_owner(vm: VirtualMachine, node: NodeId) -> VirtualMachine:
@@ -464,10 +467,10 @@ def home_of(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume | None, Lun] |
 def begin_boot(world: World, task: TaskId, vm: VirtualMachine) -> float:
     """Begin to start a VM. Returns how long it will take, in seconds."""
     cluster = world.cluster
-    alone = cluster.profile.timings.boot_seconds * guest_slowdown(cluster, vm.disks)
+    alone_seconds = cluster.profile.timings.boot_seconds * guest_slowdown(cluster, vm.disks)
     rules = cluster.profile.failures
     if not rules.starts_at_once:
-        return alone
+        return alone_seconds
     san = next((cluster.luns[lun].san for lun in _luns_of(world, vm)), _NO_SAN)
     world.boots[task] = (vm.owner, san)
     on_node = world.boots_on[vm.owner] = world.boots_on.get(vm.owner, 0) + 1
@@ -475,7 +478,7 @@ def begin_boot(world: World, task: TaskId, vm: VirtualMachine) -> float:
     wanted = on_node * rules.boot_processors / processor_capacity(cluster.nodes[vm.owner].processor)
     if san != _NO_SAN:
         wanted = max(wanted, from_san * rules.boot_iops / cluster.sans[san].iops)
-    return alone * max(1.0, wanted)
+    return alone_seconds * max(1.0, wanted)
 
 
 def shutdown_seconds(world: World, vm: VirtualMachine) -> float:
@@ -485,10 +488,10 @@ def shutdown_seconds(world: World, vm: VirtualMachine) -> float:
 
 def end_boot(world: World, task: TaskId) -> None:
     """Stop counting a VM whose start is finished."""
-    place = world.boots.pop(task, None)
-    if place is not None:
-        world.boots_on[place[0]] -= 1
-        world.boots_from[place[1]] -= 1
+    if task in world.boots:
+        node, san = world.boots.pop(task)
+        world.boots_on[node] -= 1
+        world.boots_from[san] -= 1
 
 
 def has_boot_slot(world: World, node: NodeId) -> bool:
@@ -509,22 +512,28 @@ def update_memory_file(world: World, before: VirtualMachine | None, after: Virtu
     vm = after or before
     if vm is None:
         return
-    old, was_on = (0, None) if before is None else (memory_file_bytes(profile, before), memory_file_volume(before))
-    new, is_on = (0, None) if after is None else (memory_file_bytes(profile, after), memory_file_volume(after))
-    has_stopped = after is None or not after.state.holds_memory or not new
-    if old != new:
-        _watch_lun(world, memory_file_lun(vm), new - old, may_help=has_stopped)
-    if (old, was_on) == (new, is_on):
+    old_bytes = new_bytes = 0
+    old_volume = new_volume = None
+    if before is not None:
+        old_bytes = memory_file_bytes(profile, before)
+        old_volume = memory_file_volume(before)
+    if after is not None:
+        new_bytes = memory_file_bytes(profile, after)
+        new_volume = memory_file_volume(after)
+    has_stopped = after is None or not after.state.holds_memory or not new_bytes
+    if old_bytes != new_bytes:
+        _watch_lun(world, memory_file_lun(vm), new_bytes - old_bytes, may_help=has_stopped)
+    if (old_bytes, old_volume) == (new_bytes, new_volume):
         return
-    counted = old - world.uncounted_bytes.pop(vm.id, 0)
-    if was_on != is_on:
-        _count(world, was_on, -counted, may_help=True)
+    counted = old_bytes - world.uncounted_bytes.pop(vm.id, 0)
+    if old_volume != new_volume:
+        _book_on_volume(world, old_volume, -counted, may_help=True)
         counted = 0
-    if after is None or after.state is not VmState.CRITICAL or was_on != is_on:
+    if after is None or after.state is not VmState.CRITICAL or old_volume != new_volume:
         # Dynamic Memory changes thousands of files per second, so VMs that wait for space aren't rechecked each time.
-        counted += _count(world, is_on, new - counted, may_help=has_stopped)
-    if counted != new:
-        world.uncounted_bytes[vm.id] = new - counted
+        counted += _book_on_volume(world, new_volume, new_bytes - counted, may_help=has_stopped)
+    if counted != new_bytes:
+        world.uncounted_bytes[vm.id] = new_bytes - counted
 
 
 def _has_same_memory_file(before: VirtualMachine, after: VirtualMachine) -> bool:
@@ -539,7 +548,7 @@ def _has_same_memory_file(before: VirtualMachine, after: VirtualMachine) -> bool
     )
 
 
-def _count(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_help: bool) -> int:
+def _book_on_volume(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_help: bool) -> int:
     """Change the used space of a volume, limited by its free space. Returns the actual change."""
     volume = None if volume_id is None else world.cluster.volumes.get(volume_id)
     if volume is None or not more_bytes:
@@ -574,11 +583,11 @@ def warn_if_low(
     low = LOW_SHARE * size_bytes
     if before_bytes >= low > after_bytes:
         text = f"{name} is almost full: {format_bytes(max(0, after_bytes))} of {format_bytes(size_bytes)} is free."
-        then = "A virtual machine is paused when its disk has to grow and finds no room."
+        consequence = "A virtual machine is paused when its disk has to grow and finds no room."
         if world.cluster.profile.failures.full_volume_pauses_all:
-            then = (
+            consequence = (
                 f"Virtual machines whose disks grow there are paused when less than "
                 f"{format_bytes(CRITICAL_FREE_BYTES)} is free."
             )
         details = NO_DETAILS if lun is None else about_luns(world.cluster, lun)
-        world.log_event("storage-low", f"{text} {then} Free some space.", Level.WARNING, details=details)
+        world.log_event("storage-low", f"{text} {consequence} Free some space.", Level.WARNING, details=details)

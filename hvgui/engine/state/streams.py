@@ -44,7 +44,7 @@ class StreamDue(AgendaEntry, frozen=True, gc=False, tag="stream"):
 
 def first_stream(world: World, vm: VirtualMachine, film: VideoStream) -> Stream:
     """Return the video stream of a VM at the beginning of a simulation."""
-    link = _link(world, vm) if _answers(world, vm) else None
+    link = _client_link(world, vm) if _is_reachable(world, vm) else None
     if link is None:
         return Stream(clients.waiting(film, world.now_ns))
     player = clients.watching(film, world.now_ns)
@@ -63,11 +63,11 @@ def update_vm(world: World, vm: VirtualMachine) -> None:
         return
     if stream is None:
         stream = world.streams[vm.id] = Stream(clients.waiting(wanted, world.now_ns))
-    link = _link(world, vm) if _answers(world, vm) else None
+    link = _client_link(world, vm) if _is_reachable(world, vm) else None
     if stream.flow is not None and link != stream.link:
         stream = _disconnect(world, vm.id, stream)
     if stream.player.video != wanted:
-        stream = _with_player(world, vm.id, stream, _another_film(stream.player, wanted, world.now_ns))
+        stream = _with_player(world, vm.id, stream, _with_new_video(stream.player, wanted, world.now_ns))
     if vm.state is VmState.OFF and stream.player.mode is not Mode.WAITING:
         stream = _with_player(world, vm.id, stream, clients.closed(stream.player, world.now_ns))
         stream_plays(world, vm.id)
@@ -126,17 +126,17 @@ def _disconnect(world: World, vm: VmId, stream: Stream) -> Stream:
     return _with_player(world, vm, stream, clients.deliver(stream.player, 0.0, world.now_ns))
 
 
-def _another_film(player: Player, wanted: VideoStream, now_ns: int) -> Player:
+def _with_new_video(player: Player, wanted: VideoStream, now_ns: int) -> Player:
     """Return the client with new stream settings, keeping as much of its buffer as possible."""
-    kept = min(clients.buffer_at(player, now_ns), wanted.buffer_seconds)
-    return msgspec.structs.replace(player, video=wanted, since_ns=now_ns, buffer_seconds=kept)
+    buffer_seconds = min(clients.buffer_at(player, now_ns), wanted.buffer_seconds)
+    return msgspec.structs.replace(player, video=wanted, since_ns=now_ns, buffer_seconds=buffer_seconds)
 
 
-def _answers(world: World, vm: VirtualMachine) -> bool:
+def _is_reachable(world: World, vm: VirtualMachine) -> bool:
     return vm.state is VmState.RUNNING and vm.id not in world.unreachable and vm.id not in world.halted
 
 
-def _link(world: World, vm: VirtualMachine) -> int | None:
+def _client_link(world: World, vm: VirtualMachine) -> int | None:
     """Return the link that clients of the VM use: that of its first connected adapter, or else the first network for
     clients."""
     for adapter in vm.adapters:
@@ -200,10 +200,10 @@ def recovery_due(world: World, entry: RecoveryDue) -> None:
 
 def _report_recovered_task(world: World, recovery: Recovery) -> None:
     task = recovery.task
-    now = stream_before(world, recovery.task.vm)
+    so_far = stream_before(world, recovery.task.vm)
     if task.result is not None:
         # A stream that was removed in the meantime has no stalls.
-        stalled = max(0.0, now.stall_seconds - recovery.before.stall_seconds)
+        stalled = max(0.0, so_far.stall_seconds - recovery.before.stall_seconds)
         if stalled:
             task = msgspec.structs.replace(
                 task, result=msgspec.structs.replace(task.result, streams_stalled=1, stall_seconds=stalled)

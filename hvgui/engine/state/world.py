@@ -237,8 +237,9 @@ class World(PlainState, kw_only=True, eq=False):
     def awaits_room(self) -> bool:
         """Return whether anything is in progress that may continue when memory becomes free on a node."""
         plan = self.cluster.maintenance
-        starts = self.failed_vms or self.preempted or self.waiting_for_memory or plan.saved or plan.resting
-        if starts or self.queued_migrations or self.disconnected_vms or self.shutdowns:
+        if self.failed_vms or self.preempted or self.waiting_for_memory or plan.saved or plan.resting:
+            return True
+        if self.queued_migrations or self.disconnected_vms or self.shutdowns:
             return True
         for operation in self.cluster.operations.running:
             if operation.request not in _END_WITH_MOVES:
