@@ -108,26 +108,28 @@ def replace_lost_coordinator(world: World, lun: LunId) -> None:
         cluster.put(volume)
         world.volume_moves.pop(volume.id, None)
     if can_coordinate(cluster, volume.coordinator, volume):
-        _keep_rules(world, volume)
+        _follow_affinity_rules(world, volume)
         return
-    was = cluster.nodes[volume.coordinator]
-    if was.is_unnoticed:
+    former = cluster.nodes[volume.coordinator]
+    if former.is_unnoticed:
         return
     able = [node for node in cluster.nodes if can_coordinate(cluster, node, volume)]
     if not able:
         return
     to = best_coordinator(cluster, volume, able)
-    cause = "has lost its path to the storage" if is_working(cluster, was.id) else f"has {was.fate}"
-    text = f"{was.name}, the coordinator of {volume.name}, {cause}. {cluster.nodes[to].name} takes over as coordinator"
+    cause = "has lost its path to the storage" if is_working(cluster, former.id) else f"has {former.fate}"
+    text = (
+        f"{former.name}, the coordinator of {volume.name}, {cause}. {cluster.nodes[to].name} takes over as coordinator"
+    )
     if cluster.profile.failures.isolates:
         text = f"Cluster Shared Volume {volume.name} has entered a paused state. {text}"
-        world.log_event("volume-paused", text, Level.WARNING, node=was.id, details=about_volumes(volume))
+        world.log_event("volume-paused", text, Level.WARNING, node=former.id, details=about_volumes(volume))
     else:
-        world.log_event("coordinator-lost", text, Level.WARNING, node=was.id, details=about_volumes(volume))
+        world.log_event("coordinator-lost", text, Level.WARNING, node=former.id, details=about_volumes(volume))
     change_coordinator(world, volume, to, COORDINATOR_MOVE_SECONDS)
 
 
-def _keep_rules(world: World, volume: Volume) -> None:
+def _follow_affinity_rules(world: World, volume: Volume) -> None:
     """Move a volume's coordinator if it breaks an affinity rule with VMs and another node would keep the rules."""
     cluster = world.cluster
     conflict = coordinator_conflict(cluster, volume.id, volume.coordinator)
@@ -162,16 +164,16 @@ def spread(world: World, _entry: SpreadDue) -> None:
     """
     cluster = world.cluster
     count = {node.id: 0 for node in cluster.nodes.values() if node.takes_vms and node.id not in world.silent_nodes}
-    resting: list[Volume] = []
+    movable: list[Volume] = []
     for volume in cluster.volumes.values():
-        node = volume.coordinator if volume.moving_to is None else volume.moving_to
+        node = _coming_coordinator(volume)
         if node in count and not volume.share and volume.state is not VolumeState.OFFLINE:
             count[node] += 1
             if volume.moving_to is None and volume.going is None and volume.state is not VolumeState.MAINTENANCE:
-                resting.append(volume)
-    while resting and max(count.values()) - min(count.values()) > 1:
-        volume = max(resting, key=lambda volume: (count[volume.coordinator], volume.id))
-        resting.remove(volume)
+                movable.append(volume)
+    while movable and max(count.values()) - min(count.values()) > 1:
+        volume = max(movable, key=lambda volume: (count[volume.coordinator], volume.id))
+        movable.remove(volume)
         site = cluster.sans[cluster.luns[volume.lun].san].site
         is_near = bool(site) and cluster.nodes[volume.coordinator].site == site
         emptier = sorted((node for node in count if count[node] + 1 < count[volume.coordinator]), key=count.__getitem__)
@@ -188,9 +190,14 @@ def spread(world: World, _entry: SpreadDue) -> None:
 
 def best_coordinator(cluster: Cluster, volume: Volume, able: Collection[NodeId]) -> NodeId:
     """Return the node that breaks no affinity rule as the volume's coordinator and coordinates the fewest others."""
-    kept = [other.coordinator if other.moving_to is None else other.moving_to for other in cluster.volumes.values()]
+    coordinators = [_coming_coordinator(other) for other in cluster.volumes.values()]
     broken = {node: coordinator_conflict(cluster, volume.id, node) is not None for node in able}
-    return min(able, key=lambda node: (broken[node], kept.count(node), node))
+    return min(able, key=lambda node: (broken[node], coordinators.count(node), node))
+
+
+def _coming_coordinator(volume: Volume) -> NodeId:
+    """Return the coordinator that a volume has once a move in progress has ended."""
+    return volume.coordinator if volume.moving_to is None else volume.moving_to
 
 
 def can_coordinate(cluster: Cluster, node: NodeId, volume: Volume) -> bool:
@@ -252,8 +259,8 @@ def finish_leaving(world: World) -> None:
             world.log_event("volume-stays", text, Level.ERROR, vm=users[0].id, details=about_volumes(volume))
             continue
         world.cluster.put(replace(volume, state=volume.going, going=None))
-        now = "in exclusive access" if volume.going is VolumeState.MAINTENANCE else "offline"
-        world.log_event("volume-state", f"{volume.name} is {now}", details=about_volumes(volume))
+        state_text = "in exclusive access" if volume.going is VolumeState.MAINTENANCE else "offline"
+        world.log_event("volume-state", f"{volume.name} is {state_text}", details=about_volumes(volume))
 
 
 def log_paused_volumes(world: World, volumes: Sequence[Volume], why: str) -> None:
@@ -281,20 +288,20 @@ def volumes_on(cluster: Cluster, san: SanId) -> list[Volume]:
 def log_redirected_volumes(world: World, node: NodeId, volumes: Sequence[Volume]) -> None:
     """Report that a node has lost its storage path, and now accesses volumes through their coordinators."""
     cluster = world.cluster
-    longer = [volume for volume in volumes if volume.state is VolumeState.DIRECT]
-    longer = [volume for volume in longer if volume_access(cluster, node, volume) is Access.REDIRECTED]
-    if not longer:
+    redirected = [volume for volume in volumes if volume.state is VolumeState.DIRECT]
+    redirected = [volume for volume in redirected if volume_access(cluster, node, volume) is Access.REDIRECTED]
+    if not redirected:
         return
     name = cluster.nodes[node].name
-    text = f"Cluster Shared Volume {_names(longer)} is no longer directly accessible from {name}"
-    if len(longer) > 1:
-        text = f"Cluster Shared Volumes {_names(longer)} are no longer directly accessible from {name}"
+    text = f"Cluster Shared Volume {_names(redirected)} is no longer directly accessible from {name}"
+    if len(redirected) > 1:
+        text = f"Cluster Shared Volumes {_names(redirected)} are no longer directly accessible from {name}"
     world.log_event(
         "volume-redirected",
         f"{text}. It uses redirected access through the coordinator",
         Level.WARNING,
         node=node,
-        details=about_volumes(*longer),
+        details=about_volumes(*redirected),
     )
 
 

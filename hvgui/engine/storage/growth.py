@@ -78,21 +78,23 @@ def _grow(world: World, vm: VirtualMachine, new_bytes_per_second: float, seconds
     if not growing:
         return
     bytes_per_disk = int(new_bytes_per_second * seconds / len(growing))
-    changed, finds_room = vm, True
+    changed = vm
+    finds_room = True
     pauses_all = world.cluster.profile.failures.full_volume_pauses_all
     for disk in growing:
-        over = _rewritten(vm, disk, seconds)
+        rewritten = _rewritten_bytes(vm, disk, seconds)
         left_bytes = CRITICAL_FREE_BYTES - 1 if pauses_all else 0
-        grown = with_room(world, disk, bytes_per_disk + over, left_bytes=left_bytes)
-        finds_room = finds_room and grown == min(bytes_per_disk + over, disk.size_bytes - disk.file_bytes)
+        grown = with_room(world, disk, bytes_per_disk + rewritten, left_bytes=left_bytes)
+        finds_room = finds_room and grown == min(bytes_per_disk + rewritten, disk.size_bytes - disk.file_bytes)
         if not grown:
             continue
         larger = replace(
             disk,
             file_bytes=disk.file_bytes + grown,
-            rewritten_bytes=disk.rewritten_bytes + min(over, grown),
+            rewritten_bytes=disk.rewritten_bytes + min(rewritten, grown),
         )
-        changed = replace(changed, disks=tuple(larger if other.slot == disk.slot else other for other in changed.disks))
+        disks = tuple(larger if other.slot == disk.slot else other for other in changed.disks)
+        changed = replace(changed, disks=disks)
         update_shared_disk(world, vm, larger)
         if disk.volume is not None:
             occupy(world, disk.volume, grown)
@@ -116,7 +118,7 @@ def update_shared_disk(world: World, vm: VirtualMachine, disk: VirtualDisk) -> N
         register.keep_vm(world, replace(other, disks=same))
 
 
-def _rewritten(vm: VirtualMachine, disk: VirtualDisk, seconds: float) -> int:
+def _rewritten_bytes(vm: VirtualMachine, disk: VirtualDisk, seconds: float) -> int:
     """Return how much a differencing disk grows by replacing data of its parent."""
     if not vm.current_snapshot or disk.kind is not DiskKind.DIFFERENCING:
         return 0
@@ -173,20 +175,20 @@ def reserve_relocation(world: World, going: Relocation, sign: int = 1) -> None:
 
 def relocated(world: World, vm: VirtualMachine, going: Relocation) -> VirtualMachine:
     """Return the VM with its files in the new location. The old ones are deleted."""
-    there = dict(going.files)
-    before = {disk.key: disk for disk in (*vm.disks, *(other for held in vm.snapshots for other in held.disks))}
+    new_files = dict(going.files)
+    before = {disk.key: disk for disk in (*vm.disks, *(other for snapshot in vm.snapshots for other in snapshot.disks))}
     for key, disk in before.items():
         if disk.volume is not None:
             occupy(world, disk.volume, -disk.file_bytes)
-        new = there[key]
+        new = new_files[key]
         if new.volume is not None:
             occupy(world, new.volume, disk.file_bytes - new.file_bytes)
-    first = next((disk for held in vm.snapshots for disk in held.disks), None)
+    first = next((disk for snapshot in vm.snapshots for disk in snapshot.disks), None)
     if first is not None and first.volume is not None:
         occupy(world, first.volume, -going.memory_bytes)
 
     def moved(disk: VirtualDisk) -> VirtualDisk:
-        new = there[disk.key]
+        new = new_files[disk.key]
         return replace(
             disk, path=new.path, parent=new.parent, volume=new.volume, lun=new.lun, local_node=new.local_node
         )

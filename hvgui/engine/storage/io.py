@@ -124,10 +124,10 @@ def share(world: World, *, with_repairs: bool = False) -> None:
         if san not in busy:
             continue
         taken = float(on_sans[number]) + world.background.get(san, 0.0)
-        _lessen(world, rows.san(san), float(layout.san_bytes_per_second[number]), taken)
+        _reduce_capacity(world, rows.san(san), float(layout.san_bytes_per_second[number]), taken)
         for node, row in rows.paths_among(san, members):
             index = node * sans + number
-            _lessen(world, row, layout.path_bytes_per_second.item(index), on_paths.item(index))
+            _reduce_capacity(world, row, layout.path_bytes_per_second.item(index), on_paths.item(index))
 
 
 def share_networks(world: World, *, with_repairs: bool = False) -> None:
@@ -139,7 +139,7 @@ def share_networks(world: World, *, with_repairs: bool = False) -> None:
         capacity = world.cluster.links[key].goodput_bytes_per_second
         for row, taken in ((world.rows.up(key), sent), (world.rows.down(key), received)):
             if row is not None:
-                _lessen(world, row, capacity, taken)
+                _reduce_capacity(world, row, capacity, taken)
 
 
 def disk_traffic(world: World) -> dict[LinkKey, tuple[float, float]]:
@@ -184,7 +184,7 @@ def _add_pool_traffic(cluster: Cluster, by_node: list[float], traffic: dict[Link
         traffic[key] = (sent, received + part * (own * _READ_SHARE + others * writes))
 
 
-def _lessen(world: World, row: int, capacity: float, taken: float) -> None:
+def _reduce_capacity(world: World, row: int, capacity: float, taken: float) -> None:
     world.flows.sharing.set_capacity(row, max(capacity - taken, MIN_PART * capacity))
 
 
@@ -233,12 +233,12 @@ def _update_redirected_flows(world: World, layout: StorageLayout) -> None:
 
 def _redirected_wants(layout: StorageLayout, want: Wanted) -> dict[RedirectionKey, float]:
     """Return how much each node reads and writes through each coordinator, in bytes per second."""
-    through = (want.way == REDIRECTED) & (want.bytes_per_second > 0.0)
-    if not through.any():
+    is_redirected = (want.way == REDIRECTED) & (want.bytes_per_second > 0.0)
+    if not is_redirected.any():
         return {}
     volumes = len(layout.volume)
-    key = want.node[through] * volumes + layout.lun[through]
-    total = np.bincount(key, weights=want.bytes_per_second[through])
+    key = want.node[is_redirected] * volumes + layout.lun[is_redirected]
+    total = np.bincount(key, weights=want.bytes_per_second[is_redirected])
     return {
         (NodeId(int(index) // volumes), VolumeId(int(layout.volume[int(index) % volumes]))): float(total[index])
         for index in np.flatnonzero(total)
@@ -270,13 +270,13 @@ def io_metrics(world: World, new_bytes_per_second: dict[tuple[VmId, Slot], float
     owner = world.guests.owner
     active = world.guests.running
     vm_wanted = world.guests.wanted_now(Use.DISK, world.cluster, world.random_key) * active
-    through = np.minimum(vm_wanted, world.guests.most_iops)
-    want = storage.wanted(layout, through, owner)
+    possible_iops = np.minimum(vm_wanted, world.guests.most_iops)
+    want = storage.wanted(layout, possible_iops, owner)
     served = storage.serve(layout, want, *taken_by_transfers(world, layout), _network_part(world, layout, want))
-    elsewhere = 1.0 - storage.summed(layout.vm, layout.share, len(vm_wanted))
+    local_share = 1.0 - storage.summed(layout.vm, layout.share, len(vm_wanted))
     iops = want.iops * served.part
     moved = want.bytes_per_second * served.part
-    local_iops = through * np.maximum(elsewhere, 0.0)
+    local_iops = possible_iops * np.maximum(local_share, 0.0)
     vm_iops = storage.summed(layout.vm, iops, len(vm_wanted)) + local_iops
     rows = len(layout.san)
     lun_iops = storage.summed(layout.lun, iops, rows)
@@ -285,7 +285,7 @@ def io_metrics(world: World, new_bytes_per_second: dict[tuple[VmId, Slot], float
     lun_bytes = storage.summed(layout.lun, moved, rows)
     latency = storage.latency_seconds(layout.san_latency_seconds, served.utilisation)[layout.san]
     latency = np.where((layout.way > 0).any(axis=0), latency, 0.0) if rows else latency
-    longer = latency + _detour_seconds(world, layout, want, served, rows)
+    volume_latency = latency + _detour_seconds(world, layout, want, served, rows)
     volumes = _Volumes(world, layout)
     return IoMetrics(
         vm_iops=vm_iops,
@@ -296,7 +296,7 @@ def io_metrics(world: World, new_bytes_per_second: dict[tuple[VmId, Slot], float
         volume_direct_bytes_per_second=volumes.column(lun_bytes - redirected),
         volume_redirected_bytes_per_second=volumes.column(redirected),
         volume_iops=volumes.column(lun_iops),
-        volume_latency_seconds=volumes.column(longer),
+        volume_latency_seconds=volumes.column(volume_latency),
         volume_free_bytes=volumes_free_bytes(world.cluster),
         disks=DiskActivity(
             disks=layout.disks,
@@ -353,25 +353,27 @@ def _on_storage_links(world: World, node: NodeId, path_bytes_per_second: float) 
     sharing = world.flows.sharing
     cluster = world.cluster
     free = 0.0
-    for key in ((node, network) for network in cluster.networks if (node, network) in storage_links(cluster)):
-        sides = (sharing.members.get(row, ()) for row in (world.rows.up(key), world.rows.down(key)) if row is not None)
-        free += cluster.links[key].goodput_bytes_per_second - max(
-            sum(map(sharing.rates.__getitem__, side)) for side in sides
-        )
+    links = storage_links(cluster)
+    for network in cluster.networks:
+        key = (node, network)
+        if key in links:
+            sides = [row for row in (world.rows.up(key), world.rows.down(key)) if row is not None]
+            used = max(sum(sharing.rates[flow] for flow in sharing.members.get(row, ())) for row in sides)
+            free += cluster.links[key].goodput_bytes_per_second - used
     return max(0.0, path_bytes_per_second - free) if free > 0.0 else 0.0
 
 
 def _network_part(world: World, layout: StorageLayout, want: Wanted) -> Column:
     """Return the share of redirected access that the network allows."""
     part = np.ones(len(want.iops))
-    through = want.way == REDIRECTED
-    if not through.any():
+    is_redirected = want.way == REDIRECTED
+    if not is_redirected.any():
         return part
     wants = _redirected_wants(layout, want)
     for (node, volume), bytes_per_second in wants.items():
         row = world.redirected.get((node, volume))
         rate = world.flows.sharing.rates[row] if row is not None else 0.0
-        in_flow = through & (want.node == node) & (layout.volume[layout.lun] == volume)
+        in_flow = is_redirected & (want.node == node) & (layout.volume[layout.lun] == volume)
         part[in_flow] = min(1.0, rate / bytes_per_second)
     return part
 
@@ -408,7 +410,6 @@ class _Volumes:
     def __init__(self, world: World, layout: StorageLayout) -> None:
         self._volumes = world.cluster.volumes
         self._size = world.cluster.last_volume_id + 1
-        self._layout = layout
         self._ids = np.array(list(self._volumes), dtype=np.int64)
         self._luns = np.array([volume.lun for volume in self._volumes.values()], dtype=np.int64)
 

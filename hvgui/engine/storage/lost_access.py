@@ -65,8 +65,10 @@ REATTACH_SECONDS = 600.0
 
 def reevaluate(world: World) -> None:
     """Recheck the VMs whose storage has just changed."""
-    luns, world.pending.changed_luns = world.pending.changed_luns, {}
-    vms, world.pending.changed_vms = world.pending.changed_vms, {}
+    luns = world.pending.changed_luns
+    vms = world.pending.changed_vms
+    world.pending.changed_luns = {}
+    world.pending.changed_vms = {}
     for lun in luns:
         coordinators.replace_lost_coordinator(world, lun)
     if luns and manual_start_note(world.cluster):
@@ -81,7 +83,7 @@ def reevaluate(world: World) -> None:
     # Sifting examines every node and volume, which doesn't pay for a few VMs.
     are_many = bool(luns) or len(in_turn) > len(world.cluster.nodes) + len(world.cluster.volumes)
     batch = in_turn[:MAX_AT_ONCE]
-    to_check = _disturbed(world, batch) if are_many else batch
+    to_check = _possibly_affected(world, batch) if are_many else batch
     for vm in to_check:
         _check_access(world, vm, known)
     if later:
@@ -114,7 +116,7 @@ def _time_outages(world: World, luns: Iterable[LunId]) -> None:
         )
 
 
-def _disturbed(world: World, vms: list[VmId]) -> Iterator[VmId]:
+def _possibly_affected(world: World, vms: list[VmId]) -> Iterator[VmId]:
     """Leave out the VMs that are sure to run on. That's nearly all of them when a node leaves or joins."""
     cluster, running = world.cluster, VmState.RUNNING
     working = {node.id for node in cluster.nodes.values() if node.is_up}
@@ -172,7 +174,7 @@ def plan_end(world: World, vm: VirtualMachine) -> None:
 
 
 def _runs_on(world: World, vm: VirtualMachine) -> bool:
-    """Return whether a VM is sure to run on, as nearly all do after a task. `_disturbed` asks this for many."""
+    """Return whether a VM is sure to run on, as nearly all do after a task. `_possibly_affected` asks this for many."""
     cluster = world.cluster
     if vm.state is not VmState.RUNNING or vm.task is not None or vm.lacks_room or vm.id in world.waiting_for_disk:
         return False
@@ -193,7 +195,7 @@ def _check_access(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
     vm = world.cluster.vms[vm_id]
     if _runs_on(world, vm) or (vm.task is None and not vm.state.holds_memory):
         return
-    lost = _lost(world.cluster, vm, known)
+    lost = _lost_disk_reason(world.cluster, vm, known)
     if vm.task is not None:
         procedure = world.procedures[vm.task]
         elsewhere = procedure.elsewhere_lost(world)
@@ -212,9 +214,7 @@ def _check_access(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
         register.stop_critical(world, vm_id, cause, is_full=not lost)
     if not lost:
         world.waiting_for_disk.pop(vm_id, None)
-    elif vm_id not in world.waiting_for_disk and (
-        runs_without or world.cluster.vms[vm_id].state is VmState.PAUSED_CRITICAL
-    ):
+    elif vm_id not in world.waiting_for_disk and (runs_without or _is_paused_critical(world, vm_id)):
         world.waiting_for_disk[vm_id] = world.now_ns
         plan_end(world, vm)
         if runs_without:
@@ -236,11 +236,15 @@ def _check_access(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
     detach_lost(world, world.cluster.vms[vm_id])
 
 
+def _is_paused_critical(world: World, vm: VmId) -> bool:
+    return world.cluster.vms[vm].state is VmState.PAUSED_CRITICAL
+
+
 def _runs_vms(node: Node) -> bool:
     return node.is_up or (node.isolated_since_ns is not None and node.has_power)
 
 
-def _lost(cluster: Cluster, vm: VirtualMachine, known: dict[_Home, str]) -> str:
+def _lost_disk_reason(cluster: Cluster, vm: VirtualMachine, known: dict[_Home, str]) -> str:
     """Return why one of the VM's required disks is inaccessible, or an empty string."""
     for disk in needed_disks(cluster, vm):
         home = (vm.owner, disk.volume, disk.lun)
@@ -275,7 +279,7 @@ def detach_lost(world: World, vm: VirtualMachine) -> None:
         return
     if not any(disk.away for disk in vm.disks):
         world.agenda.add(world.now_ns + nanoseconds(REATTACH_SECONDS), Class.NODE, SharedDisksDue(vm.id))
-    _put(world, vm, frozenset(causes), away=True)
+    _mark_disks_away(world, vm, frozenset(causes), away=True)
     for disk in vm.disks:
         if disk.slot in causes:
             text = f"The shared disk {disk.name} was detached from {vm.name} because {causes[disk.slot]}"
@@ -294,17 +298,17 @@ def reattach_shared_disks(world: World, entry: SharedDisksDue) -> None:
     """Reattach the shared disks that are available, and check the others again later."""
     vm = world.cluster.vms[entry.vm]
     detached = [disk for disk in vm.disks if disk.away]
-    back = [disk for disk in detached if not lost_disk(world.cluster, vm.owner, disk)]
-    if len(back) < len(detached):
+    available = [disk for disk in detached if not lost_disk(world.cluster, vm.owner, disk)]
+    if len(available) < len(detached):
         world.agenda.add(world.now_ns + nanoseconds(REATTACH_SECONDS), Class.NODE, entry)
-    if not back:
+    if not available:
         return
-    _put(world, vm, frozenset(disk.slot for disk in back), away=False)
-    for disk in back:
+    _mark_disks_away(world, vm, frozenset(disk.slot for disk in available), away=False)
+    for disk in available:
         text = f"The shared disk {disk.name} was attached to {vm.name} again because it is available"
         world.log_event("shared-disk-back", text, vm=vm.id, node=vm.owner, details=about_disks(world.cluster, (disk,)))
 
 
-def _put(world: World, vm: VirtualMachine, slots: frozenset[object], *, away: bool) -> None:
+def _mark_disks_away(world: World, vm: VirtualMachine, slots: frozenset[object], *, away: bool) -> None:
     disks = tuple(replace(disk, away=away) if disk.slot in slots else disk for disk in vm.disks)
     register.keep_vm(world, replace(vm, disks=disks))

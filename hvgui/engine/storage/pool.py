@@ -163,7 +163,9 @@ def _retire_drives(world: World, outage: PoolOutage) -> int:
         return -1
     lost = [drive for drive in cluster.pool.drives if drive.key in outage.drives and drive.node not in outage.nodes]
     for drive in lost:
-        due_ns = (drive.failed_ns or 0) + (0 if drive.is_cache else nanoseconds(RETIRED_AFTER_SECONDS))
+        due_ns = drive.failed_ns or 0
+        if not drive.is_cache:
+            due_ns += nanoseconds(RETIRED_AFTER_SECONDS)
         if due_ns > world.now_ns:
             later.append(due_ns)
             continue
@@ -199,9 +201,10 @@ def _add_new_nodes(world: World) -> None:
     for node in joined:
         del world.bringing_drives[node]
         pool = cluster.pool
-        like = pool.drives_of(pool.nodes[0])
+        model_drives = pool.drives_of(pool.nodes[0])
         new = tuple(
-            replace(drive, node=node, state=DriveState.OK, failed_ns=None, serial="", warning="") for drive in like
+            replace(drive, node=node, state=DriveState.OK, failed_ns=None, serial="", warning="")
+            for drive in model_drives
         )
         add_drives(world, new)
 
@@ -223,27 +226,29 @@ def add_drives(world: World, drives: Sequence[Drive]) -> None:
 
 @handles(RepairSpeedDue)
 def _repair_speed_due(world: World, _entry: RepairSpeedDue) -> None:
-    if _only_count(world):
+    if _count_and_follow_up(world):
         pool_repair.set_rates(world, pool_repair.copying(world.cluster.pool))
         pool_repair.set_timer(world)
 
 
 @handles(PoolDue)
 def _pool_due(world: World, _entry: PoolDue) -> None:
-    if _only_count(world):
+    if _count_and_follow_up(world):
         if world.guests.tick >= world.pool_shared_tick + WRITES_SAMPLED_SECONDS:
             pool_repair.share_with_guests(world)
         pool_repair.set_timer(world)
 
 
-def _only_count(world: World) -> bool:
-    """Count the bytes. If a repair has finished or a drive is to be retired, follow that up and return False."""
+def _count_and_follow_up(world: World) -> bool:
+    """Count the bytes, and follow up on a finished repair or a drive to retire. Returns True if there was neither."""
     before = world.cluster.pool
     pool_repair.count_bytes(world)
-    counts = [sum(len(volume.repairs) for volume in pool.volumes) for pool in (before, world.cluster.pool)]
+    repairs_before, repairs_now = (
+        sum(len(volume.repairs) for volume in pool.volumes) for pool in (before, world.cluster.pool)
+    )
     if world.retire_ns == world.now_ns or rebalance.is_due(world, before):
         reevaluate(world, before)
-    elif counts[0] != counts[1]:
+    elif repairs_before != repairs_now:
         # Only volumes that are online are repaired, so the end of a repair changes nothing but the other repairs.
         pool_repair.update_repairs(
             world, pool_repair.copying(world.cluster.pool), present_outage(world.cluster), before

@@ -157,12 +157,7 @@ def count_bytes(world: World) -> None:
         return
     seconds = in_seconds(world.now_ns - pool.counted_ns)
     used = used_bytes_by_lun(world.cluster) if world.pool_writes else {}
-    drives = [drive for drive in pool.drives if not drive.is_cache] if world.pool_writes else []
-    total_bytes = sum(drive.size_bytes for drive in drives)
-    raw = {
-        (node, number): sum(drive.size_bytes for drive in drives if drive.node == node and number in (0, drive.number))
-        for node, number in {(repair.node, repair.drive) for volume in pool.volumes for repair in volume.repairs}
-    }
+    raw_shares = _raw_shares(pool) if world.pool_writes else {}
     spread = resync_per_written_byte(world.cluster.profile) if pool.fit is None else pool.fit.factor
 
     def counted(volume: PoolVolume, repair: Repair) -> Repair:
@@ -171,15 +166,17 @@ def count_bytes(world: World) -> None:
         if repair.is_rebuild or volume.lun not in world.pool_writes:
             return repair
         written_per_second, used_before = world.pool_writes[volume.lun]
-        part = raw[(repair.node, repair.drive)] / total_bytes
-        size = world.cluster.luns[volume.lun].size_bytes
-        there = volume.footprint_bytes * part
-        hot = HOT_SHARE * used[volume.lun]
-        share = volume.full_bytes(size) * part / size
-        rewritten = -expm1(-spread * written_per_second * seconds / hot) if hot else 0.0
-        more = max(0.0, hot * share - repair.left_bytes) * rewritten + max(0, used[volume.lun] - used_before) * share
-        more = min(more, max(0.0, there - repair.left_bytes))
-        return replace(repair, total_bytes=repair.total_bytes + more, left_bytes=repair.left_bytes + more)
+        raw_share = raw_shares[repair.node, repair.drive]
+        size_bytes = world.cluster.luns[volume.lun].size_bytes
+        hot_bytes = HOT_SHARE * used[volume.lun]
+        # How much of each byte of the volume belongs on the missing drives.
+        share = volume.full_bytes(size_bytes) * raw_share / size_bytes
+        rewritten_share = -expm1(-spread * written_per_second * seconds / hot_bytes) if hot_bytes else 0.0
+        rewritten_bytes = max(0.0, hot_bytes * share - repair.left_bytes) * rewritten_share
+        new_bytes = max(0, used[volume.lun] - used_before) * share
+        max_bytes = max(0.0, volume.footprint_bytes * raw_share - repair.left_bytes)
+        more_bytes = min(rewritten_bytes + new_bytes, max_bytes)
+        return replace(repair, total_bytes=repair.total_bytes + more_bytes, left_bytes=repair.left_bytes + more_bytes)
 
     def unfinished(volume: PoolVolume) -> list[Repair]:
         repairs = (counted(volume, repair) for repair in volume.repairs)
@@ -187,6 +184,17 @@ def count_bytes(world: World) -> None:
 
     _put_repairs(world, {volume.lun: unfinished(volume) for volume in pool.volumes}, rebalance.counted(pool, seconds))
     world.pool_writes = {lun: (rate, used[lun]) for lun, (rate, _) in world.pool_writes.items()}
+
+
+def _raw_shares(pool: StoragePool) -> dict[tuple[NodeId, int], float]:
+    """Return the share of the pool's raw capacity of each node (drive 0) and drive that has repairs."""
+    drives = [drive for drive in pool.drives if not drive.is_cache]
+    total_bytes = sum(drive.size_bytes for drive in drives)
+    shares = {}
+    for node, number in {(repair.node, repair.drive) for volume in pool.volumes for repair in volume.repairs}:
+        size_bytes = sum(drive.size_bytes for drive in drives if drive.node == node and number in (0, drive.number))
+        shares[node, number] = size_bytes / max(1, total_bytes)
+    return shares
 
 
 def used_bytes_by_lun(cluster: Cluster) -> dict[LunId, int]:
@@ -202,13 +210,11 @@ def sample_writes(world: World) -> None:
     """Note how fast the guests write to the volumes that a node or drive is missing from."""
     cluster = world.cluster
     volumes = cluster.pool.volumes
-    waiting = {
-        volume.lun: None
-        for volume in volumes
-        for repair in volume.repairs
-        if not (repair.bytes_per_second or repair.is_rebuild)
-    }
-    luns = [lun for lun in waiting if cluster.luns[lun].up]
+    luns = []
+    for volume in volumes:
+        has_waiting_resync = any(not (repair.bytes_per_second or repair.is_rebuild) for repair in volume.repairs)
+        if has_waiting_resync and cluster.luns[volume.lun].up:
+            luns.append(volume.lun)
     world.pool_writes = {}
     if luns:
         layout = storage_io.layout_of(world)
@@ -306,7 +312,9 @@ def _transfers(world: World, node: NodeId, drives: set[int], outage: PoolOutage)
                 speeds[row] = min(sent, cluster.links[(target, network)].goodput_bytes_per_second)
     san = world.rows.san(pool.san)
     together = sum(speeds.values())
-    return [((row, san), min(speed, most * speed / together)) for row, speed in speeds.items()] or [((san,), most)]
+    if not speeds:
+        return [((san,), most)]
+    return [((row, san), min(speed, most * speed / together)) for row, speed in speeds.items()]
 
 
 def repair_bytes_per_second(pool: StoragePool, node: NodeId, repaired: set[int]) -> float:
@@ -337,16 +345,17 @@ def set_rates(world: World, running: set[RepairKey]) -> None:
         rates[node] += sharing.rates[row] or sharing.caps[row]
 
     def paced(lun: LunId, repair: Repair) -> Repair:
-        runs = (lun, repair.node, repair.drive) in running
-        return replace(repair, bytes_per_second=rates[repair.node] / counts[repair.node] if runs else 0.0)
+        if (lun, repair.node, repair.drive) not in running:
+            return replace(repair, bytes_per_second=0.0)
+        return replace(repair, bytes_per_second=rates[repair.node] / counts[repair.node])
 
     if pool.rebalance is not None:
-        pool = replace(
-            pool, rebalance=replace(pool.rebalance, bytes_per_second=0.0 if running else sum(rates.values()))
-        )
-    _put_repairs(
-        world, {volume.lun: [paced(volume.lun, repair) for repair in volume.repairs] for volume in pool.volumes}, pool
-    )
+        rebalance_rate = 0.0 if running else sum(rates.values())
+        pool = replace(pool, rebalance=replace(pool.rebalance, bytes_per_second=rebalance_rate))
+    repairs: dict[LunId, Iterable[Repair]] = {}
+    for volume in pool.volumes:
+        repairs[volume.lun] = [paced(volume.lun, repair) for repair in volume.repairs]
+    _put_repairs(world, repairs, pool)
 
 
 def rates_changed(world: World) -> None:
@@ -385,45 +394,53 @@ def set_timer(world: World) -> None:
 def _report(world: World, before: StoragePool, outage: PoolOutage) -> None:
     """Report the volumes that aren't healthy anymore, and keep one operation for each volume that is being repaired."""
     cluster, pool = world.cluster, world.cluster.pool
-    were = {volume.lun: volume for volume in before.volumes}
+    volumes_before = {volume.lun: volume for volume in before.volumes}
     degraded = [
         volume.lun
         for volume in pool.volumes
-        if volume.repairs and not (volume.lun in were and were[volume.lun].repairs)
+        if volume.repairs and not (volume.lun in volumes_before and volumes_before[volume.lun].repairs)
     ]
     if degraded:
         text = f"{volumes_are(cluster, degraded)} degraded because {why_unhealthy(cluster, degraded[0])}"
         world.log_event("pool-volume-degraded", text, Level.WARNING, details=about_pool(cluster, *degraded))
-    going = {operation.lun: operation for operation in cluster.operations.running if operation.request == REPAIR}
+    operations_by_lun = {
+        operation.lun: operation for operation in cluster.operations.running if operation.request == REPAIR
+    }
     began = list[LunId]()
     healed = list[LunId]()
     repairing = {key[0] for key in copying(pool)}
     for volume in pool.volumes:
-        if volume.lun in repairing and volume.lun not in going:
+        if volume.lun in repairing and volume.lun not in operations_by_lun:
             began.append(volume.lun)
             _begin(world, volume.lun)
-        elif volume.lun not in repairing and volume.lun in going:
-            _end(world, going[volume.lun], volume, were[volume.lun], outage)
+        elif volume.lun not in repairing and volume.lun in operations_by_lun:
+            _end(world, operations_by_lun[volume.lun], volume, volumes_before[volume.lun], outage)
             if not volume.repairs:
                 healed.append(volume.lun)
     if began:
-        is_all = len(began) == sum(bool(volume.repairs) for volume in pool.volumes)
-        parts = [repair_progress(pool)] if is_all else [repair_progress(pool, lun=lun) for lun in began]
-        left = format_bytes(sum(part.total_bytes - part.done_bytes for part in parts))
-        seconds = max(part.seconds_left for part in parts)
-        takes = f", which takes about {format_seconds(rounded(seconds))}" if math.isfinite(seconds) else ""
-        world.log_event(
-            "repair-began",
-            f"The repair of {volume_names(cluster, began)} began: {left} to copy{takes}",
-            details=about_pool(cluster, *began),
-        )
+        _log_begun_repairs(world, began)
     if healed:
         world.log_event(
             "repair-ended", f"{volumes_are(cluster, healed)} healthy again", details=about_pool(cluster, *healed)
         )
     # Rolling maintenance may be waiting for this.
-    if going and not repairing:
+    if operations_by_lun and not repairing:
         world.pending.placement_changed()
+
+
+def _log_begun_repairs(world: World, luns: list[LunId]) -> None:
+    cluster = world.cluster
+    pool = cluster.pool
+    if len(luns) == sum(bool(volume.repairs) for volume in pool.volumes):
+        parts = [repair_progress(pool)]
+    else:
+        parts = [repair_progress(pool, lun=lun) for lun in luns]
+    left_bytes = sum(part.total_bytes - part.done_bytes for part in parts)
+    text = f"The repair of {volume_names(cluster, luns)} began: {format_bytes(left_bytes)} to copy"
+    seconds = max(part.seconds_left for part in parts)
+    if math.isfinite(seconds):
+        text += f", which takes about {format_seconds(rounded(seconds))}"
+    world.log_event("repair-began", text, details=about_pool(cluster, *luns))
 
 
 def _begin(world: World, lun: LunId) -> None:
@@ -437,13 +454,15 @@ def _begin(world: World, lun: LunId) -> None:
 
 def _end(world: World, operation: Operation, volume: PoolVolume, before: PoolVolume, outage: PoolOutage) -> None:
     left = {(repair.node, repair.drive) for repair in volume.repairs}
-    lacks = why_unhealthy(world.cluster, volume.lun) if left or outage else ""
+    why_degraded = why_unhealthy(world.cluster, volume.lun) if left or outage else ""
     if any(repair.bytes_per_second and (repair.node, repair.drive) in left for repair in before.repairs):
-        text = f"The repair of {operation.subject} was suspended because {lacks}. It continues as soon as it can."
+        text = (
+            f"The repair of {operation.subject} was suspended because {why_degraded}. It continues as soon as it can."
+        )
         operations.end(world, operation, TaskState.CANCELLED, text)
         return
     text = f"{operation.subject} was repaired in {format_seconds(in_seconds(world.now_ns - operation.asked_ns))}."
-    still = f" It's still degraded because {lacks}." if lacks else ""
+    still = f" It's still degraded because {why_degraded}." if why_degraded else ""
     operations.end(world, operation, TaskState.SUCCEEDED, text + still)
 
 

@@ -113,12 +113,10 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
         touched = self.touched(world, disk)
         with_latency = max_bytes_per_second(world.cluster, touched)
         # The speed of earlier copies counts each byte of a file once, also if it's both read and written.
-        as_earlier = job_bytes_per_second(world.cluster, touched) * max(
-            1.0, self.bytes_of(disk) / max(1, disk.file_bytes)
-        )
-        return min(
-            self.most_rate(world, disk), with_latency, as_earlier, self.offload(world, disk).max_bytes_per_second
-        )
+        times_sent = max(1.0, self.bytes_of(disk) / max(1, disk.file_bytes))
+        as_earlier = job_bytes_per_second(world.cluster, touched) * times_sent
+        offloaded = self.offload(world, disk).max_bytes_per_second
+        return min(self.most_rate(world, disk), with_latency, as_earlier, offloaded)
 
     def file_written(self, world: World, disk: VirtualDisk) -> None:
         """Called when a file has been written."""
@@ -128,10 +126,10 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
         raise NotImplementedError
 
     def timer(self, world: World) -> None:
-        self._next(world)
+        self._write_next_file(world)
 
     def flow_ended(self, world: World) -> None:
-        self._next(world)
+        self._write_next_file(world)
 
     def storage_changed(self, world: World) -> None:
         disk = self.now
@@ -143,7 +141,7 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
         if links is not None and (links, self.cap(world, disk)) != present:
             left = world.flows.left_bytes(self.flow, world.now_ns) * self.gain
             world.flows.close(self.flow)
-            _carry(world, replace(self, flow=None), disk, links, left)
+            _open_flow(world, replace(self, flow=None), disk, links, left)
 
     def elsewhere_lost(self, world: World) -> str:
         disk = self.now
@@ -156,7 +154,7 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
         if self.flow is not None:
             world.flows.close(self.flow)
 
-    def _next(self, world: World) -> None:
+    def _write_next_file(self, world: World) -> None:
         self.close_flow(world)
         self.file_written(world, self.files[self.written])
         write(world, replace(self, flow=None, written=self.written + 1))
@@ -202,7 +200,7 @@ def write(world: World, procedure: FileWriting) -> None:
         offload = procedure.offload(world, disk)
         _note_work(world, procedure.task, procedure.work_kind, disk, disk.file_bytes, offload)
     elif task.storage_work:
-        # It belongs to both ends of the range that the earlier part of the task has.
+        # This part has a fixed time, which is added to both ends of the task's range.
         seconds = procedure.bytes_of(disk) / procedure.local_bytes_per_second
         fixed = replace(task.storage_work[-1], size_bytes=0, low_seconds=seconds, high_seconds=seconds)
         world.cluster.put(replace(world.cluster.tasks[task.id], storage_work=(*task.storage_work, fixed)))
@@ -210,7 +208,7 @@ def write(world: World, procedure: FileWriting) -> None:
     if links is None:
         keep_until(world, procedure, procedure.bytes_of(disk) / procedure.local_bytes_per_second)
     else:
-        _carry(world, procedure, disk, links, procedure.bytes_of(disk))
+        _open_flow(world, procedure, disk, links, procedure.bytes_of(disk))
 
 
 def _note_work(
@@ -223,7 +221,7 @@ def _note_work(
         world.cluster.put(replace(task, storage_work=(*task.storage_work, work)))
 
 
-def _carry(world: World, procedure: FileWriting, disk: VirtualDisk, links: FlowLinks, left_bytes: float) -> None:
+def _open_flow(world: World, procedure: FileWriting, disk: VirtualDisk, links: FlowLinks, left_bytes: float) -> None:
     gain = procedure.offload(world, disk).gain
     flow = world.flows.open(procedure.task, links, procedure.cap(world, disk))
     world.flows.carry(flow, left_bytes / gain, world.now_ns)
@@ -267,15 +265,17 @@ def open_state_flow(
     world: World, task: TaskId, vm: VirtualMachine, size_bytes: float | None = None, offload: Offload = NO_OFFLOAD
 ) -> int | None:
     """Begin to write or read a VM's saved state, or to merge `size_bytes`. None: its disks aren't on a SAN."""
-    size = float(saved_state_plan(world.cluster, vm).state_bytes) if size_bytes is None else size_bytes
+    kind = WorkKind.MERGE
+    if size_bytes is None:
+        kind = WorkKind.SAVED_STATE
+        size_bytes = float(saved_state_plan(world.cluster, vm).state_bytes)
     if vm.disks:
-        kind = WorkKind.SAVED_STATE if size_bytes is None else WorkKind.MERGE
-        _note_work(world, task, kind, vm.disks[0], round(size), offload)
+        _note_work(world, task, kind, vm.disks[0], round(size_bytes), offload)
     links = _state_links(world, vm, offload)
     if links is None:
         return None
     flow = world.flows.open(task, links, _state_cap(world, vm, offload))
-    world.flows.carry(flow, size / offload.gain, world.now_ns)
+    world.flows.carry(flow, size_bytes / offload.gain, world.now_ns)
     world.pending.transfer_began()
     return flow
 
@@ -286,16 +286,15 @@ def reroute_state_flow(
     """Continue over another path or at another speed, because the access to the storage has changed."""
     vm = world.cluster.vms[procedure.vm]
     links = _state_links(world, vm, offload)
-    most = _state_cap(world, vm, offload)
-    if (
-        flow is None
-        or links is None
-        or (links, most) == (world.flows.sharing.links_of[flow], world.flows.sharing.caps[flow])
-    ):
+    cap = _state_cap(world, vm, offload)
+    if flow is None or links is None:
+        return flow
+    sharing = world.flows.sharing
+    if links == sharing.links_of[flow] and cap == sharing.caps[flow]:
         return flow
     left = world.flows.left_bytes(flow, world.now_ns)
     world.flows.close(flow)
-    flow = world.flows.open(procedure.task, links, most)
+    flow = world.flows.open(procedure.task, links, cap)
     world.flows.carry(flow, left, world.now_ns)
     storage_io.share(world)
     return flow

@@ -133,7 +133,7 @@ def test_leaving_out_what_has_not_changed_changes_no_result(seed: int, monkeypat
         return [sink.events, states]
 
     quick = lived()
-    monkeypatch.setattr("hvgui.engine.storage.lost_access._disturbed", lambda _, vms: vms)
+    monkeypatch.setattr("hvgui.engine.storage.lost_access._possibly_affected", lambda _, vms: vms)
     monkeypatch.setattr("hvgui.engine.state.disk_layout.is_open_to_all", lambda *_: False)
     monkeypatch.setattr("hvgui.engine.state.register._keep_with_task", keep_vm)
     monkeypatch.setattr("hvgui.engine.state.register._has_same_settings", lambda *_: False)

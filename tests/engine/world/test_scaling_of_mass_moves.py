@@ -155,7 +155,7 @@ def test_site_failure_examines_the_disks_of_few_vms(nodes: int) -> None:
     """The large cluster has more VMs than fit into one step."""
     calls = site_failure(nodes).calls
     assert calls[lost_access._check_access.__name__] > 0
-    assert calls[lost_access._lost.__name__] <= 0.15 * 30 * nodes
+    assert calls[lost_access._lost_disk_reason.__name__] <= 0.15 * 30 * nodes
 
 
 def test_a_waiting_vm_is_not_reported_again_for_the_same_reasons() -> None:
