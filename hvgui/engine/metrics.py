@@ -68,11 +68,13 @@ def metrics_sample(world: World) -> MetricsSample:
     demand = np.where(assigned > 0.0, dynamic_memory.demand_of(world), 0.0)
     link_sent, link_received = link_rates(world)
     sent, received = (_by_node(world, rates, nodes) for rates in (link_sent, link_received))
-    talk = guests.wanted_now(Use.NETWORK, cluster, world.random_key) * active
-    traffic = np.bincount(owner, weights=np.minimum(talk, guests.most_network_bytes_per_second), minlength=nodes)
+    network_demand = guests.wanted_now(Use.NETWORK, cluster, world.random_key) * active
+    traffic = np.bincount(
+        owner, weights=np.minimum(network_demand, guests.most_network_bytes_per_second), minlength=nodes
+    )
     traffic = np.minimum(traffic, np.maximum(_by_node(world, line_rates(world), nodes) - sent, 0.0))
     sent += traffic
-    _spread_talk(world, link_sent, traffic.astype(np.float64))
+    _add_guest_traffic(world, link_sent, traffic.astype(np.float64))
     io = storage_io.io_metrics(world, writes_to_new_disks(world))
     if has_disk_traffic_on_links(world):
         add_disk_traffic(world, storage_io.disk_traffic(world), link_sent, link_received, sent, received)
@@ -198,7 +200,7 @@ def _by_node(world: World, by_link: Column, nodes: int) -> Column:
     return np.bincount(world.rows.link_nodes, weights=by_link, minlength=nodes).astype(np.float64)
 
 
-def _spread_talk(world: World, sent: Column, traffic: Column) -> None:
+def _add_guest_traffic(world: World, sent: Column, traffic: Column) -> None:
     """Add the network traffic of guests to the links of their nodes, starting with networks for clients."""
     if not traffic.any():
         return
@@ -215,10 +217,10 @@ def _spread_talk(world: World, sent: Column, traffic: Column) -> None:
 def stream_progress(world: World, vm: VmId | None = None) -> tuple[StreamProgress, ...]:
     """Return the present state of every video stream, or that of one VM."""
     wanted = sorted(world.streams) if vm is None else world.streams.keys() & {vm}
-    return tuple(_stream(world, stream) for stream in wanted)
+    return tuple(_progress_of_stream(world, stream) for stream in wanted)
 
 
-def _stream(world: World, vm: VmId) -> StreamProgress:
+def _progress_of_stream(world: World, vm: VmId) -> StreamProgress:
     player = world.streams[vm].player
     return StreamProgress(
         vm=vm,
@@ -235,18 +237,18 @@ def migration_progress(world: World, task: TaskId | None = None) -> tuple[Migrat
     progress: list[MigrationProgress] = []
     copy_seconds: dict[TaskId, float] | None = None
     task_ids = sorted(world.procedures) if task is None else [task]
-    for number in task_ids:
-        procedure = world.procedures.get(number)
+    for task_id in task_ids:
+        procedure = world.procedures.get(task_id)
         if isinstance(procedure, LiveMigration) and procedure.step is not LiveStep.QUEUED:
-            progress.append(_live(world, procedure))
+            progress.append(_live_migration_progress(world, procedure))
         elif isinstance(procedure, QuickMigration):
-            progress.append(_quick(world, procedure))
+            progress.append(_quick_migration_progress(world, procedure))
         elif isinstance(procedure, FileWriting):
             if copy_seconds is None:
                 copy_seconds = copy_seconds_left(world)
-            progress.append(_disks(world, procedure, copy_seconds))
+            progress.append(_file_writing_progress(world, procedure, copy_seconds))
         elif isinstance(procedure, TakeSnapshotProcedure | MergeProcedure):
-            progress.append(_of_snapshot(world, procedure))
+            progress.append(_snapshot_progress(world, procedure))
     return tuple(progress)
 
 
@@ -256,17 +258,20 @@ def bytes_left(world: World, task: TaskId) -> int:
     if isinstance(procedure, FileWriting) and world.cluster.tasks[task].phase is not Phase.FORMATTING:
         return round(procedure.left_bytes(world) / procedure.times_sent)
     if isinstance(procedure, TakeSnapshotProcedure | MergeProcedure):
-        return _of_snapshot(world, procedure).rest_bytes
+        return _snapshot_progress(world, procedure).rest_bytes
     return 0
 
 
-def _live(world: World, migration: LiveMigration) -> MigrationProgress:
+def _live_migration_progress(world: World, migration: LiveMigration) -> MigrationProgress:
     if migration.copy is None:
-        return _before_copying(world, migration)
-    flow_left = world.flows.left_bytes(migration.flow, world.now_ns) if migration.flow is not None else 0.0
-    rate = world.flows.rate[migration.flow] if migration.flow is not None else 0.0
+        return _setup_progress(world, migration)
+    flow_left = 0.0
+    rate = 0.0
+    if migration.flow is not None:
+        flow_left = world.flows.left_bytes(migration.flow, world.now_ns)
+        rate = world.flows.rate[migration.flow]
     if migration.step is not LiveStep.COPYING:
-        return _in_blackout(world, migration, migration.copy, flow_left, rate)
+        return _blackout_progress(world, migration, migration.copy, flow_left, rate)
     copy, _ = worked(world, migration)
     pace = float(world.guests.pace[migration.vm])
     before = copy.sent_before_bytes
@@ -292,7 +297,9 @@ def _live(world: World, migration: LiveMigration) -> MigrationProgress:
     )
 
 
-def _disks(world: World, writing: FileWriting, copy_seconds: Mapping[TaskId, float]) -> MigrationProgress:
+def _file_writing_progress(
+    world: World, writing: FileWriting, copy_seconds: Mapping[TaskId, float]
+) -> MigrationProgress:
     """Return the progress of all files together. Unless `copy_seconds` knows better, the speed stays as it is."""
     total_bytes = sum(writing.bytes_of(file) for file in writing.files)
     left = writing.left_bytes(world)
@@ -318,7 +325,7 @@ def _disks(world: World, writing: FileWriting, copy_seconds: Mapping[TaskId, flo
     )
 
 
-def _of_snapshot(world: World, procedure: TakeSnapshotProcedure | MergeProcedure) -> MigrationProgress:
+def _snapshot_progress(world: World, procedure: TakeSnapshotProcedure | MergeProcedure) -> MigrationProgress:
     """Return the progress of saving memory, or of merging a file."""
     if procedure.flow is None:
         rate = LOCAL_DISK_BYTES_PER_SECOND
@@ -344,10 +351,11 @@ def _of_snapshot(world: World, procedure: TakeSnapshotProcedure | MergeProcedure
     )
 
 
-def _before_copying(world: World, migration: LiveMigration) -> MigrationProgress:
+def _setup_progress(world: World, migration: LiveMigration) -> MigrationProgress:
     """Return the progress before any memory was sent."""
     vm = world.cluster.vms[migration.vm]
     writers = dirty_pages.place_writers(vm.memory.regions, vm.assigned_bytes / PAGE_BYTES)
+    pace = float(world.guests.pace[migration.vm])
     return MigrationProgress(
         task=migration.task,
         time_ns=world.now_ns,
@@ -356,14 +364,13 @@ def _before_copying(world: World, migration: LiveMigration) -> MigrationProgress
         pass_sent_bytes=0,
         rest_bytes=vm.assigned_bytes,
         sent_bytes=0,
-        dirty_bytes_per_second=dirty_pages.unique_bytes_per_second(writers, 0.0)
-        * float(world.guests.pace[migration.vm]),
+        dirty_bytes_per_second=dirty_pages.unique_bytes_per_second(writers, 0.0) * pace,
         link_bytes_per_second=0.0,
         remaining_memory_bytes=vm.assigned_bytes,
     )
 
 
-def _in_blackout(
+def _blackout_progress(
     world: World, migration: LiveMigration, copy: Precopy, flow_left: float, rate: float
 ) -> MigrationProgress:
     """Return the progress while the VM is paused for the switchover."""
@@ -397,13 +404,17 @@ def _in_blackout(
     )
 
 
-def _quick(world: World, migration: QuickMigration) -> MigrationProgress:
+def _quick_migration_progress(world: World, migration: QuickMigration) -> MigrationProgress:
     """Return the progress of a quick migration. Saved memory counts as sent, and the rest has to be read on the
     target."""
-    state_bytes = (
-        migration.saved_bytes or transfers.saved_state_plan(world.cluster, world.cluster.vms[migration.vm]).state_bytes
-    )
-    left = world.flows.left_bytes(migration.flow, world.now_ns) if migration.flow is not None else 0.0
+    state_bytes = migration.saved_bytes
+    if not state_bytes:
+        state_bytes = transfers.saved_state_plan(world.cluster, world.cluster.vms[migration.vm]).state_bytes
+    left = 0.0
+    rate = 0.0
+    if migration.flow is not None:
+        left = world.flows.left_bytes(migration.flow, world.now_ns)
+        rate = world.flows.sharing.rates[migration.flow]
     sent_bytes = state_bytes
     if migration.step is QuickStep.SAVING:
         sent_bytes = 0 if migration.flow is None else round(state_bytes - left)
@@ -412,6 +423,7 @@ def _quick(world: World, migration: QuickMigration) -> MigrationProgress:
         rest = float(state_bytes)
     elif migration.step is QuickStep.READING:
         rest = left
+    is_saving = migration.step in (QuickStep.SAVING, QuickStep.FLUSHING)
     return MigrationProgress(
         task=migration.task,
         time_ns=world.now_ns,
@@ -421,8 +433,8 @@ def _quick(world: World, migration: QuickMigration) -> MigrationProgress:
         rest_bytes=round(rest),
         sent_bytes=sent_bytes,
         dirty_bytes_per_second=0.0,
-        link_bytes_per_second=world.flows.sharing.rates[migration.flow] if migration.flow is not None else 0.0,
-        remaining_memory_bytes=state_bytes if migration.step in (QuickStep.SAVING, QuickStep.FLUSHING) else round(rest),
+        link_bytes_per_second=rate,
+        remaining_memory_bytes=state_bytes if is_saving else round(rest),
     )
 
 
@@ -436,16 +448,17 @@ def seconds_left(
     """
     if bytes_per_second <= 0.0:
         return None, None
-    shortest = _run_ahead(copy, flow_left_bytes, bytes_per_second, 0.0)
-    longest = _run_ahead(copy, flow_left_bytes, bytes_per_second, MORE_THAN_NOW * max(pace, 1.0))
+    shortest = _seconds_to_finish(copy, flow_left_bytes, bytes_per_second, 0.0)
+    longest = _seconds_to_finish(copy, flow_left_bytes, bytes_per_second, MORE_THAN_NOW * max(pace, 1.0))
     if shortest is None or longest is None or longest - shortest < _SMALL_SPREAD_SECONDS:
         return shortest, longest
     # A busier guest can end sooner, because its passes stop shrinking earlier.
-    as_now = _run_ahead(copy, flow_left_bytes, bytes_per_second, pace)
+    as_now = _seconds_to_finish(copy, flow_left_bytes, bytes_per_second, pace)
     return shortest, max(longest, as_now or 0.0)
 
 
-def _run_ahead(copy: Precopy, left_bytes: float, bytes_per_second: float, pace: float) -> float | None:
+def _seconds_to_finish(copy: Precopy, left_bytes: float, bytes_per_second: float, pace: float) -> float | None:
+    """Play the remaining passes through at a constant speed and pace. None: they don't come to an end."""
     timings = copy.course.timings
     seconds = 0.0
     for _ in range(_MAX_FLOWS):

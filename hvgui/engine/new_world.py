@@ -14,7 +14,7 @@ from hvgui.cluster.records.tasks import Operations, Task
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.storage_access import attached_again
 from hvgui.cluster.rules.versions import compatible_features, sees_common_processors
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.cluster_service import lost_vms, membership, retries, storage_site_timer
 from hvgui.engine.physics.randomness import SEEDS
@@ -28,7 +28,7 @@ from hvgui.engine.state.world import World
 from hvgui.engine.storage import io as storage_io
 from hvgui.engine.storage import pool
 
-_RESTING = {
+_STEADY_STATE_AFTER = {
     VmState.STARTING: VmState.RUNNING,
     VmState.RESTORING: VmState.RUNNING,
     VmState.SAVING: VmState.SAVED,
@@ -41,9 +41,9 @@ def new_world(record: ClusterRecord, seed: int = 0, *, shortcuts: bool = True, a
 
     Without `shortcuts`, it calculates every second and keeps no cache. That has the same results, much more slowly.
     """
-    unfinished = {task.id: task for task in record.tasks}
+    task_by_id: dict[TaskId | None, Task] = {task.id: task for task in record.tasks}
     now_ns = at_second * NANOSECONDS
-    vms = tuple(_at_rest(vm, unfinished.get(vm.task) if vm.task is not None else None, now_ns) for vm in record.vms)
+    vms = tuple(_in_steady_state(vm, task_by_id.get(vm.task), now_ns) for vm in record.vms)
     cluster = Cluster(msgspec.structs.replace(record, vms=vms, tasks=(), operations=Operations()))
     _limit_seen_features(cluster)
     rows = LinkRows(cluster.links, cluster.sans, cluster.nodes)
@@ -96,15 +96,17 @@ def _limit_seen_features(cluster: Cluster) -> None:
                 cluster.put(msgspec.structs.replace(vm, seen_features=seen))
 
 
-def _at_rest(vm: VirtualMachine, task: Task | None, now_ns: int) -> VirtualMachine:
+def _in_steady_state(vm: VirtualMachine, task: Task | None, now_ns: int) -> VirtualMachine:
     """Return a VM in a steady state. What had begun is finished, and a VM on its way stays where it was."""
     if task is not None and task.kind.is_migration and task.reserved_bytes:
         if vm.state in (VmState.SAVING, VmState.STOPPING):
             vm = msgspec.structs.replace(vm, state=VmState.RUNNING)
         elif vm.state in (VmState.SAVED, VmState.OFF):
             vm = msgspec.structs.replace(vm, starts_again=True)
-    state = _RESTING.get(vm.state, vm.state)
-    assigned = (vm.assigned_bytes or vm.memory.settings.startup_bytes) if state.holds_memory else 0
+    state = _STEADY_STATE_AFTER.get(vm.state, vm.state)
+    assigned = 0
+    if state.holds_memory:
+        assigned = vm.assigned_bytes or vm.memory.settings.startup_bytes
     saved = vm.saved_bytes
     if state is VmState.SAVED and vm.state is VmState.SAVING:
         saved = vm.assigned_bytes
@@ -135,16 +137,16 @@ def narrowed(world: World, vms: AbstractSet[VmId]) -> World:
     copy = world.fork()
     record = world.cluster.record()
     traffic_of_all = storage_io.background_of(world)
-    left_in = tuple(vm for vm in record.vms if vm.id in needed)
+    remaining_vms = tuple(vm for vm in record.vms if vm.id in needed)
     # With only some of the VMs, the nodes' loads can't be measured.
     unwatched = record.load_watch.only_limits
-    copy.cluster = Cluster(replace(record, vms=left_in, last_vm_id=-1, load_watch=unwatched, tips=Tips()))
+    copy.cluster = Cluster(replace(record, vms=remaining_vms, last_vm_id=-1, load_watch=unwatched, tips=Tips()))
     copy.watch = LoadColumns()
     copy.ended_tasks = {}
     rows = copy.cluster.vm_rows
     copy.guests.narrow(rows)
     copy.memory.narrow(rows, needed)
     copy.background = {}
-    left = storage_io.background_of(copy)
-    copy.background = {san: max(0.0, traffic_of_all[san] - left[san]) for san in traffic_of_all}
+    traffic_of_remaining = storage_io.background_of(copy)
+    copy.background = {san: max(0.0, traffic_of_all[san] - traffic_of_remaining[san]) for san in traffic_of_all}
     return copy
