@@ -59,6 +59,10 @@ class JobForm(FormPage):
         """Return what the fields ask for. Raise ValueError with the reason if they ask for nothing."""
         raise NotImplementedError
 
+    def rate_choices(self) -> Iterator[None]:
+        """Do slow work that `requests` needs, in steps between which the window responds."""
+        yield from ()
+
     def problems_of(self, request: Request) -> tuple[Problem, ...]:
         """Return the result of checking one of the requests."""
         return request.check(self.cluster)
@@ -87,7 +91,8 @@ class JobForm(FormPage):
         self.steps.setVisible(not is_drafting)
         self._is_drafting = is_drafting
         self.stop_work()
-        self.recheck()
+        if self.isVisible():  # The first check is a step of its own while the dialog is built.
+            self.recheck()
 
     def recheck(self) -> None:
         # A field completes its unit when it loses the focus, which it also does when the lab is closed.
@@ -110,6 +115,7 @@ class JobForm(FormPage):
         """Check one request in each step."""
         try:
             self._require_readable_fields()
+            yield from self.rate_choices()
             requests = tuple(self.requests())
         except ValueError as error:
             self._publish(self.completed(Draft(obstacle=solve_first(), input_error=sentence(error))))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from PySide6.QtWidgets import QWidget
 
@@ -53,6 +53,13 @@ class RequestDialog(JobDialog[RequestJob]):
         self.graph.view_selected.connect(self.redraw)
         for bar in right_side.findChildren(SpaceBar):
             bar.menu_wanted.connect(form.context.window.open_menu_of)
+
+    def fill_in(self) -> Iterator[None]:
+        steps = super().fill_in()
+        yield next(steps)
+        self.form.recheck()
+        yield
+        yield from steps
 
     def read_draft(self) -> Draft:
         return self.form.draft

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import dataclasses
 import uuid
+from collections.abc import Iterator
 
 from msgspec.structs import replace
 
@@ -32,7 +33,7 @@ from hvgui.gui.widgets.forms.form_page import FieldRow
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
 from hvgui.gui.widgets.forms.section import Section
 from hvgui.gui.widgets.host_rating import TargetList, target_row
-from hvgui.requests.balancing.host_rating import HostRatings
+from hvgui.requests.balancing.host_rating import HostRatings, best_first
 from hvgui.requests.checks.volume_choice import VolumeOption, volume_options
 from hvgui.requests.vms.create_and_delete import NewVm, has_generation_2, new_machine
 
@@ -58,6 +59,8 @@ _WORKLOAD_TITLES = {
 }
 _LOCAL_DISK = StoragePlace()
 _FIRST_WORKLOAD = "web server"
+_MAX_VMS_FOR_LIVE_RATINGS = 500
+"""With more, rating all nodes takes so long that it's only repeated for other hardware."""
 
 
 class NewVmForm(JobForm):
@@ -65,6 +68,7 @@ class NewVmForm(JobForm):
 
     def __init__(self, context: CommandContext, target: NodeId | None = None) -> None:
         self._target = target
+        self._rated_hardware: NewVm | None = None
         self._guid = str(uuid.uuid4())
         self._make_fields(context.cluster)
         self.targets = TargetList()
@@ -180,21 +184,28 @@ class NewVmForm(JobForm):
         )
 
     def requests(self) -> list[NewVm]:
-        self._rate_volumes()
-        self._rate_nodes()
         return [self.request()]
 
-    def _rate_volumes(self) -> None:
+    def rate_choices(self) -> Iterator[None]:
         needed_bytes = written_bytes(new_machine(self.cluster, replace(self.request(), volume=None, lun=None)))
         self.volumes.offer(_storage_options(self.cluster, needed_bytes, self._target))
+        hardware = replace(self.request(), name="", node=NodeId(0))
+        is_large = len(self.cluster.vms) > _MAX_VMS_FOR_LIVE_RATINGS
+        if not is_large or hardware != self._rated_hardware or self._target not in self.cluster.nodes:
+            yield from self._rate_nodes()
+            self._rated_hardware = hardware
 
-    def _rate_nodes(self) -> None:
+    def _rate_nodes(self) -> Iterator[None]:
         """If no node is selected, the best one hosts it."""
-        cluster = self.cluster
+        cluster = self.cluster.fork()  # It must not change between the steps.
         shares = None
         if self.context.bridge is not None and self.context.bridge.latest is not None:
             shares = cpu_shares(self.context.bridge.latest)
-        targets = HostRatings(cluster, shares).for_new(new_machine(cluster, self.request()))
+        rated = []
+        for target in HostRatings(cluster, shares).each_for_new(new_machine(cluster, self.request())):
+            rated.append(target)
+            yield
+        targets = best_first(rated)
         if self._target is None or self._target not in cluster.nodes:
             self._target = next((target.node for target in targets), None)
         self.targets.show_rows([target_row(cluster, target) for target in targets], self._target)
