@@ -139,7 +139,8 @@ class Clock(enum.Enum):
 def time_ticks(clock: Clock, start_seconds: float, end_seconds: float, most: int) -> list[tuple[float, str]]:
     """Return up to `most` round moments in a span with their labels."""
     span = max(end_seconds - start_seconds, 1e-6)
-    step = next((one for one in _TIME_STEPS if span / one <= most), math.ceil(span / most / 86_400) * 86_400.0)
+    whole_days_step = math.ceil(span / most / 86_400) * 86_400.0
+    step = next((seconds for seconds in _TIME_STEPS if span / seconds <= most), whole_days_step)
     if clock is not Clock.SINCE and not is_simulated():
         step_ns = nanoseconds(step)
         moments_ns = round_moments(nanoseconds(max(0.0, start_seconds)), nanoseconds(max(0.0, end_seconds)), step_ns)
@@ -153,7 +154,9 @@ def ticks_around_now(
     start_seconds: float, end_seconds: float, now_seconds: float, most: int
 ) -> list[tuple[float, str]]:
     """Return up to `most` round distances from the present: `-2 min`, `now`, `+30 s`."""
-    distances = [at for at, _ in time_ticks(Clock.SINCE, start_seconds - now_seconds, end_seconds - now_seconds, most)]
+    distances = [
+        seconds for seconds, _ in time_ticks(Clock.SINCE, start_seconds - now_seconds, end_seconds - now_seconds, most)
+    ]
     return [(now_seconds + at, _distance_label(at)) for at in distances]
 
 
@@ -171,7 +174,11 @@ def _distance_label(seconds: float) -> str:
 
 
 def _time_label(clock: Clock, moment_seconds: float, step_seconds: float) -> str:
-    decimals = 0 if step_seconds >= 1 else 1 if step_seconds >= 0.1 else 2
+    decimals = 2
+    if step_seconds >= 1:
+        decimals = 0
+    elif step_seconds >= 0.1:
+        decimals = 1
     if clock is Clock.SINCE:
         return _since_label(moment_seconds, decimals)
     days, rest = divmod(moment_seconds + 1e-9, 86_400)
@@ -195,7 +202,8 @@ class Ruler(QWidget):
         super().__init__(parent)
         self._upright = upright
         self._ticks: Ticks = []
-        self._from, self._to = 0.0, 1.0
+        self._from = 0.0
+        self._to = 1.0
         self._fit()
 
     def label_font(self) -> QFont:
@@ -225,7 +233,9 @@ class Ruler(QWidget):
     def show_ticks(self, start: float, end: float, ticks: Ticks) -> None:
         """Set the values at both ends and the ticks."""
         if (start, end, ticks) != (self._from, self._to, self._ticks):
-            self._from, self._to, self._ticks = start, end, ticks
+            self._from = start
+            self._to = end
+            self._ticks = ticks
             self.update()
 
     def paintEvent(self, _event: QPaintEvent) -> None:
@@ -234,25 +244,25 @@ class Ruler(QWidget):
         painter.setPen(self.palette().placeholderText().color())
         painter.setFont(self.label_font())
         metrics = QFontMetricsF(painter.font())
-        for value, words in self._ticks:
+        for value, label in self._ticks:
             share = (value - self._from) / (self._to - self._from) if self._to > self._from else 0.0
             if self._upright:
-                self._paint_left(painter, metrics, share, words)
+                self._paint_left(painter, metrics, share, label)
             else:
-                self._paint_below(painter, metrics, share, words)
+                self._paint_below(painter, metrics, share, label)
         painter.end()
 
-    def _paint_left(self, painter: QPainter, metrics: QFontMetricsF, share: float, words: str) -> None:
+    def _paint_left(self, painter: QPainter, metrics: QFontMetricsF, share: float, label: str) -> None:
         height = metrics.height()
         top = min(max(self.height() * (1 - share) - height / 2, 0.0), self.height() - height)
         space = QRectF(0.0, top, self.width() - _GAP, height)
-        painter.drawText(space, Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter, words)
+        painter.drawText(space, Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter, label)
 
-    def _paint_below(self, painter: QPainter, metrics: QFontMetricsF, share: float, words: str) -> None:
-        width = metrics.horizontalAdvance(words)
+    def _paint_below(self, painter: QPainter, metrics: QFontMetricsF, share: float, label: str) -> None:
+        width = metrics.horizontalAdvance(label)
         left = self.width() * share - width / 2
         if left < -width / 2 - 1 or left > self.width() - width / 2 + 1:
             return
         left = min(max(left, 0.0), self.width() - width)
         space = QRectF(left, 2.0, width + 1, self.height() - 2)
-        painter.drawText(space, Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignTop, words)
+        painter.drawText(space, Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignTop, label)

@@ -17,7 +17,9 @@ from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox
 
-_GAP, _MIN_LENGTH, _CORNER = 8, 2.0, 3.0
+_GAP = 8
+_MIN_LENGTH = 2.0
+_CORNER = 3.0
 _MAX_LABEL_SHARE = 0.4
 _MIN_NEW_SHARE = 0.01
 """What is new in a `CapacityBar` is drawn at least this long, so that it can be seen."""
@@ -98,7 +100,8 @@ class BarChart(PaintedChart):
 
     def track_of(self, item: int) -> QRectF:
         """Return the rectangle of a bar of full length, which leaves room for the widest label and text."""
-        style, row = self._style, self.place_of(item)
+        style = self._style
+        row = self.place_of(item)
         left = self._column_width([bar.label for bar in self.bars], style.label_width)
         left = min(left, round(row.width() * _MAX_LABEL_SHARE))
         right = self._column_width([bar.text for bar in self.bars], style.text_width)
@@ -107,10 +110,12 @@ class BarChart(PaintedChart):
         )
 
     def paint(self, painter: QPainter, _sight: QRegion) -> None:
-        scheme, has_track = colors(), self._style.has_track
+        scheme = colors()
+        has_track = self._style.has_track
         label_color = scheme.muted if any(bar.heading for bar in self.bars) else scheme.text
         for item, bar in enumerate(self.bars):
-            row, track = self.place_of(item), self.track_of(item)
+            row = self.place_of(item)
+            track = self.track_of(item)
             write(painter, row.translated(0, -row.height()), bar.heading, scheme.text, bold=True)
             write(painter, QRectF(0, row.top(), track.left(), row.height()), bar.label, label_color, bold=bar.is_bold)
             end = self._paint_bar(painter, bar, track)

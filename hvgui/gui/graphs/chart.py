@@ -148,7 +148,8 @@ class Chart(QWidget):
             self._paint(self._plot, drawing)
 
     def _paint(self, plot: Plot, drawing: Drawing) -> None:
-        start, end = drawing.start_seconds, drawing.end_seconds
+        start = drawing.start_seconds
+        end = drawing.end_seconds
         columns = plot.columns
         greatest = self._min_top
         for number, (line, style) in enumerate(zip(drawing.lines, self.style_of_chart.lines, strict=True)):
@@ -198,7 +199,9 @@ class Chart(QWidget):
         if self.is_measured and self._is_in_gap(line, moment):
             return "–"
         value = value_at(line, at, stepped=self.style_of_chart.lines[number].stepped)
-        return "–" if value is None or np.isnan(value) else self.style_of_chart.quantity.words(value)
+        if value is None or np.isnan(value):
+            return "–"
+        return self.style_of_chart.quantity.words(value)
 
     def _is_in_gap(self, line: Line, moment: float | None) -> bool:
         """Return whether a line has no value at a moment, or none that is recent."""
@@ -272,7 +275,8 @@ class Chart(QWidget):
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Read values along the lines with Left and Right. Escape returns to the latest ones."""
-        drawing, step = self._drawing, {Qt.Key.Key_Left: -1, Qt.Key.Key_Right: 1}.get(Qt.Key(event.key()))
+        drawing = self._drawing
+        step = {Qt.Key.Key_Left: -1, Qt.Key.Key_Right: 1}.get(Qt.Key(event.key()))
         if drawing is not None and step is not None:
             width = drawing.end_seconds - drawing.start_seconds
             at = drawing.end_seconds if self._read_at is None else self._read_at
@@ -361,7 +365,8 @@ class Legend(QWidget):
         painter.end()
 
     def _paint_entry(self, painter: QPainter, entry: _Entry, left: float, top: float, row: float) -> None:
-        plain, bold = QFontMetricsF(self.font()), QFontMetricsF(self._bold())
+        plain = QFontMetricsF(self.font())
+        bold = QFontMetricsF(self._bold())
         _paint_sample(painter, entry, left, top + row / 2)
         left += _SAMPLE + _GAP
         painter.setFont(self.font())
@@ -400,7 +405,8 @@ class Legend(QWidget):
         if (self._head() if self._has_title else _MARGIN) + wanted <= self.width():
             left, top = self.width() - _MARGIN - wanted, 0.0
         else:
-            left, top = _MARGIN, row if self._has_title else 0.0
+            left = _MARGIN
+            top = row if self._has_title else 0.0
         places = []
         for entry in self._shown():
             width = self._width_of(entry)
@@ -428,7 +434,8 @@ class Legend(QWidget):
 
 
 def _paint_sample(painter: QPainter, entry: _Entry, left: float, middle: float) -> None:
-    style, box = entry.style, QRectF(left + _SAMPLE - _BOX, middle - _BOX / 2, _BOX, _BOX)
+    style = entry.style
+    box = QRectF(left + _SAMPLE - _BOX, middle - _BOX / 2, _BOX, _BOX)
     if style.stacked:
         painter.fillRect(box, stack_color(style.role, entry.place))
     elif style.hatched:

@@ -20,7 +20,9 @@ if TYPE_CHECKING:
 SIZE = QSizeF(960, 540)
 """The video is painted at this size, and scaled."""
 _RAIL = 440.0
-_CAR, _PITCH, _CARS = 110.0, 118.0, 5
+_CAR = 110.0
+_PITCH = 118.0
+_CARS = 5
 _SPEED = 46.0
 """Speed in pixels per second."""
 _HILLS = (

@@ -29,7 +29,8 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.messages.frames import FigureHistory, Frame, VmFigures
 
-_DISK_SAMPLES_FOR_FEW, _DISK_SAMPLES_FOR_MANY = 240, 60
+_DISK_SAMPLES_FOR_FEW = 240
+_DISK_SAMPLES_FOR_MANY = 60
 
 STEPS_SECONDS = (1.0, 10.0, 60.0)
 """The step of each tier. The first one stores all samples."""
@@ -152,7 +153,8 @@ class MetricHistory:
 
     def table(self, rows_of_objects: NDArray[np.int64], quantity: int, since_seconds: float) -> Series:
         """Return one quantity of several objects at the times that `series` returns: (times, objects)."""
-        tier, finest = self._tier_since(since_seconds), self._tiers[0].ring
+        tier = self._tier_since(since_seconds)
+        finest = self._tiers[0].ring
         table = tier.table(quantity, rows_of_objects)
         if tier is finest:
             return table
@@ -176,7 +178,8 @@ class RecentMetrics(dict[StoredMetrics, MetricHistory]):
     """The recent measurements of a cluster, with the owners of its VMs and its video streams."""
 
     def __init__(self, cluster: Cluster) -> None:
-        nodes, vms = len(cluster.nodes), len(cluster.vms)
+        nodes = len(cluster.nodes)
+        vms = len(cluster.vms)
         counts = {StoredMetrics.LUNS: len(cluster.luns), StoredMetrics.VOLUMES: cluster.last_volume_id + 1}
         counts |= {
             StoredMetrics.NODES: nodes,
@@ -185,10 +188,10 @@ class RecentMetrics(dict[StoredMetrics, MetricHistory]):
             StoredMetrics.VM_MEMORY: vms,
             StoredMetrics.VM_DISKS: vms,
         }
-        for one in StoredMetrics:
-            self[one] = MetricHistory(
-                len(one.value), counts[one], np.nan if one in (StoredMetrics.NODES, StoredMetrics.OVERHEADS) else 0.0
-            )
+        for metrics in StoredMetrics:
+            is_of_nodes = metrics in (StoredMetrics.NODES, StoredMetrics.OVERHEADS)
+            absent = np.nan if is_of_nodes else 0.0
+            self[metrics] = MetricHistory(len(metrics.value), counts[metrics], absent)
         self.owners = OwnerHistory()
         self.streams = StreamHistory()
         self.reached_ns = -1
@@ -200,17 +203,21 @@ class RecentMetrics(dict[StoredMetrics, MetricHistory]):
         """Add a sample, unless there already is one for that time or later."""
         time = in_seconds(sample.time_ns)
         if time > self[StoredMetrics.NODES].latest_seconds:
-            for what, ring in self.items():
-                ring.take(time, [getattr(sample, column) for column in what.value])
+            for metrics, ring in self.items():
+                ring.take(time, [getattr(sample, column) for column in metrics.value])
             self.owners.take(time, sample.vm_owner_node)
             if sample.disks is not None:
                 self.disks.append((time, sample.disks))
 
     def forget_after(self, time_ns: int) -> None:
         """Discard everything after a moment, because history diverges there."""
-        kept: tuple[MetricHistory | OwnerHistory | StreamHistory, ...] = (*self.values(), self.owners, self.streams)
-        for one in kept:
-            one.forget_after(in_seconds(time_ns))
+        histories: tuple[MetricHistory | OwnerHistory | StreamHistory, ...] = (
+            *self.values(),
+            self.owners,
+            self.streams,
+        )
+        for history in histories:
+            history.forget_after(in_seconds(time_ns))
         while self.disks and self.disks[-1][0] > in_seconds(time_ns):
             self.disks.pop()
         self.reached_ns = min(self.reached_ns, time_ns)
@@ -247,7 +254,7 @@ class GraphHistory(QObject):
             self._past.ask()
         if bridge.latest is not None:
             self.rings.take(bridge.latest)
-        bridge.frame_arrived.connect(self._take)
+        bridge.frame_arrived.connect(self._on_frame)
 
     @property
     def nodes(self) -> MetricHistory:
@@ -305,19 +312,24 @@ class GraphHistory(QObject):
 
     def disk_activity(self, vm: VmId, after_seconds: float) -> list[tuple[float, dict[Slot, float]]]:
         """Return times, and the bytes per second of each disk of a VM. They aren't stored in the lab file."""
-        return [(at, one.of(vm)) for at, one in self.rings.disks if after_seconds < at <= self.now_seconds]
+        return [
+            (seconds, activity.of(vm))
+            for seconds, activity in self.rings.disks
+            if after_seconds < seconds <= self.now_seconds
+        ]
 
     def overhead_series(self, node: NodeId, since_seconds: float) -> tuple[Series, ...]:
         """Return times, and the hypervisor's use of a node: share of processors, and bytes."""
         return self.seen(StoredMetrics.OVERHEADS, node, since_seconds)
 
-    def seen(self, what: StoredMetrics, row: int, since_seconds: float) -> tuple[Series, ...]:
+    def seen(self, metrics: StoredMetrics, row: int, since_seconds: float) -> tuple[Series, ...]:
         """Return times and the columns of one object. A new object has none before the next sample."""
-        kept, quantities = self.rings[what], range(len(what.value))
+        kept = self.rings[metrics]
+        quantities = range(len(metrics.value))
         recent = tuple(np.empty(0) for _ in (None, *quantities))
         if row < kept.objects:
             recent = known(kept.series(row, quantities, since_seconds))
-        return self.up_to_now(*self._past_since(since_seconds).preceding(what.value, row, recent))
+        return self.up_to_now(*self._past_since(since_seconds).preceding(metrics.value, row, recent))
 
     def line_of(self, column: str, row: int, since_seconds: float) -> tuple[Series, Series]:
         """Return the times at which one column of the samples was measured for an object, and its values."""
@@ -345,18 +357,19 @@ class GraphHistory(QObject):
         past.ask_if_stale()
         return past
 
-    def _take(self, frame: Frame) -> None:
+    def _on_frame(self, frame: Frame) -> None:
         samples = frame.samples
         if self._bridge.cluster is not self._cluster:
-            self._take_world(frame.time_ns if frame.opening is None else frame.opening.time_ns)
+            self._on_other_moment(frame.time_ns if frame.opening is None else frame.opening.time_ns)
             # The new state's own sample includes the requests made at that instant, which the next undo may revert.
-            samples = tuple(one for one in samples if one.time_ns > self.rings.reached_ns)
+            samples = tuple(sample for sample in samples if sample.time_ns > self.rings.reached_ns)
         elif frame.time_ns < self._time_ns:
             self.migrations.forget_after(frame.time_ns)
             self.rings.forget_after(frame.time_ns)
-        self._time_ns, self._timeline = frame.time_ns, self._bridge.timeline
+        self._time_ns = frame.time_ns
+        self._timeline = self._bridge.timeline
         if not self.is_looking:
-            self._drop_what_cant_come_back()
+            self._drop_hidden_samples()
             for sample in samples:
                 self.rings.take(sample)
             if frame.time_ns >= self.rings.reached_ns:
@@ -368,13 +381,15 @@ class GraphHistory(QObject):
 
     # Another moment
 
-    def _take_world(self, time_ns: int) -> None:
+    def _on_other_moment(self, time_ns: int) -> None:
         """Keep the measurements if they lead up to the new moment, and otherwise start over."""
-        before, timeline = self._timeline, self._bridge.timeline
+        before = self._timeline
+        timeline = self._bridge.timeline
         self._cluster = self._bridge.cluster
         until_ns, _ = holds_until(before, timeline, time_ns)
         self.migrations.begin_at(self._bridge.opening_ended, self._bridge.opening_events, until_ns)
-        leads_there, same_branch = time_ns <= self._current.reached_ns, True
+        leads_there = time_ns <= self._current.reached_ns
+        same_branch = True
         if timeline is not None:
             measured_on = timeline.branch if before is None else before.branch
             parted_ns = shared_until(timeline, measured_on, shown_branch(timeline))
@@ -394,9 +409,10 @@ class GraphHistory(QObject):
         else:
             self._past.forget()
 
-    def _drop_what_cant_come_back(self) -> None:
+    def _drop_hidden_samples(self) -> None:
         """Forget the hidden measurements once there is nothing to redo."""
-        hidden_ns, timeline = self._hidden_after_ns, self._timeline
+        hidden_ns = self._hidden_after_ns
+        timeline = self._timeline
         can_redo = timeline is not None and timeline.redo_title is not None
         if hidden_ns is not None and not (can_redo and self._time_ns == hidden_ns):
             self.rings.forget_after(hidden_ns)
@@ -407,14 +423,19 @@ class GraphHistory(QObject):
 def history_of(bridge: Bridge) -> GraphHistory:
     """Return the history of a bridge. The first call creates it and should precede the first frame."""
     present = bridge.findChild(GraphHistory)
-    return present if isinstance(present, GraphHistory) else GraphHistory(bridge)
+    if isinstance(present, GraphHistory):
+        return present
+    return GraphHistory(bridge)
 
 
 def last_migration(bridge: Bridge, vm: VmId) -> Task | None:
     """The last live or quick migration of a VM that succeeded while the window was open."""
     kinds = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION)
     ended = history_of(bridge).migrations.ended_of(vm)
-    return next((one for one in reversed(ended) if one.kind in kinds and one.state is TaskState.SUCCEEDED), None)
+    for task in reversed(ended):
+        if task.kind in kinds and task.state is TaskState.SUCCEEDED:
+            return task
+    return None
 
 
 class _Tier:
@@ -464,7 +485,8 @@ class _Tier:
         elif last_taken_seconds > time_seconds:
             self.ring.forget_after(time_seconds - self._step / 2)
             self._sums[:] = 0.0
-            self._count, self._until = 0, -np.inf
+            self._count = 0
+            self._until = -np.inf
 
 
 class _OwnerChanges(NamedTuple):
@@ -490,7 +512,8 @@ class OwnerHistory:
             return
         owners = np.full(max(len(owner_nodes), len(self._owners)), _NONE, dtype=np.int64)
         before = owners.copy()
-        owners[: len(owner_nodes)], before[: len(self._owners)] = owner_nodes, self._owners
+        owners[: len(owner_nodes)] = owner_nodes
+        before[: len(self._owners)] = self._owners
         moved = np.flatnonzero(owners != before)
         # The first owners also count for the averages whose step began just before the first sample.
         if len(moved) and len(self._owners):
@@ -506,16 +529,18 @@ class OwnerHistory:
     def on_node(self, node: NodeId, times: Series) -> tuple[NDArray[np.int64], NDArray[np.bool_]]:
         """Return the VMs that a node owned at any of the ascending times, and an ownership mask: (times, VMs)."""
         first = times[0] if len(times) else np.inf
-        moves = [one for one in self._moves if one.seconds > first]
+        moves = [move for move in self._moves if move.seconds > first]
         ever = self._owners == node
         for one in moves:
             ever[one.vms[one.left == node]] = True
         vms = np.flatnonzero(ever)
         owned = np.empty((len(times), len(vms)), dtype=np.bool_)
-        owners, end = self._owners.copy(), len(times)
+        owners = self._owners.copy()
+        end = len(times)
         for one in reversed(moves):
             start = int(np.searchsorted(times, one.seconds))
-            owned[start:end], end = owners[vms] == node, start
+            owned[start:end] = owners[vms] == node
+            end = start
             owners[one.vms] = one.left
         owned[:end] = owners[vms] == node
         return vms, owned
@@ -546,11 +571,13 @@ class PastMetrics(QObject):
         """Forget the data, because the recorded measurements reach back far enough."""
         self._soon.stop()
         self._until_ns = None
-        for asked in (self._asked, *self._asked_vms.values(), *self._asked_memory.values()):
-            if asked is not None:
-                asked.cancel()
-        self._asked, self._nodes = None, None
-        self._asked_vms, self._asked_memory = {}, {}
+        for future in (self._asked, *self._asked_vms.values(), *self._asked_memory.values()):
+            if future is not None:
+                future.cancel()
+        self._asked = None
+        self._nodes = None
+        self._asked_vms = {}
+        self._asked_memory = {}
 
     def ask(self) -> None:
         """Request the time before the moment that is shown, unless it changes soon."""
@@ -566,8 +593,11 @@ class PastMetrics(QObject):
     def preceding(self, names: tuple[str, ...], row: int, recent: Columns) -> Columns:
         """Return an object's recorded measurements, preceded by those from the file. `names` are the columns of a
         sample. For a VM, the first call starts reading them."""
-        older = self._of_vm(VmId(row), names) if names[0].startswith("vm_") else self._of_other(row, names)
-        return recent if older is None else _joined(known(older), recent)
+        is_of_vm = names[0].startswith("vm_")
+        older = self._of_vm(VmId(row), names) if is_of_vm else self._of_other(row, names)
+        if older is None:
+            return recent
+        return _joined(known(older), recent)
 
     def _of_other(self, row: int, names: tuple[str, ...]) -> Columns | None:
         figures = self._nodes
@@ -579,38 +609,38 @@ class PastMetrics(QObject):
         return (_seconds(figures.time_ns), *(column[:, row].astype(np.float64) for column in columns))
 
     def _of_vm(self, vm: VmId, names: tuple[str, ...]) -> Columns | None:
-        asked = self._asked_vms.get(vm)
-        if asked is None and self._until_ns is not None and not self._soon.isActive():
+        future = self._asked_vms.get(vm)
+        if future is None and self._until_ns is not None and not self._soon.isActive():
             begin = self._begin_ns(self._until_ns)
-            asked = self._asked_vms[vm] = self._bridge.session.vm_figures(vm, begin, self._until_ns)
-            self._bridge.follow(asked, self._came)
-        figures = _answer(asked)
+            future = self._asked_vms[vm] = self._bridge.session.vm_figures(vm, begin, self._until_ns)
+            self._bridge.follow(future, self._on_read)
+        figures = _result_if_ready(future)
         if figures is None:
             return None
         return (_seconds(figures.time_ns), *(getattr(figures, name.removeprefix("vm_")) for name in names))
 
     def memory_by_vm(self, node: NodeId, recent: MemoryByVm) -> MemoryByVm:
         """Return a node's recorded memory by VM, preceded by that from the file. The first call starts reading it."""
-        asked = self._asked_memory.get(node)
-        if asked is None and self._until_ns is not None and not self._soon.isActive():
+        future = self._asked_memory.get(node)
+        if future is None and self._until_ns is not None and not self._soon.isActive():
             begin = self._begin_ns(self._until_ns)
-            asked = self._asked_memory[node] = self._bridge.session.memory_by_vm(node, begin, self._until_ns)
-            self._bridge.follow(asked, self._came)
-        older = _answer(asked)
+            future = self._asked_memory[node] = self._bridge.session.memory_by_vm(node, begin, self._until_ns)
+            self._bridge.follow(future, self._on_read)
+        older = _result_if_ready(future)
         if older is None:
             return recent
         vms = sorted({*older.vms, *recent.vms})
         times, assigned = _joined(_widened(older, vms), _widened(recent, vms))
         return MemoryByVm(times, tuple(vms), assigned)
 
-    def _came(self, _asked: Future[Any]) -> None:
+    def _on_read(self, _asked: Future[Any]) -> None:
         self.changed.emit()
 
     def _ask_nodes(self) -> None:
         if self._until_ns is None:
             return
         self._asked = self._bridge.session.figures(self._begin_ns(self._until_ns), self._until_ns)
-        self._bridge.follow(self._asked, self._take_nodes)
+        self._bridge.follow(self._asked, self._on_nodes_read)
         self.changed.emit()
 
     def _begin_ns(self, until_ns: int) -> int:
@@ -618,25 +648,27 @@ class PastMetrics(QObject):
         age_ns = timeline.present_ns - until_ns if timeline is not None else 0
         return max(0, until_ns - nanoseconds(max(self._length_seconds, _MIN_ROWS * spacing_seconds(age_ns))))
 
-    def _take_nodes(self, asked: Future[FigureHistory]) -> None:
-        if asked is not self._asked or asked.cancelled() or asked.exception() is not None:
+    def _on_nodes_read(self, future: Future[FigureHistory]) -> None:
+        if future is not self._asked or future.cancelled() or future.exception() is not None:
             return
-        figures = asked.result()
+        figures = future.result()
         if len(figures.time_ns):
             self._nodes = figures
             self.changed.emit()
 
 
-def _answer(asked: Future[_T] | None) -> _T | None:
-    if asked is None or not asked.done() or asked.cancelled() or asked.exception() is not None:
+def _result_if_ready(future: Future[_T] | None) -> _T | None:
+    if future is None or not future.done() or future.cancelled() or future.exception() is not None:
         return None
-    return asked.result()
+    return future.result()
 
 
 def known(columns: Columns) -> Columns:
     """Remove times at which the object didn't exist, or for which no data was kept."""
     there = ~np.isnan(columns[1])
-    return columns if there.all() else tuple(column[there] for column in columns)
+    if there.all():
+        return columns
+    return tuple(column[there] for column in columns)
 
 
 def _seconds(time_ns: NDArray[np.int64]) -> Series:

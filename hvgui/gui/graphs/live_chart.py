@@ -117,7 +117,8 @@ class LiveChart(Chart):
         super().__init__(
             ChartStyle(title, quantity, ()), parent, shows_time=shows_time, min_plot_height=min_plot_height
         )
-        self.seconds_before, self.seconds_after = seconds_before, seconds_after
+        self.seconds_before = seconds_before
+        self.seconds_after = seconds_after
         self._has_readings = has_readings
         self.curves: tuple[Curve, ...] = ()
         self.now_seconds = 0.0
@@ -126,7 +127,7 @@ class LiveChart(Chart):
 
     def curve(self, name: str) -> Curve:
         """Return a curve by name. Raises KeyError if there is none."""
-        return {one.name: one for one in self.curves}[name]
+        return {curve.name: curve for curve in self.curves}[name]
 
     def show_curves(
         self,
@@ -148,21 +149,29 @@ class LiveChart(Chart):
         if self._has_readings:
             until = now_seconds if span is None or now_seconds <= span[1] else 0.0
             curves = [replace(curve, measured=with_gaps(curve.measured, until)) for curve in curves]
-        self.curves, self.now_seconds, self._limits = tuple(curves), now_seconds, tuple(limits)
+        self.curves = tuple(curves)
+        self.now_seconds = now_seconds
+        self._limits = tuple(limits)
         self._began_seconds = began_seconds
         # Only the forecast's future is drawn, so that the solid line grows over it.
-        ahead = (one.forecast if one.keeps_forecast else _from(one.forecast, now_seconds) for one in curves)
-        lines = (*(one.measured for one in curves), *ahead)
+        lines = [curve.measured for curve in curves]
+        for curve in curves:
+            if curve.keeps_forecast:
+                lines.append(curve.forecast)
+            else:
+                lines.append(_from_moment(curve.forecast, now_seconds))
         style = replace(self.style_of_chart, title=title or self.style_of_chart.title, lines=_styles(self.curves))
         if style != self.style_of_chart:
             self.restyle(style)
-        self.draw(Drawing(lines, *(span or self._span(began_seconds)), tuple(bands)))
+        self.draw(Drawing(tuple(lines), *(span or self._span(began_seconds)), tuple(bands)))
 
     def _span(self, began_seconds: float | None) -> tuple[float, float]:
         origin = self.now_seconds if began_seconds is None else began_seconds
-        before = min((self.seconds_before, *(one for one in _YOUNG_LAB_SPANS_SECONDS if one >= origin)))
-        ends = (float(one.forecast[0][-1]) for one in self.curves if len(one.forecast[0]))
-        start, end = origin - before, max((origin + self.seconds_after, *ends))
+        young_spans = [seconds for seconds in _YOUNG_LAB_SPANS_SECONDS if seconds >= origin]
+        before = min((self.seconds_before, *young_spans))
+        ends = (float(curve.forecast[0][-1]) for curve in self.curves if len(curve.forecast[0]))
+        start = origin - before
+        end = max((origin + self.seconds_after, *ends))
         length = end - start
         end = max(end, self.now_seconds + _ROOM_AHEAD * length)
         return max(start, end - 2 * length), end
@@ -177,8 +186,9 @@ class LiveChart(Chart):
         for number, curve in enumerate(self.curves):
             ahead = drawing.lines[len(self.curves) + number]
             has_entry = bool(len(ahead[0])) and bool(curve.forecast_name or (curve.name and not len(curve.measured[0])))
-            expected = None if moment is None else value_at(ahead, moment, stepped=curve.stepped)
-            text = "" if expected is None else self.style_of_chart.quantity.words(expected)
+            text = ""
+            if moment is not None and (expected := value_at(ahead, moment, stepped=curve.stepped)) is not None:
+                text = self.style_of_chart.quantity.words(expected)
             figure = self._figure_of(number, curve.measured, moment)
             measured.append(text if text and figure and not has_entry else figure)
             forecast.append(text if has_entry else None)
@@ -188,7 +198,8 @@ class LiveChart(Chart):
         return _LivePlot(self.style_of_chart.lines, self, shows_time=self._shows_time)
 
     def _time_ticks(self, drawing: Drawing, most: int) -> Ticks:
-        start_seconds, end_seconds = drawing.start_seconds, drawing.end_seconds
+        start_seconds = drawing.start_seconds
+        end_seconds = drawing.end_seconds
         if self.now_seconds <= end_seconds:
             return ticks_around_now(start_seconds, end_seconds, self.now_seconds, most)
         # The job is over. Distances from a present that is out of view would say nothing, and change each second.
@@ -200,47 +211,52 @@ class LiveChart(Chart):
 
     def _paint(self, plot: Plot, drawing: Drawing) -> None:
         count = len(self.curves)
-        lines = tuple(_up_to(line, self.now_seconds) for line in drawing.lines[:count])
+        lines = tuple(_held_until_now(line, self.now_seconds) for line in drawing.lines[:count])
         is_rate = self.style_of_chart.quantity is Quantity.RATE
-        measured = _piled(self.curves, tuple(map(with_jumps, lines)) if is_rate else lines)
-        forecast = _piled(self.curves, drawing.lines[count:])
+        measured = _stacked_lines(self.curves, tuple(map(with_jumps, lines)) if is_rate else lines)
+        forecast = _stacked_lines(self.curves, drawing.lines[count:])
         tops = [limit.value for limit in self._limits if limit.always_in_view]
         self._min_top = max(tops, default=0.0)
         super()._paint(plot, replace(drawing, lines=(*measured, *forecast)))
         if isinstance(plot, _LivePlot):
-            start, end = drawing.start_seconds, drawing.end_seconds
-            tops_of_hatch = [line for line, one in zip(measured, self.curves, strict=True) if one.hatched]
+            start = drawing.start_seconds
+            end = drawing.end_seconds
+            tops_of_hatch = [line for line, curve in zip(measured, self.curves, strict=True) if curve.hatched]
             edges = [tops_of_hatch[0], measured[0]] if tops_of_hatch else []
             edges = [decimate(*line, start, end, plot.columns) for line in edges]
-            plot.show_hatch([as_steps(line) if self.curves[0].stepped else line for line in edges])
+            if edges and self.curves[0].stepped:
+                edges = [as_steps(line) for line in edges]
+            plot.show_hatch(edges)
             plot.show_band(next((curve for curve in self.curves if curve.edges), None))
             plot.show_marks(self.now_seconds, self._limits)
 
 
 def _styles(curves: tuple[Curve, ...]) -> tuple[LineStyle, ...]:
-    measured = (
-        LineStyle(
-            one.name,
-            one.role,
-            filled=one.filled,
-            stepped=one.stepped,
-            stacked=one.stacked,
-            hatched=one.hatched,
+    measured = []
+    forecast = []
+    for curve in curves:
+        measured.append(
+            LineStyle(
+                curve.name,
+                curve.role,
+                filled=curve.filled,
+                stepped=curve.stepped,
+                stacked=curve.stacked,
+                hatched=curve.hatched,
+            )
         )
-        for one in curves
-    )
-    forecast = (
-        LineStyle(one.forecast_name or _forecast_name(one), one.role, dashed=True, stepped=one.stepped)
-        for one in curves
-    )
+        name = curve.forecast_name or _forecast_name(curve)
+        forecast.append(LineStyle(name, curve.role, dashed=True, stepped=curve.stepped))
     return (*measured, *forecast)
 
 
 def _forecast_name(curve: Curve) -> str:
-    return tr("{name} (forecast)", name=curve.name) if len(curve.measured[0]) else curve.name
+    if len(curve.measured[0]):
+        return tr("{name} (forecast)", name=curve.name)
+    return curve.name
 
 
-def _from(line: Line, moment_seconds: float) -> Line:
+def _from_moment(line: Line, moment_seconds: float) -> Line:
     """Return the part of a line from a moment on."""
     times, values = line
     if not len(times) or moment_seconds >= times[-1]:
@@ -251,7 +267,7 @@ def _from(line: Line, moment_seconds: float) -> Line:
     return np.append(moment_seconds, times[later]), np.append(np.interp(moment_seconds, times, values), values[later])
 
 
-def _up_to(line: Line, now_seconds: float) -> Line:
+def _held_until_now(line: Line, now_seconds: float) -> Line:
     """Return a line whose last sample holds until now, so that no gap opens between samples."""
     times, values = line
     if not len(times) or not 0.0 < now_seconds - times[-1] <= _SAMPLE_SECONDS:
@@ -264,9 +280,8 @@ def with_gaps(line: Line, now_seconds: float) -> Line:
     times, values = with_breaks(*line, gap_moments(line[0]))
     if not len(times) or now_seconds <= times[-1]:
         return times, values
-    return np.append(times, now_seconds), np.append(
-        values, values[-1] if now_seconds - times[-1] <= GAP_SECONDS else np.nan
-    )
+    present_value = values[-1] if now_seconds - times[-1] <= GAP_SECONDS else np.nan
+    return np.append(times, now_seconds), np.append(values, present_value)
 
 
 def with_jumps(line: Line) -> Line:
@@ -280,14 +295,21 @@ def with_jumps(line: Line) -> Line:
     return np.insert(times, later, times[later - 1] + _JUMP_SECONDS), np.insert(rates, later, rates[later])
 
 
-def _piled(curves: tuple[Curve, ...], lines: tuple[Line, ...]) -> list[Line]:
+def _stacked_lines(curves: tuple[Curve, ...], lines: tuple[Line, ...]) -> list[Line]:
     """Return the lines at the height at which they are drawn."""
     piled: list[Line] = []
     below: list[Line] = []
     for curve, line in zip(curves, lines, strict=True):
-        ground = below if curve.stacked else lines[:1] if curve.hatched else ()
-        times, values = line
-        piled.append((times, sum((np.nan_to_num(np.interp(times, *one)) for one in ground if len(one[0])), values)))
+        ground: Sequence[Line] = ()
+        if curve.stacked:
+            ground = below
+        elif curve.hatched:
+            ground = lines[:1]
+        times, heights = line
+        for lower in ground:
+            if len(lower[0]):
+                heights = heights + np.nan_to_num(np.interp(times, *lower))
+        piled.append((times, heights))
         if curve.stacked:
             below.append(line)
     return piled
@@ -299,7 +321,8 @@ class _LivePlot(Plot):
     has_time_grid = False
 
     def __init__(self, lines: tuple[LineStyle, ...], parent: QWidget, *, shows_time: bool) -> None:
-        self._now, self._hatch = QGraphicsLineItem(), QGraphicsPathItem()
+        self._now = QGraphicsLineItem()
+        self._hatch = QGraphicsPathItem()
         self._band = QGraphicsPathItem()
         self._edge_labels = (QGraphicsSimpleTextItem(self._band), QGraphicsSimpleTextItem(self._band))
         self._limits: list[tuple[QGraphicsLineItem, QGraphicsSimpleTextItem, QGraphicsRectItem]] = []
@@ -357,7 +380,8 @@ class _LivePlot(Plot):
         fast, slow = self._edge_labels
         start, end, _ = self._range
         band_pixels = (slow.x() - fast.x()) / (end - start) * self.columns
-        fast_size, slow_size = fast.boundingRect().size(), slow.boundingRect().size()
+        fast_size = fast.boundingRect().size()
+        slow_size = slow.boundingRect().size()
         fast_left = float(_LABEL_GAP)
         if band_pixels < fast_size.width() + slow_size.width() + 6 * _LABEL_GAP:
             fast_left = min(-_LABEL_GAP, band_pixels - slow_size.width() - 5 * _LABEL_GAP) - fast_size.width()
@@ -370,7 +394,8 @@ class _LivePlot(Plot):
         start, end, top = self._range
         self._now.setLine(QLineF(now_seconds, 0.0, now_seconds, top))
         while len(self._limits) < len(limits):
-            line, label = QGraphicsLineItem(), QGraphicsSimpleTextItem()
+            line = QGraphicsLineItem()
+            label = QGraphicsSimpleTextItem()
             label.setFlag(QGraphicsSimpleTextItem.GraphicsItemFlag.ItemIgnoresTransformations)
             label.setZValue(25)
             for item in (line, label):
@@ -381,14 +406,16 @@ class _LivePlot(Plot):
             ground.setOpacity(_LABEL_GROUND)
             self._limits.append((line, label, ground))
         for number, (line, label, ground) in enumerate(self._limits):
-            limit = limits[number] if number < len(limits) and math.isfinite(limits[number].value) else None
+            limit = None
+            if number < len(limits) and math.isfinite(limits[number].value):
+                limit = limits[number]
             line.setVisible(limit is not None and limit.value <= top)
             label.setVisible(line.isVisible())
             if limit is not None:
-                colour = line_color(limit.role)
-                line.setPen(_pen(colour, 1.0, dashed=True))
+                color = line_color(limit.role)
+                line.setPen(_pen(color, 1.0, dashed=True))
                 line.setLine(QLineF(start, limit.value, end, limit.value))
-                label.setBrush(colour)
+                label.setBrush(color)
                 label.setFont(self._left.label_font())
                 label.setText(limit.label)
                 label.setPos(start, limit.value)
@@ -400,7 +427,7 @@ class _LivePlot(Plot):
                 label.setTransform(QTransform.fromTranslate(6, -height if has_room else 1))
 
 
-def _pen(colour: QColor, width: float, *, dashed: bool = False) -> QPen:
-    pen = QPen(colour, width, Qt.PenStyle.DashLine if dashed else Qt.PenStyle.SolidLine)
+def _pen(color: QColor, width: float, *, dashed: bool = False) -> QPen:
+    pen = QPen(color, width, Qt.PenStyle.DashLine if dashed else Qt.PenStyle.SolidLine)
     pen.setCosmetic(True)
     return pen

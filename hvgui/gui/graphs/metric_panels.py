@@ -108,15 +108,17 @@ class NodePanel(MetricsPanel):
         start, end = self.span_shown()
         times, cpu, memory, sent, received = self.history.node_series(self.node, start)
         self.explain_if_empty(times)
-        seen, own, _shadow = self.history.overhead_series(self.node, start)
-        figures: dict[int, str | None] = {1: f"{100 * own[-1]:.1f} %" if len(own) else None}
-        self.cpu.draw(Drawing(((times, cpu), (seen, own)), start, end, figures=figures))
+        overhead_times, overhead, _shadow = self.history.overhead_series(self.node, start)
+        figures: dict[int, str | None] = {1: f"{100 * overhead[-1]:.1f} %" if len(overhead) else None}
+        self.cpu.draw(Drawing(((times, cpu), (overhead_times, overhead)), start, end, figures=figures))
         # A node that is down uses no memory, and has none available either.
         free = np.where(memory <= 0.0, 0.0, np.maximum(0.0, record.memory_bytes - memory))
         reserve = np.array([start, end]), np.full(2, float(record.root_reserve_bytes))
-        whole = Quantity.BYTES.words(record.memory_bytes)
+        installed = Quantity.BYTES.words(record.memory_bytes)
         is_known = len(memory) and not np.isnan(memory[-1]) and record.unanswered_since_ns is None
-        used = tr("{used} of {whole}", used=Quantity.BYTES.words(float(memory[-1])), whole=whole) if is_known else None
+        used = None
+        if is_known:
+            used = tr("{used} of {whole}", used=Quantity.BYTES.words(float(memory[-1])), whole=installed)
         self.memory.draw(Drawing(((times, memory), (times, free), reserve), start, end, figures={0: used}))
         self.draw(self.network, times, sent, received)
 
@@ -155,10 +157,10 @@ class VmPanel(MetricsPanel):
         times, cpu, wanted, memory, demand = self.history.vm_series(self.vm, start)
         self.explain_if_empty(times)
         self.draw(self.cpu, times, cpu, wanted)
-        seen, target, balloon = self.history.seen(StoredMetrics.VM_MEMORY, self.vm, start)
+        target_times, target, balloon = self.history.seen(StoredMetrics.VM_MEMORY, self.vm, start)
         if not record.memory.settings.dynamic:
-            seen = target = balloon = EMPTY_LINE[0]
-        lines = ((times, memory), (times, demand), (seen, target), (seen, balloon))
+            target_times = target = balloon = EMPTY_LINE[0]
+        lines = ((times, memory), (times, demand), (target_times, target), (target_times, balloon))
         self.memory.draw(Drawing(lines, start, end))
         self.draw(self.disks, *self.history.seen(StoredMetrics.VM_DISKS, self.vm, start))
         track = self.history.streams.track(self.vm)
@@ -238,13 +240,16 @@ class LunsPanel(StoragePanel):
     def refresh(self) -> None:
         """Update the graphs."""
         start, _ = self.span_shown()
-        found = [self.history.seen(StoredMetrics.LUNS, lun, start) for lun in self.luns()]
+        all_series = [self.history.seen(StoredMetrics.LUNS, lun, start) for lun in self.luns()]
         # A new LUN may not have a row yet.
-        found = [one for one in found if len(one[0])]
-        times = found[0][0] if found else np.empty(0)
-        same = [one for one in found if len(one[0]) == len(times)]
-        iops, rate = (np.sum([one[row] for one in same], axis=0) if same else times for row in (1, 2))
-        latency = np.max([one[3] for one in same], axis=0) if same else times
+        measured = [series for series in all_series if len(series[0])]
+        times = iops = rate = latency = np.empty(0)
+        if measured:
+            times = measured[0][0]
+            complete = [series for series in measured if len(series[0]) == len(times)]
+            iops = np.sum([series[1] for series in complete], axis=0)
+            rate = np.sum([series[2] for series in complete], axis=0)
+            latency = np.max([series[3] for series in complete], axis=0)
         self.explain_if_empty(times)
         self.draw(self.operations, times, iops)
         self.draw(self.rate, times, rate)

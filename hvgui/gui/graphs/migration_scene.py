@@ -73,7 +73,8 @@ def step_moments(scene: MigrationScene, whole: MigrationSeries | None, timings: 
     ended = scene.task if scene.task is not None and scene.task.state.has_ended else scene.expected
     if whole is None or ended is None or ended.state is not TaskState.SUCCEEDED:
         return ()
-    start, end = whole.start_seconds, whole.end_seconds
+    start = whole.start_seconds
+    end = whole.end_seconds
     if scene.kind is TaskKind.LIVE_MIGRATION and whole.passes:
         first, last = whole.passes[0], whole.passes[-1]
         return start, first.start_seconds, first.end_seconds, last.end_seconds, end - timings.arp_seconds, end
@@ -89,7 +90,8 @@ def step_moments(scene: MigrationScene, whole: MigrationSeries | None, timings: 
 
 def steps_in_words(bridge: Bridge, scene: MigrationScene, whole: MigrationSeries | None) -> tuple[ListedStep, ...]:
     """Return the steps with what each does, how long it takes if that is known, and how far it has come."""
-    titles, moments = step_titles(scene.kind), step_moments(scene, whole, bridge.cluster.profile.timings)
+    titles = step_titles(scene.kind)
+    moments = step_moments(scene, whole, bridge.cluster.profile.timings)
     spans: list[_Span] = [*pairwise(moments)] if moments else [None] * len(titles)
     parts = zip(titles, _explanations(bridge, scene, whole), spans, _progress(bridge, scene.task, spans), strict=True)
     return tuple(
@@ -111,7 +113,8 @@ def _explanations(bridge: Bridge, scene: MigrationScene, whole: MigrationSeries 
         if whole is not None and whole.blackout is None and not scene.vm.state.holds_memory:
             return tr("Not needed: it isn't running"), tr("{node} takes over its disks", **values), tr("Not needed")
         return tr("Its clients are disconnected"), tr("{node} takes over its disks", **values), tr("The guest boots")
-    switch, most = tr("The blackout begins: sends the rest", **values), bridge.cluster.profile.pass_rule.max_passes
+    switch = tr("The blackout begins: sends the rest", **values)
+    most = bridge.cluster.profile.pass_rule.max_passes
     if whole is not None and whole.passes and whole.blackout is not None:
         rest = format_bytes(whole.passes[-1].rest_bytes or 0.0)
         switch = tr("The blackout begins: sends {rest}", rest=rest, **values)

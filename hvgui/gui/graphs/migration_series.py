@@ -96,10 +96,12 @@ class MigrationSeries:
     def shifted(self, by_seconds: float) -> MigrationSeries:
         """Return the same data with another start time."""
         passes = tuple(
-            replace(one, start_seconds=one.start_seconds + by_seconds, end_seconds=one.end_seconds + by_seconds)
-            for one in self.passes
+            replace(span, start_seconds=span.start_seconds + by_seconds, end_seconds=span.end_seconds + by_seconds)
+            for span in self.passes
         )
-        blackout = (self.blackout[0] + by_seconds, self.blackout[1] + by_seconds) if self.blackout else None
+        blackout = None
+        if self.blackout:
+            blackout = (self.blackout[0] + by_seconds, self.blackout[1] + by_seconds)
         return replace(
             self,
             start_seconds=self.start_seconds + by_seconds,
@@ -130,11 +132,15 @@ def series_of_ended(
     blackout = _blackout_of(task, result, end)
     passes = _pass_spans(result.memory_passes)
     rows = recording.rows() if recording is not None else np.empty((0, COLUMNS))
-    rates = _rates_of_rows(rows) if len(rows) >= _ENOUGH_ROWS or not passes else _rates_of_passes(passes)
+    uses_rows = len(rows) >= _ENOUGH_ROWS or not passes
+    rates = _rates_of_rows(rows) if uses_rows else _rates_of_passes(passes)
     if task.kind is TaskKind.LIVE_MIGRATION:
         sent = _sent_of_passes(start, passes, blackout, result)
         is_complete = task.state is TaskState.SUCCEEDED and blackout is not None
-        rest = _remaining(start, passes, rows, blackout[1] if blackout is not None and is_complete else None)
+        complete_seconds = None
+        if blackout is not None and is_complete:
+            complete_seconds = blackout[1]
+        rest = _remaining(start, passes, rows, complete_seconds)
         if not is_complete:  # It ended in the middle of a pass, for which the result only has the total.
             known = (rows[:, TIME], rows[:, SENT]) if len(rows) else sent
             sent = np.append(known[0], end), np.append(known[1], result.sent_bytes)
@@ -164,13 +170,15 @@ def series_of_running(task: Task, recording: MigrationRecording | None, now_seco
     rows = rows[rows[:, TIME] <= now_seconds + 1e-6]
     if not len(rows):
         end = max(start, now_seconds)
-        dark = (start, end) if task.kind is not TaskKind.LIVE_MIGRATION else None
-        return MigrationSeries(task.kind, start, end, has_ended=False, blackout=dark)
+        blackout = (start, end) if task.kind is not TaskKind.LIVE_MIGRATION else None
+        return MigrationSeries(task.kind, start, end, has_ended=False, blackout=blackout)
     dirty, link = _rates_of_rows(rows)
     end = max(float(rows[-1, TIME]), start)
     is_live = task.kind is TaskKind.LIVE_MIGRATION
-    finished = recording.latest.passes if recording is not None and recording.latest is not None else ()
-    passes = tuple(one for one in _pass_spans(finished) if one.end_seconds <= end)
+    finished: tuple[MemoryPass, ...] = ()
+    if recording is not None and recording.latest is not None:
+        finished = recording.latest.passes
+    passes = tuple(span for span in _pass_spans(finished) if span.end_seconds <= end)
     return MigrationSeries(
         task.kind,
         start,
@@ -193,15 +201,15 @@ def _pass_spans(passes: tuple[MemoryPass, ...]) -> tuple[PassSpan, ...]:
     """
     return tuple(
         PassSpan(
-            one.number,
-            in_seconds(one.started_ns),
-            in_seconds(one.ended_ns),
-            float(one.sent_bytes),
-            one.rest_bytes,
-            one.memory_bytes or (passes[place - 1].rest_bytes if place else one.sent_bytes),
-            one.threshold_bytes,
+            memory_pass.number,
+            in_seconds(memory_pass.started_ns),
+            in_seconds(memory_pass.ended_ns),
+            float(memory_pass.sent_bytes),
+            memory_pass.rest_bytes,
+            memory_pass.memory_bytes or (passes[place - 1].rest_bytes if place else memory_pass.sent_bytes),
+            memory_pass.threshold_bytes,
         )
-        for place, one in enumerate(passes)
+        for place, memory_pass in enumerate(passes)
     )
 
 
@@ -222,7 +230,7 @@ def _remaining(
     points = dict(zip(rows[:, TIME].tolist(), rows[:, REMAINING].tolist(), strict=True))
     if passes and passes[0].number == 1:
         points[start_seconds] = points[passes[0].start_seconds] = passes[0].memory_bytes
-    points |= {one.end_seconds: one.rest_bytes or 0.0 for one in passes}
+    points |= {span.end_seconds: span.rest_bytes or 0.0 for span in passes}
     if complete_seconds is not None and points:
         points[complete_seconds] = 0.0
     times = sorted(points)
@@ -263,9 +271,9 @@ def _sent_of_passes(
     start: float, passes: tuple[PassSpan, ...], blackout: tuple[float, float] | None, result: MigrationResult
 ) -> tuple[Series, Series]:
     times, sent = [start], [0.0]
-    for one in passes:
-        times += [one.start_seconds, one.end_seconds]
-        sent += [sent[-1], sent[-1] + one.sent_bytes]
+    for span in passes:
+        times += [span.start_seconds, span.end_seconds]
+        sent += [sent[-1], sent[-1] + span.sent_bytes]
     if blackout is not None:
         times += list(blackout)
         sent += [sent[-1], max(sent[-1], float(result.sent_bytes))]
@@ -274,7 +282,7 @@ def _sent_of_passes(
 
 def _rates_of_passes(passes: tuple[PassSpan, ...]) -> tuple[tuple[Series, Series], tuple[Series, Series]]:
     """Return the average rates of changed and sent memory per pass, as steps."""
-    lasting = [one for one in passes if one.end_seconds > one.start_seconds]
+    lasting = [span for span in passes if span.end_seconds > span.start_seconds]
     times = np.array([moment for one in lasting for moment in (one.start_seconds, one.end_seconds)])
     lengths = np.array([one.end_seconds - one.start_seconds for one in lasting])
     dirty = np.array([one.rest_bytes or 0.0 for one in lasting])
@@ -294,7 +302,8 @@ def _present_pass(finished: tuple[PassSpan, ...], rows: Series) -> tuple[PassSpa
     first_seen = rows[(rows[:, PHASE] == _COPYING_CODE) & (rows[:, PASS] == last[PASS]), TIME][0]
     start = finished[-1].end_seconds if finished else float(first_seen)
     sent = float(last[PASS_SENT])
-    memory, threshold = float(last[PASS_MEMORY]), float(last[THRESHOLD])
+    memory = float(last[PASS_MEMORY])
+    threshold = float(last[THRESHOLD])
     done = float(last[PASS_DONE])
     return (PassSpan(int(last[PASS]), start, float(last[TIME]), sent, None, memory, threshold, done),)
 

@@ -109,7 +109,8 @@ class HostMemoryPanel(MetricsPanel):
             self.shadow.draw(Drawing(((seen, shadow),), start, end, words=words))
 
     def _show_values(self) -> None:
-        cluster, record = self.bridge.cluster, self.bridge.cluster.nodes[self.node]
+        cluster = self.bridge.cluster
+        record = self.bridge.cluster.nodes[self.node]
         if record.unanswered_since_ns is not None:
             self.figures.setText(tr("{name} doesn't answer, so its available memory is unknown.", name=record.name))
             self.counter.setText("")
@@ -262,7 +263,8 @@ class StackView(QWidget):
         self._paint_times(painter, stack, place)
 
     def _paint_ruler(self, painter: QPainter, place: QRect, level: int, capacity: float) -> None:
-        scheme, metrics = colors(), QFontMetrics(self.font())
+        scheme = colors()
+        metrics = QFontMetrics(self.font())
         painter.setPen(QColor(scheme.border))
         painter.drawRect(place)
         painter.setPen(QColor(scheme.muted))
@@ -278,7 +280,8 @@ class StackView(QWidget):
         return color
 
     def _paint_times(self, painter: QPainter, stack: Stack, place: QRect) -> None:
-        metrics, width = QFontMetrics(self.font()), max(1e-9, stack.end_seconds - stack.start_seconds)
+        metrics = QFontMetrics(self.font())
+        width = max(1e-9, stack.end_seconds - stack.start_seconds)
         most = max(2, place.width() // 90)
         painter.setPen(QColor(colors().muted))
         for moment, words in time_ticks(Clock.LAB, stack.start_seconds, stack.end_seconds, most):
@@ -288,7 +291,8 @@ class StackView(QWidget):
                 painter.drawText(left, place.bottom() + 2 + metrics.ascent(), words)
 
     def _paint_legend(self, painter: QPainter, stack: Stack, place: QRect) -> None:
-        scheme, metrics = colors(), QFontMetrics(self.font())
+        scheme = colors()
+        metrics = QFontMetrics(self.font())
         height = metrics.height() + 2
         for place_number, layer in enumerate(reversed(stack.present)):
             top = place.top() + place_number * height

@@ -38,7 +38,8 @@ _KEYS = {
     Qt.Key.Key_PageUp: (0, -_FAR),
     Qt.Key.Key_PageDown: (0, _FAR),
 }
-_LEFT, _RIGHT = Qt.AlignmentFlag.AlignLeft, Qt.AlignmentFlag.AlignRight
+_LEFT = Qt.AlignmentFlag.AlignLeft
+_RIGHT = Qt.AlignmentFlag.AlignRight
 _MOVED_BY_USER = (Qt.FocusReason.MouseFocusReason, Qt.FocusReason.TabFocusReason, Qt.FocusReason.BacktabFocusReason)
 
 
@@ -271,7 +272,9 @@ class PaintedChart(QWidget):
 
 def fitting(painter: QPainter, room: float, words: str, in_short: str) -> str:
     """Return the words if there is room for them, otherwise the shorter ones."""
-    return words if QFontMetrics(painter.font()).horizontalAdvance(words) <= room else in_short
+    if QFontMetrics(painter.font()).horizontalAdvance(words) <= room:
+        return words
+    return in_short
 
 
 def write(

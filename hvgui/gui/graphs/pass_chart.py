@@ -19,8 +19,12 @@ from hvgui.gui.style.translate import counted, tr
 
 PLOT_HEIGHT = 150
 """The height in pixels that the bars get wherever there is room for it."""
-_GAP, _CORNER, _SAMPLE = 6, 3.0, 18
-_BAR_SHARE, _MAX_BAR, _AROUND = 0.62, 76.0, 4.0
+_GAP = 6
+_CORNER = 3.0
+_SAMPLE = 18
+_BAR_SHARE = 0.62
+_MAX_BAR = 76.0
+_AROUND = 4.0
 _ROOM_BELOW, _MIN_RATIO = 2.5, 12.0
 """The scale starts this far below the smallest bar, and spans enough to include a grid line."""
 _LINES = tuple(float(count * unit) for unit in (1024, MIB, GIB, 1024 * GIB) for count in (1, 10, 100))
@@ -55,13 +59,17 @@ class PassBar:
         """The line below its title."""
         if self.rough_seconds:
             return tr("up to {count} s", count=self.rough_seconds)
-        return format_seconds(self.seconds) if self.note is None else self.note
+        if self.note is not None:
+            return self.note
+        return format_seconds(self.seconds)
 
     @property
     def text(self) -> str:
         """The bar in words."""
         size = format_bytes(self.to_send_bytes) if self.to_send_bytes else ""
-        forecast = tr("forecast {size}", size=format_bytes(self.forecast_bytes)) if self.forecast_bytes else ""
+        forecast = ""
+        if self.forecast_bytes:
+            forecast = tr("forecast {size}", size=format_bytes(self.forecast_bytes))
         return f"{self.title}: {', '.join(filter(None, (size, self.below, forecast)))}"
 
 
@@ -69,14 +77,23 @@ def bars_of(series: MigrationSeries | None, *, is_forecast: bool = False) -> tup
     """Return the passes of a finished, running or forecast live migration."""
     if series is None:
         return ()
-    bars, threshold = [], series.passes[0].threshold_bytes if series.passes else 0.0
-    for one in series.passes:
-        title, took = tr("Pass {number}", number=one.number), one.end_seconds - one.start_seconds
-        sent = 0.0 if is_forecast else one.done
+    bars = []
+    threshold = series.passes[0].threshold_bytes if series.passes else 0.0
+    for memory_pass in series.passes:
+        title = tr("Pass {number}", number=memory_pass.number)
+        took = memory_pass.end_seconds - memory_pass.start_seconds
+        sent = 0.0 if is_forecast else memory_pass.done
         bars.append(
-            PassBar(title, _bar_bytes(one.memory_bytes), took, sent, threshold_bytes=threshold, number=one.number)
+            PassBar(
+                title,
+                _bar_bytes(memory_pass.memory_bytes),
+                took,
+                sent,
+                threshold_bytes=threshold,
+                number=memory_pass.number,
+            )
         )
-        threshold = one.threshold_bytes
+        threshold = memory_pass.threshold_bytes
     if series.blackout is not None and series.passes:
         rest = _bar_bytes(series.passes[-1].rest_bytes or 0.0)
         sent = 0.0 if is_forecast else 1.0
@@ -118,7 +135,9 @@ class PassChart(QWidget):
         set_accessible_role(self, QAccessible.Role.Chart)
         self.setAccessibleName(tr("Memory to copy in each pass"))
         self.bars: tuple[PassBar, ...] = ()
-        self._vm, self._empty, self._stop = "", "", ""
+        self._vm = ""
+        self._empty = ""
+        self._stop = ""
         self.setToolTip(
             tr("Filled: sent. Dashed: forecast. The last bar is sent in the blackout, while the VM doesn't run.")
         )
@@ -135,23 +154,29 @@ class PassChart(QWidget):
     @property
     def plot_area(self) -> QRectF:
         """Where the bars are."""
-        line, left = self.fontMetrics().height(), self.fontMetrics().horizontalAdvance("100 MB") + 2 * _GAP
+        line = self.fontMetrics().height()
+        left = self.fontMetrics().horizontalAdvance("100 MB") + 2 * _GAP
         return QRectF(left, 2 * line + 1.5 * _GAP, self.width() - left - 2, self.height() - self.height_for(0))
 
     def show_passes(self, bars: tuple[PassBar, ...], vm: str = "", empty: str = "", max_passes: int = 0) -> None:
         """Set the bars of the VM with this name. `empty` is shown if there are none."""
         if (bars, vm, empty) != (self.bars, self._vm, self._empty):
-            self.bars, self._vm, self._empty, self._stop = bars, vm, empty, forced_stop_text(bars, max_passes)
-            words = (bar.text for bar in bars)
-            self.setAccessibleDescription("; ".join(filter(None, (*words, self._stop))))
+            self.bars = bars
+            self._vm = vm
+            self._empty = empty
+            self._stop = forced_stop_text(bars, max_passes)
+            bar_texts = [bar.text for bar in bars]
+            self.setAccessibleDescription("; ".join(filter(None, (*bar_texts, self._stop))))
             self.update()
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        painter, area = QPainter(self), self.plot_area
+        painter = QPainter(self)
+        area = self.plot_area
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         self._paint_heading(painter)
         if self.bars:
-            scale, width = self._scale(area), area.width() / len(self.bars)
+            scale = self._scale(area)
+            width = area.width() / len(self.bars)
             self._paint_ground(painter, area, scale)
             for place, bar in enumerate(self.bars):
                 slot = QRectF(area.left() + place * width, area.top(), width, area.height())
@@ -164,27 +189,33 @@ class PassChart(QWidget):
         painter.end()
 
     def _paint_heading(self, painter: QPainter) -> None:
-        metrics, title = self.fontMetrics(), self.accessibleName()
+        metrics = self.fontMetrics()
+        title = self.accessibleName()
         row = QRectF(2, 0, self.width() - 4, metrics.height())
         write(painter, row, title, colors().text, bold=True)
         if any(bar.note is not None for bar in self.bars):
             self._paint_legend(painter, row)
         if not self.bars or not self.bars[-1].threshold_bytes:
             return
-        size, room = format_bytes(self.bars[-1].threshold_bytes), row.width() - 1.3 * metrics.horizontalAdvance(title)
-        words = tr("Threshold: below {size}, {vm} switches over", size=size, vm=self._vm)
-        if not self._vm or metrics.horizontalAdvance(words) + _SAMPLE + _GAP > room:
-            words = tr("Threshold {size}", size=size)
-        write(painter, row, words, colors().text, is_right=True)
-        end, middle = row.right() - metrics.horizontalAdvance(words) - _GAP, row.center().y()
+        size = format_bytes(self.bars[-1].threshold_bytes)
+        room = row.width() - 1.3 * metrics.horizontalAdvance(title)
+        legend = tr("Threshold: below {size}, {vm} switches over", size=size, vm=self._vm)
+        if not self._vm or metrics.horizontalAdvance(legend) + _SAMPLE + _GAP > room:
+            legend = tr("Threshold {size}", size=size)
+        write(painter, row, legend, colors().text, is_right=True)
+        end = row.right() - metrics.horizontalAdvance(legend) - _GAP
+        middle = row.center().y()
         painter.setPen(_threshold_pen())
         painter.drawLine(QPointF(end - _SAMPLE, middle), QPointF(end, middle))
 
     def _paint_legend(self, painter: QPainter, row: QRectF) -> None:
-        entries = [(tr("Forecast"), _forecast_pen())] if any(bar.forecast_bytes for bar in self.bars) else []
-        for words, pen in (*entries, (tr("Measured"), QPen(line_color(ColorRole.MAIN), 2.0))):
-            write(painter, row, words, colors().text, is_right=True)
-            end, middle = row.right() - self.fontMetrics().horizontalAdvance(words) - _GAP, row.center().y()
+        entries = []
+        if any(bar.forecast_bytes for bar in self.bars):
+            entries.append((tr("Forecast"), _forecast_pen()))
+        for name, pen in (*entries, (tr("Measured"), QPen(line_color(ColorRole.MAIN), 2.0))):
+            write(painter, row, name, colors().text, is_right=True)
+            end = row.right() - self.fontMetrics().horizontalAdvance(name) - _GAP
+            middle = row.center().y()
             painter.setPen(pen)
             painter.drawLine(QPointF(end - _SAMPLE, middle), QPointF(end, middle))
             row = row.adjusted(0, 0, end - _SAMPLE - 3 * _GAP - row.right(), 0)
@@ -193,7 +224,8 @@ class PassChart(QWidget):
         sizes = [
             size for bar in self.bars for size in (bar.to_send_bytes, bar.threshold_bytes, bar.forecast_bytes) if size
         ] or [MIB]
-        low, high = min(sizes) / _ROOM_BELOW, max(sizes)
+        low = min(sizes) / _ROOM_BELOW
+        high = max(sizes)
         low = min(low, high / _MIN_RATIO)
         if self._stop:  # The last bars leave a line free for that label.
             share = min(0.5, (self.fontMetrics().height() + 2) / max(1.0, area.height()))
@@ -228,21 +260,20 @@ class PassChart(QWidget):
         """Draw a line between the last pass and the pause, if it isn't the threshold that ends the passes."""
         if not self._stop:
             return
-        color, line = line_color(ColorRole.PAUSE), self.fontMetrics().height()
-        x, width = (
-            round(area.right() - area.width() / len(self.bars)) + 0.5,
-            self.fontMetrics().horizontalAdvance(self._stop),
-        )
+        color = line_color(ColorRole.PAUSE)
+        line = self.fontMetrics().height()
+        x = round(area.right() - area.width() / len(self.bars)) + 0.5
+        width = self.fontMetrics().horizontalAdvance(self._stop)
         painter.setPen(QPen(color, 1.0))
         painter.drawLine(QPointF(x, area.top() - line), QPointF(x, area.bottom()))
         label = QRectF(x - width - 2 * _GAP, area.top() - line - 2, width + 2 * _GAP - 1, line)
         self._write(painter, label, self._stop)
 
     def _paint_bar(self, painter: QPainter, slot: QRectF, bar: PassBar, scale: _Decades) -> None:
-        width, line = min(_MAX_BAR, slot.width() * _BAR_SHARE), self.fontMetrics().height()
-        top, forecast_top = (
-            min(scale.y_of(size), slot.bottom() - 2) for size in (bar.to_send_bytes, bar.forecast_bytes)
-        )
+        width = min(_MAX_BAR, slot.width() * _BAR_SHARE)
+        line = self.fontMetrics().height()
+        top = min(scale.y_of(bar.to_send_bytes), slot.bottom() - 2)
+        forecast_top = min(scale.y_of(bar.forecast_bytes), slot.bottom() - 2)
         area = QRectF(slot.center().x() - width / 2, top, width, slot.bottom() - top)
         if bar.to_send_bytes:
             self._paint_size(painter, area, bar)
@@ -270,31 +301,37 @@ class PassChart(QWidget):
             self._write(painter, below.translated(0, line), bar.below)
 
     def _paint_size(self, painter: QPainter, area: QRectF, bar: PassBar) -> None:
-        role, shape = ColorRole.PAUSE if bar.is_pause else ColorRole.MAIN, QPainterPath()
+        role = ColorRole.PAUSE if bar.is_pause else ColorRole.MAIN
+        shape = QPainterPath()
         shape.addRoundedRect(area, _CORNER, _CORNER)
-        painter.setPen(QPen(line_color(role), 1.2, Qt.PenStyle.SolidLine if bar.sent > 0 else Qt.PenStyle.DashLine))
+        outline = Qt.PenStyle.SolidLine if bar.sent > 0 else Qt.PenStyle.DashLine
+        painter.setPen(QPen(line_color(role), 1.2, outline))
         painter.setBrush(tint_color(role))
         painter.drawPath(shape)
         painter.setClipRect(QRectF(area.left(), area.top(), area.width() * min(1.0, bar.sent), area.height()))
         painter.fillPath(shape, line_color(role))
         painter.setClipping(False)
 
-    def _write(self, painter: QPainter, area: QRectF, words: str) -> None:
+    def _write(self, painter: QPainter, area: QRectF, text: str) -> None:
         """Write the label of a bar, shortened if there are many."""
         metrics = QFontMetricsF(painter.font())
-        font, smaller = painter.font(), QFont(painter.font())
-        factor = (area.width() - _GAP / 2) / max(1.0, metrics.horizontalAdvance(words))
+        font = painter.font()
+        smaller = QFont(painter.font())
+        factor = (area.width() - _GAP / 2) / max(1.0, metrics.horizontalAdvance(text))
         if 1 / text_scale(self) <= factor < 1:  # Larger text gives way before a label does.
             smaller.setPointSizeF(font.pointSizeF() * factor)
             metrics = QFontMetricsF(smaller)
-        elif metrics.horizontalAdvance(words) > area.width():
-            words = words.rsplit(maxsplit=1)[-1] if words.rsplit(maxsplit=1)[-1].isdigit() else ""
+        elif metrics.horizontalAdvance(text) > area.width():
+            # "Pass 12" becomes "12", and anything else is left out.
+            last_word = text.rsplit(maxsplit=1)[-1]
+            text = last_word if last_word.isdigit() else ""
         # No grid line strikes it through.
-        ground = QRectF(0, 0, metrics.horizontalAdvance(words) + _GAP if words else 0, area.height() - 2)
+        ground_width = metrics.horizontalAdvance(text) + _GAP if text else 0
+        ground = QRectF(0, 0, ground_width, area.height() - 2)
         ground.moveCenter(area.center())
         painter.fillRect(ground, QColor(colors().base))
         painter.setFont(smaller)
-        painter.drawText(area, _CENTER, words)
+        painter.drawText(area, _CENTER, text)
         painter.setFont(font)
 
 
@@ -316,6 +353,7 @@ class _Decades:
     area: QRectF
 
     def y_of(self, value: float) -> float:
-        low, high = math.log(self.low), math.log(self.high)
+        low = math.log(self.low)
+        high = math.log(self.high)
         share = (math.log(max(value, self.low)) - low) / (high - low)
         return self.area.bottom() - min(1.0, share) * self.area.height()

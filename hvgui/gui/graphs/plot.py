@@ -217,7 +217,8 @@ class _BandItems:
         least = _MIN_BAND_PIXELS * seconds_a_pixel
         left = band.start_seconds
         right = max(band.end_seconds, left + least)
-        visible_left, visible_right = max(left, start), min(right, end)
+        visible_left = max(left, start)
+        visible_right = min(right, end)
         if visible_right <= visible_left:
             self.hide()
             return
@@ -270,7 +271,9 @@ class _BandItems:
 
 def _anchor(middle: float, whole: float, width: float) -> float:
     """Return the horizontal anchor of a label: centered, but inside the plot at its edges."""
-    return min(max(0.5, 1 - (whole - middle) / width), middle / width) if width > 0 else 0.5
+    if width > 0:
+        return min(max(0.5, 1 - (whole - middle) / width), middle / width)
+    return 0.5
 
 
 @dataclass(frozen=True)

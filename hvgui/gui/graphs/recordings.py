@@ -25,7 +25,8 @@ _AGREEMENT = 0.02
 """How much the data sent during a gap may differ from a preview's, as a share."""
 _CODES = {phase: code for code, phase in enumerate(Phase)}
 
-MOVING_OWNERSHIP, READING = "moving-ownership", "reading-state"
+MOVING_OWNERSHIP = "moving-ownership"
+READING = "reading-state"
 MARKS = (MOVING_OWNERSHIP, READING)
 """Codes of events that mark the steps of a quick migration."""
 
@@ -98,7 +99,8 @@ class MigrationRecording:
             missed = expected[(expected[:, TIME] > before[TIME]) & (expected[:, TIME] < after[TIME])]
             due = np.interp(after[TIME], expected[:, TIME], expected[:, SENT])
             if len(missed) and abs(due - after[SENT]) <= _AGREEMENT * (after[SENT] - before[SENT]):
-                gap, later = (float(before[TIME]), float(after[TIME])), rows[place + 1 :].copy()
+                gap = (float(before[TIME]), float(after[TIME]))
+                later = rows[place + 1 :].copy()
                 self._filled_seconds = gap[1]
                 self._ring.forget_after(gap[0])
                 for row in (*missed, *later):
@@ -133,7 +135,8 @@ class MigrationRecordings:
         for progress in migrations:
             task = running.get(progress.task)
             if all_of_them or self._is_watched(task):
-                self._recording(progress.task, None if task is None else task.asked_ns).take(progress)
+                asked_ns = None if task is None else task.asked_ns
+                self._recording(progress.task, asked_ns).take(progress)
 
     def _is_watched(self, task: Task | None) -> bool:
         return task is not None and task.vm in self._watched
@@ -190,7 +193,7 @@ class MigrationRecordings:
     def begin_at(self, ended: tuple[EndedTask, ...], events: tuple[Event, ...], until_ns: int) -> None:
         """Use the tasks that had ended by another moment. Data up to `until_ns` stays valid. Recorded data is kept,
         because an undo can be redone."""
-        first = min((one.task.id for one in ended), default=None)
+        first = min((entry.task.id for entry in ended), default=None)
         older = [
             task
             for task in self._ended.values()
@@ -199,12 +202,13 @@ class MigrationRecordings:
         self._ended.clear()
         self._ended_of.clear()
         self._marks.clear()
-        self.take_ended((*older, *(one.task for one in ended)))
+        self.take_ended((*older, *(entry.task for entry in ended)))
         self.take_events(events)
 
     def of_task(self, task: TaskId) -> MigrationRecording | None:
         """Return the recording of a task."""
-        recording, ended = self._recordings.get(task), self._ended.get(task)
+        recording = self._recordings.get(task)
+        ended = self._ended.get(task)
         if recording is None or (ended is not None and recording.asked_ns not in (None, ended.asked_ns)):
             return None
         return recording
@@ -219,8 +223,8 @@ class MigrationRecordings:
 
     def clear(self) -> None:
         """Forget everything except the watched VMs."""
-        for kept in (self._recordings, self._ended, self._ended_of, self._marks):
-            kept.clear()
+        for records in (self._recordings, self._ended, self._ended_of, self._marks):
+            records.clear()
 
 
 class StallSpan(msgspec.Struct, frozen=True):
@@ -285,16 +289,17 @@ class StreamTrack:
         spans: list[StallSpan] = []
         for index in grown:
             length = float(rows[index, 4] - rows[index - 1, 4])
-            start, end = _placed(rows[index - 1], rows[index], length)
+            start, end = _stall_span(rows[index - 1], rows[index], length)
             if spans and start - spans[-1].end_seconds < 1e-3:
                 start = spans.pop().start_seconds
             spans.append(StallSpan(start, end))
         return tuple(spans)
 
 
-def _placed(before: Series, after: Series, length_seconds: float) -> tuple[float, float]:
+def _stall_span(before: Series, after: Series, length_seconds: float) -> tuple[float, float]:
     """Place a stall of known duration between two rows, at the one where the player was stalled."""
-    start, end = float(before[0]), float(after[0])
+    start = float(before[0])
+    end = float(after[0])
     if after[2]:
         return max(start, end - length_seconds), end
     if before[2]:

@@ -69,7 +69,8 @@ class ThinningRing(RowRing):
         if len(self) == self._capacity:
             kept = self.view()[::2].copy()
             self._rows[: len(kept)] = kept
-            self._start, self._end = 0, len(kept)
+            self._start = 0
+            self._end = len(kept)
         super().append(row)
 
 
@@ -178,7 +179,8 @@ def decimate(
     """
     first = max(0, int(np.searchsorted(times, start_seconds, side="left")) - 1)
     last = min(len(times), int(np.searchsorted(times, end_seconds, side="right")) + 1)
-    times, values = times[first:last], values[first:last]
+    times = times[first:last]
+    values = values[first:last]
     if len(times) <= 2 * columns or columns < 1 or end_seconds <= start_seconds:
         return times, values
     column = ((times - start_seconds) * (columns / (end_seconds - start_seconds))).astype(np.int64)

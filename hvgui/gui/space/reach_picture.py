@@ -169,7 +169,8 @@ class ReachPicture(PaintedChart):
         write(painter, area.adjusted(margin + _ICON + 6, 0, 0, 0), name, inks.bold, inks.text, LEFT)
 
     def _paint_storage(self, painter: QPainter) -> None:
-        inks, rect = self.inks, self._storage_box()
+        inks = self.inks
+        rect = self._storage_box()
         box(painter, rect, 6, QColor(inks.scheme.blue_band), inks.accent)
         if self.reach.resiliency:
             rect.setWidth(rect.width() - self._copies_width())

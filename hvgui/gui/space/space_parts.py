@@ -96,7 +96,8 @@ def space_picture(
     growth_bytes = sum(map(attrgetter("growth_bytes"), use.vms))
     used_bytes = whole_bytes = file_bytes
     if use.size is not None:
-        used_bytes, whole_bytes = use.size.used_bytes, use.size.size_bytes
+        used_bytes = use.size.used_bytes
+        whole_bytes = use.size.size_bytes
     unexplained_bytes = used_bytes - file_bytes
 
     # Booked files belong to no VM while they are written, and to their VM afterward. They must be drawn only once.

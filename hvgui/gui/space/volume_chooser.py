@@ -28,7 +28,9 @@ from hvgui.gui.widgets.forms.fields import Field, FieldOptions
 from hvgui.requests.checks.volume_choice import VolumeOption
 
 _Index = QModelIndex | QPersistentModelIndex
-_GAP, _PADDING, _BAR_HEIGHT = 4, 11, 6
+_GAP = 4
+_PADDING = 11
+_BAR_HEIGHT = 6
 
 
 class VolumeChooser(QListView):

@@ -23,7 +23,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.membership import AddNode
 from hvgui.requests.nodes.servers import NewServer
 
-_SAID_ONCE_MORE = frozenset({"no-domain", "no-virtualisation", "no-link"})
+_REPEATED_CODES = frozenset({"no-domain", "no-virtualisation", "no-link"})
 """Warnings about a new server that adding the node repeats or turns into errors."""
 _NUMBER = re.compile(r"(.*?)(\d+)")
 
@@ -46,8 +46,12 @@ class AddNodeDraft(msgspec.Struct, frozen=True):
 
     def requests(self, cluster: Cluster) -> tuple[Request, ...]:
         """Return the requests in their order."""
-        brought = () if self.known is not None else (self.server,)
-        return (*brought, *((AddNode(self.node(cluster)),) if self.adds else ()))
+        requests: list[Request] = []
+        if self.known is None:
+            requests.append(self.server)
+        if self.adds:
+            requests.append(AddNode(self.node(cluster)))
+        return tuple(requests)
 
 
 def outside(cluster: Cluster) -> tuple[Node, ...]:
@@ -58,7 +62,8 @@ def outside(cluster: Cluster) -> tuple[Node, ...]:
 def first_draft(cluster: Cluster) -> AddNodeDraft:
     """Start with a server that isn't in the cluster, or with a new one like the first node."""
     waiting = outside(cluster)
-    return AddNodeDraft(waiting[0].id if waiting else None, like(cluster, NewServer(next_name(cluster))))
+    known = waiting[0].id if waiting else None
+    return AddNodeDraft(known, like(cluster, NewServer(next_name(cluster))))
 
 
 def like(cluster: Cluster, server: NewServer) -> NewServer:
@@ -76,8 +81,9 @@ def like(cluster: Cluster, server: NewServer) -> NewServer:
 def next_name(cluster: Cluster) -> str:
     """Return the next name in the nodes' sequence: NODE3 after NODE1 and NODE2."""
     taken = {node.name.lower() for node in cluster.nodes.values()} | {cluster.name.lower()}
-    found = [one for node in cluster.nodes.values() if (one := _NUMBER.fullmatch(node.name)) is not None]
-    stem, digits = max(((one[1], one[2]) for one in found), key=lambda pair: int(pair[1]), default=("NODE", "0"))
+    matches = filter(None, (_NUMBER.fullmatch(node.name) for node in cluster.nodes.values()))
+    numbered = [(match[1], match[2]) for match in matches]
+    stem, digits = max(numbered, key=lambda pair: int(pair[1]), default=("NODE", "0"))
     for suffix in range(int(digits) + 1, int(digits) + 1000):
         name = f"{stem}{suffix:0{len(digits)}d}"
         if name.lower() not in taken and len(name) <= LONGEST_COMPUTER_NAME:
@@ -106,11 +112,11 @@ def problems(draft: AddNodeDraft, cluster: Cluster) -> tuple[Problem, ...]:
     """Return the errors and warnings without duplicates."""
     if draft.known is not None:
         return AddNode(draft.known).check(cluster)
-    found = draft.server.check(cluster)
-    if blockers(found) or not draft.adds:
-        return found
+    server_problems = draft.server.check(cluster)
+    if blockers(server_problems) or not draft.adds:
+        return server_problems
     adding = AddNode(draft.node(cluster)).check(brought_in(draft, cluster))
-    return (*adding, *(one for one in found if one.code not in _SAID_ONCE_MORE or not adding))
+    return (*adding, *(problem for problem in server_problems if problem.code not in _REPEATED_CODES or not adding))
 
 
 def outcome(draft: AddNodeDraft, cluster: Cluster) -> str:
@@ -126,10 +132,12 @@ def consequences(draft: AddNodeDraft, cluster: Cluster) -> list[str]:
     """Return what else changes in the cluster, and its limit."""
     if not draft.adds:
         return []
-    lines, most = [], cluster.profile.limits.nodes
+    lines = []
+    most = cluster.profile.limits.nodes
     if cluster.pool.exists:
         lines.append(tr("Its drives join the pool, and it gets its share of the data by a rebalance."))
-    before, then = model_of(cluster), model_of(joined(draft, cluster))
+    before = model_of(cluster)
+    then = model_of(joined(draft, cluster))
     if before is not then:
         lines.append(tr("The quorum model will change to {model}.", model=label(then)))
     if cluster.pool.exists:
@@ -145,11 +153,13 @@ def server_lines(draft: AddNodeDraft, cluster: Cluster) -> list[str]:
     after = brought_in(draft, cluster)
     node = after.nodes[draft.node(cluster)]
     lines = [_hardware(node, is_new=draft.known is None), *_cables(after, node.id)]
-    return [*lines, *([tr("It is joined to the domain {domain}.", domain=node.domain)] if node.domain else [])]
+    if node.domain:
+        lines.append(tr("It is joined to the domain {domain}.", domain=node.domain))
+    return lines
 
 
 def _hardware(node: Node, *, is_new: bool) -> str:
-    words = {
+    values = {
         "name": node.name,
         "sockets": node.processor.sockets,
         "model": node.processor.model,
@@ -157,8 +167,8 @@ def _hardware(node: Node, *, is_new: bool) -> str:
         "memory": format_bytes(node.memory_bytes),
     }
     if is_new:
-        return tr("New server {name}: {sockets} × {model} ({logical} logical processors), {memory}.", **words)
-    return tr("Server {name}: {sockets} × {model} ({logical} logical processors), {memory}.", **words)
+        return tr("New server {name}: {sockets} × {model} ({logical} logical processors), {memory}.", **values)
+    return tr("Server {name}: {sockets} × {model} ({logical} logical processors), {memory}.", **values)
 
 
 def _cables(after: Cluster, node: NodeId) -> list[str]:
@@ -174,17 +184,13 @@ def _cables(after: Cluster, node: NodeId) -> list[str]:
         if path is None or path.up:
             speed = san.bytes_per_second if path is None else path.bytes_per_second
             paths.append(f"{san.name} ({format_rate(speed)})")
-    lines = (
-        [tr("Networks: {networks}.", networks=", ".join(links))]
-        if links
-        else [tr("It isn't connected to any network.")]
-    )
-    if sans:
-        lines.append(
-            tr("Storage systems: {sans}.", sans=", ".join(paths))
-            if paths
-            else tr("It isn't connected to any storage system.")
-        )
+    lines = [tr("It isn't connected to any network.")]
+    if links:
+        lines = [tr("Networks: {networks}.", networks=", ".join(links))]
+    if paths:
+        lines.append(tr("Storage systems: {sans}.", sans=", ".join(paths)))
+    elif sans:
+        lines.append(tr("It isn't connected to any storage system."))
     return lines
 
 

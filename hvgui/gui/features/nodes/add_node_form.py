@@ -57,7 +57,7 @@ class NewServerForm(FormPage):
         self.like = choice("same as", tr("Sa&me as"), server.like, nodes, sets="like")
         self.processor = choice("processor", tr("P&rocessor"), _AS_IT_IS, {_AS_IT_IS: ""}, sets="model")
         self.sockets = number("sockets", tr("&Sockets"), 1, (1, MAX_SOCKETS), sets="sockets")
-        self._proposed = 0
+        self._proposed_sockets = 0
         self.memory = quantity("server memory", tr("Memor&y"), server.memory_bytes, MEMORY, sets="memory_bytes")
         in_domain = tr("Joined to the &domain {domain}", domain=escape_mnemonic(cluster.domain))
         links = {link.network: link.bytes_per_second for link in server.links or ()}
@@ -86,7 +86,7 @@ class NewServerForm(FormPage):
             (
                 text("server name", tr("&Name"), server.name, sets="name"),
                 *(self.like, self.processor, self.sockets, self.memory),
-                Explanation(self._meaning, name="server in words"),
+                Explanation(self._hardware_text, name="server in words"),
                 virtualization_field(self.processor),
                 check_box("in domain", in_domain, True, sets="in_domain", shown=lambda: bool(cluster.domain)),
                 check_box("switched on", tr("Powered &on"), True, sets="has_power"),
@@ -95,9 +95,9 @@ class NewServerForm(FormPage):
             ),
         )
         self.column.setContentsMargins(0, 0, 0, 0)
-        self.like.changed.connect(self._like_another)
-        self.processor.changed.connect(self._another_model)
-        self._like_another()
+        self.like.changed.connect(self._copy_template)
+        self.processor.changed.connect(self._propose_sockets)
+        self._copy_template()
 
     def applied_to(self, record: NewServer) -> NewServer:
         links = [ServerLink(net, speed.value) for net, (is_there, speed) in self.networks.items() if is_there.value]
@@ -110,7 +110,7 @@ class NewServerForm(FormPage):
         node = self._cluster.nodes.get(self.like.value) if self.like.value is not None else None
         return Processor() if node is None else node.processor
 
-    def _like_another(self) -> None:
+    def _copy_template(self) -> None:
         """Restore the hardware of the selected node."""
         node = self._cluster.nodes.get(self.like.value) if self.like.value is not None else None
         if node is None:
@@ -119,32 +119,35 @@ class NewServerForm(FormPage):
         catalogue = (Choice(key, title) for key, title in processor_titles(self._cluster.profile).items())
         with self.filling():
             self.processor.offer((as_it_is, *catalogue))
-            self.processor.value, self.memory.value = _AS_IT_IS, node.memory_bytes
-            self.sockets.value = self._proposed = node.processor.sockets
+            self.processor.value = _AS_IT_IS
+            self.memory.value = node.memory_bytes
+            self.sockets.value = self._proposed_sockets = node.processor.sockets
         self.recheck()
 
-    def _another_model(self) -> None:
-        if self.sockets.value != self._proposed:
+    def _propose_sockets(self) -> None:
+        if self.sockets.value != self._proposed_sockets:
             return  # The user has entered a number, which is kept.
         model = PROCESSOR_MODELS.get(self.processor.value)
         with self.filling():
-            self.sockets.value = self._proposed = self._template.sockets if model is None else model.sockets
+            self.sockets.value = self._proposed_sockets = self._template.sockets if model is None else model.sockets
         self.recheck()
 
-    def _meaning(self) -> str:
+    def _hardware_text(self) -> str:
         model = PROCESSOR_MODELS.get(self.processor.value)
-        made = self._template if model is None else model.processor()
-        logical = self.sockets.value * made.cores_per_socket * made.threads_per_core
-        return server_text(logical, int(self.memory.value), slat=made.slat)
+        processor = self._template if model is None else model.processor()
+        logical = self.sockets.value * processor.cores_per_socket * processor.threads_per_core
+        return server_text(logical, int(self.memory.value), slat=processor.slat)
 
 
 def _cable(name: str, title: str, speed: float | None, about: str, *, own_speed: str = "") -> Cable:
     """Return the fields for one connection. `speed` is None if there is none yet; `own_speed` is the text for the
     device's own speed."""
-    wanted = speed if speed is not None else 0.0 if own_speed else GIGABIT
+    wanted = speed
+    if wanted is None:
+        wanted = 0.0 if own_speed else GIGABIT
     speeds = ({0.0: own_speed} if own_speed else {}) | speed_titles(*({wanted} - {0.0}))
     is_there = check_box(name, escape_mnemonic(title), speed is not None)
-    fast = choice(
+    speed_field = choice(
         f"{name} speed",
         "",
         wanted,
@@ -153,7 +156,7 @@ def _cable(name: str, title: str, speed: float | None, about: str, *, own_speed:
         tip=about,
         disabled_reason=lambda: "" if is_there.value else tr("This connection isn't selected."),
     )
-    return is_there, fast
+    return is_there, speed_field
 
 
 @dataclasses.dataclass(frozen=True, kw_only=True)
@@ -265,27 +268,23 @@ class AddNodeForm(JobForm):
         self.report = done.report
         self.recheck()
 
-    def _on_error(self, words: str) -> None:
-        self._not_validated = words
+    def _on_error(self, sentence: str) -> None:
+        self._not_validated = sentence
         self.recheck()
 
     def _validation(self) -> tuple[tuple[Remark, ...], tuple[str, ...]]:
         """Return the findings of the validation, and the lines behind its link."""
         if self.report is None:
             waiting = Remark(Rating.UNKNOWN, self._not_validated or tr("Validating the cluster with this server..."))
-            return (waiting,) if self._server.adds else (), ()
-        failed, warned = (
-            [
-                tr("{test}: {finding}", test=result.title, finding=finding)
-                for result in self.report.results
-                for finding in [found for found in result.findings if found.verdict is verdict][:1]
-            ]
-            for verdict in (Verdict.FAILED, Verdict.WARNING)
-        )
-        remarks = [Remark(Rating.BAD, tr("Validation failed. {finding}", finding=words)) for words in failed]
+            if not self._server.adds:
+                return (), ()
+            return (waiting,), ()
+        failed = _first_findings(self.report, Verdict.FAILED)
+        warned = _first_findings(self.report, Verdict.WARNING)
+        remarks = [Remark(Rating.BAD, tr("Validation failed. {finding}", finding=finding)) for finding in failed]
         if warned:
-            one, many = "{count} validation test has a warning.", "{count} validation tests have warnings."
-            remarks.append(Remark(Rating.WARNING, counted(len(warned), one, many)))
+            forms = ("{count} validation test has a warning.", "{count} validation tests have warnings.")
+            remarks.append(Remark(Rating.WARNING, counted(len(warned), *forms)))
         passed = Remark(Rating.GOOD, tr("The cluster passes validation with this server."))
         if self.report.is_in_doubt:
             remarks.append(
@@ -294,6 +293,16 @@ class AddNodeForm(JobForm):
         elif self.report.counts[Verdict.NOT_CHECKED]:
             passed = Remark(Rating.GOOD, tr("With this server, the cluster passes the tests that could be checked."))
         return tuple(remarks or (passed,)), (f"{counted_verdicts(self.report.counts)}.", *failed, *warned)
+
+
+def _first_findings(report: ValidationReport, verdict: Verdict) -> list[str]:
+    """Return a line for each test that has a finding with this verdict."""
+    lines = []
+    for result in report.results:
+        finding = next((finding for finding in result.findings if finding.verdict is verdict), None)
+        if finding is not None:
+            lines.append(tr("{test}: {finding}", test=result.title, finding=finding))
+    return lines
 
 
 def _server_choices(cluster: Cluster) -> dict[NodeId | None, str]:

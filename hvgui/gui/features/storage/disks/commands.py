@@ -17,7 +17,7 @@ from hvgui.requests.storage.guest_disks import guest_problems
 DISK = frozenset({Kind.DISK})
 
 
-def _not_to_add(context: CommandContext) -> str:
+def _why_not_add(context: CommandContext) -> str:
     vm_id = context.one_vm
     if vm_id is None:
         return tr("Select one virtual machine.")
@@ -40,7 +40,7 @@ def _vm_or_disk(context: CommandContext) -> Ref | None:
     return refs[0] if len(refs) == 1 else None
 
 
-def _not_to_expand(context: CommandContext) -> str:
+def _why_not_expand(context: CommandContext) -> str:
     ref = _vm_or_disk(context)
     if ref is None:
         return tr("Select one virtual machine or one of its disks.")
@@ -50,26 +50,26 @@ def _not_to_expand(context: CommandContext) -> str:
     return no_disks_text(context.cluster, vm)
 
 
-def _not_to_manage(context: CommandContext) -> str:
+def _why_not_manage(context: CommandContext) -> str:
     vm = context.one_vm
     if vm is None:
         return tr("Select one virtual machine.")
-    found = guest_problems(context.cluster.vms[vm], context.cluster)
-    return str(found[0]) if found else ""
+    problems = guest_problems(context.cluster.vms[vm], context.cluster)
+    return str(problems[0]) if problems else ""
 
 
 def _disks(context: CommandContext) -> tuple[Ref, ...] | None:
     return context.chosen(DISK) or None
 
 
-def _not_to_remove(context: CommandContext) -> str:
+def _why_not_remove(context: CommandContext) -> str:
     reason = ""
     for ref in context.chosen(DISK):
         vm, slot = ref.disk
-        found = blockers(RemoveDisk(vm, slot).check(context.cluster))
-        if not found:
+        refusals = blockers(RemoveDisk(vm, slot).check(context.cluster))
+        if not refusals:
             return ""
-        reason = reason or str(found[0])
+        reason = reason or str(refusals[0])
     return reason
 
 
@@ -82,7 +82,7 @@ COMMANDS = (
         "file-plus",
         "Ctrl+D",
         run=opens("features.storage.disks.add_disk.dialog:add_disk_dialog", the_vm, place=OpenMode.BESIDE),
-        reason=_not_to_add,
+        reason=_why_not_add,
         explanation="Adds new, existing or pass-through disks, even while the VM runs.",
     ),
     Command(
@@ -92,7 +92,7 @@ COMMANDS = (
         VM,
         "device-sd-card",
         run=opens("features.storage.disks.disk_management:open_disk_management", the_vm, place=OpenMode.BESIDE),
-        reason=_not_to_manage,
+        reason=_why_not_manage,
         explanation="Initializes and formats disks in the guest, and changes drive letters.",
     ),
     Command(
@@ -102,7 +102,7 @@ COMMANDS = (
         VM | DISK,
         "whole",
         run=opens("features.storage.disks.expand_disk.dialog:expand_disk_dialog", _vm_or_disk, place=OpenMode.BESIDE),
-        reason=_not_to_expand,
+        reason=_why_not_expand,
         explanation="Makes a virtual hard disk larger. From 2012 R2 on, the VM can keep running.",
     ),
 )
@@ -116,7 +116,7 @@ DISK_COMMANDS = (
         DISK,
         "trash",
         run=opens("features.storage.disks.remove_disk_dialog:remove_disks", _disks),
-        reason=_not_to_remove,
+        reason=_why_not_remove,
     ),
 )
 """Commands for individual disks."""

@@ -52,10 +52,10 @@ from hvgui.requests.storage.guest_disks import (
     guest_problems,
 )
 
-_NUMBERS = (4, 5, 6)
+_NUMBER_COLUMNS = (4, 5, 6)
 _RIGHT = Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter
 
-_OF_THE_PROBE = ("mount-path", "same")
+_CODES_OF_THE_PROBE = ("mount-path", "same")
 
 _FOLDER = "folder"
 
@@ -70,14 +70,15 @@ class DiskManagement(FormDialog):
         page.form_width = 260
         super().__init__(page, context.parent)
         self.setObjectName("disk management")
-        self.vm, self._context = vm, context
+        self.vm = vm
+        self._context = context
         self._shown: VirtualMachine | None = None
         self._recognized = ""
         names = (tr("Volume"), tr("Layout"), tr("File system"), tr("Status"), tr("Capacity"), tr("Free"), tr("% free"))
         self.volumes = listing("volumes", tr("Volumes"), names, self)
         self.volumes.header().setStretchLastSection(False)
         self.volumes.header().setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
-        for column in _NUMBERS:
+        for column in _NUMBER_COLUMNS:
             self.volumes.headerItem().setTextAlignment(column, _RIGHT)
         self.bars = DiskBars(self)
         self._selection = WrappedLabel(tr("Right-click a disk or one of its parts to change it."), name="selected part")
@@ -85,9 +86,9 @@ class DiskManagement(FormDialog):
         self._build(picture)
         self.bars.menu_wanted.connect(self._show_menu)
         self.bars.chosen.connect(self._show_selection)
-        self.volumes.itemSelectionChanged.connect(self._follow_volume)
+        self.volumes.itemSelectionChanged.connect(self._on_volume_selected)
         if context.cluster_view is not None:
-            context.cluster_view.refreshed.connect(self._follow)
+            context.cluster_view.refreshed.connect(self._on_refresh)
         VmWatch(self, context, (vm,))
         self.show_guest()
         self.bars.setFocus()
@@ -120,7 +121,8 @@ class DiskManagement(FormDialog):
             self.answer.show_sentence(sentence, Rating.IN_PROGRESS)
 
     def _show_disks(self, vm: VirtualMachine) -> None:
-        before, self._shown = self._shown, vm
+        before = self._shown
+        self._shown = vm
         disks = guest_disks(vm)
         if before is not None:
             self._show_recognized({disk.slot for disk in before.disks}, disks)
@@ -129,10 +131,10 @@ class DiskManagement(FormDialog):
 
     def _show_recognized(self, before: set[Slot], disks: tuple[GuestDisk, ...]) -> None:
         """Say which disk was added with data on it."""
-        back = [one.number for one in disks if one.disk.slot not in before and one.contents.partitions]
-        if back:
+        recognized = [seen.number for seen in disks if seen.disk.slot not in before and seen.contents.partitions]
+        if recognized:
             text = "Disk {number} was recognized, not foreign. Its volumes are available."
-            self._recognized = tr(text, number=back[0])
+            self._recognized = tr(text, number=recognized[0])
 
     def _fill_volumes(self, disks: tuple[GuestDisk, ...]) -> None:
         self.volumes.blockSignals(True)
@@ -143,11 +145,11 @@ class DiskManagement(FormDialog):
                     self.volumes.addTopLevelItem(_volume_row(disk, number, part))
         self.volumes.blockSignals(False)
 
-    def _follow(self, refresh: Refresh) -> None:
+    def _on_refresh(self, refresh: Refresh) -> None:
         if self.vm in refresh.vms or refresh.removed_vms or refresh.replaced:
             self.show_guest()
 
-    def _follow_volume(self) -> None:
+    def _on_volume_selected(self) -> None:
         rows = self.volumes.selectedItems()
         if rows:
             number, part = rows[0].data(0, Qt.ItemDataRole.UserRole)
@@ -168,40 +170,51 @@ class DiskManagement(FormDialog):
         if chosen is None or disk is None:
             menu.addAction(tr("Select a disk first")).setEnabled(False)
             return menu
-        slot, vm = disk.disk.slot, self.vm
+        slot = disk.disk.slot
+        vm = self.vm
         pages = GuestPages(vm, disk, self._context.over(self))
         if chosen.part is not None and chosen.part > 0:
             self._add_partition_actions(menu, pages, chosen.part)
         else:
-            self._add(menu, tr("Initialize disk..."), InitialiseDisk(vm, slot), lambda: pages.initialise().open())
+            self._add_action(
+                menu, tr("Initialize disk..."), InitialiseDisk(vm, slot), lambda: pages.initialise().open()
+            )
             request = CreatePartition(vm, slot)
-            self._add(menu, tr("New simple volume..."), request, lambda: pages.new_volume().open())
+            self._add_action(menu, tr("New simple volume..."), request, lambda: pages.new_volume().open())
         menu.addSeparator()
         online = not disk.contents.online
         switch = SetDiskOnline(vm, slot, online=online)
-        self._add(menu, tr("Online") if online else tr("Offline"), switch, lambda: self._context.submit((switch,)))
+        self._add_action(
+            menu, tr("Online") if online else tr("Offline"), switch, lambda: self._context.submit((switch,))
+        )
         return menu
 
     def _add_partition_actions(self, menu: QMenu, pages: GuestPages, number: int) -> None:
-        disk, vm = pages.disk, self.vm
+        disk = pages.disk
+        vm = self.vm
         slot = disk.disk.slot
-        self._add(menu, tr("Format..."), FormatPartition(vm, slot, number), lambda: pages.format(number).open())
+        self._add_action(menu, tr("Format..."), FormatPartition(vm, slot, number), lambda: pages.format(number).open())
         # Any other letter will do to check whether the volume can get one at all.
-        probe = ChangeDriveLetter(vm, slot, number, "", "?" if not disk.contents.partitions[number - 1].letter else "")
-        hindered = [one for one in blockers(probe.check(self._context.cluster)) if one.code not in _OF_THE_PROBE]
+        has_letter = bool(disk.contents.partitions[number - 1].letter)
+        probe = ChangeDriveLetter(vm, slot, number, "", "" if has_letter else "?")
+        refusals = [
+            problem
+            for problem in blockers(probe.check(self._context.cluster))
+            if problem.code not in _CODES_OF_THE_PROBE
+        ]
         action = menu.addAction(tr("Change drive letter and paths..."))
-        action.setEnabled(not hindered)
-        action.setToolTip(str(hindered[0]) if hindered else "")
+        action.setEnabled(not refusals)
+        action.setToolTip(str(refusals[0]) if refusals else "")
         action.triggered.connect(lambda: pages.change_letter(number).open())
         delete = DeletePartition(vm, slot, number)
-        self._add(menu, tr("Delete volume..."), delete, partial(self._confirm, tr("Delete volume"), delete))
+        self._add_action(menu, tr("Delete volume..."), delete, partial(self._confirm, tr("Delete volume"), delete))
 
-    def _add(self, menu: QMenu, title: str, request: Request, run: Callable[[], object]) -> None:
-        hindered = blockers(request.check(self._context.cluster))
+    def _add_action(self, menu: QMenu, title: str, request: Request, run: Callable[[], object]) -> None:
+        refusals = blockers(request.check(self._context.cluster))
         past = self._context.past_reason
         action = menu.addAction(title)
-        action.setEnabled(not hindered and not past)
-        action.setToolTip(past or (str(hindered[0]) if hindered else ""))
+        action.setEnabled(not refusals and not past)
+        action.setToolTip(past or (str(refusals[0]) if refusals else ""))
         action.triggered.connect(run)
 
     def _confirm(self, title: str, request: Request) -> None:
@@ -218,7 +231,7 @@ class DiskManagement(FormDialog):
 
 def _volume_row(disk: GuestDisk, number: int, part: Partition) -> QTreeWidgetItem:
     letter = f"({part.letter}:)" if part.letter else part.mount_path
-    name = " ".join(one for one in (part.label, letter) if one) or tr("Volume {number}", number=number)
+    name = " ".join(word for word in (part.label, letter) if word) or tr("Volume {number}", number=number)
     free = part.size_bytes - part.used_bytes if part.file_system else part.size_bytes
     share = free / part.size_bytes if part.size_bytes else 0.0
     texts = (
@@ -232,7 +245,7 @@ def _volume_row(disk: GuestDisk, number: int, part: Partition) -> QTreeWidgetIte
     )
     row = QTreeWidgetItem(list(texts))
     row.setData(0, Qt.ItemDataRole.UserRole, (disk.number, number))
-    for column in _NUMBERS:
+    for column in _NUMBER_COLUMNS:
         row.setTextAlignment(column, _RIGHT)
     return row
 
@@ -283,7 +296,7 @@ class GuestPages:
         left = format_bytes(self.disk.contents.unallocated_bytes(self.disk.disk.size_bytes))
         size = quantity("volume size", tr("Size"), 0.0, SIZE, empty=tr("maximum"))
         access = AccessFields(record, next(iter(free_letters(record)), ""), "")
-        systems = {one: one for one in FILE_SYSTEMS} | {"": tr("Don't format")}
+        systems = {name: name for name in FILE_SYSTEMS} | {"": tr("Don't format")}
         system = choice("volume file system", tr("File system"), FILE_SYSTEMS[0], systems)
         label = text("volume label", tr("Label"), tr("New Volume"))
         return self._page(
@@ -304,7 +317,7 @@ class GuestPages:
         part = self._part(number)
         name = self._name(number)
         label = text("format label", tr("Label"), part.label or tr("New Volume"))
-        systems = {one: one for one in FILE_SYSTEMS}
+        systems = {file_system: file_system for file_system in FILE_SYSTEMS}
         system = choice("format file system", tr("File system"), FILE_SYSTEMS[0], systems)
         return self._page(
             "format volume",
@@ -377,8 +390,9 @@ class AccessFields:
     """Fields for a drive letter, a mount folder, or neither."""
 
     def __init__(self, vm: VirtualMachine, letter: str, folder: str) -> None:
-        letters = sorted({*free_letters(vm), letter} - {""}, key=lambda one: (one < "C", one))
-        ways = {one: tr("Drive letter {letter}:", letter=one) for one in letters}
+        # A and B come last, because Windows keeps them for floppy drives.
+        letters = sorted({*free_letters(vm), letter} - {""}, key=lambda free: (free < "C", free))
+        ways = {free: tr("Drive letter {letter}:", letter=free) for free in letters}
         ways |= {_FOLDER: tr("Mounted in an empty NTFS folder"), "": tr("No drive letter or path")}
         now = letter or (_FOLDER if folder or not letters else "")
         self.how: Field[str] = choice("access", tr("Drive letter or path"), now, ways)

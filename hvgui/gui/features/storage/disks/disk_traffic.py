@@ -71,7 +71,8 @@ class DiskTraffic:
 
     def groups(self, vm: VirtualMachine, new: frozenset[Slot], began_seconds: float | None) -> list[DiskGroup]:
         """Return the curves in their order. `new` are the form's disks, which have no past before it is sent."""
-        disks, last = guest_disks(vm), len(self._old_roles) - 1
+        disks = guest_disks(vm)
+        last = len(self._old_roles) - 1
         others = [disk for disk in disks if disk.disk.slot not in new]
         earlier = [group.with_disks(vm, others) for group in self._earlier]
         added = {slot for group in earlier for slot in group.present}
@@ -111,7 +112,9 @@ def disk_names(vm: VirtualMachine, disks: Sequence[GuestDisk]) -> str:
     if last - first + 1 != len(disks):
         return tr("{count} disks", count=len(disks))
     if is_linux(vm.guest):
-        return _device(first) if first == last else tr("{first} to {last}", first=_device(first), last=_device(last))
+        if first == last:
+            return _device(first)
+        return tr("{first} to {last}", first=_device(first), last=_device(last))
     return tr("Disk {first}" if first == last else "Disks {first} to {last}", first=first, last=last)
 
 
@@ -120,7 +123,9 @@ def drive_letters(vm: VirtualMachine, disks: Sequence[GuestDisk]) -> str:
     if is_linux(vm.guest):
         return ""
     letters = sorted(f"{part.letter}:" for seen in disks for part in seen.contents.partitions if part.letter)
-    return ", ".join(letters) if len(letters) <= 3 else tr("{first} to {last}", first=letters[0], last=letters[-1])
+    if len(letters) <= 3:
+        return ", ".join(letters)
+    return tr("{first} to {last}", first=letters[0], last=letters[-1])
 
 
 def _device(number: int) -> str:

@@ -79,7 +79,7 @@ class DiskBars(QAbstractScrollArea):
     def show_disks(self, disks: tuple[GuestDisk, ...]) -> None:
         """Show these disks."""
         self._disks = disks
-        if self.current is not None and not self._is_there(self.current):
+        if self.current is not None and not self._exists(self.current):
             self.current = DiskSelection(min(self.current.disk, len(disks) - 1)) if disks else None
         self._set_scroll_range()
         self.viewport().update()
@@ -112,8 +112,7 @@ class DiskBars(QAbstractScrollArea):
             bar.setValue(top)
         elif top + self._row_height > bar.value() + self.viewport().height():
             bar.setValue(top + self._row_height - self.viewport().height())
-        words = self.text_of(chosen)
-        self.setAccessibleDescription(words)
+        self.setAccessibleDescription(self.text_of(chosen))
         self.viewport().update()
         self.chosen.emit(chosen)
 
@@ -125,12 +124,12 @@ class DiskBars(QAbstractScrollArea):
         name = tr("Disk {number}", number=disk.number)
         if chosen.part is None:
             return f"{name}: {disk.disk.name}, {', '.join(_head_lines(disk)[1:])}"
-        box = next(
-            (one for one in self.boxes(disk, QRect(0, 0, 1000, self._row_height)) if one.part == chosen.part), None
-        )
-        return f"{name}: {', '.join(_box_lines(disk, box))}" if box is not None else name
+        for box in self.boxes(disk, QRect(0, 0, 1000, self._row_height)):
+            if box.part == chosen.part:
+                return f"{name}: {', '.join(_box_lines(disk, box))}"
+        return name
 
-    def _is_there(self, chosen: DiskSelection) -> bool:
+    def _exists(self, chosen: DiskSelection) -> bool:
         disk = self.disk(chosen.disk)
         return disk is not None and (chosen.part is None or chosen.part <= len(disk.contents.partitions))
 
@@ -152,25 +151,26 @@ class DiskBars(QAbstractScrollArea):
 
     def boxes(self, disk: GuestDisk, row: QRect) -> list[_Box]:
         """Return the partitions and unallocated space with their rectangles: proportional, but wide enough to read."""
-        contents, whole = disk.contents, disk.disk.size_bytes
+        contents = disk.contents
+        disk_bytes = disk.disk.size_bytes
         parts: list[tuple[int, Partition | None, int]] = [
             (number, part, part.size_bytes) for number, part in enumerate(contents.partitions, start=1)
         ]
-        left = contents.unallocated_bytes(whole) if contents.style is not None else whole
+        left = contents.unallocated_bytes(disk_bytes) if contents.style is not None else disk_bytes
         if left >= 8 * MIB or not parts:
             parts.append((0, None, left))
         if not self._growth.sees_guest:
-            parts = [(_UNKNOWN_PART, None, whole)]
+            parts = [(_UNKNOWN_PART, None, disk_bytes)]
         if self._growth.more_bytes:
             parts.append((_NEW_PART, None, self._growth.more_bytes))
         room = row.width() - self._head_width - _GAP
-        widths = _shared([size for _, _, size in parts], room, _MIN_LINES * self.fontMetrics().height())
-        found: list[_Box] = []
+        widths = _proportional_widths([size for _, _, size in parts], room, _MIN_LINES * self.fontMetrics().height())
+        boxes: list[_Box] = []
         x = row.left() + self._head_width + _GAP
         for (number, part, size), width in zip(parts, widths, strict=True):
-            found.append(_Box(number, QRect(x, row.top(), width - 3, row.height() - _GAP), part, size))
+            boxes.append(_Box(number, QRect(x, row.top(), width - 3, row.height() - _GAP), part, size))
             x += width
-        return found
+        return boxes
 
     def chosen_at(self, place: QPoint) -> DiskSelection | None:
         """Return the disk or partition at a point in the viewport."""
@@ -205,10 +205,12 @@ class DiskBars(QAbstractScrollArea):
         """Paint the visible rows."""
         painter = QPainter(self.viewport())
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        scheme, top = colors(), self.verticalScrollBar().value()
+        scheme = colors()
+        top = self.verticalScrollBar().value()
         painter.fillRect(event.rect(), QColor(scheme.base))
         for disk in self._disks[top // self._row_height : (top + self.viewport().height()) // self._row_height + 1]:
-            row, is_ready = self.row_of(disk.number), disk.contents.online and disk.contents.style is not None
+            row = self.row_of(disk.number)
+            is_ready = disk.contents.online and disk.contents.style is not None
             head = QRect(row.left(), row.top(), self._head_width, row.height() - _GAP)
             look = (scheme.base, scheme.base, scheme.muted if is_ready else scheme.warning)
             lines = _head_lines(disk)
@@ -242,9 +244,9 @@ class DiskBars(QAbstractScrollArea):
 
     def mousePressEvent(self, event: QMouseEvent) -> None:
         """Select on click. A right-click also selects, before its menu opens."""
-        found = self.chosen_at(event.position().toPoint())
-        if found is not None:
-            self.choose(found)
+        selection = self.chosen_at(event.position().toPoint())
+        if selection is not None:
+            self.choose(selection)
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Handle a right-click or the menu key."""
@@ -273,16 +275,16 @@ class DiskBars(QAbstractScrollArea):
             return
         disk = self._disks[self.current.disk]
         stops: list[int | None] = [None, *(box.part for box in self.boxes(disk, self.row_of(disk.number)))]
-        at = stops.index(self.current.part) if self.current.part in stops else 0
-        self.choose(DiskSelection(disk.number, stops[min(max(0, at + step), len(stops) - 1)]))
+        position = stops.index(self.current.part) if self.current.part in stops else 0
+        self.choose(DiskSelection(disk.number, stops[min(max(0, position + step), len(stops) - 1)]))
 
 
-def _shared(sizes: list[int], room: int, readable: int) -> list[int]:
+def _proportional_widths(sizes: list[int], room: int, readable: int) -> list[int]:
     """Return widths proportional to the sizes, but wide enough to read if there is room."""
     least = min(readable, room // max(1, len(sizes)))
     spare = max(0, room - least * len(sizes))
-    whole = sum(sizes) or 1
-    return [least + int(spare * size / whole) for size in sizes]
+    total = sum(sizes) or 1
+    return [least + int(spare * size / total) for size in sizes]
 
 
 def _head_lines(disk: GuestDisk) -> list[str]:
@@ -290,7 +292,9 @@ def _head_lines(disk: GuestDisk) -> list[str]:
     state = tr("Online") if contents.online else tr("Offline")
     if contents.style is None and contents.online:
         state = tr("Not initialized")
-    style = tr("Unknown") if contents.style is None else tr("Basic, {style}", style=label(contents.style))
+    style = tr("Unknown")
+    if contents.style is not None:
+        style = tr("Basic, {style}", style=label(contents.style))
     return [tr("Disk {number}", number=disk.number), f"{format_bytes(disk.disk.size_bytes)}, {style}", state]
 
 
@@ -301,7 +305,7 @@ def _box_lines(disk: GuestDisk, box: _Box) -> list[str]:
     if part is None:
         return [format_bytes(box.size_bytes), tr("Unallocated")]
     access = f"({part.letter}:)" if part.letter else part.mount_path
-    name = " ".join(one for one in (part.label, access) if one) or tr("Volume {number}", number=box.part)
+    name = " ".join(word for word in (part.label, access) if word) or tr("Volume {number}", number=box.part)
     state = partition_status(part)
     if not disk.contents.online:
         state = tr("Offline")
@@ -312,8 +316,11 @@ def _paint_box(
     painter: QPainter, place: QRect, lines: list[str], look: tuple[str, str, str], *, is_selected: bool
 ) -> None:
     """Paint a title with lines below it. `look`: the colors of the ground, of the edge and of those lines."""
-    scheme, font = colors(), painter.font()
-    ground, edge, quiet = (scheme.selected, scheme.accent, scheme.on_selected) if is_selected else look
+    scheme = colors()
+    font = painter.font()
+    ground, edge, quiet = look
+    if is_selected:
+        ground, edge, quiet = scheme.selected, scheme.accent, scheme.on_selected
     painter.setPen(QColor(edge))
     painter.setBrush(QColor(ground))
     painter.drawRoundedRect(QRectF(place).adjusted(0.5, 0.5, -0.5, -0.5), 5, 5)
@@ -328,4 +335,6 @@ def partition_status(part: Partition) -> str:
     """Return the status. Windows starts from the system partition, and is installed on the boot partition."""
     if not part.boot:
         return tr("Healthy")
-    return tr("Healthy (system)") if part.label == "System Reserved" else tr("Healthy (boot)")
+    if part.label == "System Reserved":
+        return tr("Healthy (system)")
+    return tr("Healthy (boot)")

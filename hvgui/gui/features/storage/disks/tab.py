@@ -28,10 +28,10 @@ class DisksTab(QWidget):
         self.setFocusProxy(table)
         self._subject: tuple[CommandContext, Ref] | None = None
         commands = {command.id: command for command in (*COMMANDS, *DISK_COMMANDS)}
-        self._buttons = {
-            commands[one]: push_button(tr(commands[one].title), one, partial(self._give, commands[one]))
-            for one in _BUTTONS
-        }
+        self._buttons = {}
+        for command_id in _BUTTONS:
+            command = commands[command_id]
+            self._buttons[command] = push_button(tr(command.title), command_id, partial(self._run, command))
         row = hbox(*self._buttons.values(), spring(), margins=(8, 6, 8, 6), spacing=8)
         self.setLayout(vbox(row, (table, 1), margins=0, spacing=0))
 
@@ -42,15 +42,18 @@ class DisksTab(QWidget):
             return
         for command, button in self._buttons.items():
             about = self._context_of(command, context, vm)
-            said = verdict(command, about)
-            button.setEnabled(said.enabled)
-            button.setToolTip(said.reason or tr(command.explanation) if about.refs else tr("Select a disk first."))
+            availability = verdict(command, about)
+            button.setEnabled(availability.enabled)
+            if about.refs:
+                button.setToolTip(availability.reason or tr(command.explanation))
+            else:
+                button.setToolTip(tr("Select a disk first."))
 
     def _context_of(self, command: Command, context: CommandContext, vm: Ref) -> CommandContext:
         disks = self.table.chosen_rows() if Kind.DISK in command.on else ()
         return context.about(disks if disks or command in DISK_COMMANDS else (vm,))
 
-    def _give(self, command: Command) -> None:
+    def _run(self, command: Command) -> None:
         if self._subject is not None and command.run is not None:
             command.run(self._context_of(command, *self._subject))
 

@@ -33,7 +33,8 @@ class ChainStep:
 
 def steps_to(vm: VirtualMachine, last: int) -> list[ChainStep]:
     """Return a checkpoint and those that it is based on, the oldest first."""
-    tree, steps = by_id(vm.snapshots), list[ChainStep]()
+    tree = by_id(vm.snapshots)
+    steps = list[ChainStep]()
     while last in tree:
         if not tree[last].is_deleted:
             steps.insert(0, ChainStep(tree[last].name, taken_text(tree[last])))
@@ -58,9 +59,10 @@ def chain_of_taking(vm: VirtualMachine, name: str) -> list[ChainStep]:
 def chain_of_applying(vm: VirtualMachine, snapshot: int, *, takes_first: bool) -> list[ChainStep]:
     """Return the picture of a return to a checkpoint."""
     *before, target = steps_to(vm, snapshot)
-    now = ChainStep(tr("Current state"), tr("Kept in a new snapshot") if takes_first else tr("Will be lost"))
-    lost = now if takes_first else ChainStep(now.title, now.note, "bad")
-    return [*before, ChainStep(target.title, tr("Continues from here"), "accent"), lost]
+    current = ChainStep(tr("Current state"), tr("Will be lost"), "bad")
+    if takes_first:
+        current = ChainStep(tr("Current state"), tr("Kept in a new snapshot"))
+    return [*before, ChainStep(target.title, tr("Continues from here"), "accent"), current]
 
 
 def chain_of_deleting(vm: VirtualMachine, snapshot: int, *, subtree: bool) -> list[ChainStep]:
@@ -70,7 +72,10 @@ def chain_of_deleting(vm: VirtualMachine, snapshot: int, *, subtree: bool) -> li
     steps = [*before, ChainStep(target.title, tr("Will be deleted"), "bad")]
     if later:
         title = counted(later, "{count} later snapshot", "{count} later snapshots")
-        steps.append(ChainStep(title, tr("Will be deleted"), "bad") if subtree else ChainStep(title, tr("Not changed")))
+        if subtree:
+            steps.append(ChainStep(title, tr("Will be deleted"), "bad"))
+        else:
+            steps.append(ChainStep(title, tr("Not changed")))
     return [*steps, ChainStep(tr("Current state"), tr("Not changed"))]
 
 
@@ -88,13 +93,14 @@ class ChainPicture(QWidget):
         if steps == self.steps:
             return
         self.steps = steps
-        words = [f"{step.title}: {step.note}" for step in steps]
-        self.setAccessibleName(". ".join(words))
-        self.setToolTip("\n".join(words))
+        lines = [f"{step.title}: {step.note}" for step in steps]
+        self.setAccessibleName(". ".join(lines))
+        self.setToolTip("\n".join(lines))
         self.update()
 
     def paintEvent(self, _event: QPaintEvent) -> None:
-        inks, painter = CardStyle(colors(), self.font()), QPainter(self)
+        inks = CardStyle(colors(), self.font())
+        painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         pitch = min(_WIDEST + _GAP, (self.width() + _GAP) / max(1, len(self.steps)))
         for place, step in enumerate(self.steps):

@@ -17,17 +17,17 @@ def _why_not(kind: type[TakeSnapshot | RevertVm | MergeSnapshots], context: Comm
     vm = context.one_vm
     if vm is None:
         return tr("Select one virtual machine.")
-    found = blockers(kind(vm=vm).check(context.cluster))
-    return str(found[0]) if found else ""
+    refusals = blockers(kind(vm=vm).check(context.cluster))
+    return str(refusals[0]) if refusals else ""
 
 
-def _ask(what: str, context: CommandContext) -> None:
+def _open_dialog(action_id: str, context: CommandContext) -> None:
     from hvgui.gui.features.vms.checkpoints.dialogs import open_snapshot_dialog  # noqa: PLC0415  not before it is wanted
 
-    open_snapshot_dialog(what, context.vms()[0], 0, context)
+    open_snapshot_dialog(action_id, context.vms()[0], 0, context)
 
 
-def _not_to_take(context: CommandContext) -> str:
+def _why_not_take(context: CommandContext) -> str:
     if context.one_vm is not None:
         return _why_not(TakeSnapshot, context)
     return no_vm(context)
@@ -41,7 +41,7 @@ COMMANDS = (
         VM,
         "history",
         run=opens("features.vms.checkpoints.dialogs:take_snapshots", the_vms, place=OpenMode.BESIDE),
-        reason=_not_to_take,
+        reason=_why_not_take,
         explanation="Saves the state of the virtual machine so that you can return to it.",
     ),
     Command(
@@ -50,7 +50,7 @@ COMMANDS = (
         VM_MENU,
         VM,
         "undo",
-        run=partial(_ask, "revert"),
+        run=partial(_open_dialog, "revert"),
         reason=partial(_why_not, RevertVm),
         explanation="Returns the virtual machine to its last snapshot. The Snapshots tab shows all of them.",
     ),
@@ -60,7 +60,7 @@ COMMANDS = (
         VM_MENU,
         VM,
         "columns-3",
-        run=partial(_ask, "merge"),
+        run=partial(_open_dialog, "merge"),
         reason=partial(_why_not, MergeSnapshots),
         explanation="Merges the files of deleted snapshots after merging was canceled.",
     ),

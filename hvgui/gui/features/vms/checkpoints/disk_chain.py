@@ -51,7 +51,7 @@ class ChainView(QWidget):
         place = self.files.verticalScrollBar().value()
         self.files.clear()
         self._rows = []
-        names = {one.id: one.name for one in vm.snapshots}
+        names = {checkpoint.id: checkpoint.name for checkpoint in vm.snapshots}
         for name, rows in chains(vm).items():
             head = QTreeWidgetItem([name, "", "", format_bytes(sum(row.disk.file_bytes for row in rows))])
             head.setIcon(0, icon("device-sd-card"))
@@ -70,14 +70,14 @@ class ChainView(QWidget):
         self.files.verticalScrollBar().setValue(place)
 
     def _add_memory(self, vm: VirtualMachine) -> None:
-        held = [one for one in vm.snapshots if one.memory_bytes]
-        if not held:
+        with_memory = [checkpoint for checkpoint in vm.snapshots if checkpoint.memory_bytes]
+        if not with_memory:
             return
-        head = QTreeWidgetItem([tr("Saved memory"), "", "", format_bytes(sum(one.memory_bytes for one in held))])
+        head = QTreeWidgetItem([tr("Saved memory"), "", "", format_bytes(sum(one.memory_bytes for one in with_memory))])
         head.setIcon(0, icon("device-floppy"))
         head.setTextAlignment(3, _RIGHT)
         self.files.addTopLevelItem(head)
-        for one in held:
+        for one in with_memory:
             size = format_bytes(one.memory_bytes)
             item = QTreeWidgetItem([tr("Memory"), one.name, "", size, "", size])
             _align(item)
@@ -86,32 +86,38 @@ class ChainView(QWidget):
 
     def mark(self, vm: VirtualMachine, chosen: int) -> None:
         """Highlight the files that the selected checkpoint (or "Now") depends on."""
-        chain = set(ancestry(vm, chosen)) if chosen == NOW or chosen in by_id(vm.snapshots) else {NOW}
-        strong, pale = QBrush(QColor(colors().text)), QBrush(QColor(colors().muted))
+        chain = {NOW}
+        if chosen == NOW or chosen in by_id(vm.snapshots):
+            chain = set(ancestry(vm, chosen))
+        strong = QBrush(QColor(colors().text))
+        pale = QBrush(QColor(colors().muted))
         for item, snapshot in self._rows:
             font = QFont(self.files.font())
             font.setBold(snapshot in chain)
             for column in range(self.files.columnCount()):
                 item.setFont(column, font)
                 item.setForeground(column, strong if snapshot in chain else pale)
-            in_chain = snapshot in chain
-            item.setIcon(0, icon("filled-circle" if in_chain else "circle", "accent" if in_chain else "muted"))
+            if snapshot in chain:
+                item.setIcon(0, icon("filled-circle", "accent"))
+            else:
+                item.setIcon(0, icon("circle", "muted"))
 
     def texts(self) -> list[list[str]]:
         """Return the text of all rows, for screen readers and tests."""
-        found = self.files.findItems("", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive)
-        return [[item.text(column) for column in range(self.files.columnCount())] for item in found]
+        items = self.files.findItems("", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive)
+        return [[item.text(column) for column in range(self.files.columnCount())] for item in items]
 
 
 def _item(row: FileRow, names: dict[int, str]) -> QTreeWidgetItem:
     whose = tr("Now") if row.snapshot == NOW else names[row.snapshot]
     if row.is_deleted:
         whose = tr("{name} (deleted)", name=whose)
-    size, virtual = format_bytes(row.disk.file_bytes), format_bytes(row.disk.size_bytes)
+    size = format_bytes(row.disk.file_bytes)
+    virtual = format_bytes(row.disk.size_bytes)
     item = QTreeWidgetItem([row.name, whose, tr(label(row.disk.kind)), size, virtual, frees_text(row)])
     item.setToolTip(0, row.disk.path)
     item.setToolTip(1, whose)
-    item.setToolTip(5, _why(row))
+    item.setToolTip(5, _frees_tooltip(row))
     _align(item)
     return item
 
@@ -130,7 +136,7 @@ def frees_text(row: FileRow) -> str:
     return format_bytes(row.frees)
 
 
-def _why(row: FileRow) -> str:
+def _frees_tooltip(row: FileRow) -> str:
     if row.snapshot == NOW:
         return tr("The virtual machine writes to this file.")
     if row.frees is None:
@@ -142,8 +148,8 @@ def _why(row: FileRow) -> str:
 
 def total_text(cluster: Cluster, vm: VirtualMachine) -> str:
     """Describe the total size of all files, and pending merges."""
-    rows = [row for found in chains(vm).values() for row in found]
-    memory = sum(one.memory_bytes for one in vm.snapshots)
+    rows = [row for chain in chains(vm).values() for row in chain]
+    memory = sum(checkpoint.memory_bytes for checkpoint in vm.snapshots)
     size = format_bytes(sum(row.disk.file_bytes for row in rows) + memory)
     text = counted(len(rows), "{count} file", "{count} files")
     text = tr("{files}, {size} in total.", size=size, files=text)
@@ -155,7 +161,8 @@ def total_text(cluster: Cluster, vm: VirtualMachine) -> str:
     )
     merging = next_merging(vm)
     if merging is not None:
-        moves, frees = format_bytes(merging.moved_bytes), format_bytes(merging.freed_bytes)
+        moves = format_bytes(merging.moved_bytes)
+        frees = format_bytes(merging.freed_bytes)
         text += " " + tr("The next merge copies {moves} and frees {frees}.", moves=moves, frees=frees)
     if vm.task is None:
         problem = why_pending(cluster, vm)
@@ -186,41 +193,50 @@ class FileRow:
 
 def chains(vm: VirtualMachine) -> dict[str, tuple[FileRow, ...]]:
     """Return the files of each disk by its name: those that lead to "Now", oldest first, then the others."""
-    found: dict[str, list[FileRow]] = {}
-    line, known = set(ancestry(vm, NOW)), files(vm.snapshots, vm.disks)
-    for one in vm.snapshots:
-        for disk in one.disks:
-            found.setdefault(_of(known, disk), []).append(_row(vm, one, disk, leads_to_now=one.id in line))
+    rows_by_disk: dict[str, list[FileRow]] = {}
+    line = set(ancestry(vm, NOW))
+    known = files(vm.snapshots, vm.disks)
+    for checkpoint in vm.snapshots:
+        for disk in checkpoint.disks:
+            rows_by_disk.setdefault(_disk_title(known, disk), []).append(
+                _row(vm, checkpoint, disk, leads_to_now=checkpoint.id in line)
+            )
     for disk in vm.disks:
-        found.setdefault(_of(known, disk), []).append(FileRow(disk, NOW, None, leads_to_now=True))
-    return {name: tuple(sorted(rows, key=lambda row: not row.leads_to_now)) for name, rows in found.items()}
+        rows_by_disk.setdefault(_disk_title(known, disk), []).append(FileRow(disk, NOW, None, leads_to_now=True))
+    return {name: tuple(sorted(rows, key=lambda row: not row.leads_to_now)) for name, rows in rows_by_disk.items()}
 
 
 def ancestry(vm: VirtualMachine, snapshot: int) -> tuple[int, ...]:
     """Return a checkpoint (or NOW) and its ancestors, starting with itself."""
     known = by_id(vm.snapshots)
     chain = [snapshot]
-    below = vm.current_snapshot if snapshot == NOW else known[snapshot].parent if snapshot in known else 0
+    below = 0
+    if snapshot == NOW:
+        below = vm.current_snapshot
+    elif snapshot in known:
+        below = known[snapshot].parent
     while below:
         chain.append(below)
         below = known[below].parent
     return tuple(chain)
 
 
-def _of(known: dict[str, VirtualDisk], disk: VirtualDisk) -> str:
+def _disk_title(known: dict[str, VirtualDisk], disk: VirtualDisk) -> str:
     """Return what identifies a disk: its slot, and the name of its first file. Imported files each have their own."""
     return (
         f"{base_disk(known, disk).name} ({label(disk.controller)} {disk.controller_number}:{disk.controller_location})"
     )
 
 
-def _row(vm: VirtualMachine, one: Snapshot, disk: VirtualDisk, *, leads_to_now: bool) -> FileRow:
-    above = len(children(vm.snapshots, one.id)) + (vm.current_snapshot == one.id)
+def _row(vm: VirtualMachine, checkpoint: Snapshot, disk: VirtualDisk, *, leads_to_now: bool) -> FileRow:
+    above = len(children(vm.snapshots, checkpoint.id)) + (vm.current_snapshot == checkpoint.id)
     frees: int | None = None
     if above == 0:
         frees = disk.file_bytes
-    elif is_single(vm.snapshots, vm.current_snapshot, one.id):
-        pairs = merging_of(vm, one).pairs
-        merged = next(((upper, both) for upper, both in pairs if both.path == disk.path), None)
-        frees = 0 if merged is None else disk.file_bytes + merged[0].file_bytes - merged[1].file_bytes
-    return FileRow(disk, one.id, frees, leads_to_now, one.is_deleted, above)
+    elif is_single(vm.snapshots, vm.current_snapshot, checkpoint.id):
+        frees = 0
+        for upper, merged in merging_of(vm, checkpoint).pairs:
+            if merged.path == disk.path:
+                frees = disk.file_bytes + upper.file_bytes - merged.file_bytes
+                break
+    return FileRow(disk, checkpoint.id, frees, leads_to_now, checkpoint.is_deleted, above)

@@ -29,7 +29,8 @@ _MIN_PART = 48
 Asked = tuple[str, VmId, int]
 """A command, its VM and its checkpoint. Selecting a checkpoint is the command `choose`."""
 
-ICONS, ICONS_AND_TEXT = Qt.ToolButtonStyle.ToolButtonIconOnly, Qt.ToolButtonStyle.ToolButtonTextBesideIcon
+ICONS = Qt.ToolButtonStyle.ToolButtonIconOnly
+ICONS_AND_TEXT = Qt.ToolButtonStyle.ToolButtonTextBesideIcon
 
 
 class SnapshotsTab(QWidget):
@@ -56,7 +57,7 @@ class SnapshotsTab(QWidget):
         self.tree.currentItemChanged.connect(self._choose)
         cluster_view.bridge.steps_changed.connect(self.refresh)
         self.tree.customContextMenuRequested.connect(self._show_menu)
-        self.tree.itemDoubleClicked.connect(lambda *_: self._want("settings"))
+        self.tree.itemDoubleClicked.connect(lambda *_: self._request_action("settings"))
 
     def _build(self) -> None:
         row = ButtonRow(self)
@@ -64,7 +65,7 @@ class SnapshotsTab(QWidget):
             button = with_name(QToolButton(self), f"snapshot {command.id}")
             button.setText(tr(command.title).rstrip("."))
             button.setIcon(icon(command.icon))
-            button.clicked.connect(self._pressed(command.id))
+            button.clicked.connect(self._slot_for(command.id))
             self.buttons[command.id] = button
             row.add(button)
         self.parts.setChildrenCollapsible(False)
@@ -76,8 +77,8 @@ class SnapshotsTab(QWidget):
         self.parts.setStretchFactor(1, 1)
         self.setLayout(vbox(row, self.empty, (self.parts, 1), spring(0), margins=(8, 6, 8, 6), spacing=4))
 
-    def _pressed(self, what: str) -> Callable[[], None]:
-        return lambda: self._want(what)
+    def _slot_for(self, action_id: str) -> Callable[[], None]:
+        return lambda: self._request_action(action_id)
 
     def show_ref(self, ref: Ref) -> None:
         """Show another VM."""
@@ -87,10 +88,13 @@ class SnapshotsTab(QWidget):
 
     def refresh(self) -> None:
         """Update after the VM has changed."""
-        vm = self._cluster_view.cluster.vms.get(self._ref.vm) if self._ref is not None else None
+        if self._ref is None:
+            return
+        vm = self._cluster_view.cluster.vms.get(self._ref.vm)
         if vm is None or not self.isVisible():
             return
-        before, self._shown = self._shown, vm
+        before = self._shown
+        self._shown = vm
         if before is None or (before.snapshots, before.current_snapshot) != (vm.snapshots, vm.current_snapshot):
             self.tree.show_vm(vm)
             self._choose()
@@ -119,15 +123,16 @@ class SnapshotsTab(QWidget):
     def _update_buttons(self, vm: VirtualMachine) -> None:
         self.empty.setVisible(not vm.snapshots)
         self.parts.setVisible(bool(vm.snapshots))
+        chosen = self.tree.chosen if vm.snapshots else NOW
         for command in CHECKPOINT_ACTIONS:
-            why = reason(self._cluster_view.cluster, vm, command.id, self.tree.chosen if vm.snapshots else NOW)
+            why = reason(self._cluster_view.cluster, vm, command.id, chosen)
             key = f" ({command.key_name})" if command.key_name else ""
             self.buttons[command.id].setEnabled(not why)
             self.buttons[command.id].setToolTip(why or f"{tr(command.explanation)}{key}")
 
-    def _want(self, what: str) -> None:
-        if self._ref is not None and self.buttons[what].isEnabled():
-            self.wanted.emit((what, self._ref.vm, self.tree.chosen))
+    def _request_action(self, action_id: str) -> None:
+        if self._ref is not None and self.buttons[action_id].isEnabled():
+            self.wanted.emit((action_id, self._ref.vm, self.tree.chosen))
 
     def _show_menu(self, place: QPoint) -> None:
         menu = QMenu(self)
@@ -136,19 +141,19 @@ class SnapshotsTab(QWidget):
         menu.setToolTipsVisible(True)
         for command in CHECKPOINT_ACTIONS:
             button = self.buttons[command.id]
-            words = f"{tr(command.title)}\t{command.key_name}" if command.key_name else tr(command.title)
-            action = menu.addAction(icon(command.icon), words)
+            title = f"{tr(command.title)}\t{command.key_name}" if command.key_name else tr(command.title)
+            action = menu.addAction(icon(command.icon), title)
             action.setEnabled(button.isEnabled())
             action.setToolTip(button.toolTip())
-            action.triggered.connect(self._pressed(command.id))
+            action.triggered.connect(self._slot_for(command.id))
         menu.popup(self.tree.viewport().mapToGlobal(place))
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Run commands for the selected checkpoint with Enter, F2 and Delete."""
         pressed = Qt.Key.Key_Return if event.key() == Qt.Key.Key_Enter else Qt.Key(event.key())
-        what = next((command.id for command in CHECKPOINT_ACTIONS if command.key == pressed), None)
-        if what is not None:
-            self._want(what)
+        action_id = next((command.id for command in CHECKPOINT_ACTIONS if command.key == pressed), None)
+        if action_id is not None:
+            self._request_action(action_id)
         else:
             super().keyPressEvent(event)
 
@@ -171,16 +176,16 @@ class ButtonRow(QWidget):
     def minimumSizeHint(self) -> QSize:
         """Return the size that is needed for the icons."""
         heights = [button.sizeHint().height() for button in self._buttons]
-        return QSize(self._wanted(ICONS), max(heights, default=0))
+        return QSize(self._width_with(ICONS), max(heights, default=0))
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Show text if there is enough room."""
         super().resizeEvent(event)
-        style = ICONS if self.width() < self._wanted(ICONS_AND_TEXT) else ICONS_AND_TEXT
+        style = ICONS if self.width() < self._width_with(ICONS_AND_TEXT) else ICONS_AND_TEXT
         for button in self._buttons:
             button.setToolButtonStyle(style)
 
-    def _wanted(self, style: Qt.ToolButtonStyle) -> int:
+    def _width_with(self, style: Qt.ToolButtonStyle) -> int:
         """Return the width with buttons of a style."""
         widths = 0
         for button in self._buttons:
@@ -235,22 +240,22 @@ CHECKPOINT_ACTIONS = (
 )
 
 
-def reason(cluster: Cluster, vm: VirtualMachine, what: str, chosen: int) -> str:
+def reason(cluster: Cluster, vm: VirtualMachine, action_id: str, chosen: int) -> str:
     """Return why the command is unavailable, or an empty string."""
-    one = by_id(vm.snapshots).get(chosen)
-    if what not in ("take", "revert"):
-        if chosen == NOW or one is None:
+    checkpoint = by_id(vm.snapshots).get(chosen)
+    if action_id not in ("take", "revert"):
+        if chosen == NOW or checkpoint is None:
             return tr("Select a snapshot on the Snapshots tab of {vm} first.", vm=vm.name)
-        if one.is_deleted:
-            return tr("'{name}' has been deleted. Its files are waiting to be merged.", name=one.name)
-        if what in ("settings", "export"):
+        if checkpoint.is_deleted:
+            return tr("'{name}' has been deleted. Its files are waiting to be merged.", name=checkpoint.name)
+        if action_id in ("settings", "export"):
             return ""
-    found = blockers(_request(vm, what, chosen).check(cluster))
-    return str(found[0]) if found else ""
+    refusals = blockers(_request(vm, action_id, chosen).check(cluster))
+    return str(refusals[0]) if refusals else ""
 
 
-def _request(vm: VirtualMachine, what: str, chosen: int) -> Request:
-    match what:
+def _request(vm: VirtualMachine, action_id: str, chosen: int) -> Request:
+    match action_id:
         case "take":
             return TakeSnapshot(vm.id)
         case "revert":
@@ -260,4 +265,4 @@ def _request(vm: VirtualMachine, what: str, chosen: int) -> Request:
         case "rename":
             return RenameSnapshot(vm.id, chosen, by_id(vm.snapshots)[chosen].name)
         case _:
-            return DeleteSnapshot(vm.id, chosen, subtree=what == "subtree")
+            return DeleteSnapshot(vm.id, chosen, subtree=action_id == "subtree")

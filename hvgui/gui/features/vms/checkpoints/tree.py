@@ -60,12 +60,12 @@ class SnapshotTree(QTreeWidget):
         self.blockSignals(True)
         self.clear()
         rows: dict[int, QTreeWidgetItem] = {}
-        for one in vm.snapshots:
-            rows[one.id] = _row(one)
-            self._hang(rows.get(one.parent), rows[one.id])
+        for checkpoint in vm.snapshots:
+            rows[checkpoint.id] = _row(checkpoint)
+            self._add_row(rows.get(checkpoint.parent), rows[checkpoint.id])
         if vm.snapshots:
-            rows[NOW] = _now(vm)
-            self._hang(rows.get(vm.current_snapshot), rows[NOW])
+            rows[NOW] = _row_of_now(vm)
+            self._add_row(rows.get(vm.current_snapshot), rows[NOW])
         self.setIndentation(max(6, min(_INDENTATION, _DEEPEST // max(1, _depth(vm)))))
         self.expandAll()
         for column in range(1, 4):
@@ -87,7 +87,7 @@ class SnapshotTree(QTreeWidget):
             if item.data(0, ID_ROLE) == snapshot:
                 self.setCurrentItem(item)
 
-    def _hang(self, parent: QTreeWidgetItem | None, row: QTreeWidgetItem) -> None:
+    def _add_row(self, parent: QTreeWidgetItem | None, row: QTreeWidgetItem) -> None:
         if parent is None:
             self.addTopLevelItem(row)
         else:
@@ -98,8 +98,10 @@ class SnapshotTree(QTreeWidget):
         painter.save()
         painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
         painter.setPen(QPen(QColor(colors().muted), 1))
-        step, middle = self.indentation(), rect.center().y()
-        level, place = self._level(index), index.sibling(index.row(), 0)
+        step = self.indentation()
+        middle = rect.center().y()
+        level = self._level(index)
+        place = index.sibling(index.row(), 0)
         x = rect.left() + level * step - step // 2
         if level:
             painter.drawLine(x, rect.top(), x, middle)
@@ -107,23 +109,33 @@ class SnapshotTree(QTreeWidget):
         while level > 0:
             if place.sibling(place.row() + 1, 0).isValid():
                 painter.drawLine(x, rect.top(), x, rect.bottom())
-            place, level, x = place.parent(), level - 1, x - step
+            place = place.parent()
+            level -= 1
+            x -= step
         painter.restore()
 
     def _level(self, index: QModelIndex | QPersistentModelIndex) -> int:
-        level, place = 0, index.parent()
+        level = 0
+        place = index.parent()
         while place.isValid():
-            level, place = level + 1, place.parent()
+            level += 1
+            place = place.parent()
         return level
 
 
-def _row(one: Snapshot) -> QTreeWidgetItem:
-    size = "" if one.is_deleted and not file_bytes(one) else format_bytes(file_bytes(one))
-    name = tr("{name} (deleted, merge pending)", name=one.name) if one.is_deleted else one.name
-    row = QTreeWidgetItem([name, taken_text(one), size, "" if one.is_deleted else kind_text(one)])
-    row.setData(0, ID_ROLE, one.id)
+def _row(checkpoint: Snapshot) -> QTreeWidgetItem:
+    name = checkpoint.name
+    size = format_bytes(file_bytes(checkpoint))
+    kind = kind_text(checkpoint)
+    if checkpoint.is_deleted:
+        name = tr("{name} (deleted, merge pending)", name=checkpoint.name)
+        kind = ""
+        if not file_bytes(checkpoint):
+            size = ""
+    row = QTreeWidgetItem([name, taken_text(checkpoint), size, kind])
+    row.setData(0, ID_ROLE, checkpoint.id)
     row.setTextAlignment(2, _RIGHT)
-    if one.is_deleted:
+    if checkpoint.is_deleted:
         row.setIcon(0, icon("hourglass", "muted"))
         for column in range(4):
             row.setForeground(column, QBrush(QColor(colors().muted)))
@@ -132,12 +144,12 @@ def _row(one: Snapshot) -> QTreeWidgetItem:
         )
         row.setToolTip(0, why)
     else:
-        row.setIcon(0, icon(*_KIND_ICONS[one.state_of]))
-        row.setToolTip(0, one.name)
+        row.setIcon(0, icon(*_KIND_ICONS[checkpoint.state_of]))
+        row.setToolTip(0, checkpoint.name)
     return row
 
 
-def _now(vm: VirtualMachine) -> QTreeWidgetItem:
+def _row_of_now(vm: VirtualMachine) -> QTreeWidgetItem:
     row = QTreeWidgetItem([tr("Now"), "", format_bytes(sum(disk.file_bytes for disk in vm.disks)), ""])
     row.setIcon(0, icon("present", "accent"))
     font = QFont(row.font(0))
@@ -151,37 +163,43 @@ def _now(vm: VirtualMachine) -> QTreeWidgetItem:
 
 def _depth(vm: VirtualMachine) -> int:
     depths = {0: 0}
-    for one in vm.snapshots:
-        depths[one.id] = depths.get(one.parent, 0) + 1
+    for checkpoint in vm.snapshots:
+        depths[checkpoint.id] = depths.get(checkpoint.parent, 0) + 1
     return max(depths.values()) + 1
 
 
-def kind_text(one: Snapshot) -> str:
+def kind_text(checkpoint: Snapshot) -> str:
     """Return the VM's state and saved memory: `Running, 2 GB`."""
-    kind = tr(_KINDS[one.state_of])
-    return f"{kind}, {format_bytes(one.memory_bytes)}" if one.memory_bytes else kind
+    kind = tr(_KINDS[checkpoint.state_of])
+    if checkpoint.memory_bytes:
+        return f"{kind}, {format_bytes(checkpoint.memory_bytes)}"
+    return kind
 
 
-def settings_lines(cluster: Cluster, vm: VirtualMachine, one: Snapshot) -> tuple[tuple[str, str], ...]:
+def settings_lines(cluster: Cluster, vm: VirtualMachine, checkpoint: Snapshot) -> tuple[tuple[str, str], ...]:
     """Return the settings that a checkpoint contains."""
-    settings = one.memory.settings
+    settings = checkpoint.memory.settings
     dynamic = tr("{least} to {most}", least=format_bytes(settings.least_bytes), most=format_bytes(settings.most_bytes))
     return (
-        (tr("Taken"), taken_text(one)),
-        (tr("State"), kind_text(one)),
-        (tr("Size"), format_bytes(file_bytes(one))),
-        (tr("Written since"), format_bytes(grown_bytes(vm.snapshots, one.id, vm.current_snapshot, vm.disks))),
-        (tr("Virtual processors"), str(one.vcpus)),
+        (tr("Taken"), taken_text(checkpoint)),
+        (tr("State"), kind_text(checkpoint)),
+        (tr("Size"), format_bytes(file_bytes(checkpoint))),
+        (tr("Written since"), format_bytes(grown_bytes(vm.snapshots, checkpoint.id, vm.current_snapshot, vm.disks))),
+        (tr("Virtual processors"), str(checkpoint.vcpus)),
         (tr("Startup memory"), format_bytes(settings.startup_bytes)),
         (tr("Dynamic memory"), dynamic if settings.dynamic else tr("No")),
-        (tr("Processor compatibility"), tr("Yes") if one.processor_compatibility else tr("No")),
-        *(_held_lines(cluster, one.held) if one.held is not None else _not_held(one)),
-        *((tr("Disk {name}", name=disk.name), disk.path) for disk in one.disks),
+        (tr("Processor compatibility"), tr("Yes") if checkpoint.processor_compatibility else tr("No")),
+        *(
+            _held_lines(cluster, checkpoint.held)
+            if checkpoint.held is not None
+            else _missing_settings_lines(checkpoint)
+        ),
+        *((tr("Disk {name}", name=disk.name), disk.path) for disk in checkpoint.disks),
     )
 
 
-def _not_held(one: Snapshot) -> tuple[tuple[str, str], ...]:
-    if one.created:
+def _missing_settings_lines(checkpoint: Snapshot) -> tuple[tuple[str, str], ...]:
+    if checkpoint.created:
         return ((tr("Other settings"), tr("Not included, because inventories don't contain them.")),)
     return (
         (tr("Other settings"), tr("Not included, because this snapshot was taken with an older version of hvgui.")),

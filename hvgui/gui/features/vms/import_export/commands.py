@@ -30,14 +30,18 @@ def _no_template(context: CommandContext) -> str:
 
 
 def _no_lab(context: CommandContext) -> str:
-    return "" if context.has_lab else tr("No lab is open. Open a lab to import into.")
+    if context.has_lab:
+        return ""
+    return tr("No lab is open. Open a lab to import into.")
 
 
-def _not_to_export(cluster: Cluster, ref: Ref) -> Iterator[str]:
+def _why_not_export(cluster: Cluster, ref: Ref) -> Iterator[str]:
     """Yield why a VM can't be exported. The dialog shows the reason for each VM."""
     vm = cluster.vms[ref.vm]
-    found = export_problem(cluster, vm) if vm.task is None else busy_problem(cluster, vm, vm.task)
-    yield "" if found is None else str(found)
+    if vm.task is not None:
+        yield str(busy_problem(cluster, vm, vm.task))
+    else:
+        yield str(export_problem(cluster, vm) or "")
 
 
 FILE_COMMANDS = (
@@ -61,7 +65,7 @@ EXPORT_COMMANDS = (
         VM,
         "download",
         run=opens("features.vms.import_export.export_dialog:export_vms", the_vms, place=OpenMode.BESIDE),
-        objections=_not_to_export,
+        objections=_why_not_export,
         explanation="Exports the configuration, virtual hard disks, snapshots and saved memory to a folder.",
     ),
 )

@@ -36,7 +36,9 @@ from hvgui.gui.widgets.worker_thread import FileWork
 
 _MIN_SHARE_FOR_ESTIMATE = 0.02
 """Share that must have been written before the remaining time is estimated."""
-_FAST_RATE, _USUAL_RATE, _SLOW_RATE = 500 * MIB, 60 * MIB, 10 * MIB
+_FAST_RATE = 500 * MIB
+_USUAL_RATE = 60 * MIB
+_SLOW_RATE = 10 * MIB
 """Our own assumptions, in bytes per second: an SSD, a hard disk, and a USB stick."""
 _MARGIN_SHARE = 0.06
 _MIN_SECONDS = 0.5

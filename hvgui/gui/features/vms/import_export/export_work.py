@@ -64,7 +64,8 @@ def work_of(wanted: Sequence[PlannedExport], into: Path, results: ExportResults)
     sizes = [max(1, sum(disk.disk.file_bytes for disk in plan.disks)) for _, plan in ready]
 
     def work(watch: Watch) -> str:
-        whole, before = sum(sizes), 0
+        whole = sum(sizes)
+        before = 0
         for (export, plan), size in zip(ready, sizes, strict=True):
             try:
                 folder = export_vm(plan, into, watch=partial(_report_progress, watch, before, size, whole))
@@ -95,7 +96,8 @@ def _summary(vms: list[VmId], results: ExportResults) -> str:
     """Return the overall result. Raises VhdError if some exports failed."""
     if len(vms) == 1:
         return results.sentences[vms[0]]
-    count, failed = len(vms), len(results.failed.intersection(vms))
+    count = len(vms)
+    failed = len(results.failed.intersection(vms))
     done = counted(count - failed, "{count} virtual machine exported", "{count} virtual machines exported")
     if failed:
         not_done = counted(failed, "{count} export failed (see the list)", "{count} exports failed (see the list)")

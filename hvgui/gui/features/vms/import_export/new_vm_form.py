@@ -273,7 +273,9 @@ def _why_no_dynamic_memory(cluster: Cluster) -> str:
 
 def _generation_for(cluster: Cluster, system: str) -> int:
     """Return 2 if the release supports generation 2 and the guest can boot in it."""
-    return 2 if has_generation_2(cluster.profile) and starts_with_uefi(Guest(system)) else 1
+    if has_generation_2(cluster.profile) and starts_with_uefi(Guest(system)):
+        return 2
+    return 1
 
 
 def free_name(cluster: Cluster) -> str:
