@@ -119,7 +119,7 @@ class LiveChart(Chart):
         )
         self.seconds_before = seconds_before
         self.seconds_after = seconds_after
-        self._has_readings = has_readings
+        self.has_readings = has_readings
         self.curves: tuple[Curve, ...] = ()
         self.now_seconds = 0.0
         self._began_seconds: float | None = None
@@ -146,7 +146,7 @@ class LiveChart(Chart):
         `span` sets the axis instead, for example to that of another chart. Once "now" has left it, the axis counts
         from `began_seconds`, or else from its own start.
         """
-        if self._has_readings:
+        if self.has_readings:
             until = now_seconds if span is None or now_seconds <= span[1] else 0.0
             curves = [replace(curve, measured=with_gaps(curve.measured, until)) for curve in curves]
         self.curves = tuple(curves)
@@ -203,7 +203,7 @@ class LiveChart(Chart):
         if self.now_seconds <= end_seconds:
             return ticks_around_now(start_seconds, end_seconds, self.now_seconds, most)
         # The job is over. Distances from a present that is out of view would say nothing, and change each second.
-        if self._has_readings:
+        if self.has_readings:
             return super()._time_ticks(drawing, most)
         if self._began_seconds is not None:
             start_seconds = self._began_seconds

@@ -42,8 +42,7 @@ class JobGraph(QWidget):
         self.buttons: dict[str, QPushButton] = {}
         """By the name of their view."""
         self._button_row = hbox(spacing=6)
-        has_readings = not job.venue.is_simulated
-        self.chart = LiveChart("", Quantity.BYTES, self, seconds_before=SECONDS_BEFORE, has_readings=has_readings)
+        self.chart = LiveChart("", Quantity.BYTES, self, seconds_before=SECONDS_BEFORE)
         self.note = WrappedLabel(parent=self, role="muted", name="graph note")
         self.space = SpaceBar(self, bar_lines=2.2)
         self.space.hide()
@@ -71,6 +70,7 @@ class JobGraph(QWidget):
         if view is None:
             return
         self.note.setText(view.note)
+        self.chart.has_readings = view.is_measured and not job.venue.is_simulated
         if view.quantity is not self.chart.style_of_chart.quantity:
             self.chart.restyle(replace(self.chart.style_of_chart, quantity=view.quantity))
         began_seconds: float | None = 0.0

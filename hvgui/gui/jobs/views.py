@@ -48,6 +48,8 @@ class GraphView:
     """Its own time axis. Most views have the last two minutes and the forecast."""
     note: str = ""
     """What is assumed or not known."""
+    is_measured: bool = True
+    """False if its solid line is worked out from a few points, between which no poll is missing."""
 
 
 def forecast_line(job: Job[Any], metric: Metric) -> Line:
@@ -79,7 +81,9 @@ def metric_view(
 
 def step_view(job: Job[Any], title: str, before_bytes: float, after_bytes: float) -> GraphView:
     """Return the view of a size that changes once, when the job succeeds."""
-    return GraphView("step", title, Quantity.BYTES, partial(_step_curves, job, before_bytes, after_bytes))
+    return GraphView(
+        "step", title, Quantity.BYTES, partial(_step_curves, job, before_bytes, after_bytes), is_measured=False
+    )
 
 
 def _step_curves(job: Job[Any], before_bytes: float, after_bytes: float) -> list[Curve]:
@@ -146,7 +150,9 @@ def work_views(job: Job[Any], title: str, size_bytes: float) -> list[GraphView]:
     if not has_readings and not is_to_come:
         return []
     curves = partial(_work_curves, job, size_bytes)
-    return [GraphView("work", title, Quantity.BYTES, curves, (BytesLeft(),), partial(_work_span, job))]
+    return [
+        GraphView("work", title, Quantity.BYTES, curves, (BytesLeft(),), partial(_work_span, job), is_measured=False)
+    ]
 
 
 def _work_curves(job: Job[Any], size_bytes: float) -> list[Curve]:
