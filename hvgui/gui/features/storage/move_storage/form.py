@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vms import VirtualMachine
@@ -18,6 +20,8 @@ from hvgui.gui.widgets.forms.fields import choice
 from hvgui.requests.checks.volume_choice import volume_option, volume_options
 from hvgui.requests.migration.moving_off import stored_bytes
 from hvgui.requests.migration.storage_migration import MoveStorage
+
+_VMS_PER_STEP = 100
 
 
 class MoveStorageForm(JobForm):
@@ -36,11 +40,20 @@ class MoveStorageForm(JobForm):
         self._chooser = VolumeChooser(max_rows=6)
         for dropped_on in context.chosen(frozenset({Kind.VOLUME})):
             self._chooser.choose(StoragePlace(VolumeId(dropped_on.number)))
-        self._offer_places(cluster, [cluster.vms[vm] for vm in vms])
+        self._stored_bytes: dict[VmId, int] = {}
+        self._offer_places(cluster, [cluster.vms[vm] for vm in vms])  # An empty list would be an input error.
         title = counted(len(vms), "Move storage of {vm}", "Move storage of {count} VMs", vm=vm_label(cluster, first))
         place = volume_field("storage place", tr("Move &to, best first"), self._chooser)
         about = Explanation(_about([cluster.vms[vm] for vm in vms]), role="")
         super().__init__(context, title, "move storage", (about, place, self._new_node))
+
+    def rate_choices(self) -> Iterator[None]:
+        self._stored_bytes = {}
+        for number, vm in enumerate(self._vms, start=1):
+            if vm in self.cluster.vms:
+                self._stored_bytes[vm] = stored_bytes(self.cluster, self.cluster.vms[vm])
+            if number % _VMS_PER_STEP == 0:
+                yield
 
     def requests(self) -> list[MoveStorage]:
         cluster = self.cluster
@@ -54,7 +67,7 @@ class MoveStorageForm(JobForm):
             node = vms[0].owner
         moving = [vm for vm in vms if not _is_all_on(vm, place)] or vms
         # Each request is checked alone, and they need their room together.
-        needed_bytes = sum(stored_bytes(cluster, vm) for vm in moving)
+        needed_bytes = sum(self._stored_bytes.get(vm.id, 0) for vm in moving)
         if len(moving) > 1 and (obstacle := volume_option(cluster, place, needed_bytes).obstacle):
             raise ValueError(tr("{why} Select another location.", why=obstacle))
         return [MoveStorage(vm.id, place.volume, place.lun, node) for vm in moving]
@@ -66,7 +79,7 @@ class MoveStorageForm(JobForm):
             writer = vms[0].owner
             # Without another place, the present one stays in the list, so that the check can say so.
             places = [place for place in places if not all(_is_all_on(vm, place) for vm in vms)] or places
-        needed_bytes = sum(stored_bytes(cluster, vm) for vm in vms)
+        needed_bytes = sum(self._stored_bytes.values())
         self._chooser.offer(volume_options(cluster, needed_bytes, writer, places=places))
 
 
