@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import time
 from concurrent.futures import CancelledError, Future, ThreadPoolExecutor
 from functools import partial
 
@@ -47,7 +48,7 @@ def _stop_if_canceled(calculation: RemoteCalculation[LabPreview], answer: Future
 
 
 def _calculate_in_thread(plan: LabPlan, answer: Future[LabPreview]) -> None:
-    rest = DutyCycle()
+    rest = DutyCycle(time.thread_time)  # By the wall clock, it would pause for many seconds on a busy computer.
 
     def give_way(_done_share: float) -> None:
         if answer.cancelled():
