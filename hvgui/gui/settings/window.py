@@ -321,6 +321,8 @@ class SettingsWindow(SecondaryWindow):
             refused = self.review.plan.staying
             page.show_refusals([problem for request, problem in refused if self._page_id_of(request) == page_id])
         self.answer.setVisible(bool(self.answer.text))
+        # Otherwise the sentence keeps the height that it needed at the width it had while hidden.
+        self.layout().activate()  # type: ignore[union-attr]  # It has one.
         self.starts_again.setVisible(bool(self._vms_to_start()))
         if self._context.is_following:
             return

@@ -81,9 +81,9 @@ class CurveFields:
         source = _source(
             cluster, quantity.input, vm, lambda: self.edited(curve) != curve, self.level, self.shape, self.swing
         )
-        self.rows: list[tuple[QWidget, ...]] = [(self.level, self.shape, self.swing, source)]
-        if self.week is not None:
-            self.rows.append((Label(), Label(), self.week))
+        self.rows: list[tuple[QWidget, ...]] = [(self.level, self.shape, self.swing)]
+        if isinstance(source, SourceTag) or self.week is not None:
+            self.rows.append((Label(), source, self.week or Label()))
 
     def _on_shape_changed(self) -> None:
         if self.shape.value is CurveKind.RECORDED and self._curve.recorded:
@@ -118,7 +118,8 @@ class CurveFields:
             (0.0, quantity.most),
             decimals=quantity.decimals,
             factor=quantity.factor,
-            unit=quantity.unit,
+            # The variation has the unit of the average beside it, and no room for its own.
+            unit=quantity.unit if name == "level" else "",
             spoken=spoken,
             disabled_reason=lambda: tr("This pattern doesn't use this value.") if self.shape.value in without else "",
         )
@@ -190,10 +191,9 @@ class LoadPage(VmPage):
             "memory writes", tr("Memory writes"), memory_writes(vm), (0.0, 100_000.0), factor=1e6, unit="MB/s", tip=tip
         )
         source = _source(self.cluster, Input.MEMORY_WRITES, vm, lambda: True, self.writes)
-        # The tag of the writes belongs in the column of the others, after the pattern and the variation.
         rows = [row for fields in self.curves.values() for row in fields.rows]
         self.explain(tr("The simulated load of the guest. Its memory writes depend on the processor time it gets."))
-        columns = in_columns((*rows, (self.writes, Label(), Label(), Label(), source)))
+        columns = in_columns((*rows, (self.writes, source)))
         yield
         self.card("", columns)
         if not self.subject.is_one:
