@@ -74,6 +74,7 @@ class SettingsWindow(SecondaryWindow):
         self.rows = RowList(self)
         self.stack = QStackedWidget(self)
         self.answer = ForecastPanel(context, self, max_lines=_ANSWER_LINES)
+        self.answer.keeps_known = True
         self.buttons = BottomRow(self)
         self.review = RequestReview(context, self.answer, self.buttons, self._requests, tr("Save"))
         self.review.summary = self._summary

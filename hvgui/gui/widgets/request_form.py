@@ -40,6 +40,8 @@ class RequestForm(GraphDialog):
         self._size = size
         self.requests = requests
         forecast = ForecastPanel(context, None, picture) if has_forecast else None
+        if forecast is not None:
+            forecast.keeps_known = True
         answer = forecast or AnswerView(None, "verdict", picture)
         super().__init__(context.parent, page, None, form_width, answer=answer)
         self.buttons = BottomRow(self)

@@ -127,5 +127,7 @@ def test_pool_gets_drives_a_volume_is_extended_and_a_node_gets_memory(qtbot, fur
     page["node memory"].value = node.memory_bytes // 2
     assert "Shut it down first" in answer_text(page)
     page["node memory"].value = 2 * node.memory_bytes
+    qtbot.waitUntil(lambda: "for virtual machines instead of" in answer_text(page))
+    assert "would have to be drained" in answer_text(page), "the forecast doesn't hide the warning"
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster_of(app).nodes[node.id].memory_bytes == 2 * node.memory_bytes)
