@@ -80,7 +80,7 @@ class GuideScene(Scene):
         session.set_speed(1.0)
         panes.reveal(vm_ref(_VM))
         self._settle(1500)
-        self._wait(lambda: any(one.said.tone != "muted" for one in window.findChildren(FailureForecast)))
+        self._wait(lambda: any(one.latest.tone != "muted" for one in window.findChildren(FailureForecast)))
         self._settle(300)
         self._take("window", window)
         self._migrate(session)

@@ -42,16 +42,16 @@ _MEMBER_COUNTS = {
     Kind.NETWORKS: ("{count} network", "{count} networks"),
     Kind.SWITCHES: ("{count} virtual switch", "{count} virtual switches"),
 }
-_TROUBLE = ("bad", "warning")
-_FAILED = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
-_MAX_NAMED_TROUBLES = 12
+_TROUBLE_TONES = ("bad", "warning")
+_FAILED_STATES = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
+_MAX_LISTED_TROUBLES = 12
 
 
 class CalmStatus(QObject):
-    """Some of it is calculated in the background, and only while it's asked for."""
+    """Finds the status of an idle object. Failure forecasts are calculated in the background, and only while shown."""
 
     changed = Signal()
-    """Emitted when such a calculation has a result."""
+    """Emitted when a background calculation has a result."""
 
     def __init__(self, view: ClusterView, parent: QObject) -> None:
         super().__init__(parent)
@@ -64,12 +64,12 @@ class CalmStatus(QObject):
         view.refreshed.connect(self._on_refresh)
 
     def of(self, ref: Ref) -> Status | None:
-        """Return the status of an object. None stands for the cluster's verdicts."""
+        """Return the status of an object, or None if the line should show the cluster's verdicts instead."""
         view = self._view
         if ref.kind is Kind.VM:
             return self._of_vm(view.cluster.vms[ref.vm])
         if ref.kind is Kind.NODE and view.cluster.nodes[ref.node].is_up:
-            return self._with_forecast(ref, _is(ref_name(view.cluster, ref), state_text(view, ref)))
+            return self._with_forecast(ref, _state_sentence(ref_name(view.cluster, ref), state_text(view, ref)))
         self.stop()
         if ref.kind in (Kind.CLUSTER, Kind.SERVICES) and is_simulated() and not view.cluster.vms:
             return _first_steps()
@@ -100,35 +100,35 @@ class CalmStatus(QObject):
 
     def _of_vm(self, vm: VirtualMachine) -> Status:
         cluster = self._view.cluster
-        me = (vm_ref(vm.id),)
-        state = _is(vm.name, vm_status(cluster, vm))
+        refs = (vm_ref(vm.id),)
+        state = _state_sentence(vm.name, vm_status(cluster, vm))
         if vm.state is VmState.RUNNING:
-            return self._with_forecast(me[0], state)
+            return self._with_forecast(refs[0], state)
         self.stop()
         if vm.state is VmState.PAUSED:
             refusals = ResumeVm(vm.id).refusals(cluster)
-            way = StatusAction(tr("Resume"), "vm.resume", me)
+            action = StatusAction(tr("Resume"), "vm.resume", refs)
         else:
             refusals = StartVm(vm.id).refusals(cluster)
-            way = StatusAction(tr("Start"), "vm.start", me)
+            action = StatusAction(tr("Start"), "vm.start", refs)
         if refusals:
             return calm(state, str(refusals[0]))
-        return calm(state, ways=(way,))
+        return calm(state, actions=(action,))
 
     def _with_forecast(self, ref: Ref, state: str) -> Status:
-        said = self.forecast.of(ref)
-        return calm(state, joined(sentence(said.verdict), said.why), said.tone)
+        forecast = self.forecast.of(ref)
+        return calm(state, joined(sentence(forecast.verdict), forecast.why), forecast.tone)
 
 
 def _first_steps() -> Status:
-    me = (Ref(Kind.CLUSTER),)
-    create = StatusAction(tr("New virtual machine..."), "new-vm.create", me, is_main=True)
-    bring = StatusAction(tr("Import with new ID..."), "file.import-vm", me)
+    refs = (Ref(Kind.CLUSTER),)
+    create = StatusAction(tr("New virtual machine..."), "new-vm.create", refs, is_main=True)
+    import_vm = StatusAction(tr("Import with new ID..."), "file.import-vm", refs)
     advice = tr("Create or import one, and then right-click it to migrate it, add a disk or change its memory.")
-    return Status(tr("This lab has no virtual machines yet"), advice, ways=(create, bring))
+    return Status(tr("This lab has no virtual machines yet"), advice, actions=(create, import_vm))
 
 
-def _is(name: str, state: str) -> str:
+def _state_sentence(name: str, state: str) -> str:
     return tr("{name} is {state}", name=name, state=_in_sentence(state))
 
 
@@ -136,16 +136,18 @@ def _in_sentence(state: str) -> str:
     return state[:1].lower() + state[1:]
 
 
-def _tally(whole: str, states: Iterable[str]) -> str:
+def _tally(total_text: str, states: Iterable[str]) -> str:
     """Return `80 virtual machines: 78 running, 2 off`, or `All 4 nodes are up`."""
     counts = Counter(states).most_common()
     if not counts:
-        return whole
+        return total_text
     if len(counts) == 1:
         state, count = counts[0]
-        return counted(count, "{whole} is {state}", "All {whole} are {state}", whole=whole, state=_in_sentence(state))
+        return counted(
+            count, "{whole} is {state}", "All {whole} are {state}", whole=total_text, state=_in_sentence(state)
+        )
     parts = [f"{count:,} {_in_sentence(state)}" for state, count in counts]
-    return f"{whole}: {', '.join(parts)}"
+    return f"{total_text}: {', '.join(parts)}"
 
 
 def _of_vms(view: ClusterView, ref: Ref) -> Status:
@@ -156,16 +158,16 @@ def _of_vms(view: ClusterView, ref: Ref) -> Status:
     else:
         vms = [cluster.vms[vm] for vm in view.vms_in(ref) if vm in cluster.vms]
         tint = vms_tint(view, ref)
-    whole = counted(len(vms), "{count} virtual machine", "{count} virtual machines")
-    return calm(_tally(whole, _states_of_vms(cluster, vms)), tone=_tone_of(tint))
+    total_text = counted(len(vms), "{count} virtual machine", "{count} virtual machines")
+    return calm(_tally(total_text, _states_of_vms(cluster, vms)), tone=_tone_of(tint))
 
 
 def _states_of_vms(cluster: Cluster, vms: list[VirtualMachine]) -> list[str]:
-    """Return the state of each VM. Thousands of them simply run, and are worded once."""
+    """Return the state of each VM as text. Thousands of them simply run, so that text is built only once."""
     nodes = cluster.nodes.values()
-    certain = {node.id for node in nodes if node.isolated_since_ns is None and node.unanswered_since_ns is None}
-    running = [vm for vm in vms if vm.state is VmState.RUNNING and vm.owner in certain]
-    states = [vm_status(cluster, vm) for vm in vms if vm.state is not VmState.RUNNING or vm.owner not in certain]
+    known_nodes = {node.id for node in nodes if node.isolated_since_ns is None and node.unanswered_since_ns is None}
+    running = [vm for vm in vms if vm.state is VmState.RUNNING and vm.owner in known_nodes]
+    states = [vm_status(cluster, vm) for vm in vms if vm.state is not VmState.RUNNING or vm.owner not in known_nodes]
     if running:
         states += [vm_status(cluster, running[0])] * len(running)
     return states
@@ -177,53 +179,53 @@ def _of_object(view: ClusterView, ref: Ref) -> Status:
     if ref.kind is Kind.LINK:
         name = tr("The link")
     state = _state_of(view, ref)
-    if tone in _TROUBLE or is_unanswered(view.cluster):
+    if tone in _TROUBLE_TONES or is_unanswered(view.cluster):
         return calm(f"{name}: {state}", tone=tone)
-    return calm(_is(name, state))
+    return calm(_state_sentence(name, state))
 
 
 def _of_group(view: ClusterView, ref: Ref) -> Status:
     """Name the members that have trouble, the worst first, or else count them by their state."""
     cluster = view.cluster
     members = _members(view, ref)
-    whole = counted(len(members), *_MEMBER_COUNTS[ref.kind])
+    total_text = counted(len(members), *_MEMBER_COUNTS[ref.kind])
     tints = {member: cell_icon(view, member)[1] for member in members}
-    troubled = [member for tone in _TROUBLE for member in members if tints[member] == tone]
+    troubled = [member for tone in _TROUBLE_TONES for member in members if tints[member] == tone]
     if not troubled:
-        return calm(_tally(whole, (_state_of(view, member) for member in members)))
+        return calm(_tally(total_text, (_state_of(view, member) for member in members)))
     worst = troubled[0]
-    title = tr("{count} of {whole} need attention", count=f"{len(troubled):,}", whole=whole)
+    title = tr("{count} of {whole} need attention", count=f"{len(troubled):,}", whole=total_text)
     if len(troubled) == 1:
-        title = tr("1 of {whole} needs attention", whole=whole)
+        title = tr("1 of {whole} needs attention", whole=total_text)
     findings = tuple(
         Remark(Rating(tints[member]), f"{ref_name(cluster, member)}: {_state_of(view, member)}.")
-        for member in troubled[:_MAX_NAMED_TROUBLES]
+        for member in troubled[:_MAX_LISTED_TROUBLES]
     )
-    repairs = node_troubles(cluster, [member.node for member in troubled if member.kind is Kind.NODE]).ways
+    repairs = node_troubles(cluster, [member.node for member in troubled if member.kind is Kind.NODE]).actions
     show = StatusAction(tr("Show {name}", name=ref_name(cluster, worst)), SHOW_OBJECT, (worst,))
-    return calm(title, tone=tints[worst], ways=(*repairs, show), findings=findings)
+    return calm(title, tone=tints[worst], actions=(*repairs, show), findings=findings)
 
 
 def _of_events(view: ClusterView) -> Status:
-    """An incident that is over, or that came before the lab, may have left something failed or paused."""
+    """Name what is still failed or paused after an incident that is over, or that came before the lab."""
     cluster = view.cluster
     tints = {node: cell_icon(view, node)[1] for node in _members(view, Ref(Kind.NODES))}
     for kind in (Kind.VOLUMES, Kind.STORAGE, Kind.NETWORKS):
         tints |= {member: "bad" for member in _members(view, Ref(kind)) if cell_icon(view, member)[1] == "bad"}
-    if any(view.states[state] for state in _FAILED):
-        tints = {vm_ref(vm.id): "bad" for vm in cluster.vms.values() if vm.state in _FAILED} | tints
-    troubled = [member for tone in _TROUBLE for member in tints if tints[member] == tone]
+    if any(view.states[state] for state in _FAILED_STATES):
+        tints = {vm_ref(vm.id): "bad" for vm in cluster.vms.values() if vm.state in _FAILED_STATES} | tints
+    troubled = [member for tone in _TROUBLE_TONES for member in tints if tints[member] == tone]
     if not troubled:
         return calm(tr("No failure or maintenance is known to be in progress."))
-    named = troubled[:_MAX_NAMED_TROUBLES]
+    named = troubled[:_MAX_LISTED_TROUBLES]
     findings = tuple(Remark(Rating(tints[ref]), f"{ref_name(cluster, ref)}: {_state_of(view, ref)}.") for ref in named)
     worst = troubled[0]
     name = ref_name(cluster, worst)
     show = StatusAction(tr("Show {name}", name=name), SHOW_OBJECT, (worst,))
     if len(troubled) == 1:
-        return calm(f"{name}: {_state_of(view, worst)}", tone=tints[worst], ways=(show,))
+        return calm(f"{name}: {_state_of(view, worst)}", tone=tints[worst], actions=(show,))
     title = tr("{count} objects need attention", count=f"{len(troubled):,}")
-    return calm(title, tone=tints[worst], ways=(show,), findings=findings)
+    return calm(title, tone=tints[worst], actions=(show,), findings=findings)
 
 
 def _members(view: ClusterView, ref: Ref) -> list[Ref]:
@@ -258,7 +260,7 @@ def _state_of(view: ClusterView, ref: Ref) -> str:
         state = lun_text(cluster, cluster.luns[LunId(ref.number)])[0]
     elif ref.kind is Kind.LINK:
         state = link_state(cluster, cluster.links[ref.link])
-    elif ref.kind is Kind.SWITCH and cell_icon(view, ref)[1] not in _TROUBLE:
+    elif ref.kind is Kind.SWITCH and cell_icon(view, ref)[1] not in _TROUBLE_TONES:
         state = tr("On all nodes")
     elif ref.kind is Kind.POOL:
         state = view.of_hardware(pool_text)[0]
@@ -268,6 +270,6 @@ def _state_of(view: ClusterView, ref: Ref) -> str:
 
 
 def _tone_of(tint: str) -> str:
-    if tint in _TROUBLE:
+    if tint in _TROUBLE_TONES:
         return tint
     return "accent"

@@ -1,4 +1,4 @@
-"""The dialogs that correct what a lab knows about its real cluster, and which of them belongs to which input."""
+"""The dialogs in which users correct an estimated or assumed input of a lab, such as the size of a VM."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def open_correction(context: CommandContext, mark: SourceMark) -> None:
 def _correction(
     context: CommandContext, sentence: str, field: Field[Any], request_of: Callable[[Ref, int], Request], name: str
 ) -> RequestQuestion:
-    """Return the question for one number of the selected objects. `sentence` has a place for their names."""
+    """Return a dialog that asks for one number of the selected objects. `sentence` contains `{names}`."""
 
     def requests() -> list[Request]:
         if not field.is_edited:

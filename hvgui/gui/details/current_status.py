@@ -19,7 +19,7 @@ from hvgui.cluster.rules.storage_access import Access, needed_disks, volume_acce
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.details.maintenance_status import failback_result, maintenance_in_progress, maintenance_result, shut_down
-from hvgui.gui.details.outage_repairs import ways_to_make_room
+from hvgui.gui.details.outage_repairs import actions_to_make_room
 from hvgui.gui.details.outage_status import outage_in_progress, outage_result
 from hvgui.gui.details.pool_status import in_storage_maintenance, pool_status, weak_drives_status
 from hvgui.gui.details.status import (
@@ -31,7 +31,7 @@ from hvgui.gui.details.status import (
     joined,
     listed,
     sentence,
-    skip_way,
+    skip_action,
     span,
     time_until,
 )
@@ -60,80 +60,101 @@ from hvgui.requests.vms.lifecycle import ResumeVm, StartVm
 
 _CLUSTER = Ref(Kind.CLUSTER)
 _REAL_STEPS = ("vm.start", "node.resume", "node.fail-back", "task.cancel")
-"""The ways out that a followed cluster offers. Each leads to a confirmation."""
-_REPAIRS = ("restore-", "heal-", "power-on-", "start-cluster", "clear-quarantine", "force-quorum")
-"""How the names of requests begin that belong to the story of an outage."""
+"""The commands that a followed cluster offers in the line. Each leads to a confirmation."""
+_REPAIR_PREFIXES = ("restore-", "heal-", "power-on-", "start-cluster", "clear-quarantine", "force-quorum")
+"""Prefixes of the names of requests that repair an outage. They don't dismiss its result."""
 
 
 def status_of(cluster_view: ClusterView, ref: Ref, ended: Task | None = None) -> Status | None:
-    """Return what is happening to an object, or None if nothing is. `ended`: a task of the VM that has ended while it
-    was selected."""
+    """Return what is happening to an object, or None if nothing is.
+
+    `ended`: a task of the VM that has ended while the VM was selected.
+    """
     status = _status(cluster_view, ref, ended)
     if status is None:
         return None
-    if status.result_of and (told := cluster_view.bridge.account.of(status.result_of)):
-        status = replace(status, incident_key=told.account.key)
-    return with_offered_ways(cluster_view, status)
+    if status.result_of and (incident := cluster_view.bridge.account.of(status.result_of)):
+        status = replace(status, incident_key=incident.account.key)
+    return with_offered_actions(cluster_view, status)
 
 
-def with_offered_ways(cluster_view: ClusterView, status: Status) -> Status:
+def with_offered_actions(cluster_view: ClusterView, status: Status) -> Status:
     """Leave out the buttons that a followed cluster doesn't offer."""
     if cluster_view.bridge.following is None:
         return status
     offered = {*ONLY_SHOW, FIX}
     if cluster_view.bridge.gate is not None:
         offered.update(_REAL_STEPS)
-    return replace(status, ways=tuple(way for way in status.ways if way.command in offered))
+    return replace(status, actions=tuple(action for action in status.actions if action.command in offered))
 
 
 def _status(cluster_view: ClusterView, ref: Ref, ended: Task | None) -> Status | None:
     bridge = cluster_view.bridge
     trouble = None
-    if bridge.following is not None and not bridge.is_in_past and (words := trouble_text(bridge.following)):
-        trouble = Status(words, "", "warning", ALERT)
+    if bridge.following is not None and not bridge.is_in_past and (text := trouble_text(bridge.following)):
+        trouble = Status(text, "", "warning", ALERT)
     if trouble is not None and bridge.is_cut_off:
         return trouble  # The present state of no object is known.
     if ref.kind is Kind.EVENTS:
-        # Its page tells the results itself.
+        # The page of the events shows the results itself.
         return outage_in_progress(cluster_view, _CLUSTER) or maintenance_in_progress(cluster_view, _CLUSTER)
     if ref.kind is Kind.CLUSTER:
-        return _about(cluster_view, ref, ended) or trouble
-    return _about(cluster_view, ref, ended)
+        return _status_of_object(cluster_view, ref, ended) or trouble
+    return _status_of_object(cluster_view, ref, ended)
 
 
 def _unless_superseded(cluster_view: ClusterView, result: Status | None) -> Status | None:
     """Drop a result that leaves nothing to do, once the user has asked for something else after it."""
     timeline = cluster_view.bridge.timeline
-    if result is None or timeline is None or any(way.command not in ONLY_SHOW for way in result.ways):
+    if result is None or timeline is None:
         return result
-    later = takewhile(lambda mark: mark.time_ns > (result.ended_ns or 0), filter(_is_done, reversed(timeline.commands)))
-    is_superseded = any(mark.time_ns <= cluster_view.time_ns and not mark.do.startswith(_REPAIRS) for mark in later)
-    return None if is_superseded else result
+    if any(action.command not in ONLY_SHOW for action in result.actions):
+        return result
+    ended_ns = result.ended_ns or 0
+    newest_first = filter(_is_done, reversed(timeline.commands))
+    for mark in takewhile(lambda mark: mark.time_ns > ended_ns, newest_first):
+        if mark.time_ns <= cluster_view.time_ns and not mark.do.startswith(_REPAIR_PREFIXES):
+            return None
+    return result
 
 
 def _is_done(mark: CommandMark) -> bool:
     return mark.on_line and not mark.undone
 
 
-def _about(cluster_view: ClusterView, ref: Ref, ended: Task | None) -> Status | None:
+def _status_of_object(cluster_view: ClusterView, ref: Ref, ended: Task | None) -> Status | None:
     if ref.kind is Kind.VM:
-        return _about_vm(cluster_view, ref, ended)
-    stopped = shut_down(cluster_view) if ref.kind in (Kind.CLUSTER, Kind.NODES, Kind.NODE) else None
-    in_progress = stopped or outage_in_progress(cluster_view, ref) or maintenance_in_progress(cluster_view, ref)
-    in_progress = in_progress or _of_pool(cluster_view, ref)
+        return _status_of_vm(cluster_view, ref, ended)
+    in_progress = _in_progress(cluster_view, ref)
     if in_progress is not None:
         return in_progress
-    results = filter(
-        None, (result_of(cluster_view, ref) for result_of in (outage_result, maintenance_result, failback_result))
-    )
-    latest = max(results, key=lambda one: one.result_of.first.serial if one.result_of else 0, default=None)
-    result = _unless_superseded(cluster_view, latest)
-    own = _own(cluster_view, ref)
+    result = _unless_superseded(cluster_view, _latest_result(cluster_view, ref))
+    own = _own_status(cluster_view, ref)
     if result is None or own is None:
         return result or own
     # A result that offers to repair the object also describes its state.
-    repairs = {way.command for way in result.ways}
-    return result if ref.kind is Kind.CLUSTER or any(way.command in repairs for way in own.ways) else own
+    repairs = {action.command for action in result.actions}
+    if ref.kind is Kind.CLUSTER or any(action.command in repairs for action in own.actions):
+        return result
+    return own
+
+
+def _in_progress(cluster_view: ClusterView, ref: Ref) -> Status | None:
+    if ref.kind in (Kind.CLUSTER, Kind.NODES, Kind.NODE) and (stopped := shut_down(cluster_view)):
+        return stopped
+    return (
+        outage_in_progress(cluster_view, ref)
+        or maintenance_in_progress(cluster_view, ref)
+        or _of_pool(cluster_view, ref)
+    )
+
+
+def _latest_result(cluster_view: ClusterView, ref: Ref) -> Status | None:
+    def serial_of(status: Status) -> int:
+        return status.result_of.first.serial if status.result_of else 0
+
+    results = (result_of(cluster_view, ref) for result_of in (outage_result, maintenance_result, failback_result))
+    return max(filter(None, results), key=serial_of, default=None)
 
 
 def _of_pool(cluster_view: ClusterView, ref: Ref) -> Status | None:
@@ -142,8 +163,11 @@ def _of_pool(cluster_view: ClusterView, ref: Ref) -> Status | None:
     if not cluster.pool.exists:
         return None
     if ref.kind in (Kind.POOL, Kind.STORAGE, Kind.VOLUMES):
-        # A warning can last for weeks. On other pages it would hide what is in progress.
-        return pool_status(cluster_view) or (None if ref.kind is Kind.VOLUMES else weak_drives_status(cluster))
+        status = pool_status(cluster_view)
+        # A drive's warning can last for weeks. On other pages it would hide what is in progress.
+        if status is None and ref.kind is not Kind.VOLUMES:
+            return weak_drives_status(cluster)
+        return status
     if ref.kind in (Kind.VOLUME, Kind.LUN):
         volume = cluster.volumes[VolumeId(ref.number)] if ref.kind is Kind.VOLUME else None
         # A volume that was taken offline, for example, says so itself.
@@ -151,22 +175,23 @@ def _of_pool(cluster_view: ClusterView, ref: Ref) -> Status | None:
             return None
         return pool_status(cluster_view, LunId(ref.number) if volume is None else volume.lun)
     # While a node is away, the result of its failure or drain says more, and offers to bring it back.
-    is_whole = ref.kind in (Kind.CLUSTER, Kind.NODES) and not present_outage(cluster).nodes
-    return pool_status(cluster_view) if is_whole else None
+    shows_pool = ref.kind in (Kind.CLUSTER, Kind.NODES) and not present_outage(cluster).nodes
+    return pool_status(cluster_view) if shows_pool else None
 
 
-def _own(cluster_view: ClusterView, ref: Ref) -> Status | None:
+def _own_status(cluster_view: ClusterView, ref: Ref) -> Status | None:
     """Return the state of an object or its tasks, apart from outages and maintenance."""
     match ref.kind:
         case Kind.NODE:
             cluster = cluster_view.cluster
-            own = _unanswered(cluster, cluster.nodes[ref.node]) or in_storage_maintenance(cluster, ref.node)
-            own = own or _starting(cluster_view, cluster.nodes[ref.node]) or _of_node(cluster, ref)
-            return own or _tasks_on(cluster_view, ref) or pool_status(cluster_view)
+            node = cluster.nodes[ref.node]
+            status = _unanswered(cluster, node) or in_storage_maintenance(cluster, ref.node)
+            status = status or _starting(cluster_view, node) or _of_node(cluster, ref)
+            return status or _of_tasks(cluster_view, ref) or pool_status(cluster_view)
         case Kind.CLUSTER:
             return _silent_nodes(cluster_view.cluster) or pool_status(cluster_view)
         case Kind.SERVICES:
-            return _tasks_on(cluster_view, ref)
+            return _of_tasks(cluster_view, ref)
         case Kind.VOLUME | Kind.LUN | Kind.SAN:
             return _of_storage(cluster_view.cluster, ref)
         case Kind.LINK:
@@ -178,18 +203,25 @@ def _own(cluster_view: ClusterView, ref: Ref) -> Status | None:
 # Virtual machines
 
 
-def _about_vm(cluster_view: ClusterView, ref: Ref, ended: Task | None) -> Status | None:
-    cluster, vm = cluster_view.cluster, cluster_view.cluster.vms[ref.vm]
+def _status_of_vm(cluster_view: ClusterView, ref: Ref, ended: Task | None) -> Status | None:
+    cluster = cluster_view.cluster
+    vm = cluster.vms[ref.vm]
     has_own_work = vm.lacks_room or (vm.task is not None and not is_restarting(cluster, vm.task))
-    present = (None if has_own_work else outage_in_progress(cluster_view, ref)) or _of_vm(cluster_view, vm)
-    present = present or maintenance_in_progress(cluster_view, ref)
-    result = None if present or (ended and ended.kind is not TaskKind.FAILOVER) else outage_result(cluster_view, ref)
-    if present or result or ended is None or (ended.kind in _SHOWN_AS_STATE and ended.state is TaskState.SUCCEEDED):
-        return present or _unless_superseded(cluster_view, result)
-    return _unless_superseded(cluster_view, replace(_ended(cluster, ended), task_ended_ns=ended.ended_ns or 0))
+    status = None if has_own_work else outage_in_progress(cluster_view, ref)
+    status = status or _own_status_of_vm(cluster_view, vm) or maintenance_in_progress(cluster_view, ref)
+    if status is not None:
+        return status
+    if ended is None or ended.kind is TaskKind.FAILOVER:
+        result = outage_result(cluster_view, ref)
+        if result is not None:
+            return _unless_superseded(cluster_view, result)
+    if ended is None or (ended.kind in _SHOWN_AS_STATE and ended.state is TaskState.SUCCEEDED):
+        return None
+    result = replace(_of_ended_task(cluster, ended), task_ended_ns=ended.ended_ns or 0)
+    return _unless_superseded(cluster_view, result)
 
 
-def _of_vm(cluster_view: ClusterView, vm: VirtualMachine) -> Status | None:
+def _own_status_of_vm(cluster_view: ClusterView, vm: VirtualMachine) -> Status | None:
     cluster = cluster_view.cluster
     task = cluster.tasks.get(vm.task) if vm.task is not None else None
     if task is not None:
@@ -201,23 +233,30 @@ def _of_vm(cluster_view: ClusterView, vm: VirtualMachine) -> Status | None:
         return Status(tr("{name} is waiting to start", name=vm.name), text, "warning", "hourglass")
     if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL):
         return _unavailable(cluster, vm)
+    return _of_placement(cluster, vm)
+
+
+def _of_placement(cluster: Cluster, vm: VirtualMachine) -> Status | None:
+    """Report a conflict with another VM, or a VM that runs in another site than its storage."""
     conflict = conflict_text(cluster, vm)
     if conflict:
         return Status(tr("{name} conflicts with another virtual machine", name=vm.name), conflict, "warning", ALERT)
     away = following_text(cluster, vm)
-    return Status(tr("{name} isn't in the same site as its storage", name=vm.name), away) if away else None
+    if away:
+        return Status(tr("{name} isn't in the same site as its storage", name=vm.name), away)
+    return None
 
 
 def _failed(cluster: Cluster, vm: VirtualMachine) -> Status:
-    """Describe a VM that the cluster has given up. What stood in its way then may be gone by now."""
+    """Describe a VM that the cluster no longer tries to start. The cause may be gone by now."""
     title = tr("{name} has failed", name=vm.name)
     start = StatusAction(tr("Start"), "vm.start", (vm_ref(vm.id),), is_main=True, tip=tr("Starts it on its node."))
     given_up = tr("The cluster has stopped trying to start it.")
     if not is_simulated():
-        return Status(title, vm.pending or given_up, "bad", "circle-x", ways=(start,))
+        return Status(title, vm.pending or given_up, "bad", "circle-x", actions=(start,))
     if refusals := StartVm(vm.id).refusals(cluster):
         return Status(title, str(refusals[0]), "bad", "circle-x")
-    return Status(title, joined(given_up, tr("You can start it now.")), "bad", "circle-x", ways=(start,))
+    return Status(title, joined(given_up, tr("You can start it now.")), "bad", "circle-x", actions=(start,))
 
 
 def _paused_for_space(cluster: Cluster, vm: VirtualMachine) -> Status:
@@ -228,11 +267,13 @@ def _paused_for_space(cluster: Cluster, vm: VirtualMachine) -> Status:
         if not vm.lacks_room:
             then = tr("It continues as soon as there is room.")
         text = joined(sentence(full_storage(cluster, vm)), then)
-        return Status(title, text, "bad", "circle-x", ways=ways_to_make_room(cluster, vm, place))
+        return Status(title, text, "bad", "circle-x", actions=actions_to_make_room(cluster, vm, place))
     if refusals := ResumeVm(vm.id).refusals(cluster):
         return Status(title, str(refusals[0]), "bad", "circle-x")
     resume = StatusAction(tr("Resume"), "vm.resume", (vm_ref(vm.id),), is_main=True)
-    return Status(title, tr("Its disks have room to grow again, so it can resume."), "warning", ALERT, ways=(resume,))
+    return Status(
+        title, tr("Its disks have room to grow again, so it can resume."), "warning", ALERT, actions=(resume,)
+    )
 
 
 def _unavailable(cluster: Cluster, vm: VirtualMachine) -> Status:
@@ -258,71 +299,79 @@ def task_status(cluster_view: ClusterView, task: Task) -> Status:
     if left_seconds is not None:
         began_ns = cluster_view.bridge.task_log.first_of_job(task).asked_ns
         done_share = share_of_time(cluster_view, began_ns, left_seconds)
-    ways = [skip_way()]
+    actions = [skip_action()]
     if has_job(cluster_view.bridge, task):
-        ways.append(StatusAction(tr("Show graph"), "vm.show-job", (vm_ref(task.vm),)))
+        actions.append(StatusAction(tr("Show graph"), "vm.show-job", (vm_ref(task.vm),)))
     if task.can_cancel and (cluster_view.bridge.following is None or task.kind is TaskKind.LIVE_MIGRATION):
-        ways.append(StatusAction(tr("Cancel"), "task.cancel", (vm_ref(task.vm),)))
+        actions.append(StatusAction(tr("Cancel"), "task.cancel", (vm_ref(task.vm),)))
     return Status(
         _running_title(cluster_view, task),
         _task_text(cluster_view, task),
-        icon="hourglass" if task.state is TaskState.QUEUED else "transfer" if task.kind.is_migration else "clock",
+        icon=_task_icon(task),
         aside=time_left_text(cluster_view, task),
         steps=steps_of(cluster_view, task),
-        ways=tuple(ways),
+        actions=tuple(actions),
         next_ns=job_clock_of(cluster_view.bridge).end_ns([task.id]),
         done_share=done_share,
     )
 
 
+def _task_icon(task: Task) -> str:
+    if task.state is TaskState.QUEUED:
+        return "hourglass"
+    return "transfer" if task.kind.is_migration else "clock"
+
+
 _SHOWN_AS_STATE = (TaskKind.START, TaskKind.SHUT_DOWN, TaskKind.SAVE)
 """The state in the header says that these have succeeded."""
-_COMPARED = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION)
+_COMPARABLE_KINDS = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION)
 
 
-def _ended(cluster: Cluster, task: Task) -> Status:
+def _of_ended_task(cluster: Cluster, task: Task) -> Status:
     """Describe how a task of a VM ended."""
     title = _task_title(cluster, task)
-    me = (vm_ref(task.vm),)
-    ways: tuple[StatusAction, ...] = ()
+    refs = (vm_ref(task.vm),)
+    actions: tuple[StatusAction, ...] = ()
     if task.kind in JOB_TASK_KINDS:
-        ways = (StatusAction(tr("Show graph"), "vm.show-job", me),)
-    if task.kind in _COMPARED and task.state is TaskState.SUCCEEDED:
-        ways = (*ways, StatusAction(tr("Compare live and quick"), "cluster.compare", me))
+        actions = (StatusAction(tr("Show graph"), "vm.show-job", refs),)
+    if task.kind in _COMPARABLE_KINDS and task.state is TaskState.SUCCEEDED:
+        actions = (*actions, StatusAction(tr("Compare live and quick"), "cluster.compare", refs))
     if task.state is TaskState.UNKNOWN:
-        return Status(tr("{title}: result unknown", title=title), sentence(task.message), "warning", "help", ways=ways)
+        return Status(
+            tr("{title}: result unknown", title=title), sentence(task.message), "warning", "help", actions=actions
+        )
+    if task.state is TaskState.CANCELLED:
+        title = tr("{title}: canceled", title=title)
+        return Status(title, sentence(task.message), "warning", "player-stop", actions=actions)
     if task.state is not TaskState.SUCCEEDED:
-        was_cancelled = task.state is TaskState.CANCELLED
-        ended = tr("{title}: canceled") if was_cancelled else tr("{title}: failed")
-        tone, icon = ("warning", "player-stop") if was_cancelled else ("bad", "circle-x")
-        return Status(ended.format(title=title), sentence(task.message), tone, icon, ways=ways)
+        return Status(tr("{title}: failed", title=title), sentence(task.message), "bad", "circle-x", actions=actions)
     tone, icon = ("warning", ALERT) if is_noticed(task) else ("good", "circle-check")
     if task.result is None:
-        return Status(task.message.removesuffix("."), _work_done(cluster, task), tone, icon, ways=ways)
-    return Status(tr("{title}: succeeded", title=title), _result(task.result), tone, icon, ways=ways)
+        return Status(task.message.removesuffix("."), _work_done(cluster, task), tone, icon, actions=actions)
+    return Status(tr("{title}: succeeded", title=title), _result(task.result), tone, icon, actions=actions)
 
 
 def _work_done(cluster: Cluster, task: Task) -> str:
     """Return how long a task took, and what disks its VM has if it has changed them."""
-    vm, seconds = cluster.vms[task.vm], in_seconds((task.ended_ns or 0) - task.asked_ns)
+    vm = cluster.vms[task.vm]
+    seconds = in_seconds((task.ended_ns or 0) - task.asked_ns)
     took = tr("It took {span}.", span=format_seconds(seconds)) if seconds > 0 else ""
     if task.kind not in (TaskKind.ADD_DISKS, TaskKind.EXPAND_DISK):
         return took
     size = format_bytes(sum(disk.size_bytes for disk in vm.disks))
-    one, many = "{vm} now has {count} disk of {size}.", "{vm} now has {count} disks with {size} in total."
-    return joined(took, counted(len(vm.disks), one, many, vm=vm.name, size=size))
+    singular = "{vm} now has {count} disk of {size}."
+    plural = "{vm} now has {count} disks with {size} in total."
+    return joined(took, counted(len(vm.disks), singular, plural, vm=vm.name, size=size))
 
 
 def _result(result: MigrationResult) -> str:
     took = tr("It took {span}.", span=format_seconds(result.duration_seconds))
     blackout = tr("The blackout was {span}.", span=format_seconds(result.blackout_seconds))
-    lost = result.connections_lost
-    clients = (
-        counted(lost, "{count} client lost its connection.", "{count} clients lost their connections.")
-        if lost
-        else tr("No client lost its connection.")
-    )
-    return joined(took, blackout, clients, tr("The video was interrupted.") if result.streams_stalled else "")
+    clients = tr("No client lost its connection.")
+    if lost := result.connections_lost:
+        clients = counted(lost, "{count} client lost its connection.", "{count} clients lost their connections.")
+    video = tr("The video was interrupted.") if result.streams_stalled else ""
+    return joined(took, blackout, clients, video)
 
 
 def _task_title(cluster: Cluster, task: Task) -> str:
@@ -352,11 +401,13 @@ def _task_text(cluster_view: ClusterView, task: Task) -> str:
     if task.message and (task.state is TaskState.QUEUED or not has_passes(task)):
         return sentence(task.message)
     if task.phase is Phase.COPYING and progress is not None:
-        words = "Pass {number}: {left}. The VM keeps running meanwhile."
-        return tr(words, number=max(1, progress.pass_number), left=pass_text(progress))
+        template = "Pass {number}: {left}. The VM keeps running meanwhile."
+        return tr(template, number=max(1, progress.pass_number), left=pass_text(progress))
     if task.kind in (TaskKind.SNAPSHOT, TaskKind.APPLY_SNAPSHOT) and task.phase is Phase.SAVING:
         return tr("New data goes to differencing disks from now on.")
-    return tr(_MEANINGS[task.phase]) if task.phase in _MEANINGS else tr("{phase}.", phase=tr(PHASES[task.phase]))
+    if task.phase in _MEANINGS:
+        return tr(_MEANINGS[task.phase])
+    return tr("{phase}.", phase=tr(PHASES[task.phase]))
 
 
 _RUNNING_TITLES = {
@@ -380,11 +431,13 @@ _MEANINGS = {
 # Nodes and the cluster
 
 
-def _outside(cluster: Cluster, node: Node) -> Status:
+def _of_isolated_node(cluster: Cluster, node: Node) -> Status:
     """Describe a node whose Cluster service is running, but that isn't in the cluster yet."""
     if is_joining(cluster, node):
         text = tr("It can communicate with the other nodes, so this only takes a few seconds.")
-        return Status(tr("{name} is joining the cluster", name=node.name), text, icon="server-bolt", ways=(skip_way(),))
+        return Status(
+            tr("{name} is joining the cluster", name=node.name), text, icon="server-bolt", actions=(skip_action(),)
+        )
     text = why_node_waits(cluster, node.id)
     return Status(tr("{name} is waiting to join", name=node.name), text, "warning", "server-off")
 
@@ -397,11 +450,11 @@ def _starting(cluster_view: ClusterView, node: Node) -> Status | None:
     if up_ns is not None:
         text = tr("It joins the cluster in {span}.", span=span(up_ns - cluster_view.time_ns))
     title = tr("{name} is starting", name=node.name)
-    return Status(title, text, icon="server-bolt", ways=(skip_way(),), next_ns=up_ns)
+    return Status(title, text, icon="server-bolt", actions=(skip_action(),), next_ns=up_ns)
 
 
 def _silent_nodes(cluster: Cluster) -> Status | None:
-    """Report that a part of a followed cluster's picture is only the last known one."""
+    """Report the nodes of a followed cluster that don't answer, so that only their last known state is shown."""
     silent = [node for node in cluster.nodes.values() if node.is_up and node.unanswered_since_ns is not None]
     if not silent:
         return None
@@ -415,114 +468,123 @@ def _unanswered(cluster: Cluster, node: Node) -> Status | None:
     if node.unanswered_since_ns is None or not node.is_up:
         return None
     text = tr("Its virtual machines are shown as they were at {moment}.", moment=clock_text(node.unanswered_since_ns))
-    up = "" if is_unanswered(cluster) else tr("The cluster says that it's up. Check the network and WinRM there.")
-    return Status(tr("{name} doesn't answer", name=node.name), joined(text, up), "warning", "help")
+    advice = "" if is_unanswered(cluster) else tr("The cluster says that it's up. Check the network and WinRM there.")
+    return Status(tr("{name} doesn't answer", name=node.name), joined(text, advice), "warning", "help")
 
 
 def _of_node(cluster: Cluster, ref: Ref) -> Status | None:
-    node, me = cluster.nodes[ref.node], (ref,)
+    node = cluster.nodes[ref.node]
     if node.quarantined_until_ns is not None and not node.is_up:
-        text = tr(
-            "It failed too often within an hour, and can't join the cluster until {moment}."
-            if ends_by_itself(node.quarantined_until_ns)
-            else "It failed too often within an hour, and can't join the cluster until its quarantine is cleared.",
-            moment=clock_text(node.quarantined_until_ns),
-        )
-        way = StatusAction(
-            tr("Clear quarantine"), "node.clear-quarantine", me, tr("The node rejoins the cluster now."), is_main=True
-        )
-        return Status(tr("{name} is quarantined", name=node.name), text, "bad", "lock", ways=(way,))
+        return _of_quarantined_node(node, node.quarantined_until_ns)
     if node.state is NodeState.DOWN and not node.saves_power:
-        there = len(cluster.vms_on(node.id))
-        text = (
-            counted(there, "{count} virtual machine is on this node.", "{count} virtual machines are on this node.")
-            if there
-            else tr("No virtual machines are on this node.")
-        )
-        up = tr("The node starts and joins the cluster.")
-        service = tr("The node has power, but its Cluster service is stopped.")
-        way = (
-            StatusAction(tr("Start Cluster Service"), "node.start-service", me, service, is_main=True)
-            if node.has_power
-            else StatusAction(tr("Power on"), "node.power-on", me, up, is_main=True)
-        )
-        return Status(tr("{name} is down", name=node.name), text, "bad", "server-off", ways=(way,))
+        return _of_down_node(cluster, node)
     if node.state is NodeState.ISOLATED:
-        return _outside(cluster, node)
+        return _of_isolated_node(cluster, node)
     if node.state is NodeState.PAUSED:
-        text = tr("The cluster places no virtual machines on this node until it is resumed.")
-        resumes = [StatusAction(tr("Resume"), "node.resume", me, is_main=True)]
-        away = len(drained_vms(cluster, node.id))
-        if away:
-            back = counted(away, "Resumes it and moves {count} VM back.", "Resumes it and moves {count} VMs back.")
-            resumes.append(StatusAction(tr("Fail roles back"), "node.fail-back", me, back))
-        return Status(tr("{name} is paused", name=node.name), text, "warning", "player-pause", ways=tuple(resumes))
+        return _of_paused_node(cluster, node)
     tip = cluster.tips.of(ref.node)
     if tip is not None and tip.state is TipState.OPEN:
-        ways = (
-            StatusAction(tr("Implement"), "implement tip", me, is_main=True, requests=(ImplementTip(tip.id),)),
-            StatusAction(tr("Dismiss"), "dismiss tip", me, requests=(DismissTip(tip.id),)),
+        actions = (
+            StatusAction(tr("Implement"), "implement tip", (ref,), is_main=True, requests=(ImplementTip(tip.id),)),
+            StatusAction(tr("Dismiss"), "dismiss tip", (ref,), requests=(DismissTip(tip.id),)),
         )
         title = tr("{name} is overloaded ({what})", name=node.name, what=tr(RESOURCES[tip.resource]).lower())
-        return Status(title, sentence(move_text(cluster, tip)), "warning", "flame", ways=ways)
+        return Status(title, sentence(move_text(cluster, tip)), "warning", "flame", actions=actions)
     return None
 
 
-def _tasks_on(cluster_view: ClusterView, ref: Ref) -> Status | None:
+def _of_quarantined_node(node: Node, until_ns: int) -> Status:
+    template = "It failed too often within an hour, and can't join the cluster until its quarantine is cleared."
+    if ends_by_itself(until_ns):
+        template = "It failed too often within an hour, and can't join the cluster until {moment}."
+    text = tr(template, moment=clock_text(until_ns))
+    refs = (Ref(Kind.NODE, node.id),)
+    explanation = tr("The node rejoins the cluster now.")
+    action = StatusAction(tr("Clear quarantine"), "node.clear-quarantine", refs, explanation, is_main=True)
+    return Status(tr("{name} is quarantined", name=node.name), text, "bad", "lock", actions=(action,))
+
+
+def _of_down_node(cluster: Cluster, node: Node) -> Status:
+    text = tr("No virtual machines are on this node.")
+    if count := len(cluster.vms_on(node.id)):
+        text = counted(count, "{count} virtual machine is on this node.", "{count} virtual machines are on this node.")
+    refs = (Ref(Kind.NODE, node.id),)
+    if node.has_power:
+        explanation = tr("The node has power, but its Cluster service is stopped.")
+        action = StatusAction(tr("Start Cluster Service"), "node.start-service", refs, explanation, is_main=True)
+    else:
+        explanation = tr("The node starts and joins the cluster.")
+        action = StatusAction(tr("Power on"), "node.power-on", refs, explanation, is_main=True)
+    return Status(tr("{name} is down", name=node.name), text, "bad", "server-off", actions=(action,))
+
+
+def _of_paused_node(cluster: Cluster, node: Node) -> Status:
+    text = tr("The cluster places no virtual machines on this node until it is resumed.")
+    refs = (Ref(Kind.NODE, node.id),)
+    actions = [StatusAction(tr("Resume"), "node.resume", refs, is_main=True)]
+    if count := len(drained_vms(cluster, node.id)):
+        explanation = counted(count, "Resumes it and moves {count} VM back.", "Resumes it and moves {count} VMs back.")
+        actions.append(StatusAction(tr("Fail roles back"), "node.fail-back", refs, explanation))
+    return Status(tr("{name} is paused", name=node.name), text, "warning", "player-pause", actions=tuple(actions))
+
+
+def _of_tasks(cluster_view: ClusterView, ref: Ref) -> Status | None:
     """Describe the tasks on a node or in the cluster. Several tasks take one line with their number."""
     cluster = cluster_view.cluster
     tasks = cluster.tasks_on(ref.node) if ref.kind is Kind.NODE else cluster.tasks.values()
-    present = [task for task in tasks if not task.state.has_ended]
-    if not present:
+    active = [task for task in tasks if not task.state.has_ended]
+    if not active:
         return None
-    if len(present) == 1 and present[0].vm in cluster.vms:
-        only = task_status(cluster_view, present[0])
-        name = cluster.vms[present[0].vm].name
-        return only if present[0].kind in _RUNNING_TITLES else replace(only, title=f"{name}: {only.title}")
-    running = sum(task.state is TaskState.RUNNING for task in present)
-    title = counted(len(present), "{count} task in progress", "{count} tasks in progress")
-    names = listed([cluster.vms[task.vm].name for task in present if task.vm in cluster.vms])
-    waits = len(present) - running
-    more = counted(waits, "{count} is queued.", "{count} are queued.") if waits else ""
-    ways = [skip_way(), StatusAction(tr("Show tasks"), "view.tasks", (ref,))]
-    migrations = tuple(vm_ref(task.vm) for task in present if task.kind.is_migration and task.can_cancel)
+    if len(active) == 1 and active[0].vm in cluster.vms:
+        status = task_status(cluster_view, active[0])
+        name = cluster.vms[active[0].vm].name
+        if active[0].kind in _RUNNING_TITLES:
+            return status
+        return replace(status, title=f"{name}: {status.title}")
+    running = sum(task.state is TaskState.RUNNING for task in active)
+    title = counted(len(active), "{count} task in progress", "{count} tasks in progress")
+    names = listed([cluster.vms[task.vm].name for task in active if task.vm in cluster.vms])
+    queued = len(active) - running
+    more = counted(queued, "{count} is queued.", "{count} are queued.") if queued else ""
+    actions = [skip_action(), StatusAction(tr("Show tasks"), "view.tasks", (ref,))]
+    migrations = tuple(vm_ref(task.vm) for task in active if task.kind.is_migration and task.can_cancel)
     if migrations and cluster_view.bridge.following is None:
-        ways.append(StatusAction(tr("Cancel all"), "task.cancel", migrations))
-    end_ns = job_clock_of(cluster_view.bridge).end_ns(task.id for task in present)
+        actions.append(StatusAction(tr("Cancel all"), "task.cancel", migrations))
+    end_ns = job_clock_of(cluster_view.bridge).end_ns(task.id for task in active)
     text = f"{names}. {more}".strip()
     aside = time_until(cluster_view, end_ns)
-    return Status(title, text, icon="list-check", aside=aside, ways=tuple(ways), next_ns=end_ns)
+    return Status(title, text, icon="list-check", aside=aside, actions=tuple(actions), next_ns=end_ns)
 
 
 # Storage and networks
 
 
 def _of_storage(cluster: Cluster, ref: Ref) -> Status | None:
-    me = (ref,)
+    refs = (ref,)
     if ref.kind is Kind.SAN:
         san = cluster.sans[SanId(ref.number)]
         if san.up:
             return None
         text = tr("No node can access its LUNs.")
-        return Status(tr("{name} has failed", name=san.name), text, "bad", "circle-x", ways=_restore(me))
+        return Status(tr("{name} has failed", name=san.name), text, "bad", "circle-x", actions=_restore(refs))
     if ref.kind is Kind.LUN:
         lun = cluster.luns[LunId(ref.number)]
-        words, tone = lun_text(cluster, lun)
+        state, tone = lun_text(cluster, lun)
         if tone not in ("warning", "bad"):
             return None
-        ways = () if lun.up else _restore(me)
+        actions = () if lun.up else _restore(refs)
         text = tr(_UNAVAILABLE if tone == "bad" else _WAIT)
-        return Status(tr("{name}: {state}", name=lun.name, state=words), text, tone, ALERT, ways=ways)
+        return Status(tr("{name}: {state}", name=lun.name, state=state), text, tone, ALERT, actions=actions)
     volume = cluster.volumes[VolumeId(ref.number)]
-    words, tone = volume_text(cluster, volume)
+    state, tone = volume_text(cluster, volume)
     if tone not in ("warning", "bad"):
         return None
     has_failed = not cluster.luns[volume.lun].up and cluster.pool.volume(volume.lun) is None
-    ways = _restore((Ref(Kind.LUN, volume.lun),)) if has_failed else ()
+    actions = _restore((Ref(Kind.LUN, volume.lun),)) if has_failed else ()
     if not has_failed and volume.state is not VolumeState.DIRECT:
-        ways = (StatusAction(tr("Change access..."), "volume.settings", me),)
+        actions = (StatusAction(tr("Change access..."), "volume.settings", refs),)
     text = _volume_text(cluster, volume)
-    return Status(tr("{name}: {state}", name=volume.name, state=words), text, tone, ALERT, ways=ways)
+    return Status(tr("{name}: {state}", name=volume.name, state=state), text, tone, ALERT, actions=actions)
 
 
 def _volume_text(cluster: Cluster, volume: Volume) -> str:
@@ -534,21 +596,21 @@ def _volume_text(cluster: Cluster, volume: Volume) -> str:
         return tr("Virtual machines can't use it while it is in exclusive access.")
     if state is not VolumeState.REDIRECTED:
         return tr(_UNAVAILABLE)
-    slow = [
+    redirected = [
         node.name for node in cluster.nodes.values() if volume_access(cluster, node.id, volume) is Access.REDIRECTED
     ]
-    if not slow:  # A share has no coordinator: nodes without a path to its storage lose it.
-        lost = [one.name for one in cluster.nodes.values() if one.is_up and not _has(cluster, one, volume)]
+    if not redirected:  # A share has no coordinator: nodes without a path to its storage lose it.
+        lost = [node.name for node in cluster.nodes.values() if node.is_up and not _can_access(cluster, node, volume)]
         return tr(
             "{names} can't access it. Virtual machines with disks on it are unavailable there.", names=listed(lost)
         )
-    words = "{names} accesses it through its coordinator, {coordinator}. That is slower."
-    if len(slow) > 1:
-        words = "{names} access it through its coordinator, {coordinator}. That is slower."
-    return tr(words, names=listed(slow), coordinator=node_name(cluster, volume.coordinator))
+    template = "{names} accesses it through its coordinator, {coordinator}. That is slower."
+    if len(redirected) > 1:
+        template = "{names} access it through its coordinator, {coordinator}. That is slower."
+    return tr(template, names=listed(redirected), coordinator=node_name(cluster, volume.coordinator))
 
 
-def _has(cluster: Cluster, node: Node, volume: Volume) -> bool:
+def _can_access(cluster: Cluster, node: Node, volume: Volume) -> bool:
     return volume_access(cluster, node.id, volume).is_there
 
 
@@ -556,9 +618,10 @@ def _of_link(cluster: Cluster, ref: Ref) -> Status | None:
     link = cluster.links[ref.link]
     if link.up:
         return None
-    node, network = node_name(cluster, link.node), cluster.networks[link.network].name
+    node = node_name(cluster, link.node)
+    network = cluster.networks[link.network].name
     text = tr("{node} can't communicate over {network}.", node=node, network=network)
-    return Status(tr("The link is down"), text, "bad", "plug-off", ways=_restore((ref,)))
+    return Status(tr("The link is down"), text, "bad", "plug-off", actions=_restore((ref,)))
 
 
 def _restore(refs: tuple[Ref, ...]) -> tuple[StatusAction, ...]:

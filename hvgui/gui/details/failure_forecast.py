@@ -37,7 +37,8 @@ from hvgui.requests.verdicts.failures import FailureVerdicts
 _MAX_REASONS = 2
 _DELAY_MS = 500
 """Delay before a trial, so that none starts for VMs that the user only passes with the arrow keys."""
-_OLD_NS, _OLD_REAL_SECONDS = nanoseconds(60.0), 10.0
+_MAX_AGE_NS = nanoseconds(60.0)
+_MAX_AGE_REAL_SECONDS = 10.0
 """Loads drift, so a forecast is renewed when it is this old in both simulated and real time."""
 
 
@@ -65,7 +66,8 @@ def node_forecast_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureText:
 
 def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOutcome) -> FailureText:
     """Describe what the failure of its node does to a VM. The color is that of the verdict on the node."""
-    node, verdict = node_name(cluster, vm.owner), _verdict_of(cluster, outcome)
+    node = node_name(cluster, vm.owner)
+    verdict = _verdict_of(cluster, outcome)
     fate = next((fate for fate in outcome.fates if fate.vm == vm.id), None)
     if fate is None:
         return _unknown(node, outcome.refused or tr("The simulation has no result for {name}.", name=vm.name))
@@ -75,14 +77,15 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
     if verdict.value is VerdictValue.UNKNOWN:
         if verdict.reasons[0].code is ReasonCode.UNSETTLED:
             return _unknown(node, tr("It depends on where the VMs that are down or waiting now will restart."))
-        in_trial = (
-            "It stays offline in a trial, but {why}." if fate.node is None else "It restarts in a trial, but {why}."
-        )
+        in_trial = "It restarts in a trial, but {why}."
+        if fate.node is None:
+            in_trial = "It stays offline in a trial, but {why}."
         return _unknown(node, tr(in_trial, why=reason_clause(cluster, verdict.reasons[0])))
     if fate.down_seconds is None or fate.node is None:
         why = fate.why if outcome.has_quorum else tr("The cluster loses quorum.")
         return FailureText(verdict.rating.value, tr("If {node} fails: stays offline", node=node), why)
-    target, span = node_name(cluster, fate.node), format_seconds(max(1, round(fate.down_seconds)))
+    target = node_name(cluster, fate.node)
+    span = format_seconds(max(1, round(fate.down_seconds)))
     lost = counted(fate.connections_lost, "{count} connection is lost.", "{count} connections are lost.")
     certain = [reason for reason in verdict.reasons if reason.gap is None]
     clauses = [reason_clause(cluster, reason) for reason in certain[:_MAX_REASONS]]
@@ -105,7 +108,10 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
 
 
 def _doubt_on_restart(cluster: Cluster, vm: VirtualMachine, verdict: FailureVerdict) -> str:
-    """A second fault turns an unknown verdict into a no, which must not make this VM's restart certain."""
+    """Return why this VM's restart is uncertain, or an empty string.
+
+    A second fault turns an unknown verdict into a no, which must not make the restart look certain.
+    """
     doubts = [reason for reason in verdict.reasons if reason.gap is not None]
     if not doubts:
         return ""
@@ -130,8 +136,10 @@ def _unknown(node: str, why: str) -> FailureText:
 
 
 class FailureForecast(QObject):
-    """One trial serves a node and all its VMs. Its result is dropped as soon as a request is made, or a node or VM
-    changes its state."""
+    """Simulates the failure of a node in the background. One trial serves the node and all its VMs.
+
+    Its result is dropped as soon as a request is made, or a node or VM changes its state.
+    """
 
     changed = Signal()
     """Emitted when a result has arrived or was dropped."""
@@ -142,28 +150,28 @@ class FailureForecast(QObject):
         self._node = NodeId(0)
         self._result: WhatIfOutcome | str | None = None
         """The outcome, why there is none, or None while it is awaited."""
-        self.said = FailureText("muted", "", "")
-        """What was last asked for."""
-        self._question = LiveQuery(
+        self.latest = FailureText("muted", "", "")
+        """The last result of `of`."""
+        self._query = LiveQuery(
             "ask about a failure", cluster_view.bridge, self, self._ask, debounce_ms=_DELAY_MS, depends_on=self._states
         )
-        self._question.outdated.connect(self._forget)
-        self._question.answered.connect(self._keep_result)
-        self._question.failed.connect(self._keep_failure)
+        self._query.outdated.connect(self._on_outdated)
+        self._query.answered.connect(self._on_result)
+        self._query.failed.connect(self._on_failed)
 
     def of(self, ref: Ref) -> FailureText:
         """Return the forecast of a running VM or node as the lab is now, and keep it up to date until `stop`."""
         cluster = self._view.cluster
         if ref.kind is Kind.VM:
             vm = cluster.vms[ref.vm]
-            self.said = self._of_trial(vm.owner, partial(failure_forecast_of, cluster, vm))
+            self.latest = self._of_trial(vm.owner, partial(failure_forecast_of, cluster, vm))
         else:
-            self.said = self._of_trial(ref.node, partial(node_forecast_of, cluster))
-        return self.said
+            self.latest = self._of_trial(ref.node, partial(node_forecast_of, cluster))
+        return self.latest
 
     def stop(self) -> None:
         """Stop a trial whose result wouldn't be shown."""
-        self._question.watch(is_wanted=False)
+        self._query.watch(is_wanted=False)
 
     def _of_trial(self, node: NodeId, describe: Callable[[WhatIfOutcome], FailureText]) -> FailureText:
         self._renew(node)
@@ -172,17 +180,18 @@ class FailureForecast(QObject):
             return FailureText("muted", tr("If {node} fails: ...", node=name), tr("Simulating on a copy of the lab."))
         if isinstance(self._result, str):
             return _unknown(name, self._result)
-        said = describe(self._result)
-        return said._replace(why=f"{said.why} {self._view.health.caveat}".strip())
+        text = describe(self._result)
+        return text._replace(why=f"{text.why} {self._view.health.caveat}".strip())
 
     def _renew(self, node: NodeId) -> None:
         self._node = node
-        self._question.look_for_change()
-        self._question.watch(is_wanted=True)
-        if not self._question.is_busy and abs(self._view.bridge.time_ns - self._question.asked_ns) > _OLD_NS:
-            self._question.refresh_in(1000 * _OLD_REAL_SECONDS)
+        self._query.look_for_change()
+        self._query.watch(is_wanted=True)
+        if not self._query.is_busy and abs(self._view.bridge.time_ns - self._query.asked_ns) > _MAX_AGE_NS:
+            self._query.refresh_in(1000 * _MAX_AGE_REAL_SECONDS)
 
     def _states(self) -> object:
+        """Return everything whose change makes the result obsolete."""
         cluster = self._view.cluster
         return (
             self._node,
@@ -192,17 +201,18 @@ class FailureForecast(QObject):
             list(cluster.sans.values()),
         )
 
-    def _forget(self) -> None:
-        had_result, self._result = self._result is not None, None
+    def _on_outdated(self) -> None:
+        had_result = self._result is not None
+        self._result = None
         if had_result:
             self.changed.emit()
 
     def _ask(self) -> Future[WhatIfOutcome]:
         return self._view.bridge.session.try_case(WhatIfCase(WhatIfKind.CRASH, (self._node,)))
 
-    def _keep_result(self, result: WhatIfOutcome | str) -> None:
+    def _on_result(self, result: WhatIfOutcome | str) -> None:
         self._result = result
         self.changed.emit()
 
-    def _keep_failure(self, why: str) -> None:
-        self._keep_result(tr("No answer: {why}.", why=why))
+    def _on_failed(self, why: str) -> None:
+        self._on_result(tr("No answer: {why}.", why=why))

@@ -54,7 +54,7 @@ class GraphsTab(QWidget):
         self.setObjectName(topic.value)
         self.setAccessibleName(tr(_NAMES[topic]))
         # Deferred, because each tab is briefly visible while tabs are being swapped.
-        self._soon = PreloadedCall("build graphs", self, self._build)
+        self._build_soon = PreloadedCall("build graphs", self, self._build)
         self._place_soon = soon("place graphs", self, self._place)
         # The graphs scroll if bands and notices leave little height. The window must not outgrow its screen.
         self._scroll = QScrollArea(self)
@@ -68,12 +68,12 @@ class GraphsTab(QWidget):
         """Select the object to show. Nothing is built while the tab is hidden."""
         self._wanted = ref
         if self.isVisible():
-            self._soon.start()
+            self._build_soon.start()
 
     def showEvent(self, event: QShowEvent) -> None:
         """Build the graphs when the tab is first shown."""
         super().showEvent(event)
-        self._soon.start()
+        self._build_soon.start()
 
     def _build(self) -> None:
         if self._wanted is None or self._wanted == self._built or not self.isVisible():
@@ -82,7 +82,7 @@ class GraphsTab(QWidget):
             self._scroll.takeWidget()
             self._panel.hide()
             self._panel.deleteLater()
-        self._panel = self._made(self._wanted)
+        self._panel = self._new_panel(self._wanted)
         self._built = self._wanted
         self._panel.setParent(self._scroll.viewport())
         if Pacing.is_on:
@@ -95,34 +95,36 @@ class GraphsTab(QWidget):
         if self._panel is not None:
             self._scroll.setWidget(self._panel)
 
-    def _made(self, ref: Ref) -> QWidget:
+    def _new_panel(self, ref: Ref) -> QWidget:
         from hvgui.gui.graphs import metric_panels  # noqa: PLC0415  300 ms, which the first paint must not wait for
 
         if self._topic is GraphTopic.MEMORY:
             return _host_memory(self._bridge, ref)
         if self._topic is GraphTopic.GLANCE:
             cluster = self._bridge.cluster
-            shown = cluster.nodes.get(ref.node) if ref.kind is Kind.NODE else cluster.vms.get(ref.vm)
-            whole_bytes = shown.memory_bytes if shown else 0
-            return metric_panels.SummaryGraphs(self._bridge, partial(_glance, ref), whole_bytes, _memory_name(shown))
-        made: dict[Kind, Callable[[], QWidget]] = {
+            subject = cluster.nodes.get(ref.node) if ref.kind is Kind.NODE else cluster.vms.get(ref.vm)
+            total_bytes = subject.memory_bytes if subject else 0
+            return metric_panels.SummaryGraphs(
+                self._bridge, partial(_glance_series, ref), total_bytes, _memory_name(subject)
+            )
+        builders: dict[Kind, Callable[[], QWidget]] = {
             Kind.NODE: lambda: metric_panels.NodePanel(self._bridge, ref.node),
             Kind.VOLUME: lambda: metric_panels.VolumePanel(self._bridge, VolumeId(ref.number)),
             Kind.LUN: lambda: metric_panels.LunPanel(self._bridge, LunId(ref.number)),
             Kind.SAN: lambda: metric_panels.SanPanel(self._bridge, SanId(ref.number)),
             Kind.POOL: lambda: metric_panels.SanPanel(self._bridge, SanId(ref.number)),
         }
-        return made.get(ref.kind, lambda: metric_panels.VmPanel(self._bridge, ref.vm))()
+        return builders.get(ref.kind, lambda: metric_panels.VmPanel(self._bridge, ref.vm))()
 
 
-def _memory_name(shown: Node | VirtualMachine | None) -> str:
-    """Hyper-V only knows what a guest uses if it has Dynamic Memory."""
-    if isinstance(shown, VirtualMachine) and not is_simulated() and not shown.memory.settings.dynamic:
+def _memory_name(subject: Node | VirtualMachine | None) -> str:
+    """Return the name of the memory curve. Hyper-V only knows what a guest uses if it has Dynamic Memory."""
+    if isinstance(subject, VirtualMachine) and not is_simulated() and not subject.memory.settings.dynamic:
         return "Assigned"
     return "Used"
 
 
-def _glance(ref: Ref, history: GraphHistory, since_seconds: float) -> tuple[Series, ...]:
+def _glance_series(ref: Ref, history: GraphHistory, since_seconds: float) -> tuple[Series, ...]:
     """Return times, the processor usage and the memory in use."""
     import numpy as np  # noqa: PLC0415  not before the first paint
 

@@ -14,7 +14,7 @@ _W = TypeVar("_W", bound=QWidget)
 
 
 class LazyTab(QWidget, Generic[_W]):
-    """It has the name by which the tab is opened and remembered."""
+    """A placeholder that builds its contents on first use. `name` identifies the tab in the settings."""
 
     def __init__(self, name: str, build: Callable[[QWidget], _W], parent: QWidget) -> None:
         """`build` gets the parent of the contents."""
@@ -30,7 +30,8 @@ class LazyTab(QWidget, Generic[_W]):
     def contents(self) -> _W:
         """What the tab shows."""
         if not self.is_built:
-            self._contents, self.is_built = self._build(self), True
+            self._contents = self._build(self)
+            self.is_built = True
             self._column.addWidget(self._contents)
             self.setFocusProxy(self._contents)
         return self._contents

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
@@ -31,7 +31,7 @@ from hvgui.gui.details.status import (
     one_bar,
     remaining_troubles,
     sentence,
-    skip_way,
+    skip_action,
     span,
     time_until,
 )
@@ -48,7 +48,7 @@ from hvgui.lab.incidents.tracked import DrainIncident, Maintenance
 from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel
 from hvgui.requests.nodes.pause_and_drain import drained_vms
 
-_EVERYWHERE = (Kind.CLUSTER, Kind.NODES)
+_WHOLE_CLUSTER_KINDS = (Kind.CLUSTER, Kind.NODES)
 _AFTER_MAINTENANCE = (
     Aspect.QUORUM,
     Aspect.NODE_STATE,
@@ -76,20 +76,19 @@ class DrainProgress:
     """The progress of draining some nodes."""
 
     def __init__(self, view: ClusterView, nodes: list[Node]) -> None:
-        cluster, drains = view.cluster, view.incidents.log.drains
-        self.left = [vm for node in nodes for vm in _still_there(cluster, node.id)]
-        there = {vm.id for vm in self.left}
-        self.moved = [
-            task
-            for node in nodes
-            if node.id in drains
-            for task in drains[node.id].moves.values()
-            if task.vm not in there
-        ]
-        tasks = (task for node in nodes for task in cluster.tasks_on(node.id) if task.source == node.id)
-        self.moving = [task for task in tasks if task.kind.is_migration and task.state is TaskState.RUNNING]
+        cluster = view.cluster
+        drains = view.incidents.log.drains
+        self.left = [vm for node in nodes for vm in _vms_to_migrate(cluster, node.id)]
+        remaining_ids = {vm.id for vm in self.left}
+        self.moved: list[Task] = []
+        for node in nodes:
+            if node.id in drains:
+                self.moved += [task for task in drains[node.id].moves.values() if task.vm not in remaining_ids]
+        self.moving = [task for node in nodes for task in _running_migrations_from(cluster, node.id)]
         # A VM has its new owner a moment before its migration ends.
-        arriving = [cluster.vms[task.vm] for task in self.moving if task.vm not in there and task.vm in cluster.vms]
+        arriving = [
+            cluster.vms[task.vm] for task in self.moving if task.vm not in remaining_ids and task.vm in cluster.vms
+        ]
         self.left += arriving
         self.count = len(self.moved) + len(self.left)
         # Migration time is roughly proportional to memory, so this tracks time more closely than a VM count.
@@ -100,30 +99,38 @@ class DrainProgress:
         moving_bytes = sum(sizes.get(task.vm, 0) * share_done(view, task) for task in self.moving)
         self.share = (moved_bytes + moving_bytes) / max(1, moved_bytes + sum(vm.memory_bytes for vm in self.left))
         ends = [view.incidents.milestones().drained_ns.get(node.id) for node in nodes]
-        self.end_ns = None if None in ends else max(one or 0 for one in ends)
+        self.end_ns = None if None in ends else max(end_ns or 0 for end_ns in ends)
 
     def findings(self, cluster: Cluster) -> tuple[Remark, ...]:
         """Return how many VMs have moved, which are moving, and how many clients the remaining ones have."""
         done = tr("{done} of {all} virtual machines have moved.", done=f"{len(self.moved):,}", all=f"{self.count:,}")
-        moving = _are_moving(cluster, self.moving)
-        count, lost = sum(vm.clients.connections for vm in self.left), _lost(self.moved)
+        moving = _moving_text(cluster, self.moving)
+        count = sum(vm.clients.connections for vm in self.left)
+        lost = _connections_lost(self.moved)
         clients = counted(count, "The remaining VMs have {count} client.", "The remaining VMs have {count} clients.")
         losses = notes(lost_connections(lost) if lost else "", rating=Rating.WARNING)
         return (*losses, *notes(joined(done, moving), clients if count else ""))
 
 
-def _still_there(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
+def _running_migrations_from(cluster: Cluster, node: NodeId) -> list[Task]:
+    outgoing = (task for task in cluster.tasks_on(node) if task.source == node)
+    return [task for task in outgoing if task.kind.is_migration and task.state is TaskState.RUNNING]
+
+
+def _vms_to_migrate(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     """Return the VMs that a drain has to migrate. Those that are off change their node at once."""
     vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
     return [vm for vm in vms if vm.highly_available and (vm.state.holds_memory or vm.task is not None)]
 
 
-def _are_moving(cluster: Cluster, tasks: Iterable[Task]) -> str:
+def _moving_text(cluster: Cluster, tasks: Iterable[Task]) -> str:
     names = [cluster.vms[task.vm].name for task in tasks if task.kind.is_migration and task.vm in cluster.vms]
-    return counted(len(names), "{names} is moving.", "{names} are moving.", names=listed(names)) if names else ""
+    if names:
+        return counted(len(names), "{names} is moving.", "{names} are moving.", names=listed(names))
+    return ""
 
 
-def _lost(tasks: Iterable[Task]) -> int:
+def _connections_lost(tasks: Iterable[Task]) -> int:
     return sum(task.result.connections_lost for task in tasks if task.result is not None)
 
 
@@ -137,7 +144,7 @@ def _concerns(cluster: Cluster, ref: Ref, nodes: Iterable[NodeId]) -> bool:
     if ref.kind is Kind.VM:
         vm = cluster.vms[ref.vm]
         return vm.highly_available and vm.state.holds_memory and vm.owner in nodes
-    return ref.kind in _EVERYWHERE or (ref.kind is Kind.NODE and ref.node in nodes)
+    return ref.kind in _WHOLE_CLUSTER_KINDS or (ref.kind is Kind.NODE and ref.node in nodes)
 
 
 # In progress
@@ -145,10 +152,11 @@ def _concerns(cluster: Cluster, ref: Ref, nodes: Iterable[NodeId]) -> bool:
 
 def maintenance_in_progress(view: ClusterView, ref: Ref) -> Status | None:
     """Return the rolling maintenance, the drains or the failback that concern an object."""
-    cluster, plan = view.cluster, view.cluster.maintenance
+    cluster = view.cluster
+    plan = view.cluster.maintenance
     planned = plan.batch if ref.kind is Kind.VM else (*plan.done, *plan.nodes)
     if plan.present is not None and _concerns(cluster, ref, planned):
-        return _plan(view, cluster.nodes[plan.present])
+        return _of_running_plan(view, cluster.nodes[plan.present])
     draining = (node for node in cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS)
     nodes = [node for node in draining if _concerns(cluster, ref, (node.id,))]
     return _draining(view, nodes) if nodes else _failing_back(view, ref)
@@ -156,18 +164,18 @@ def maintenance_in_progress(view: ClusterView, ref: Ref) -> Status | None:
 
 def _failing_back(view: ClusterView, ref: Ref) -> Status | None:
     cluster = view.cluster
-    resumed = (one.node for one in cluster.operations.running if one.request == "resume-node")
-    node = next((one for one in resumed if one is not None and _concerns(cluster, ref, (one,))), None)
+    resumed = (operation.node for operation in cluster.operations.running if operation.request == "resume-node")
+    node = next((node_id for node_id in resumed if node_id is not None and _concerns(cluster, ref, (node_id,))), None)
     if node is None or ref.kind is Kind.VM or not cluster.nodes[node].is_up:
         return None
     tasks = (task for task in cluster.tasks_on(node) if task.target == node and task.state is TaskState.RUNNING)
     text = joined(
         counted(len(cluster.vms_on(node)), "{count} virtual machine is on it.", "{count} virtual machines are on it."),
-        _are_moving(cluster, tasks),
+        _moving_text(cluster, tasks),
     )
     title = tr("VMs are failing back to {node}.", node=node_name(cluster, node))
     end_ns = _end_of_work_on(view, [node])
-    return Status(title, text, icon="tool", aside=time_until(view, end_ns), ways=(skip_way(),), next_ns=end_ns)
+    return Status(title, text, icon="tool", aside=time_until(view, end_ns), actions=(skip_action(),), next_ns=end_ns)
 
 
 def shut_down(view: ClusterView) -> Status | None:
@@ -178,80 +186,92 @@ def shut_down(view: ClusterView) -> Status | None:
     title = tr("The cluster was shut down at {moment}.", moment=clock(since_ns))
     coming = (node for node in view.cluster.nodes.values() if node.is_starting or node.state is NodeState.ISOLATED)
     if not any(coming):
-        way = StatusAction(tr("Start Cluster"), "cluster.start", (Ref(Kind.CLUSTER),), is_main=True)
+        action = StatusAction(tr("Start Cluster"), "cluster.start", (Ref(Kind.CLUSTER),), is_main=True)
         return Status(
-            title, tr("Clustered virtual machines can't run until it's started."), "warning", "power", ways=(way,)
+            title, tr("Clustered virtual machines can't run until it's started."), "warning", "power", actions=(action,)
         )
     joins = view.incidents.milestones().nodes.items()
     back_ns = min((time_ns for (code, _), time_ns in joins if code == "node-up"), default=None)
     if back_ns is None:
-        way = StatusAction(tr("Start Cluster"), "cluster.start", (Ref(Kind.CLUSTER),))
+        action = StatusAction(tr("Start Cluster"), "cluster.start", (Ref(Kind.CLUSTER),))
         text = tr("It starts as soon as enough votes are present.")
-        return Status(title, text, "warning", "power", ways=(skip_way(), way))
+        return Status(title, text, "warning", "power", actions=(skip_action(), action))
     text = tr("It starts again in {span}.", span=span(back_ns - view.time_ns))
-    return Status(title, text, icon="power", ways=(skip_way(),), next_ns=back_ns)
+    return Status(title, text, icon="power", actions=(skip_action(),), next_ns=back_ns)
 
 
 def _draining(view: ClusterView, nodes: list[Node]) -> Status:
-    progress, names = DrainProgress(view, nodes), listed([node.name for node in nodes])
+    progress = DrainProgress(view, nodes)
+    names = listed([node.name for node in nodes])
     title = counted(len(nodes), "{names} is draining.", "{names} are draining.", names=names)
-    findings, tone, icon = progress.findings(view.cluster), "accent", "stairs-down"
+    findings = progress.findings(view.cluster)
+    tone = "accent"
+    icon = "stairs-down"
     refs = tuple(node_ref(node.id) for node in nodes)
-    way = StatusAction(
+    action = StatusAction(
         tr("Cancel drain"), "node.resume", refs, tip=tr("Resumes the node. Migrations in progress continue.")
     )
     drain = view.incidents.log.drains.get(nodes[0].id)
     if all(node.quarantined_until_ns is not None for node in nodes):
         title = counted(len(nodes), "{names} is quarantined.", "{names} are quarantined.", names=names)
         findings = (*findings, *notes(tr("A quarantined node leaves the cluster as soon as it's empty.")))
-        tone, icon, way = "bad", "lock", StatusAction(tr("Clear quarantine"), "node.clear-quarantine", refs)
+        tone = "bad"
+        icon = "lock"
+        action = StatusAction(tr("Clear quarantine"), "node.clear-quarantine", refs)
     elif len(nodes) == 1 and drain is not None and drain.saves_power:
         title = tr("Power optimization is draining {name}.", name=names)
     end_ns = _end_of_work_on(view, [node.id for node in nodes]) or progress.end_ns
-    aside, steps = time_until(view, end_ns), one_bar(progress.share)
-    measured = view.bridge.session.measured_work.drain(nodes[0].id) if len(nodes) == 1 else None
+    aside = time_until(view, end_ns)
+    steps = one_bar(progress.share)
+    measured = None
+    if len(nodes) == 1:
+        measured = view.bridge.session.measured_work.drain(nodes[0].id)
     if measured is not None and measured.forecast is not None:
-        so_far_ns, whole_ns = view.time_ns - measured.operation.asked_ns, nanoseconds(measured.forecast.seconds)
-        aside = tr("{so_far} so far, forecast {whole}", so_far=span(max(0, so_far_ns)), whole=span(whole_ns))
-    ways = (skip_way(), way, *_drain_graphs(view, nodes))
-    return Status(title, "", tone, icon, aside, steps, ways, end_ns, findings=findings)
+        so_far_ns = view.time_ns - measured.operation.asked_ns
+        forecast_ns = nanoseconds(measured.forecast.seconds)
+        aside = tr("{so_far} so far, forecast {whole}", so_far=span(max(0, so_far_ns)), whole=span(forecast_ns))
+    actions = (skip_action(), action, *_drain_graphs(view, nodes))
+    return Status(title, "", tone, icon, aside, steps, actions, end_ns, findings=findings)
 
 
 def _drain_graphs(view: ClusterView, nodes: list[Node]) -> list[StatusAction]:
     """Return the buttons that open the dialogs of drains."""
     drained = [node for node in nodes if latest_drain(view.bridge, node.id) is not None]
-    words = "Show graph" if len(nodes) == 1 else "Show {name}"
-    return [StatusAction(tr(words, name=node.name), SHOW_DRAIN, (node_ref(node.id),)) for node in drained]
+    template = "Show graph" if len(nodes) == 1 else "Show {name}"
+    return [StatusAction(tr(template, name=node.name), SHOW_DRAIN, (node_ref(node.id),)) for node in drained]
 
 
-def _plan(view: ClusterView, node: Node) -> Status:
-    cluster, plan = view.cluster, view.cluster.maintenance
-    done, count = len(plan.done), len(plan.done) + len(plan.nodes)
-    batch = [cluster.nodes[one] for one in plan.batch if one in cluster.nodes]
-    step = (
-        PlanStep.INSTALLING
-        if plan.release and not plan.install_seconds and plan.step is PlanStep.RESTARTING
-        else plan.step
-    )
-    title = tr(
-        "Upgrade: {step}" if plan.release else "Rolling maintenance: {step}",
-        step=counted(len(batch), *_STEP_TITLES[step], names=listed([one.name for one in batch])),
-    )
+def _of_running_plan(view: ClusterView, node: Node) -> Status:
+    cluster = view.cluster
+    plan = cluster.maintenance
+    done = len(plan.done)
+    count = len(plan.done) + len(plan.nodes)
+    batch = [cluster.nodes[node_id] for node_id in plan.batch if node_id in cluster.nodes]
+    title = _plan_title(cluster, batch)
     findings: tuple[Remark, ...] = ()
     share = _STEP_SHARES.get(plan.step, 1.0)
     if plan.step is PlanStep.DRAINING:
         progress = DrainProgress(view, batch)
-        end_ns, share = progress.end_ns, progress.share * (_STEP_SHARES[PlanStep.INSTALLING] if plan.restarts else 1)
-        findings, text, then = progress.findings(cluster), "", "The drain ends in about {span}."
+        end_ns = progress.end_ns
+        share = progress.share * (_STEP_SHARES[PlanStep.INSTALLING] if plan.restarts else 1)
+        findings = progress.findings(cluster)
+        text = ""
+        then = "The drain ends in about {span}."
     elif plan.step in (PlanStep.WAITING, PlanStep.REPAIRING):
         pool = pool_status(view) or Status("", "")
-        end_ns, findings, text, then = pool.next_ns, (*notes(pool.title), *pool.findings), pool.text, ""
+        end_ns = pool.next_ns
+        findings = (*notes(pool.title), *pool.findings)
+        text = pool.text
+        then = ""
     elif plan.step is PlanStep.INSTALLING:
         # Each node's own time is drawn by the engine, so Skip ahead goes to the planned end, and then to the latest.
         ends = (plan.step_since_ns + nanoseconds(plan.install_seconds * part) for part in (1.0, 1.0 + plan.spread))
-        end_ns, text, then = next((end for end in ends if end > view.time_ns), None), _moves_so_far(view), ""
+        end_ns = next((end for end in ends if end > view.time_ns), None)
+        text = _moves_so_far(view)
+        then = ""
     elif plan.step is PlanStep.RETURNING:
-        end_ns, then = None, ""
+        end_ns = None
+        then = ""
         back = len(cluster.vms_on(node.id))
         text = counted(back, "{count} virtual machine is on it now.", "{count} virtual machines are on it now.")
     else:
@@ -259,43 +279,61 @@ def _plan(view: ClusterView, node: Node) -> Status:
         if end_ns is not None:
             passed = (view.time_ns - plan.step_since_ns) / max(1, end_ns - plan.step_since_ns)
             share += (_STEP_SHARES[PlanStep.REPAIRING] - share) * min(1.0, passed)
-        text, then = _moves_so_far(view), "{node} rejoins the cluster in {span}."
-    is_coming = end_ns is not None and end_ns > view.time_ns
-    coming = tr(then, node=node.name, span=span((end_ns or 0) - view.time_ns)) if is_coming else ""
+        text = _moves_so_far(view)
+        then = "{node} rejoins the cluster in {span}."
+    outlook = ""
+    if end_ns is not None and end_ns > view.time_ns:
+        outlook = tr(then, node=node.name, span=span(end_ns - view.time_ns))
     nodes = tr("{done} of {all} nodes are done.", done=done, all=count)
-    findings = (*notes(joined(nodes, coming)), *findings, *notes(text))
+    findings = (*notes(joined(nodes, outlook)), *findings, *notes(text))
     steps = one_bar((done + share * len(batch)) / count)
     if count <= _MAX_STEPS:
-        steps = tuple(
-            ProgressStep(
-                node_name(cluster, one), 1.0, min(1.0, share) if one in plan.batch else place < done, one in plan.batch
-            )
-            for place, one in enumerate((*plan.done, *plan.nodes))
-        )
-    me = (Ref(Kind.CLUSTER),)
-    ways = (
-        skip_way(),
-        StatusAction(tr("Details"), "cluster.maintenance-result", me),
-        StatusAction(
-            tr("Cancel"),
-            "cluster.maintenance-cancel",
-            me,
-            tip=tr("Resumes the current node as it is, and ends the plan."),
-        ),
-    )
+        steps = tuple(_steps_by_node(cluster, share))
+    actions = _plan_buttons()
     plans = [operation.id for operation in cluster.operations.running if operation.request in PLAN_REQUESTS]
     aside = time_until(view, job_clock_of(view.bridge).end_ns(plans))
-    return Status(title, "", icon="tool", aside=aside, steps=steps, ways=ways, next_ns=end_ns, findings=findings)
+    return Status(title, "", icon="tool", aside=aside, steps=steps, actions=actions, next_ns=end_ns, findings=findings)
+
+
+def _plan_title(cluster: Cluster, batch: list[Node]) -> str:
+    plan = cluster.maintenance
+    step = plan.step
+    if plan.release and not plan.install_seconds and step is PlanStep.RESTARTING:
+        step = PlanStep.INSTALLING  # Such an upgrade installs during the restart.
+    step_text = counted(len(batch), *_STEP_TITLES[step], names=listed([node.name for node in batch]))
+    template = "Upgrade: {step}" if plan.release else "Rolling maintenance: {step}"
+    return tr(template, step=step_text)
+
+
+def _steps_by_node(cluster: Cluster, batch_share: float) -> Iterator[ProgressStep]:
+    plan = cluster.maintenance
+    for position, node in enumerate((*plan.done, *plan.nodes)):
+        is_current = node in plan.batch
+        done_share = min(1.0, batch_share) if is_current else float(position < len(plan.done))
+        yield ProgressStep(node_name(cluster, node), 1.0, done_share, is_current)
+
+
+def _plan_buttons() -> tuple[StatusAction, ...]:
+    refs = (Ref(Kind.CLUSTER),)
+    cancel_tip = tr("Resumes the current node as it is, and ends the plan.")
+    return (
+        skip_action(),
+        StatusAction(tr("Details"), "cluster.maintenance-result", refs),
+        StatusAction(tr("Cancel"), "cluster.maintenance-cancel", refs, tip=cancel_tip),
+    )
 
 
 def _moves_so_far(view: ClusterView) -> str:
     maintenance = view.incidents.log.maintenance
     moves = [] if maintenance is None or maintenance.is_partial else _moves(maintenance)
-    one, many = "{count} migration so far.", "{count} migrations so far."
+    singular = "{count} migration so far."
+    plural = "{count} migrations so far."
     if maintenance is None or not moves:
         return ""
-    lost = lost_connections(_lost(moves) + _lost_by_stops(view.cluster), had_downtime=_had_downtime(view, maintenance))
-    return joined(counted(len(moves), one, many), lost)
+    lost = lost_connections(
+        _connections_lost(moves) + _lost_by_stops(view.cluster), had_downtime=_had_downtime(view, maintenance)
+    )
+    return joined(counted(len(moves), singular, plural), lost)
 
 
 def _lost_by_stops(cluster: Cluster) -> int:
@@ -323,18 +361,29 @@ def maintenance_result(view: ClusterView, ref: Ref) -> Status | None:
 
     A drain's result also disappears when its node is back in service.
     """
-    cluster, log = view.cluster, view.incidents.log
     if ref.kind is Kind.VM:
         return None
-    drains = (one for one in log.drains.values() if one.plan is None and not one.is_past and not one.saves_power)
-    ended: list[DrainIncident | Maintenance] = [one for one in drains if _concerns(cluster, ref, (one.node,))]
-    if log.maintenance is not None and _concerns(cluster, ref, (*cluster.maintenance.done, *cluster.maintenance.nodes)):
-        ended.append(log.maintenance)
-    last = max((one for one in ended if one.last), key=lambda one: one.last.serial if one.last else 0, default=None)
-    if last is None or last.last is None or view.incidents.is_closed(last):
+    latest = _latest_ended_work(view, ref)
+    if latest is None or latest.last is None or view.incidents.is_closed(latest):
         return None
-    took = span(last.last.time_ns - last.first.time_ns)
-    return _drained(view, last, took) if isinstance(last, DrainIncident) else _maintained(view, last, took)
+    took = span(latest.last.time_ns - latest.first.time_ns)
+    if isinstance(latest, DrainIncident):
+        return _drain_result(view, latest, took)
+    return _plan_result(view, latest, took)
+
+
+def _latest_ended_work(view: ClusterView, ref: Ref) -> DrainIncident | Maintenance | None:
+    cluster = view.cluster
+    log = view.incidents.log
+    candidates: list[DrainIncident | Maintenance] = []
+    for drain in log.drains.values():
+        has_own_result = drain.plan is None and not drain.is_past and not drain.saves_power
+        if has_own_result and _concerns(cluster, ref, (drain.node,)):
+            candidates.append(drain)
+    if log.maintenance is not None and _concerns(cluster, ref, (*cluster.maintenance.done, *cluster.maintenance.nodes)):
+        candidates.append(log.maintenance)
+    ended = (work for work in candidates if work.last)
+    return max(ended, key=lambda work: work.last.serial if work.last else 0, default=None)
 
 
 def failback_result(view: ClusterView, ref: Ref) -> Status | None:
@@ -346,35 +395,42 @@ def failback_result(view: ClusterView, ref: Ref) -> Status | None:
         return None
     title, _, text = failback.first.message.partition(". ")
     troubles = remaining_troubles(view, view.cluster.nodes)
-    lost = _lost(view.incidents.log.noticed_failbacks())
+    lost = _connections_lost(view.incidents.log.noticed_failbacks())
     text = joined(text, lost_connections(lost) if lost else "")
     is_good = failback.first.level is Level.INFORMATION and not troubles and not lost
     tone, icon = ("good", "circle-check") if is_good else ("warning", ALERT)
     return Status(sentence(title), text, tone, icon, result_of=failback, findings=troubles)
 
 
-def _noticed(moves: list[Task], *, had_downtime: bool, also_lost: int = 0) -> str:
-    """Return what clients noticed of the migrations. `had_downtime`: that wasn't the worst, so it's no comfort."""
+def _clients_text(moves: list[Task], *, had_downtime: bool, also_lost: int = 0) -> str:
+    """Return what clients noticed of the migrations.
+
+    `had_downtime`: VMs were also stopped, so a short blackout would sound better than it was, and isn't named.
+    """
     pauses = [task.result.blackout_seconds for task in moves if task.result is not None]
     if not pauses:
         return ""
-    longest = tr("The longest blackout was {span}.", span=format_seconds(max(pauses)))
-    return joined(
-        "" if had_downtime else longest, lost_connections(_lost(moves) + also_lost, had_downtime=had_downtime)
-    )
+    lost = lost_connections(_connections_lost(moves) + also_lost, had_downtime=had_downtime)
+    if had_downtime:
+        return lost
+    return joined(tr("The longest blackout was {span}.", span=format_seconds(max(pauses))), lost)
 
 
-def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | None:
+def _drain_result(view: ClusterView, drain: DrainIncident, took: str) -> Status | None:
     cluster = view.cluster
     node = cluster.nodes.get(drain.node)
     if node is None or not node.is_member or drain.last is None or drain.ending is WorkEnding.INTERRUPTED:
         return None
-    work, moves, me = view.bridge.session.measured_work, list(drain.moves.values()), (node_ref(node.id),)
-    measured, forecast, knows_pauses = work.drain(node.id), "", True
+    work = view.bridge.session.measured_work
+    moves = list(drain.moves.values())
+    refs = (node_ref(node.id),)
+    measured = work.drain(node.id)
+    forecast = ""
+    knows_pauses = True
     if measured is not None and measured.operation.ended_ns is not None:
-        # Its migrations tell its start and end more exactly than the readings that its events come from.
+        # Its migrations give its start and end more exactly than the polls that its events come from.
         took = span(measured.operation.ended_ns - measured.operation.asked_ns)
-        # The last ones are still tasks, because they wait for the event log to tell their pauses.
+        # The last ones are still tasks, because they wait for their pauses to appear in the event log.
         moves = [job.task for job in work.moves_of(measured) if job.outcome.state is TaskState.SUCCEEDED]
         knows_pauses = all(task.result is not None for task in moves)
         if measured.forecast is not None:
@@ -382,65 +438,73 @@ def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | Non
     targets = listed(sorted({node_name(cluster, task.target) for task in moves}))
     moved = counted(len(moves), "{count} VM moved to {nodes}.", "{count} VMs moved to {nodes}.", nodes=targets)
     has_stopped_vms = not node.is_up and bool(cluster.vms_on(node.id))
-    noticed = _noticed(moves, had_downtime=has_stopped_vms) if knows_pauses else ""
-    text, ways = joined(moved if moves else "", noticed), []
-    if (told := view.bridge.account.of(drain)) is not None and told.account.vms:
-        text = joined(text, told.effect)
+    noticed = _clients_text(moves, had_downtime=has_stopped_vms) if knows_pauses else ""
+    text = joined(moved if moves else "", noticed)
+    actions = []
+    if (incident := view.bridge.account.of(drain)) is not None and incident.account.vms:
+        text = joined(text, incident.effect)
     if node.state is NodeState.PAUSED:
-        ways = [StatusAction(tr("Resume {name}", name=node.name), "node.resume", me)]
+        actions = [StatusAction(tr("Resume {name}", name=node.name), "node.resume", refs)]
         if drained_vms(cluster, node.id) or view.bridge.following is not None:
             tip = tr("Resumes the node, and moves its drained VMs back.")
-            ways.append(StatusAction(tr("Fail roles back"), "node.fail-back", me, tip=tip))
+            actions.append(StatusAction(tr("Fail roles back"), "node.fail-back", refs, tip=tip))
     elif node.state is NodeState.DOWN and node.has_power:
         text = joined(text, tr("Its Cluster service is stopped."))
-        ways = [StatusAction(tr("Start Cluster Service"), "node.start-service", me)]
-    ways += _drain_graphs(view, [node])
+        actions = [StatusAction(tr("Start Cluster Service"), "node.start-service", refs)]
+    actions += _drain_graphs(view, [node])
     if drain.ending is not WorkEnding.COMPLETED:
         title = tr("The drain of {name} failed after {span}.", name=node.name, span=took)
         text = joined(sentence(drain.last.message), text)
-        return Status(title, text, "bad", "circle-x", ways=tuple(ways), result_of=drain)
+        return Status(title, text, "bad", "circle-x", actions=tuple(actions), result_of=drain)
     staying = [vm.name for vm in map(cluster.vms.__getitem__, cluster.vms_on(node.id)) if vm.state.holds_memory]
     if staying:
-        one, many = "{names} is still on it.", "{names} are still on it."
-        text = joined(text, counted(len(staying), one, many, names=listed(staying)))
+        singular = "{names} is still on it."
+        plural = "{names} are still on it."
+        text = joined(text, counted(len(staying), singular, plural, names=listed(staying)))
     troubles = remaining_troubles(view, (task.target for task in moves), (Aspect.N_MINUS_1, Aspect.POOL))
-    tone, icon = ("warning", ALERT) if staying or troubles or any(map(is_noticed, moves)) else ("good", "circle-check")
+    needs_attention = bool(staying or troubles) or any(map(is_noticed, moves))
+    tone, icon = ("warning", ALERT) if needs_attention else ("good", "circle-check")
     title = tr("{name} was drained in {span}.", name=node.name, span=took)
     if not node.has_power:
         title = tr("{name} is turned off. It was drained in {span}.", name=node.name, span=took)
     text = joined(forecast, text or tr("No virtual machine had to be migrated."))
-    return Status(title, text, tone, icon, ways=tuple(ways), result_of=drain, findings=troubles)
+    return Status(title, text, tone, icon, actions=tuple(actions), result_of=drain, findings=troubles)
 
 
-def _maintained(view: ClusterView, maintenance: Maintenance, took: str) -> Status:
-    plan, moves = view.cluster.maintenance, _moves(maintenance)
-    done, count = len(plan.done), len(plan.done) + len(plan.nodes)
+def _plan_result(view: ClusterView, maintenance: Maintenance, took: str) -> Status:
+    plan = view.cluster.maintenance
+    moves = _moves(maintenance)
+    done = len(plan.done)
+    count = len(plan.done) + len(plan.nodes)
     nodes = tr("{done} of {all} nodes are done.", done=done, all=count)
     had_downtime = _had_downtime(view, maintenance)
     text = counted(len(moves), "There was {count} migration.", "There were {count} migrations.")
-    text = joined(text, _noticed(moves, had_downtime=had_downtime, also_lost=_lost_by_stops(view.cluster)))
+    text = joined(text, _clients_text(moves, had_downtime=had_downtime, also_lost=_lost_by_stops(view.cluster)))
     if maintenance.is_partial:
         text = tr("The task list has the latest migrations.")
     troubles = remaining_troubles(view, view.cluster.nodes, _AFTER_MAINTENANCE)
-    interrupted = (Remark(Rating.WARNING, words) for words in what_was_interrupted(view.cluster, moves))
+    interrupted = (Remark(Rating.WARNING, interruption) for interruption in what_was_interrupted(view.cluster, moves))
     findings = tuple(sorted((*interrupted, *troubles), key=lambda remark: -remark.rating.rank))
     if maintenance.ending is WorkEnding.COMPLETED:
-        words = (
-            "{plan} succeeded in {span}, but not without interruptions."
-            if had_downtime
-            else "{plan} succeeded in {span}."
-        )
-        title = tr(words, plan=plan.title(), span=took)
-        tone, icon = (
-            ("warning", ALERT) if findings or had_downtime or any(map(is_noticed, moves)) else ("good", "circle-check")
-        )
+        template = "{plan} succeeded in {span}."
+        if had_downtime:
+            template = "{plan} succeeded in {span}, but not without interruptions."
+        title = tr(template, plan=plan.title(), span=took)
+        needs_attention = bool(findings) or had_downtime or any(map(is_noticed, moves))
+        tone, icon = ("warning", ALERT) if needs_attention else ("good", "circle-check")
     elif maintenance.ending is WorkEnding.CANCELLED:
-        title, tone, icon = tr("{plan} was canceled after {span}.", plan=plan.title(), span=took), "warning", ALERT
+        title = tr("{plan} was canceled after {span}.", plan=plan.title(), span=took)
+        tone = "warning"
+        icon = ALERT
     else:
-        title, tone, icon = tr("{plan} failed after {span}.", plan=plan.title(), span=took), "bad", "circle-x"
+        title = tr("{plan} failed after {span}.", plan=plan.title(), span=took)
+        tone = "bad"
+        icon = "circle-x"
         text = joined(sentence(plan.message), text)
-    me = (Ref(Kind.CLUSTER),)
-    ways = [StatusAction(tr("Details"), "cluster.maintenance-result", me)]
+    refs = (Ref(Kind.CLUSTER),)
+    actions = [StatusAction(tr("Details"), "cluster.maintenance-result", refs)]
     if plan.release and not UpdateFunctionalLevel().refusals(view.cluster):
-        ways.append(StatusAction(tr("Update functional level..."), "cluster.functional-level", me))
-    return Status(joined(title, nodes), text, tone, icon, ways=tuple(ways), result_of=maintenance, findings=findings)
+        actions.append(StatusAction(tr("Update functional level..."), "cluster.functional-level", refs))
+    return Status(
+        joined(title, nodes), text, tone, icon, actions=tuple(actions), result_of=maintenance, findings=findings
+    )

@@ -1,4 +1,4 @@
-"""The dialogs that narrow the range of a time: they take a speed, or the time of an earlier job."""
+"""The dialogs that narrow the range of a forecast time, by asking for a speed or for the time of an earlier job."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ _MAX_LISTED_VMS = 200
 
 
 def open_narrowing(context: CommandContext, over: QWidget, time_range: TimeRange) -> None:
-    """Open the dialog for the guess of a range, above the window that shows the range."""
+    """Open the dialog that asks for what a range had to guess, above the window that shows the range."""
     if context.past_reason:
         context.window.show_message(context.past_reason, "warning")
         return
@@ -49,7 +49,7 @@ def open_narrowing(context: CommandContext, over: QWidget, time_range: TimeRange
 
 
 def _dialog_for(context: CommandContext, time_range: TimeRange) -> QDialog | None:
-    """Return None if its object is gone."""
+    """Return the dialog for a range's guess, or None if its object no longer exists."""
     cluster = context.cluster
     if time_range.guess is Guess.MIGRATION_SPEED:
         return migration_time(context) if cluster.vms else None
@@ -100,7 +100,7 @@ def _file_system(volume: VolumeId, context: CommandContext) -> RequestQuestion:
 
 
 def san_speed(san: SanId, context: CommandContext) -> RequestForm:
-    """Return the form for the speed of a storage system. That of a pool follows its drives, so it only takes copies."""
+    """Return the form for the speed of a storage system. A pool's speed follows its drives, so it has fewer fields."""
     record = context.cluster.sans[san]
     rate = quantity("bandwidth", tr("&Bandwidth"), record.bytes_per_second, RATE)
     iops = number("iops", tr("Maximum &IOPS"), round(record.iops), (10, 1_000_000_000), step=1_000)
@@ -110,7 +110,8 @@ def san_speed(san: SanId, context: CommandContext) -> RequestForm:
 
     def requests() -> Iterator[Request]:
         if rate.is_edited or iops.is_edited:
-            yield CorrectSanSpeed(san, rate.value, float(iops.value) if iops.is_edited else 0.0)
+            max_iops = float(iops.value) if iops.is_edited else 0.0
+            yield CorrectSanSpeed(san, rate.value, max_iops)
         if odx.is_edited and odx.value is not None and odx.value is not record.odx:
             yield SetOdx(san, odx.value)
         if bool(size.value) != bool(took.value):
@@ -145,9 +146,9 @@ def migration_time(context: CommandContext) -> RequestForm:
     """Return the form for the time of an earlier live migration."""
     cluster = context.cluster
     largest = sorted(cluster.vms.values(), key=lambda vm: -vm.memory_bytes)[:_MAX_LISTED_VMS]
-    listed = [*(cluster.vms[vm] for vm in context.vms()[:1]), *largest]
-    names: dict[VmId, str] = {vm.id: f"{vm.name} ({format_bytes(vm.memory_bytes)})" for vm in listed}
-    vm = choice("migrated vm", tr("&Virtual machine"), listed[0].id, names)
+    candidates = [*(cluster.vms[vm] for vm in context.vms()[:1]), *largest]
+    names: dict[VmId, str] = {vm.id: f"{vm.name} ({format_bytes(vm.memory_bytes)})" for vm in candidates}
+    vm = choice("migrated vm", tr("&Virtual machine"), candidates[0].id, names)
     took = quantity("migration time", tr("&Time"), None, DURATION, empty=tr("such as 45 s"))
 
     def requests() -> Iterator[Request]:

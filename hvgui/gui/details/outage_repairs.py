@@ -31,7 +31,7 @@ from hvgui.requests.storage.sans import RestoreLun, RestorePath, RestoreSan
 
 _Id = TypeVar("_Id")
 _Record = TypeVar("_Record")
-_MAX_READ = 200
+_MAX_CAUSES = 200
 """Only the latest causes are examined. With random failures, one outage can have thousands."""
 
 
@@ -41,37 +41,39 @@ class OpenRepairs(msgspec.Struct, frozen=True):
     refs: frozenset[Ref] = frozenset()
     still: str = ""
     """What hasn't been repaired yet, in sentences."""
-    ways: tuple[StatusAction, ...] = ()
+    actions: tuple[StatusAction, ...] = ()
 
 
 def repairs_of(cluster: Cluster, outage: Outage, _unavailable: object = None) -> OpenRepairs:
     """Return what is left of all failures of an outage."""
-    failures = [(event.code, _repairs(cluster, event)) for event in reversed(outage.causes[-_MAX_READ:])]
+    failures = [(event.code, _repairs(cluster, event)) for event in reversed(outage.causes[-_MAX_CAUSES:])]
     # One command restores everything in a site.
-    whole = [repairs for code, repairs in failures if code == "place-failed" and repairs.ways]
-    parts = [part for _, part in failures if not any(part.refs and part.refs < place.refs for place in whole)]
-    absent = [node for node in sorted(outage.absent) if not any(node_ref(node) in place.refs for place in whole)]
+    failed_places = [repairs for code, repairs in failures if code == "place-failed" and repairs.actions]
+    parts = [part for _, part in failures if not any(part.refs and part.refs < place.refs for place in failed_places)]
+    absent = [
+        node for node in sorted(outage.absent) if not any(node_ref(node) in place.refs for place in failed_places)
+    ]
     nodes = node_troubles(cluster, absent)
     refs = frozenset(map(node_ref, outage.nodes)).union(*(part.refs for _, part in failures))
     still = list(dict.fromkeys(part.still for part in parts if part.still))
-    ways = _merged(way for part in (*parts, nodes) for way in part.ways)
-    return OpenRepairs(refs, joined(*still[:2], nodes.still), ways)
+    actions = _merged(action for part in (*parts, nodes) for action in part.actions)
+    return OpenRepairs(refs, joined(*still[:2], nodes.still), actions)
 
 
-def _merged(ways: Iterable[StatusAction]) -> tuple[StatusAction, ...]:
+def _merged(actions: Iterable[StatusAction]) -> tuple[StatusAction, ...]:
     """Return one button for each command, which acts on all its objects."""
-    found: dict[str, StatusAction] = {}
-    for way in ways:
-        first = found.setdefault(way.command, way)
-        refs, requests = (*first.refs, *way.refs), (*first.requests, *way.requests)
-        refs, requests = tuple(dict.fromkeys(refs)), tuple(dict.fromkeys(requests))
+    by_command: dict[str, StatusAction] = {}
+    for action in actions:
+        first = by_command.setdefault(action.command, action)
+        refs = tuple(dict.fromkeys((*first.refs, *action.refs)))
+        requests = tuple(dict.fromkeys((*first.requests, *action.requests)))
         if (refs, requests) != (first.refs, first.requests):
-            title = tr(_OF_SEVERAL.get(way.command, "Restore all"))
-            found[way.command] = replace(first, title=title, refs=refs, requests=requests)
-    return tuple(found.values())
+            title = tr(_PLURAL_TITLES.get(action.command, "Restore all"))
+            by_command[action.command] = replace(first, title=title, refs=refs, requests=requests)
+    return tuple(by_command.values())
 
 
-_OF_SEVERAL = {
+_PLURAL_TITLES = {
     "san.restore": "Restore SANs",
     "lun.restore": "Restore LUNs",
     "link.restore": "Restore links",
@@ -79,7 +81,7 @@ _OF_SEVERAL = {
 }
 
 
-def ways_to_make_room(cluster: Cluster, vm: VirtualMachine, place: str) -> tuple[StatusAction, ...]:
+def actions_to_make_room(cluster: Cluster, vm: VirtualMachine, place: str) -> tuple[StatusAction, ...]:
     """Return the buttons for the full volume that has paused a VM. A pool or a LUN has none."""
     for disk in vm.disks:
         if disk.volume is not None and cluster.volumes[disk.volume].name == place:
@@ -97,41 +99,47 @@ def with_space_repairs(cluster: Cluster, repairs: OpenRepairs, paused: Iterable[
     for vm in vms:
         if place := full_place(cluster, vm):
             still = tr("There is still no room on {place}.", place=place)
-            ways = ways_to_make_room(cluster, vm, place)
+            actions = actions_to_make_room(cluster, vm, place)
             break
     else:
         still = tr("There is room again.")
         title = counted(len(vms), "Resume {name}", "Resume {count} VMs", name=vms[0].name)
-        ways = (StatusAction(title, "vm.resume", tuple(vm_ref(vm.id) for vm in vms), is_main=True),)
-    return replace(repairs, still=joined(repairs.still, still), ways=(*repairs.ways, *ways))
+        actions = (StatusAction(title, "vm.resume", tuple(vm_ref(vm.id) for vm in vms), is_main=True),)
+    return replace(repairs, still=joined(repairs.still, still), actions=(*repairs.actions, *actions))
 
 
 def node_troubles(cluster: Cluster, among: Iterable[NodeId]) -> OpenRepairs:
     """Return which of these nodes don't come back by themselves, and the commands that bring them back."""
-    nodes = [cluster.nodes[one] for one in among if one in cluster.nodes and cluster.nodes[one].is_member]
-    held = [node for node in nodes if node.quarantined_until_ns is not None and not node.is_up]
+    nodes = [cluster.nodes[node] for node in among if node in cluster.nodes and cluster.nodes[node].is_member]
+    quarantined = [node for node in nodes if node.quarantined_until_ns is not None and not node.is_up]
     off = [node for node in nodes if node.state is NodeState.DOWN and not node.has_power]
-    stopped = [one for one in nodes if one.service in (ServiceState.STOPPED, ServiceState.CRASHED) and one not in held]
-    still, ways = [], []
+    stopped = [
+        node
+        for node in nodes
+        if node.service in (ServiceState.STOPPED, ServiceState.CRASHED) and node not in quarantined
+    ]
+    still = []
+    actions = []
     if off:
         still.append(counted(len(off), "{names} is still down.", "{names} are still down.", names=_names(off)))
-        title = (
-            tr("Power on {names}", names=_names(off)) if len(off) < 3 else tr("Power on {count} nodes", count=len(off))
-        )
-        ways.append(
-            StatusAction(title, "node.power-on", _refs(off), tip=tr("A node starts and then joins the cluster."))
-        )
+        title = tr("Power on {count} nodes", count=len(off))
+        if len(off) < 3:
+            title = tr("Power on {names}", names=_names(off))
+        tip = tr("A node starts and then joins the cluster.")
+        actions.append(StatusAction(title, "node.power-on", _refs(off), tip=tip))
     if stopped:
         still.append(tr("The Cluster service isn't running on {names}.", names=_names(stopped)))
-        ways.append(StatusAction(tr("Start Cluster Service"), "node.start-service", _refs(stopped)))
-    if held:
-        until_ns = max(node.quarantined_until_ns or 0 for node in held)
-        one, many = ("{names} is quarantined.", "{names} are quarantined.")
+        actions.append(StatusAction(tr("Start Cluster Service"), "node.start-service", _refs(stopped)))
+    if quarantined:
+        until_ns = max(node.quarantined_until_ns or 0 for node in quarantined)
+        singular = "{names} is quarantined."
+        plural = "{names} are quarantined."
         if ends_by_itself(until_ns):
-            one, many = ("{names} is quarantined until {moment}.", "{names} are quarantined until {moment}.")
-        still.append(counted(len(held), one, many, names=_names(held), moment=clock(until_ns)))
-        ways.append(StatusAction(tr("Clear quarantine"), "node.clear-quarantine", _refs(held)))
-    return OpenRepairs(still=joined(*still), ways=tuple(ways))
+            singular = "{names} is quarantined until {moment}."
+            plural = "{names} are quarantined until {moment}."
+        still.append(counted(len(quarantined), singular, plural, names=_names(quarantined), moment=clock(until_ns)))
+        actions.append(StatusAction(tr("Clear quarantine"), "node.clear-quarantine", _refs(quarantined)))
+    return OpenRepairs(still=joined(*still), actions=tuple(actions))
 
 
 def _names(nodes: list[Node]) -> str:
@@ -144,37 +152,40 @@ def _refs(nodes: list[Node]) -> tuple[Ref, ...]:
 
 def _repairs(cluster: Cluster, event: Event) -> OpenRepairs:
     """Return what is left of the failure that an event reports. Its object may be gone."""
-    if event.code in _READERS and (repairs := _READERS[event.code](cluster, event)) is not None:
+    if (
+        event.code in _REPAIRS_BY_EVENT_CODE
+        and (repairs := _REPAIRS_BY_EVENT_CODE[event.code](cluster, event)) is not None
+    ):
         return repairs
     if event.node is None:
         return OpenRepairs()
     return OpenRepairs(frozenset({node_ref(event.node)}))
 
 
-def _failed(name: str, refs: Iterable[Ref], way: StatusAction | None) -> OpenRepairs:
-    if way is None:
+def _repairs_of_object(name: str, refs: Iterable[Ref], action: StatusAction | None) -> OpenRepairs:
+    if action is None:
         return OpenRepairs(frozenset(refs))
-    return OpenRepairs(frozenset(refs), tr("{name} is still down.", name=name), (way,))
+    return OpenRepairs(frozenset(refs), tr("{name} is still down.", name=name), (action,))
 
 
-def _repair(title: str, kind: str, *requests: Request) -> StatusAction:
-    """Repairs of one `kind` share a button."""
+def _repair_button(title: str, kind: str, *requests: Request) -> StatusAction:
+    """Return a button that sends requests. Buttons of the same `kind` are merged later."""
     return StatusAction(title, kind, (), requests=requests)
 
 
-def _restore(name: str, kind: str, request: Request) -> StatusAction:
-    return _repair(tr("Restore {name}", name=name), kind, request)
+def _restore_button(name: str, kind: str, request: Request) -> StatusAction:
+    return _repair_button(tr("Restore {name}", name=name), kind, request)
 
 
-def _stored_on(cluster: Cluster, luns: list[Lun]) -> Iterator[Ref]:
+def _refs_on_luns(cluster: Cluster, luns: list[Lun]) -> Iterator[Ref]:
     ids = {lun.id for lun in luns}
     yield from (Ref(Kind.LUN, lun) for lun in ids)
     yield from (Ref(Kind.VOLUME, volume.id) for volume in cluster.volumes.values() if volume.lun in ids)
 
 
-def _of_san(cluster: Cluster, san: int) -> Iterator[Ref]:
+def _refs_on_san(cluster: Cluster, san: int) -> Iterator[Ref]:
     yield san_ref(cluster, san)
-    yield from _stored_on(cluster, [lun for lun in cluster.luns.values() if lun.san == san])
+    yield from _refs_on_luns(cluster, [lun for lun in cluster.luns.values() if lun.san == san])
 
 
 def _existing(records: Mapping[_Id, _Record], ids: Iterable[_Id]) -> list[_Record]:
@@ -189,16 +200,16 @@ def _san(cluster: Cluster, event: Event) -> OpenRepairs | None:
     san = _first(cluster.sans, failed_objects(cluster, event).sans)
     if san is None:
         return None
-    way = None if san.up else _restore(san.name, "san.restore", RestoreSan(san.id))
-    return _failed(san.name, _of_san(cluster, san.id), way)
+    action = None if san.up else _restore_button(san.name, "san.restore", RestoreSan(san.id))
+    return _repairs_of_object(san.name, _refs_on_san(cluster, san.id), action)
 
 
 def _lun(cluster: Cluster, event: Event) -> OpenRepairs | None:
     lun = _first(cluster.luns, failed_objects(cluster, event).luns)
     if lun is None:
         return None
-    way = None if lun.up else _restore(lun.name, "lun.restore", RestoreLun(lun.id))
-    return _failed(lun.name, _stored_on(cluster, [lun]), way)
+    action = None if lun.up else _restore_button(lun.name, "lun.restore", RestoreLun(lun.id))
+    return _repairs_of_object(lun.name, _refs_on_luns(cluster, [lun]), action)
 
 
 def _path(cluster: Cluster, event: Event) -> OpenRepairs | None:
@@ -206,9 +217,9 @@ def _path(cluster: Cluster, event: Event) -> OpenRepairs | None:
     if san is None or event.node is None or (event.node, san.id) not in cluster.paths:
         return None
     name = tr("The path from {node} to {san}", node=node_name(cluster, event.node), san=san.name)
-    way = _repair(tr("Restore path"), "path.restore", RestorePath(event.node, san.id))
+    action = _repair_button(tr("Restore path"), "path.restore", RestorePath(event.node, san.id))
     refs = (node_ref(event.node), Ref(Kind.SAN, san.id))
-    return _failed(name, refs, None if cluster.paths[event.node, san.id].up else way)
+    return _repairs_of_object(name, refs, None if cluster.paths[event.node, san.id].up else action)
 
 
 def _link(cluster: Cluster, event: Event) -> OpenRepairs | None:
@@ -217,24 +228,26 @@ def _link(cluster: Cluster, event: Event) -> OpenRepairs | None:
         return None
     ref = link_ref(event.node, network.id)
     name = tr("The link from {node} to {network}", node=node_name(cluster, event.node), network=network.name)
-    way = None if cluster.links[ref.link].up else _repair(tr("Restore link"), "link.restore", RestoreLink(*ref.link))
-    return _failed(name, (ref, node_ref(event.node), Ref(Kind.NETWORK, network.id)), way)
+    action = None
+    if not cluster.links[ref.link].up:
+        action = _repair_button(tr("Restore link"), "link.restore", RestoreLink(*ref.link))
+    return _repairs_of_object(name, (ref, node_ref(event.node), Ref(Kind.NETWORK, network.id)), action)
 
 
 def _partition(cluster: Cluster, event: Event) -> OpenRepairs:
     networks = _existing(cluster.networks, failed_objects(cluster, event).networks)
-    refs = frozenset(Ref(Kind.NETWORK, one.id) for one in networks)
+    refs = frozenset(Ref(Kind.NETWORK, network.id) for network in networks)
     repairs = [HealNetwork(network.id) for network in networks if network.partition]
     if not repairs:
         return OpenRepairs(refs)
-    way = _repair(tr("Remove partition"), "network.heal", *repairs)
-    return OpenRepairs(refs, tr("The partition is still in effect."), (way,))
+    action = _repair_button(tr("Remove partition"), "network.heal", *repairs)
+    return OpenRepairs(refs, tr("The partition is still in effect."), (action,))
 
 
 def _witness(cluster: Cluster, event: Event) -> OpenRepairs:
     name = tr("The cloud witness") if event.code == "cloud-witness-failed" else tr("The file share witness")
-    way = _repair(tr("Restore witness"), "witness.restore", RestoreWitnessShare())
-    return _failed(name, (), None if cluster.quorum.share_up else way)
+    action = _repair_button(tr("Restore witness"), "witness.restore", RestoreWitnessShare())
+    return _repairs_of_object(name, (), None if cluster.quorum.share_up else action)
 
 
 def _place(cluster: Cluster, event: Event) -> OpenRepairs | None:
@@ -243,14 +256,15 @@ def _place(cluster: Cluster, event: Event) -> OpenRepairs | None:
     if place is None:
         return None
     within = f" in {place.site}" if place.site and place.name != place.site else ""
-    nodes, sans = nodes_in(cluster, place), sans_in(cluster, place)
-    refs = (place_ref(place), *map(node_ref, nodes), *(ref for san in sans for ref in _of_san(cluster, san)))
+    nodes = nodes_in(cluster, place)
+    sans = sans_in(cluster, place)
+    refs = (place_ref(place), *map(node_ref, nodes), *(ref for san in sans for ref in _refs_on_san(cluster, san)))
     repair = RestorePlace(place.site, place.rack, place.chassis)
-    way = _restore(place.name, "place.restore", repair) if repair.parts(cluster) else None
-    return _failed(f"The {place.kind} {place.name}{within}", refs, way)
+    action = _restore_button(place.name, "place.restore", repair) if repair.parts(cluster) else None
+    return _repairs_of_object(f"The {place.kind} {place.name}{within}", refs, action)
 
 
-_READERS = {
+_REPAIRS_BY_EVENT_CODE = {
     "san-failed": _san,
     "lun-failed": _lun,
     "path-failed": _path,

@@ -1,4 +1,4 @@
-"""An outage in the status line: its account, and what only the present tells, such as what happens next."""
+"""Describes an outage for the status line: what has failed, what happens next, and the result."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from hvgui.gui.details.status import (
     one_bar,
     remaining_troubles,
     sentence,
-    skip_way,
+    skip_action,
     span,
 )
 from hvgui.gui.model.cluster_view import ClusterView
@@ -70,7 +70,7 @@ class AffectedVms(msgspec.Struct):
     without_room: list[VmId] = msgspec.field(default_factory=list)
     """Those that were paused because their disks couldn't grow."""
     _is_lost: dict[object, bool] = msgspec.field(default_factory=dict)
-    """By volume for all nodes, and by the way from one node to a disk."""
+    """A cache for `lacks_disks`. Its keys are volumes (failed for all nodes), and routes from one node to a disk."""
 
     def add(self, cluster: Cluster, outage: Outage, vm: VirtualMachine) -> None:
         """Count a VM that is unavailable, unmonitored or without its disks."""
@@ -95,18 +95,20 @@ class AffectedVms(msgspec.Struct):
                 self.fail_at_ns.append(since_ns + nanoseconds(storage_pause_seconds(cluster, vm)))
 
     def lacks_disks(self, cluster: Cluster, vm: VirtualMachine) -> bool:
-        """Return whether a VM can't access a disk that it needs. Thousands of VMs are on few nodes and volumes, so each
-        way is looked at once."""
-        known = self._is_lost
+        """Return whether a VM can't access a disk that it needs.
+
+        Thousands of VMs are on few nodes and volumes, so the answers are cached.
+        """
+        is_lost = self._is_lost
         for disk in needed_disks(cluster, vm):
-            if disk.volume is not None and disk.volume not in known:
-                known[disk.volume] = has_failed(cluster, cluster.volumes[disk.volume])
-            if known.get(disk.volume):
+            if disk.volume is not None and disk.volume not in is_lost:
+                is_lost[disk.volume] = has_failed(cluster, cluster.volumes[disk.volume])
+            if is_lost.get(disk.volume):
                 return True
-            way = (vm.owner, disk.volume, disk.lun, disk.local_node)
-            if way not in known:
-                known[way] = disk_access(cluster, vm.owner, disk) is Access.NONE
-            if known[way]:
+            route = (vm.owner, disk.volume, disk.lun, disk.local_node)
+            if route not in is_lost:
+                is_lost[route] = disk_access(cluster, vm.owner, disk) is Access.NONE
+            if is_lost[route]:
                 return True
         return False
 
@@ -121,20 +123,22 @@ def _made_room(cluster: Cluster, _outage: Outage, unavailable: set[VmId]) -> set
 
 
 def _affected(cluster: Cluster, outage: Outage, unavailable: set[VmId]) -> AffectedVms:
-    found = AffectedVms()
+    affected = AffectedVms()
     absent = [node for node in outage.absent if node in cluster.nodes]
     on_absent = {vm for node in absent for vm in cluster.vms_on(node)}
-    for one in sorted(on_absent.union(outage.waiting, outage.without_disks, _made_room(cluster, outage, unavailable))):
-        vm = cluster.vms.get(one)
+    for vm_id in sorted(
+        on_absent.union(outage.waiting, outage.without_disks, _made_room(cluster, outage, unavailable))
+    ):
+        vm = cluster.vms.get(vm_id)
         if vm is None or vm.is_failed:
             continue
-        is_waiting = one in unavailable or (one in outage.waiting and not vm.is_running and vm.task is not None)
-        lacks_disks = one in outage.without_disks and vm.is_running and found.lacks_disks(cluster, vm)
+        is_waiting = vm_id in unavailable or (vm_id in outage.waiting and not vm.is_running and vm.task is not None)
+        lacks_disks = vm_id in outage.without_disks and vm.is_running and affected.lacks_disks(cluster, vm)
         if is_waiting or lacks_disks or shows_unmonitored(cluster, vm):
-            found.add(cluster, outage, vm)
-    # The cluster has given these up, so nothing waits for them. The overview counts them too.
-    found.unavailable += sum(one in cluster.vms and cluster.vms[one].is_failed for one in outage.left_off)
-    return found
+            affected.add(cluster, outage, vm)
+    # The cluster no longer tries to start these, so nothing waits for them. The overview counts them too.
+    affected.unavailable += sum(vm_id in cluster.vms and cluster.vms[vm_id].is_failed for vm_id in outage.left_off)
+    return affected
 
 
 def _is_in_doubt(node: Node) -> bool:
@@ -153,10 +157,10 @@ def outage_in_progress(view: ClusterView, ref: Ref) -> Status | None:
     outage = view.incidents.log.outage
     has_quorum = bool(view.standing.active)
     doubtful = [node for node in cluster.nodes.values() if _is_in_doubt(node)]
-    if outage is None or not (doubtful or _may_go_on(view, outage)):
+    if outage is None or not (doubtful or _may_be_in_progress(view, outage)):
         if has_quorum or ref.kind is not Kind.CLUSTER:
             return None
-        return _without_quorum(view, OpenRepairs(), _OutageWords(), [])
+        return _without_quorum(view, OpenRepairs(), _OutageTexts(), [])
     repairs = incidents.of_outage(repairs_of, outage)
     affected = incidents.of_outage(_affected, outage)
     repairs = with_space_repairs(cluster, repairs, affected.without_room)
@@ -175,17 +179,17 @@ def outage_in_progress(view: ClusterView, ref: Ref) -> Status | None:
     elif has_quorum and not _concerns(cluster, ref, repairs.refs.union(map(node_ref, nodes))):
         return None
     waits = list(_waits(view, outage, affected, doubtful))
-    words = _words(view, outage, ref, affected)
+    texts = _texts_of(view, outage, ref, affected)
     if has_quorum:
-        status = _with_quorum(view, repairs, words, waits, affected)
+        status = _with_quorum(view, repairs, texts, waits, affected)
         status = _with_summary(view, ref, status, affected, waits)
     else:
-        status = _without_quorum(view, repairs, words, waits)
-    return replace(status, ways=(*status.ways, *_undo(view, outage)), incident_key=words.key)
+        status = _without_quorum(view, repairs, texts, waits)
+    return replace(status, actions=(*status.actions, *_undo_button(view, outage)), incident_key=texts.key)
 
 
-class _OutageWords(msgspec.Struct, frozen=True):
-    """What the line takes from the account of an outage in progress."""
+class _OutageTexts(msgspec.Struct, frozen=True):
+    """The sentences of the status line that come from the account of an outage in progress."""
 
     key: str = ""
     latest_failure: str = ""
@@ -195,62 +199,64 @@ class _OutageWords(msgspec.Struct, frozen=True):
     """None: the line is about one VM."""
 
 
-def _may_go_on(view: ClusterView, outage: Outage) -> bool:
+def _may_be_in_progress(view: ClusterView, outage: Outage) -> bool:
     if outage.waiting or outage.absent or outage.without_disks:
         return True
     return bool(_waiting_vms(view, outage) or view.incidents.of_outage(_made_room, outage))
 
 
 def _waiting_vms(view: ClusterView, outage: Outage) -> frozenset[VmId]:
-    told = view.bridge.account.of(outage)
-    if told is None:
+    incident = view.bridge.account.of(outage)
+    if incident is None:
         return frozenset()
-    return told.waiting
+    return incident.waiting
 
 
-def _words(view: ClusterView, outage: Outage, ref: Ref, affected: AffectedVms) -> _OutageWords:
-    told = view.bridge.account.of(outage)
-    if told is None:
-        return _OutageWords(effect=_present_text(affected))
-    *earlier, latest = failure_sentences(told.account, clock)
+def _texts_of(view: ClusterView, outage: Outage, ref: Ref, affected: AffectedVms) -> _OutageTexts:
+    incident = view.bridge.account.of(outage)
+    if incident is None:
+        return _OutageTexts(effect=_present_text(affected))
+    *earlier, latest = failure_sentences(incident.account, clock)
     if len(earlier) > 2:
-        earlier = [tr("There were more failures since {moment}.", moment=clock(told.account.began_ns)), earlier[-1]]
+        earlier = [tr("There were more failures since {moment}.", moment=clock(incident.account.began_ns)), earlier[-1]]
     recovered_share = None
     if ref.kind is Kind.VM:
-        effect = _vm_text(view.cluster, told, ref.vm)
-    elif told.account.vms:
-        effect = told.effect
-        recovered = told.recoveries[VmRecovery.RESTARTED] + told.recoveries[VmRecovery.RESUMED]
-        recovered_share = recovered / len(told.account.vms)
+        effect = _vm_text(view.cluster, incident, ref.vm)
+    elif incident.account.vms:
+        effect = incident.effect
+        recovered = incident.recoveries[VmRecovery.RESTARTED] + incident.recoveries[VmRecovery.RESUMED]
+        recovered_share = recovered / len(incident.account.vms)
     else:
         effect = _present_text(affected)
     effect = joined(effect, _clients_text(affected))
-    return _OutageWords(told.account.key, latest, joined(*earlier), effect, recovered_share)
+    return _OutageTexts(incident.account.key, latest, joined(*earlier), effect, recovered_share)
 
 
 def _with_quorum(
-    view: ClusterView, repairs: OpenRepairs, words: _OutageWords, waits: list[_Wait], affected: AffectedVms
+    view: ClusterView, repairs: OpenRepairs, texts: _OutageTexts, waits: list[_Wait], affected: AffectedVms
 ) -> Status:
     is_timed = bool(affected.restarting) or any(until_ns is not None for _, until_ns in waits)
     is_waiting = is_timed or any(node.is_starting or _is_in_doubt(node) for node in view.cluster.nodes.values())
-    rating, icon = Rating.WARNING, ALERT
+    rating = Rating.WARNING
+    icon = ALERT
     if affected.unavailable or affected.pending or affected.made_room or affected.fail_at_ns:
-        rating, icon = Rating.BAD, "circle-x"
-    ways = repairs.ways[:_MAX_REPAIRS]
+        rating = Rating.BAD
+        icon = "circle-x"
+    actions = repairs.actions[:_MAX_REPAIRS]
     if is_waiting:
-        ways = (skip_way(), *ways)
+        actions = (skip_action(), *actions)
     coming = [wait for wait, _ in waits if wait] or [repairs.still]
     status = Status(
-        words.latest_failure or tr("A failure is in progress."),
+        texts.latest_failure or tr("A failure is in progress."),
         "",
         rating.value,
         icon,
-        ways=ways,
+        actions=actions,
         next_ns=_earliest(view, waits),
-        findings=(*notes(words.effect, rating=rating), *notes(*coming, words.earlier_failures)),
+        findings=(*notes(texts.effect, rating=rating), *notes(*coming, texts.earlier_failures)),
     )
-    if affected.restarting and words.recovered_share is not None:
-        return replace(status, steps=one_bar(words.recovered_share))
+    if affected.restarting and texts.recovered_share is not None:
+        return replace(status, steps=one_bar(texts.recovered_share))
     return status
 
 
@@ -260,12 +266,13 @@ def _with_summary(view: ClusterView, ref: Ref, status: Status, affected: Affecte
     are_all_down = 0 < affected.unavailable == len(affected.vms)
     if are_all_down and all_run_ns is not None and all_run_ns > view.time_ns:
         left = span(all_run_ns - view.time_ns)
-        one, many = "1 VM will run again in about {span}.", "{count} VMs will run again in about {span}."
-        outlook = counted(affected.unavailable, one, many, span=left)
+        singular = "1 VM will run again in about {span}."
+        plural = "{count} VMs will run again in about {span}."
+        outlook = counted(affected.unavailable, singular, plural, span=left)
         if ref.kind is Kind.VM:
             outlook = tr("{vm} will run again within {span}.", vm=view.cluster.vms[ref.vm].name, span=left)
         return replace(status, summary=joined(sentence(status.title), outlook), next_ns=all_run_ns)
-    coming = [words for words, _ in waits if words]
+    coming = [text for text, _ in waits if text]
     if not coming:
         return status
     if ref.kind is Kind.VM:
@@ -280,7 +287,7 @@ def _concerns(cluster: Cluster, ref: Ref, refs: frozenset[Ref]) -> bool:
     place = place_at(cluster, ref) if ref.kind is Kind.PLACE else None
     if place is not None:
         return any(place.holds(node) and node_ref(node.id) in refs for node in cluster.nodes.values())
-    return ref.kind in _GROUPS and any(one.kind is _GROUPS[ref.kind] for one in refs)
+    return ref.kind in _GROUPS and any(other.kind is _GROUPS[ref.kind] for other in refs)
 
 
 def _earliest(view: ClusterView, waits: list[_Wait]) -> int | None:
@@ -300,12 +307,12 @@ def _present_text(affected: AffectedVms) -> str:
     )
 
 
-def _vm_text(cluster: Cluster, told: ToldIncident, vm_id: VmId) -> str:
+def _vm_text(cluster: Cluster, incident: ToldIncident, vm_id: VmId) -> str:
     vm = cluster.vms[vm_id]
-    if vm_id in told.waiting and (is_pending(vm) or _has_made_room(vm)) and vm.task is None:
-        return joined(_vm_account(told, vm), tr("It is waiting to start."))
-    if vm_id in told.waiting:
-        return _vm_account(told, vm)
+    if vm_id in incident.waiting and (is_pending(vm) or _has_made_room(vm)) and vm.task is None:
+        return joined(_vm_sentence_of(incident, vm), tr("It is waiting to start."))
+    if vm_id in incident.waiting:
+        return _vm_sentence_of(incident, vm)
     if not vm.is_running:
         return tr("{vm} is unavailable.", vm=vm.name)
     if shows_unmonitored(cluster, vm):
@@ -313,14 +320,16 @@ def _vm_text(cluster: Cluster, told: ToldIncident, vm_id: VmId) -> str:
     return tr("{vm} is running without its disks.", vm=vm.name)
 
 
-def _vm_account(told: ToldIncident, vm: VirtualMachine) -> str:
-    """Return the sentence on a VM for its own page, which has its name of today."""
-    return vm_sentence(replace(told.vms[vm.id], name=vm.name))
+def _vm_sentence_of(incident: ToldIncident, vm: VirtualMachine) -> str:
+    """Return the account's sentence on a VM, with the name that the VM has now."""
+    return vm_sentence(replace(incident.vms[vm.id], name=vm.name))
 
 
 def _clients_text(affected: AffectedVms) -> str:
     count = affected.connections
-    return counted(count, "{count} client is cut off.", "{count} clients are cut off.") if count else ""
+    if count:
+        return counted(count, "{count} client is cut off.", "{count} clients are cut off.")
+    return ""
 
 
 def _waits(view: ClusterView, outage: Outage, affected: AffectedVms, doubtful: list[Node]) -> Iterator[_Wait]:
@@ -331,8 +340,8 @@ def _waits(view: ClusterView, outage: Outage, affected: AffectedVms, doubtful: l
         until_ns = _next_event(view, silent, "node-removed", "quorum-lost")
         names = listed([node.name for node in silent])
         if not view.standing.active:
-            words = tr("The remaining nodes stop in {span}.", span=span(until_ns - now_ns)) if until_ns else ""
-            yield words, until_ns
+            wait_text = tr("The remaining nodes stop in {span}.", span=span(until_ns - now_ns)) if until_ns else ""
+            yield wait_text, until_ns
         elif until_ns is None:
             yield tr("The cluster isn't receiving heartbeats from {names}.", names=names), None
         else:
@@ -344,9 +353,9 @@ def _waits(view: ClusterView, outage: Outage, affected: AffectedVms, doubtful: l
         yield tr(text, names=listed([node.name for node in hung]), span=span(until_ns - now_ns)), until_ns
     if any(node.service is ServiceState.CRASHED for node in doubtful):
         yield tr("The service restarts automatically."), None
-    words, back_ns = _return_wait(view, outage)
-    if words:
-        yield words, back_ns
+    wait_text, back_ns = _return_wait(view, outage)
+    if wait_text:
+        yield wait_text, back_ns
     isolated = [node.name for node in doubtful if node.isolated_since_ns is not None]
     if affected.stay_until_ns and (back_ns is None or len(isolated) > 1 or back_ns > min(affected.stay_until_ns)):
         yield _isolation_wait(view, affected, listed(isolated))
@@ -355,23 +364,24 @@ def _waits(view: ClusterView, outage: Outage, affected: AffectedVms, doubtful: l
 
 def _return_wait(view: ClusterView, outage: Outage) -> _Wait:
     """Return which nodes join the cluster next, and when. The sentence is empty if none is on its way."""
-    away = [view.cluster.nodes[one] for one in sorted(outage.absent) if one in view.cluster.nodes]
+    away = [view.cluster.nodes[node] for node in sorted(outage.absent) if node in view.cluster.nodes]
     coming = [node for node in away if node.is_starting or node.state is NodeState.ISOLATED]
     back_ns = _next_event(view, coming, "node-up") if coming else None
     if back_ns is not None:
         known = view.incidents.milestones().nodes
         back = [node.name for node in coming if known.get(("node-up", node.id)) == back_ns]
-        one, many = "{names} rejoins the cluster in {span}.", "{names} rejoin the cluster in {span}."
-        return counted(len(back), one, many, names=listed(back), span=span(back_ns - view.time_ns)), back_ns
+        singular = "{names} rejoins the cluster in {span}."
+        plural = "{names} rejoin the cluster in {span}."
+        return counted(len(back), singular, plural, names=listed(back), span=span(back_ns - view.time_ns)), back_ns
     starting = [node.name for node in coming if node.is_starting]
-    words = counted(len(starting), "{names} is starting.", "{names} are starting.", names=listed(starting))
-    return words if starting else "", None
+    text = counted(len(starting), "{names} is starting.", "{names} are starting.", names=listed(starting))
+    return (text if starting else ""), None
 
 
 def _next_event(view: ClusterView, nodes: list[Node], *codes: str) -> int | None:
     known = view.incidents.milestones().nodes
     times = (known.get((code, node.id)) for code in codes for node in nodes)
-    return min((one for one in times if one is not None and one > view.time_ns), default=None)
+    return min((time_ns for time_ns in times if time_ns is not None and time_ns > view.time_ns), default=None)
 
 
 def _isolation_wait(view: ClusterView, affected: AffectedVms, names: str) -> _Wait:
@@ -397,27 +407,29 @@ def _waits_of_vms(view: ClusterView, affected: AffectedVms) -> Iterator[_Wait]:
     now_ns = view.time_ns
     if affected.fail_at_ns:
         until_ns = min(affected.fail_at_ns)
-        one = "1 VM fails in {span} unless it can access its disks again."
-        many = "{count} VMs fail in {span} unless they can access their disks again."
-        yield counted(affected.fail_at_ns.count(until_ns), one, many, span=span(until_ns - now_ns)), until_ns
+        singular = "1 VM fails in {span} unless it can access its disks again."
+        plural = "{count} VMs fail in {span} unless they can access their disks again."
+        yield counted(affected.fail_at_ns.count(until_ns), singular, plural, span=span(until_ns - now_ns)), until_ns
     if affected.restarting:
-        done_ns, count = view.incidents.milestones().recovered_ns, affected.restarting
-        words = ""
+        done_ns = view.incidents.milestones().recovered_ns
+        count = affected.restarting
+        text = ""
         if count < len(affected.vms):  # Otherwise the account says it.
-            words = counted(count, "{count} VM is starting.", "{count} VMs are starting.")
+            text = counted(count, "{count} VM is starting.", "{count} VMs are starting.")
         if done_ns is not None and done_ns > now_ns:
-            words = joined(words, tr("The last restart ends in {span}.", span=span(done_ns - now_ns)))
-        yield words, done_ns
+            text = joined(text, tr("The last restart ends in {span}.", span=span(done_ns - now_ns)))
+        yield text, done_ns
     if affected.pending and view.standing.active:
         count = len(affected.pending)
         lead = tr("{count} VMs can't start yet.", count=f"{count:,}") if count > 1 else ""
         yield joined(lead, sentence(affected.pending[0])), None
     if affected.made_room:
-        one, many = "{count} VM was saved to make room.", "{count} VMs were saved to make room."
-        yield counted(affected.made_room, one, many), None
+        singular = "{count} VM was saved to make room."
+        plural = "{count} VMs were saved to make room."
+        yield counted(affected.made_room, singular, plural), None
 
 
-def _undo(view: ClusterView, outage: Outage) -> Iterator[StatusAction]:
+def _undo_button(view: ClusterView, outage: Outage) -> Iterator[StatusAction]:
     """Yield Undo if the last request caused the last failure."""
     timeline = view.bridge.timeline
     if timeline is None or not timeline.undo_title:
@@ -427,32 +439,36 @@ def _undo(view: ClusterView, outage: Outage) -> Iterator[StatusAction]:
         yield StatusAction(tr("Undo"), "edit.undo", (), tip=tr("Undo {what}", what=timeline.undo_title))
 
 
-def _without_quorum(view: ClusterView, open_repairs: OpenRepairs, words: _OutageWords, waits: list[_Wait]) -> Status:
+def _without_quorum(view: ClusterView, open_repairs: OpenRepairs, texts: _OutageTexts, waits: list[_Wait]) -> Status:
     cluster = view.cluster
-    repairs = {way.command: way for way in open_repairs.ways}
+    repairs = {action.command: action for action in open_repairs.actions}
     if "place.restore" not in repairs:
-        repairs.update((way.command, way) for way in node_troubles(cluster, cluster.nodes).ways)
-    ways = list(repairs.values())[:_MAX_REPAIRS]
-    if ways:
-        what = tr("Recommended. The cluster starts as soon as enough votes are present.")
-        ways[0] = replace(ways[0], explanation=what, is_main=True)
+        repairs.update((action.command, action) for action in node_troubles(cluster, cluster.nodes).actions)
+    actions = list(repairs.values())[:_MAX_REPAIRS]
+    if actions:
+        explanation = tr("Recommended. The cluster starts as soon as enough votes are present.")
+        actions[0] = replace(actions[0], explanation=explanation, is_main=True)
     waiting = [node for node in cluster.nodes.values() if node.state is NodeState.ISOLATED]
     if waiting:
         text = "Use this only if the other nodes can't return. It starts the cluster on {node} alone."
-        what = tr(text, node=waiting[0].name)
-        ways.append(StatusAction(tr("Force Cluster Start..."), "node.force-quorum", (node_ref(waiting[0].id),), what))
+        explanation = tr(text, node=waiting[0].name)
+        actions.append(
+            StatusAction(tr("Force Cluster Start..."), "node.force-quorum", (node_ref(waiting[0].id),), explanation)
+        )
     has_stopped = not any(node.is_up for node in cluster.nodes.values())
     title = "The cluster has stopped because it lost quorum." if has_stopped else "The cluster has lost quorum."
-    cause = joined(words.latest_failure, sentence(str(view.standing.tally)))
-    effect = notes(words.effect, rating=Rating.BAD)
+    cause = joined(texts.latest_failure, sentence(str(view.standing.tally)))
+    effect = notes(texts.effect, rating=Rating.BAD)
+    if waits:
+        actions.append(skip_action())
     return Status(
         tr(title),
         "",
         "bad",
         "circle-x",
-        ways=(*ways, *([skip_way()] if waits else [])),
+        actions=tuple(actions),
         next_ns=_earliest(view, waits),
-        findings=(*effect, *notes(cause, *(wait for wait, _ in waits), words.earlier_failures)),
+        findings=(*effect, *notes(cause, *(wait for wait, _ in waits), texts.earlier_failures)),
     )
 
 
@@ -466,28 +482,31 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     outage = view.incidents.log.outage
     if outage is None or incidents.is_closed(outage):
         return None
-    told = view.bridge.account.of(outage)
-    if told is None or not _has_result(view, outage, told, ref):
+    incident = view.bridge.account.of(outage)
+    if incident is None or not _has_result(view, outage, incident, ref):
         return None
     repairs = incidents.of_outage(repairs_of, outage)
-    effect, lost = _effect(view, outage, told, ref)
+    effect, lost = _effect(view, outage, incident, ref)
     no_network = _no_network_text(cluster, ref)
-    title = failure_text(told.account, clock)
-    if no_network and not told.account.vms:
+    title = failure_text(incident.account, clock)
+    if no_network and not incident.account.vms:
         effect = ""
     coming, back_ns = _return_wait(view, outage)
-    coming = coming or _outside_text(cluster, outage)
-    are_all_back = told.account.has_all_vms and told.recoveries.keys() <= {VmRecovery.RESTARTED, VmRecovery.RESUMED}
+    coming = coming or _not_rejoined_text(cluster, outage)
+    are_all_back = incident.account.has_all_vms and incident.recoveries.keys() <= {
+        VmRecovery.RESTARTED,
+        VmRecovery.RESUMED,
+    }
     has_damage_left = bool(lost or repairs.still or coming or no_network)
     is_good = are_all_back and not has_damage_left
-    text = joined(effect, no_network, doubt_text(told.account), repairs.still, coming)
-    ways = repairs.ways[:_MAX_REPAIRS]
+    text = joined(effect, no_network, doubt_text(incident.account), repairs.still, coming)
+    actions = repairs.actions[:_MAX_REPAIRS]
     if back_ns is not None:
-        ways = (skip_way(), *ways)
-    result = Status(title, text, "warning", ALERT, ways=ways, next_ns=back_ns, result_of=outage)
+        actions = (skip_action(), *actions)
+    result = Status(title, text, "warning", ALERT, actions=actions, next_ns=back_ns, result_of=outage)
     if present := joined(no_network, repairs.still, coming):
         # The line is cut off at its end, so the history follows what is still wrong.
-        history = joined(sentence(title), effect, doubt_text(told.account))
+        history = joined(sentence(title), effect, doubt_text(incident.account))
         result = replace(result, summary=joined(present, history))
     if not is_good:
         return result  # It has more urgent things to say than the troubles below.
@@ -497,26 +516,26 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     return replace(result, text=joined(text, tr("The failure has been resolved.")), tone="good", icon="circle-check")
 
 
-def _has_result(view: ClusterView, outage: Outage, told: ToldIncident, ref: Ref) -> bool:
+def _has_result(view: ClusterView, outage: Outage, incident: ToldIncident, ref: Ref) -> bool:
     if ref.kind is Kind.VM:
-        return ref.vm in told.vms and ref.vm not in told.waiting
-    if told.waiting or not _concerns(view.cluster, ref, view.incidents.of_outage(repairs_of, outage).refs):
+        return ref.vm in incident.vms and ref.vm not in incident.waiting
+    if incident.waiting or not _concerns(view.cluster, ref, view.incidents.of_outage(repairs_of, outage).refs):
         return False
     return not (view.incidents.of_outage(_affected, outage).vms or any(map(_is_in_doubt, view.cluster.nodes.values())))
 
 
-def _effect(view: ClusterView, outage: Outage, told: ToldIncident, ref: Ref) -> tuple[str, int]:
+def _effect(view: ClusterView, outage: Outage, incident: ToldIncident, ref: Ref) -> tuple[str, int]:
     """Return what became of one VM or of all, and of their clients, with the number of lost connections."""
-    if not told.account.vms:
-        return told.effect, 0
+    if not incident.account.vms:
+        return incident.effect, 0
     if ref.kind is Kind.VM:
-        effect = _vm_account(told, view.cluster.vms[ref.vm])
+        effect = _vm_sentence_of(incident, view.cluster.vms[ref.vm])
         lost = outage.connections_lost(view.cluster, (ref.vm,))
         had_downtime = ref.vm not in outage.resumed
     else:
-        effect = told.effect
+        effect = incident.effect
         lost = view.incidents.of_outage(_connections_lost, outage)
-        had_downtime = len(outage.resumed) < len(told.account.vms)
+        had_downtime = len(outage.resumed) < len(incident.account.vms)
     return joined(effect, lost_connections(lost, had_downtime=had_downtime)), lost
 
 
@@ -532,7 +551,7 @@ def _no_network_text(cluster: Cluster, ref: Ref) -> str:
     return counted(count, "{count} virtual machine has no network.", "{count} virtual machines have no network.")
 
 
-def _outside_text(cluster: Cluster, outage: Outage) -> str:
+def _not_rejoined_text(cluster: Cluster, outage: Outage) -> str:
     absent = (node for node in cluster.nodes.values() if node.id in outage.absent)
     names = [node.name for node in absent if node.state is NodeState.ISOLATED]
     if not names:

@@ -95,7 +95,7 @@ class DetailsPane(QWidget):
     """Emitted with a moment to show, in ns."""
     event_area_built = Signal(object)
     """Emitted with the EventArea when the page of the events is first shown."""
-    said = Signal(str, str)
+    message_wanted = Signal(str, str)
     """Emitted with a message for the window and its tone."""
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
@@ -103,7 +103,8 @@ class DetailsPane(QWidget):
 
         super().__init__(parent)
         self.setObjectName("details")
-        self._context, self._cluster_view = context, cluster_view
+        self._context = context
+        self._cluster_view = cluster_view
         self._ref = Ref(Kind.CLUSTER)
         self._kind: Kind | None = None
         self._error_cover: ErrorCover | None = None
@@ -113,18 +114,18 @@ class DetailsPane(QWidget):
         self.tabs.setAccessibleName(tr("Details"))
         self.setLayout(vbox((self.tabs, 1), margins=0, spacing=0))
         # Tabs are created in their final parent, because Qt would style everything in them again after a move.
-        home = self._home = self.tabs.findChild(QStackedWidget) or self
-        self._above_page = PageGround(home)
+        tab_parent = self._tab_parent = self.tabs.findChild(QStackedWidget) or self
+        self._above_page = PageGround(tab_parent)
         self._models: dict[str, RecordTable] = {}
         self.tables: dict[str, TableView] = {}
-        self.overview = OverviewTab(cluster_view, home)
+        self.overview = OverviewTab(cluster_view, tab_parent)
         self.overview.hide()
         self.tabs.setCornerWidget(self.overview.colours)
         self.overview.colours.hide()
-        self.health = HealthTab(context, cluster_view, self.tabs.tabBar(), home)
+        self.health = HealthTab(context, cluster_view, self.tabs.tabBar(), tab_parent)
         self.health.hide()
         self._forward_selection(self.health)
-        self.capacity = CapacityTab(context, cluster_view, self.tabs.tabBar(), home)
+        self.capacity = CapacityTab(context, cluster_view, self.tabs.tabBar(), tab_parent)
         self.capacity.hide()
         cluster_view.health.changed.connect(self._show_badge)
         # A lab opens on the overview, whichever tab of the cluster was used last.
@@ -133,21 +134,21 @@ class DetailsPane(QWidget):
         """Built when a pool is first shown."""
         self.volume: VolumeTab | None = None
         """Built when a volume or a LUN is first shown."""
-        self._summary = LazyTab("summary", self._new_summary_tab, home)
+        self._summary = LazyTab("summary", self._new_summary_tab, tab_parent)
         self._graphs: dict[GraphTopic, GraphsTab] = {}
         self._snapshots: SnapshotsTab | None = None
         self._map: NetworkMapTab | None = None
         self._disks: DisksTab | None = None
         self._forward_selection(self.overview)
-        # It has to hear the events from the beginning.
+        # Created now, and not with its tab, so that it misses no events.
         self._event_model = EventModel(cluster_view.bridge, self)
-        self._events = LazyTab("events", self._new_events_page, home)
-        self._own_events = LazyTab("own events", self._new_own_events, home)
+        self._events = LazyTab("events", self._new_events_page, tab_parent)
+        self._own_events = LazyTab("own events", self._new_own_events, tab_parent)
         self._own_events.hide()
-        self.happened = LazyTab("what happened", self._new_happened_page, home)
+        self.happened = LazyTab("what happened", self._new_happened_page, tab_parent)
         for widget in (self._summary, self._events, self.happened):
             widget.hide()
-        self.tabs.currentChanged.connect(self._tab_changed)
+        self.tabs.currentChanged.connect(self._on_tab_changed)
         cluster_view.refreshed.connect(self.follow)
         cluster_view.incident_wanted.connect(self.show_incident)
 
@@ -177,7 +178,8 @@ class DetailsPane(QWidget):
         if ref != self._ref:
             self._remove_error_cover()
         self._ref = ref
-        is_other_kind, self._kind = ref.kind is not self._kind, ref.kind
+        is_other_kind = ref.kind is not self._kind
+        self._kind = ref.kind
         if is_other_kind:
             self._remove_tabs()
         if is_other_kind and PAGES[ref.kind].events:
@@ -235,7 +237,7 @@ class DetailsPane(QWidget):
         """Show a widget between the titles of the tabs and whichever tab is open."""
         holder = self._above_page
         holder.setLayout(vbox(line, margins=(16, 8, 16, 8)))
-        stack = self._home.layout()
+        stack = self._tab_parent.layout()
         if stack is not None:
             stack.setMenuBar(holder)  # Unlike a widget of the stack, it's always shown.
 
@@ -255,7 +257,7 @@ class DetailsPane(QWidget):
             self._map.refresh()
         if self.pool is not None and self.pool.isVisible() and (refresh.things or refresh.nodes):
             self.pool.refresh()
-        self._count_on_tabs()
+        self._show_checkpoint_count()
         if self._snapshots is not None and self._snapshots.isVisible() and self._ref.kind is Kind.VM and refresh:
             self._snapshots.refresh()
 
@@ -320,7 +322,7 @@ class DetailsPane(QWidget):
         names = [widget.objectName() for widget in widgets if widget is not None]
         self.tabs.setCurrentIndex(names.index(wanted_tab) if wanted_tab in names else 0)
         self.tabs.blockSignals(False)
-        self._count_on_tabs()
+        self._show_checkpoint_count()
         self._show_badge()
 
     def _tabs_of(self, page: ObjectTabs) -> Iterator[tuple[QWidget, str]]:
@@ -341,7 +343,8 @@ class DetailsPane(QWidget):
             yield self._table(kind), tr(kind.rows)
         yield from self._topic_tabs_of(page)
         for kind, _ in page.own_tables:
-            yield self._disks_tab() if kind is DISK_TABLE else self._table(kind), tr(kind.rows)
+            tab = self._disks_tab() if kind is DISK_TABLE else self._table(kind)
+            yield tab, tr(kind.rows)
         bridge = self._cluster_view.bridge
         if self._ref.kind in _WITH_OWN_EVENTS and (bridge.following is not None or bridge.account.has_windows_logs()):
             yield self._own_events, tr("Events")
@@ -363,39 +366,44 @@ class DetailsPane(QWidget):
 
     def _show_badge(self) -> None:
         """Show the number of the most serious findings beside the title of the Health tab."""
-        bar, place, side = self.tabs.tabBar(), self.tabs.indexOf(self.health), QTabBar.ButtonPosition.RightSide
+        bar = self.tabs.tabBar()
+        index = self.tabs.indexOf(self.health)
+        side = QTabBar.ButtonPosition.RightSide
         report = self._cluster_view.health.report
-        if place < 0 or report is None:
+        if index < 0 or report is None:
             return
         # The tab bar deletes the badge with its tab, and only measures it when it gets a new one.
-        shown, wanted = bar.tabButton(place, side), badge_of(report)
-        if wanted != (shown.look if isinstance(shown, HealthBadge) else BadgeLook()):
-            bar.setTabButton(place, side, HealthBadge(wanted, bar) if wanted.number else None)
-            if shown is not None:
-                shown.deleteLater()
-        bar.setTabToolTip(place, report.verdict if wanted.number or report.only_in_lab else "")
-        bar.setAccessibleTabName(place, f"{tr('Health')}. {bar.tabToolTip(place)}" if wanted.number else tr("Health"))
+        badge = bar.tabButton(index, side)
+        wanted = badge_of(report)
+        if wanted != (badge.look if isinstance(badge, HealthBadge) else BadgeLook()):
+            bar.setTabButton(index, side, HealthBadge(wanted, bar) if wanted.number else None)
+            if badge is not None:
+                badge.deleteLater()
+        bar.setTabToolTip(index, report.verdict if wanted.number or report.only_in_lab else "")
+        accessible_name = tr("Health")
+        if wanted.number:
+            accessible_name += f". {bar.tabToolTip(index)}"
+        bar.setAccessibleTabName(index, accessible_name)
 
-    def _count_on_tabs(self) -> None:
-        """Show the number of checkpoints and recommendations in the titles of their tabs.
-
-        Recommendations have a tab only while load balancing is on, or after the user has asked for it.
-        """
-        vm = self._cluster_view.cluster.vms.get(self._ref.vm) if self._ref.kind is Kind.VM else None
+    def _show_checkpoint_count(self) -> None:
+        """Show the number of a VM's checkpoints in the title of their tab."""
+        if self._ref.kind is not Kind.VM:
+            return
+        vm = self._cluster_view.cluster.vms.get(self._ref.vm)
         if vm is not None:
-            number = len(vm.snapshots)
-            words = tr("Snapshots ({count})", count=number) if number else tr("Snapshots")
-            self._name_tab(self._snapshots_tab(), words)
+            count = len(vm.snapshots)
+            title = tr("Snapshots ({count})", count=count) if count else tr("Snapshots")
+            self._set_tab_title(self._snapshots_tab(), title)
 
-    def _name_tab(self, widget: QWidget, title: str) -> None:
-        place = self.tabs.indexOf(widget)
-        if place >= 0 and self.tabs.tabText(place) != title:
-            self.tabs.setTabText(place, title)
+    def _set_tab_title(self, widget: QWidget, title: str) -> None:
+        index = self.tabs.indexOf(widget)
+        if index >= 0 and self.tabs.tabText(index) != title:
+            self.tabs.setTabText(index, title)
 
     def _table(self, kind: TableKind) -> TableView:
         if kind.id not in self.tables:
             model = self._models[kind.id] = table_for(kind, self._cluster_view, self)
-            view = self.tables[kind.id] = TableView(model, self._home)
+            view = self.tables[kind.id] = TableView(model, self._tab_parent)
             self._forward_selection(view)
         return self.tables[kind.id]
 
@@ -406,7 +414,7 @@ class DetailsPane(QWidget):
 
     def _graphs_tab(self, topic: GraphTopic) -> GraphsTab:
         if topic not in self._graphs:
-            self._graphs[topic] = GraphsTab(self._cluster_view.bridge, topic, self._home)
+            self._graphs[topic] = GraphsTab(self._cluster_view.bridge, topic, self._tab_parent)
         return self._graphs[topic]
 
     def _new_summary_tab(self, parent: QWidget) -> SummaryTab:
@@ -431,7 +439,7 @@ class DetailsPane(QWidget):
         page = AllEventsPage(self._cluster_view, self._event_model, parent)
         page.area.pane.opened.connect(self.opened)
         page.windows_events.opened.connect(self.opened)
-        page.windows_events.said.connect(self.said)
+        page.windows_events.message_wanted.connect(self.message_wanted)
         self.event_area_built.emit(page.area)
         return page
 
@@ -441,14 +449,14 @@ class DetailsPane(QWidget):
         events = WindowsEventList(self._cluster_view, parent)
         events.show_ref(self._ref)
         events.opened.connect(self.opened)
-        events.said.connect(self.said)
+        events.message_wanted.connect(self.message_wanted)
         return events
 
     def _snapshots_tab(self) -> SnapshotsTab:
         if self._snapshots is None:
             from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab  # noqa: PLC0415  not before it is wanted
 
-            self._snapshots = SnapshotsTab(self._cluster_view, self._home)
+            self._snapshots = SnapshotsTab(self._cluster_view, self._tab_parent)
             self._snapshots.wanted.connect(self.snapshot_wanted)
         return self._snapshots
 
@@ -456,13 +464,13 @@ class DetailsPane(QWidget):
         if self._map is None:
             from hvgui.gui.features.network.map_tab import NetworkMapTab  # noqa: PLC0415  not before it is wanted
 
-            self._map = NetworkMapTab(self._cluster_view, self._home)
+            self._map = NetworkMapTab(self._cluster_view, self._tab_parent)
             self._forward_selection(self._map)
         return self._map
 
     def _disks_tab(self) -> DisksTab:
         if self._disks is None:
-            self._disks = DisksTab(self._table(DISK_TABLE), self._home)
+            self._disks = DisksTab(self._table(DISK_TABLE), self._tab_parent)
             self.update_buttons()
         return self._disks
 
@@ -480,7 +488,7 @@ class DetailsPane(QWidget):
         if self.volume is None:
             from hvgui.gui.features.storage.volume.tab import VolumeTab  # noqa: PLC0415  not before it is wanted
 
-            self.volume = VolumeTab(self._cluster_view, self._home)
+            self.volume = VolumeTab(self._cluster_view, self._tab_parent)
             self._forward_selection(self.volume)
             self.volume.graphs.clicked.connect(self._open_graphs)
         return self.volume
@@ -517,7 +525,7 @@ class DetailsPane(QWidget):
         again = push_button(tr("Try again"), "try page again", self._try_again)
         report = push_button(tr("Problem report..."), "problem report", self._context.window.show_report)
         sentence = tr("This page has stopped because of an error in hvgui. The other pages still work.")
-        self._error_cover = ErrorCover(sentence, (again, report), self._home)
+        self._error_cover = ErrorCover(sentence, (again, report), self._tab_parent)
         self._error_cover.lower()  # The status line goes on.
 
     def _try_again(self) -> None:
@@ -525,7 +533,8 @@ class DetailsPane(QWidget):
         self.show_ref(self._ref)
 
     def _remove_error_cover(self) -> None:
-        cover, self._error_cover = self._error_cover, None
+        cover = self._error_cover
+        self._error_cover = None
         if cover is None:
             return
         cover.hide()
@@ -533,12 +542,12 @@ class DetailsPane(QWidget):
         if (tab := self.tabs.currentWidget()) is not None:
             tab.show()
 
-    def _tab_changed(self) -> None:
+    def _on_tab_changed(self) -> None:
         self._remove_error_cover()
         current = self.tabs.currentWidget()
         if current is not None:
             remember(f"details/tab/{self._ref.kind.name}", current.objectName())
-        self._count_on_tabs()
+        self._show_checkpoint_count()
         self.refresh()
 
     def refresh(self) -> None:
@@ -548,13 +557,10 @@ class DetailsPane(QWidget):
         current = self.tabs.currentWidget()
         with_panels = (self.overview, self.health, self.capacity, self.pool, self.volume, self.happened)
         self._above_page.set_painted(is_painted=current in with_panels or isinstance(current, TableView))
-        # On the pages of an imported cluster, a forecast has to say if a fix is only in the lab.
-        is_imported = bool(self._cluster_view.cluster.readings.by_date)
-        page = PAGES[self._ref.kind]
-        has_badge = Depth.FIRST_LOOK if page.health or page.volume or is_imported else Depth.NONE
-        self._cluster_view.health.watch(Depth.COMPLETE if current is self.health else has_badge)
-        for one, view in self.tables.items():
-            self._models[one].set_shown(view is (current.table if isinstance(current, DisksTab) else current))
+        self._cluster_view.health.watch(self._health_depth())
+        current_table = current.table if isinstance(current, DisksTab) else current
+        for table_id, view in self.tables.items():
+            self._models[table_id].set_shown(view is current_table)
         if current is self._summary:
             self.summary.show_ref(self._cluster_view, self._ref)
         elif self.pool is not None and current is self.pool:
@@ -563,6 +569,17 @@ class DetailsPane(QWidget):
             self._map.show_ref(self._ref)
         elif self._snapshots is not None and current is self._snapshots:
             self._snapshots.show_ref(self._ref)
+
+    def _health_depth(self) -> Depth:
+        """Return how much of the health report the current page needs."""
+        if self.tabs.currentWidget() is self.health:
+            return Depth.COMPLETE
+        page = PAGES[self._ref.kind]
+        # On the pages of an imported cluster, a forecast has to say if a fix is only in the lab.
+        is_imported = bool(self._cluster_view.cluster.readings.by_date)
+        if page.health or page.volume or is_imported:
+            return Depth.FIRST_LOOK
+        return Depth.NONE
 
 
 class ObjectTabs(msgspec.Struct, frozen=True):
@@ -603,7 +620,9 @@ def _vms_on(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
 
 def _disks(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
     vm = cluster_view.cluster.vms.get(ref.vm)
-    return () if vm is None else (disk_ref(vm.id, disk.slot) for disk in vm.disks)
+    if vm is None:
+        return ()
+    return (disk_ref(vm.id, disk.slot) for disk in vm.disks)
 
 
 def _files(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
@@ -629,7 +648,8 @@ def _drives(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
 
 def _pool_volumes(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
     cluster = cluster_view.cluster
-    return (Ref(Kind.VOLUME, one.id) for one in cluster.volumes.values() if cluster.luns[one.lun].san == ref.number)
+    volumes = cluster.volumes.values()
+    return (Ref(Kind.VOLUME, volume.id) for volume in volumes if cluster.luns[volume.lun].san == ref.number)
 
 
 def _networks(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
@@ -646,9 +666,9 @@ def _switches(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
 
 def _vms_on_switch(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
     switch = record_of(cluster_view.cluster, ref)
-    return (
-        () if not isinstance(switch, VirtualSwitch) else map(vm_ref, vms_on_switch(cluster_view.cluster, switch.name))
-    )
+    if not isinstance(switch, VirtualSwitch):
+        return ()
+    return map(vm_ref, vms_on_switch(cluster_view.cluster, switch.name))
 
 
 def _nodes_with_switch(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
@@ -659,7 +679,9 @@ def _nodes_with_switch(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
 
 def _nodes_in(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
     place = place_at(cluster_view.cluster, ref)
-    return () if place is None else map(node_ref, nodes_in(cluster_view.cluster, place))
+    if place is None:
+        return ()
+    return map(node_ref, nodes_in(cluster_view.cluster, place))
 
 
 def _vms_in_place(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
@@ -667,13 +689,14 @@ def _vms_in_place(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
 
 
 def _luns_in(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    cluster, place = cluster_view.cluster, place_at(cluster_view.cluster, ref)
+    cluster = cluster_view.cluster
+    place = place_at(cluster_view.cluster, ref)
     sans = () if place is None else sans_in(cluster, place)
     return (Ref(Kind.LUN, lun.id) for lun in cluster.luns.values() if lun.san in sans)
 
 
 def scope(rows: Rows, ref: Ref) -> Callable[[ClusterView], Iterable[Ref]]:
-    """Return the rows of an object's table."""
+    """Return a function that lists the rows of an object's table."""
     return partial(rows, ref)
 
 

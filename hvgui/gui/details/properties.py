@@ -55,7 +55,7 @@ from hvgui.requests.checks.migration_checks import live_migration_limit, overrid
 Section = tuple[str, tuple[tuple[str, str], ...]]
 """A heading with its captions and values."""
 _ONLY_SIMULATED = ("Writes", "Clients", "Video stream", "Misconfiguration")
-"""The captions of what no reading tells."""
+"""The captions of the rows that only a simulated cluster has."""
 
 
 def properties(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
@@ -94,22 +94,26 @@ def _sections(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
         case Kind.CLUSTER:
             return _cluster(cluster_view)
         case _:
-            return _thing(cluster_view, ref)
+            return _storage_or_network(cluster_view, ref)
 
 
 def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
-    cluster, protection = cluster_view.cluster, (*protection_rows(vm), *tpm_rows(cluster_view.cluster, vm))
+    cluster = cluster_view.cluster
+    protection = (*protection_rows(vm), *tpm_rows(cluster_view.cluster, vm))
     facts = tuple((tr(fact.title), fact.of(cluster_view, vm).text or "–") for fact in VM_FACTS.values())
+    sections: list[Section] = [(tr("At a glance"), facts)]
+    if protection:
+        sections.append((tr("Protection"), protection))
+    network_heading = "Network and clients" if is_simulated() else "Network"
     return (
-        (tr("At a glance"), facts),
-        *([(tr("Protection"), protection)] if protection else []),
+        *sections,
         (tr("Failover"), (*failover_rows(cluster_view, vm), *site_rows(cluster, vm), *vm_resiliency_rows(cluster, vm))),
         (
             tr("General"),
             (
                 (tr("State"), vm_status(cluster, vm)),
                 (tr("Owner node"), node_name(cluster, vm.owner)),
-                (tr("Highly available"), _yes(vm.highly_available)),
+                (tr("Highly available"), _yes_or_no(vm.highly_available)),
                 (tr("Tags"), ", ".join(vm.tags) or tr("None")),
                 (tr("Notes"), vm.notes or tr("None")),
             ),
@@ -121,7 +125,7 @@ def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
             tr("Storage"),
             (*map(_disk, vm.disks), *_disk_sizes(cluster, vm), (tr("Stored on"), storage_of(cluster_view, vm))),
         ),
-        (tr("Network and clients" if is_simulated() else "Network"), _network(cluster_view, vm)),
+        (tr(network_heading), _network(cluster_view, vm)),
         (tr("Version and ID"), (*release_rows(cluster, vm), (tr("Unique ID"), vm.guid))),
     )
 
@@ -139,7 +143,7 @@ def _memory(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]
     rows = [
         (tr("Startup"), sourced(format_bytes(settings.startup_bytes), cluster, Input.VM_MEMORY, vm)),
         (tr("Assigned"), _assigned_text(cluster, vm)),
-        (tr("Dynamic memory"), _yes(settings.dynamic)),
+        (tr("Dynamic memory"), _yes_or_no(settings.dynamic)),
     ]
     if settings.dynamic:
         rows += [
@@ -149,19 +153,15 @@ def _memory(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]
             (tr("Weight"), str(settings.weight)),
         ]
     rows.append((tr("Writes"), sourced(format_rate(memory_writes(vm)), cluster, Input.MEMORY_WRITES, vm)))
-    rows += [
-        (
-            region.name[:1].upper() + region.name[1:],
-            tr(
+    if is_simulated():
+        for region in vm.memory.regions:
+            text = tr(
                 "{size}, written at {rate}, {pattern}",
                 size=format_bytes(region.size_bytes),
                 rate=format_rate(region.write_bytes_per_second),
                 pattern=tr(label(region.pattern)),
-            ),
-        )
-        for region in vm.memory.regions
-        if is_simulated()
-    ]
+            )
+            rows.append((region.name[:1].upper() + region.name[1:], text))
     return tuple(rows)
 
 
@@ -171,44 +171,36 @@ def _why_memory_stands(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[t
 
 
 def _guest(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
+    resource_control = tr(
+        "weight {weight}, reserve {reserve} %, limit {limit} %",
+        weight=f"{vm.scheduling.weight:,}",
+        reserve=vm.scheduling.reserve_percent,
+        limit=vm.scheduling.limit_percent,
+    )
     return (
         (tr("Virtual processors"), sourced(str(vm.vcpus), cluster, Input.VM_PROCESSORS, vm)),
-        (
-            tr("Resource control"),
-            tr(
-                "weight {weight}, reserve {reserve} %, limit {limit} %",
-                weight=f"{vm.scheduling.weight:,}",
-                reserve=vm.scheduling.reserve_percent,
-                limit=vm.scheduling.limit_percent,
-            ),
-        ),
-        (tr("Processor compatibility"), _yes(vm.processor_compatibility)),
+        (tr("Resource control"), resource_control),
+        (tr("Processor compatibility"), _yes_or_no(vm.processor_compatibility)),
         *_load_curves(cluster, vm),
     )
 
 
 def _load_curves(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
-    """On a followed cluster, these inputs of the simulation would pass for the present load."""
+    """Return the rows of the simulated loads. A followed cluster has none: they would pass for its present load."""
     if not is_simulated():
         return ()
     load = vm.load
 
-    def described(what: Input, curve: LoadCurve, usual: str) -> str:
-        return sourced(curve_text(curve, usual), cluster, what, vm)
+    def described(load_input: Input, curve: LoadCurve, usual: str) -> str:
+        return sourced(curve_text(curve, usual), cluster, load_input, vm)
 
+    disk = load.disk_iops
+    network = load.network_bytes_per_second
     return (
         (tr("CPU usage"), described(Input.CPU_LOAD, load.cpu, f"{load.cpu.usual * 100:.0f} %")),
         (tr("Memory demand"), described(Input.MEMORY_DEMAND, load.memory, f"{load.memory.usual * 100:.0f} %")),
-        (
-            tr("Disk"),
-            described(Input.DISK_LOAD, load.disk_iops, tr("{iops} IOPS", iops=f"{load.disk_iops.usual:,.0f}")),
-        ),
-        (
-            tr("Network"),
-            described(
-                Input.NETWORK_LOAD, load.network_bytes_per_second, format_rate(load.network_bytes_per_second.usual)
-            ),
-        ),
+        (tr("Disk"), described(Input.DISK_LOAD, disk, tr("{iops} IOPS", iops=f"{disk.usual:,.0f}"))),
+        (tr("Network"), described(Input.NETWORK_LOAD, network, format_rate(network.usual))),
     )
 
 
@@ -218,38 +210,32 @@ def curve_text(curve: LoadCurve, usual: str) -> str:
 
 
 def _network(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
-    adapters = [
-        (
-            adapter.name,
-            (f"{adapter.mac}, " if adapter.mac else "")
-            + connection_text(cluster_view.cluster, adapter)
-            + (", " + tr("legacy") if adapter.legacy else ""),
-        )
-        for adapter in vm.adapters
-    ]
+    cluster = cluster_view.cluster
+    rows = []
+    for adapter in vm.adapters:
+        text = connection_text(cluster, adapter)
+        if adapter.mac:
+            text = f"{adapter.mac}, {text}"
+        if adapter.legacy:
+            text += ", " + tr("legacy")
+        rows.append((adapter.name, text))
+    rows.append((tr("Clients"), sourced(clients_of(vm) or tr("None"), cluster, Input.CLIENTS, vm)))
     video = vm.clients.video
-    rows = [*adapters, (tr("Clients"), sourced(clients_of(vm) or tr("None"), cluster_view.cluster, Input.CLIENTS, vm))]
     if video is not None:
-        rows.append(
-            (
-                tr("Video stream"),
-                tr(
-                    "{rate}, {span} buffered",
-                    rate=format_link_speed(video.bytes_per_second),
-                    span=format_seconds(video.buffer_seconds),
-                ),
-            )
-        )
+        rate = format_link_speed(video.bytes_per_second)
+        buffered = format_seconds(video.buffer_seconds)
+        rows.append((tr("Video stream"), tr("{rate}, {span} buffered", rate=rate, span=buffered)))
     return tuple(rows)
 
 
 def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
-    cluster, node = cluster_view.cluster, cluster_view.cluster.nodes[ref.node]
+    cluster = cluster_view.cluster
+    node = cluster_view.cluster.nodes[ref.node]
     processor = node.processor
     limit = str(live_migration_limit(cluster, ref.node))
     if overridden_limit(cluster, ref.node):
         limit = tr("{limit} (the cluster overrides the host's {own})", limit=limit, own=node.live_migrations)
-    return (
+    sections: list[Section] = [
         *load_balancing_sections(cluster_view, ref.node),
         (
             tr("General"),
@@ -285,22 +271,25 @@ def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
                 (tr("GPUs for VMs"), gpu_text(node)),
             ),
         ),
-        *([(tr("Heartbeats"), heartbeat_rows(cluster_view, ref.node))] if is_simulated() else []),
-        *_ties(cluster, node),
-    )
+    ]
+    if is_simulated():
+        sections.append((tr("Heartbeats"), heartbeat_rows(cluster_view, ref.node)))
+    return (*sections, *_connections(cluster, node))
 
 
 def _processor_model(cluster: Cluster, node: Node) -> str:
     is_assumed = is_only_assumed(cluster, Topic.PROCESSOR_MODELS, node)
-    return tr("{model} (assumed)", model=node.processor.model) if is_assumed else node.processor.model
+    if is_assumed:
+        return tr("{model} (assumed)", model=node.processor.model)
+    return node.processor.model
 
 
 def _features(cluster: Cluster, node: Node) -> tuple[tuple[str, str], ...]:
     """Return the row that says where the processor's features come from, if the cluster was imported."""
     count = tr("{count} that migration checks", count=len(node.processor.features))
-    return (
-        ((tr("Features"), sourced(count, cluster, Input.PROCESSOR_FEATURES, node)),) if cluster.sources.origins else ()
-    )
+    if cluster.sources.origins:
+        return ((tr("Features"), sourced(count, cluster, Input.PROCESSOR_FEATURES, node)),)
+    return ()
 
 
 def _link_row(cluster: Cluster, link: Link) -> tuple[str, str]:
@@ -309,64 +298,65 @@ def _link_row(cluster: Cluster, link: Link) -> tuple[str, str]:
     return cluster.networks[link.network].name, sourced(text, cluster, Input.LINK_SPEED, link)
 
 
-def _ties(cluster: Cluster, node: Node) -> tuple[Section, ...]:
+def _connections(cluster: Cluster, node: Node) -> tuple[Section, ...]:
     """List a node's links, virtual switches and storage paths."""
     links = [link for link in cluster.links.values() if link.node == node.id]
+    switches = tuple(
+        (switch.name, tr(KIND_TEXTS[switch_kind_on(cluster, switch, node.id)]))
+        for switch in every_switch(cluster)
+        if switch.is_on(node.id)
+    )
+    paths = [(san.name, path_text(cluster, node.id, san)) for san in cluster.sans.values()]
+    storage_heading = "Storage" if cluster.pool.exists else "Storage paths"
     return (
         (tr("Links"), tuple(_link_row(cluster, link) for link in links)),
-        (
-            tr("Virtual switches"),
-            tuple(
-                (switch.name, tr(KIND_TEXTS[switch_kind_on(cluster, switch, node.id)]))
-                for switch in every_switch(cluster)
-                if switch.is_on(node.id)
-            ),
-        ),
-        (
-            tr("Storage" if cluster.pool.exists else "Storage paths"),
-            (
-                *((san.name, path_text(cluster, node.id, san)) for san in cluster.sans.values()),
-                *mpio_rows(cluster, node),
-            ),
-        ),
+        (tr("Virtual switches"), switches),
+        (tr(storage_heading), (*paths, *mpio_rows(cluster, node))),
     )
 
 
 def _cluster(cluster_view: ClusterView) -> tuple[Section, ...]:
     cluster = cluster_view.cluster
-    profile, rests_on = cluster.profile, source_rows(cluster, cluster_view)
-    limits, level = profile.limits, profile.functional_level
+    sections: list[Section] = [(tr("General"), _general_cluster_rows(cluster_view))]
+    if sources := source_rows(cluster, cluster_view):
+        sections.append((tr("Data sources"), sources))
+    quorum = (
+        (tr("Quorum model"), tr(label(cluster_view.standing.model))),
+        (tr("Heartbeats"), heartbeat_sentence(cluster)),
+    )
+    sections.append((tr("Quorum and heartbeats"), quorum))
+    if cluster.profile.failures.isolates:
+        sections.append((tr("Resiliency"), resiliency_rows(cluster)))
+    if cluster.affinity.rules:
+        sections.append((tr("Affinity rules"), rule_rows(cluster)))
+    if cluster.group_sets.sets:
+        sections.append((tr("Start order"), set_rows(cluster)))
+    if is_of_interest(cluster):
+        sections.append((tr("Power optimization"), power_rows(cluster, cluster_view.time_ns)))
+    return tuple(sections)
+
+
+def _general_cluster_rows(cluster_view: ClusterView) -> tuple[tuple[str, str], ...]:
+    cluster = cluster_view.cluster
+    profile = cluster.profile
+    rows = [
+        (tr("Name"), cluster.name),
+        (tr("Domain"), cluster.domain or tr("None")),
+        (tr("Platform"), sourced(f"Windows Server {platform_title(cluster)}", cluster, Input.RELEASE, profile)),
+    ]
+    if profile.functional_level:
+        rows.append((tr("Functional level"), str(profile.functional_level)))
     return (
-        (
-            tr("General"),
-            (
-                (tr("Name"), cluster.name),
-                (tr("Domain"), cluster.domain or tr("None")),
-                (tr("Platform"), sourced(f"Windows Server {platform_title(cluster)}", cluster, Input.RELEASE, profile)),
-                *(((tr("Functional level"), str(level)),) if level else ()),
-                (tr("Lab file"), str(cluster_view.bridge.session.path)),
-                (tr("Simultaneous live migrations per node"), str(live_migration_default(cluster))),
-                (tr("Maximum passes"), str(cluster.profile.pass_rule.max_passes or tr("No limit"))),
-                (tr("Maximum nodes"), f"{max_nodes(cluster):,}"),
-                (tr("Maximum virtual machines"), f"{limits.vms:,}"),
-            ),
-        ),
-        *(((tr("Data sources"), rests_on),) if rests_on else ()),
-        (
-            tr("Quorum and heartbeats"),
-            (
-                (tr("Quorum model"), tr(label(cluster_view.standing.model))),
-                (tr("Heartbeats"), heartbeat_sentence(cluster)),
-            ),
-        ),
-        *(((tr("Resiliency"), resiliency_rows(cluster)),) if cluster.profile.failures.isolates else ()),
-        *(((tr("Affinity rules"), rule_rows(cluster)),) if cluster.affinity.rules else ()),
-        *(((tr("Start order"), set_rows(cluster)),) if cluster.group_sets.sets else ()),
-        *(((tr("Power optimization"), power_rows(cluster, cluster_view.time_ns)),) if is_of_interest(cluster) else ()),
+        *rows,
+        (tr("Lab file"), str(cluster_view.bridge.session.path)),
+        (tr("Simultaneous live migrations per node"), str(live_migration_default(cluster))),
+        (tr("Maximum passes"), str(profile.pass_rule.max_passes or tr("No limit"))),
+        (tr("Maximum nodes"), f"{max_nodes(cluster):,}"),
+        (tr("Maximum virtual machines"), f"{profile.limits.vms:,}"),
     )
 
 
-def _thing(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
+def _storage_or_network(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
     cluster = cluster_view.cluster
     match ref.kind:
         case Kind.LUN:
@@ -399,9 +389,11 @@ def _disk(disk: VirtualDisk) -> tuple[str, str]:
 
 def _disk_sizes(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
     """Return the row that says where the sizes come from, if the cluster was imported."""
-    whole = format_bytes(sum(disk.size_bytes for disk in vm.disks))
-    return ((tr("Total size"), sourced(whole, cluster, Input.DISK_SIZES, vm)),) if cluster.sources.origins else ()
+    total = format_bytes(sum(disk.size_bytes for disk in vm.disks))
+    if cluster.sources.origins:
+        return ((tr("Total size"), sourced(total, cluster, Input.DISK_SIZES, vm)),)
+    return ()
 
 
-def _yes(value: bool) -> str:
+def _yes_or_no(value: bool) -> str:
     return tr("Yes") if value else tr("No")

@@ -40,11 +40,13 @@ from hvgui.gui.model.objects import Kind, Ref, place_at
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr
 
-_MINUTE, _HOUR, _DAY = 60, 3_600, 86_400
+_MINUTE_SECONDS = 60
+_HOUR_SECONDS = 3_600
+_DAY_SECONDS = 86_400
 
 
 class StateLine(NamedTuple):
-    """A line with its state. `state` comes first, in bold; `tone` is `good`, `warning`, `bad` or empty."""
+    """The parts of the line. `state` comes first, in bold; `tone` is `good`, `warning`, `bad` or empty."""
 
     rest: str
     state: str = ""
@@ -64,12 +66,12 @@ def state_line(cluster_view: ClusterView, ref: Ref) -> StateLine:
         case Kind.SWITCH:
             return _switch(cluster, ref)
         case Kind.FOLDER | Kind.SEARCH:
-            return StateLine(_gathered(cluster_view, ref))
+            return StateLine(_folder_or_search(cluster_view, ref))
         case _:
-            return _pool(cluster_view) if ref.kind is Kind.POOL else _thing(cluster_view, ref)
+            return _other(cluster_view, ref)
 
 
-def _news(cluster_view: ClusterView) -> StateLine:
+def _events(cluster_view: ClusterView) -> StateLine:
     from hvgui.gui.features.history.incidents.entries import news_line  # noqa: PLC0415  a lab opens without it
 
     return StateLine(news_line(cluster_view))
@@ -84,14 +86,18 @@ def _pool(cluster_view: ClusterView) -> StateLine:
         raw=format_bytes(capacity(pool).raw_bytes),
     )
     state, tone = cluster_view.of_hardware(pool_text)
-    return StateLine(rest) if tone == "good" else StateLine(rest, f"{state}.", tone)
+    if tone == "good":
+        return StateLine(rest)
+    return StateLine(rest, f"{state}.", tone)
 
 
 def _cluster(cluster_view: ClusterView) -> StateLine:
-    cluster, own = cluster_view.cluster, cluster_view.cluster.readings.own
+    cluster = cluster_view.cluster
+    own = cluster_view.cluster.readings.own
     read = None if own is None or not is_simulated() else own.date
-    # With the date, the long word would leave no room for buttons.
-    vms = ("{count} virtual machine", "{count} virtual machines") if read is None else ("{count} VM", "{count} VMs")
+    vms = ("{count} virtual machine", "{count} virtual machines")
+    if read is not None:
+        vms = ("{count} VM", "{count} VMs")  # With the date, the long word would leave no room for buttons.
     summary = "Windows Server {release}. {nodes}, {vms}."
     if cluster.gaps.is_partial:
         summary = "{nodes}, {vms}."  # The release may still be assumed.
@@ -103,14 +109,14 @@ def _cluster(cluster_view: ClusterView) -> StateLine:
     )
     if read is not None:
         is_newest = cluster.readings.by_date[-1] == own
-        words = "Read on {date}." if is_newest else "As of {date}; a later reading exists."
-        rest = f"{rest} {tr(words, date=format_date(read))}"
+        template = "Read on {date}." if is_newest else "As of {date}; a later reading exists."
+        rest = f"{rest} {tr(template, date=format_date(read))}"
     if not cluster_view.standing.active:
         return StateLine(rest, tr("Stopped."), "bad")
     isolated = [node.name for node in cluster.nodes.values() if node.isolated_since_ns is not None]
     if isolated:
-        words = counted(len(isolated), "{name} is isolated.", "{count} nodes are isolated.", name=isolated[0])
-        return StateLine(rest, words, "warning")
+        state = counted(len(isolated), "{name} is isolated.", "{count} nodes are isolated.", name=isolated[0])
+        return StateLine(rest, state, "warning")
     upgrade = upgrade_text(cluster)
     return StateLine("", upgrade, "warning") if upgrade else StateLine(rest)
 
@@ -118,7 +124,7 @@ def _cluster(cluster_view: ClusterView) -> StateLine:
 def _group(cluster_view: ClusterView, ref: Ref) -> StateLine:
     """Describe what a heading of the tree, a site, a rack or a chassis contains, and how much of it has failed."""
     if ref.kind is Kind.EVENTS:
-        return _news(cluster_view)
+        return _events(cluster_view)
     cluster = cluster_view.cluster
     place = place_at(cluster, ref) if ref.kind is Kind.PLACE else None
     if place is None:
@@ -130,7 +136,7 @@ def _group(cluster_view: ClusterView, ref: Ref) -> StateLine:
     return StateLine(rest, tr("Failed.") if tint == "bad" else tr("Partly failed."), tint)
 
 
-def _gathered(cluster_view: ClusterView, ref: Ref) -> str:
+def _folder_or_search(cluster_view: ClusterView, ref: Ref) -> str:
     """Describe how many VMs a folder contains, or what a saved search looks for."""
     number = len(cluster_view.vms_in(ref))
     search = cluster_view.folders.searches.get(ref.number) if ref.kind is Kind.SEARCH else None
@@ -142,20 +148,24 @@ def _gathered(cluster_view: ClusterView, ref: Ref) -> str:
 
 def rough_span(seconds: float) -> str:
     """Return a duration rounded so that it rarely changes: `3 days 4 hours`."""
-    whole = int(seconds)
-    if whole < _MINUTE:
+    whole_seconds = int(seconds)
+    if whole_seconds < _MINUTE_SECONDS:
         return tr("less than a minute")
-    days, hours, minutes = whole // _DAY, whole % _DAY // _HOUR, whole % _HOUR // _MINUTE
-    parts = [
-        counted(days, "{count} day", "{count} days") if days else "",
-        counted(hours, "{count} hour", "{count} hours") if hours else "",
-        counted(minutes, "{count} minute", "{count} minutes") if minutes and not days else "",
-    ]
-    return " ".join(part for part in parts if part)
+    days = whole_seconds // _DAY_SECONDS
+    hours = whole_seconds % _DAY_SECONDS // _HOUR_SECONDS
+    minutes = whole_seconds % _HOUR_SECONDS // _MINUTE_SECONDS
+    parts = []
+    if days:
+        parts.append(counted(days, "{count} day", "{count} days"))
+    if hours:
+        parts.append(counted(hours, "{count} hour", "{count} hours"))
+    if minutes and not days:
+        parts.append(counted(minutes, "{count} minute", "{count} minutes"))
+    return " ".join(parts)
 
 
 def _with_age(text: str, cluster_view: ClusterView, subject: Node | VirtualMachine) -> str:
-    """Add the age of the first fact that is only the last known one. The properties list them all."""
+    """Append the age of the first fact that couldn't be read again. The properties list them all."""
     parts = last_known_of(cluster_view.cluster, subject)
     if not parts:
         return text
@@ -165,14 +175,17 @@ def _with_age(text: str, cluster_view: ClusterView, subject: Node | VirtualMachi
 def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> StateLine:
     cluster = cluster_view.cluster
     where = node_name(cluster, vm.owner)
-    since = cluster_view.running_since_ns.get(vm.id)
-    if vm.state is VmState.RUNNING and since is not None:
-        span = rough_span(in_seconds(cluster_view.time_ns - since))
+    since_ns = cluster_view.running_since_ns.get(vm.id)
+    if vm.state is VmState.RUNNING and since_ns is not None:
+        span = rough_span(in_seconds(cluster_view.time_ns - since_ns))
         standing = tr("{state} on {node} for {span}.", state=vm_status(cluster, vm), node=where, span=span)
     else:
         standing = tr("{state} on {node}.", state=vm_status(cluster, vm), node=where)
-    tone = "bad" if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL) or vm.is_failed else ""
-    tone = "warning" if is_pending(vm) or shows_unmonitored(cluster, vm) else tone
+    tone = ""
+    if is_pending(vm) or shows_unmonitored(cluster, vm):
+        tone = "warning"
+    elif vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL) or vm.is_failed:
+        tone = "bad"
     rest = "" if vm.highly_available else tr("Not highly available.")
     rest = _with_age(rest, cluster_view, vm)
     if (silent_ns := cluster.nodes[vm.owner].unanswered_since_ns) is not None:
@@ -180,16 +193,21 @@ def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> StateLine:
         return StateLine(
             _with_age(standing, cluster_view, vm), f"{silence_text(silent_ns, cluster_view.time_ns)}.", "warning"
         )
-    return StateLine(rest, standing, tone) if tone else StateLine(f"{standing} {rest}".rstrip())
+    if tone:
+        return StateLine(rest, standing, tone)
+    return StateLine(f"{standing} {rest}".rstrip())
 
 
 def _node(cluster_view: ClusterView, ref: Ref) -> StateLine:
     cluster = cluster_view.cluster
     node = as_shown(cluster, cluster.nodes[ref.node])
-    running = len(cluster.vms_on(ref.node))
+    vm_count = len(cluster.vms_on(ref.node))
+    template = "{vms}, {memory} of memory."
+    if is_memory_unread(cluster, node.id):
+        template = "{vms}. Its memory wasn't read."
     rest = tr(
-        "{vms}. Its memory wasn't read." if is_memory_unread(cluster, node.id) else "{vms}, {memory} of memory.",
-        vms=counted(running, "{count} virtual machine", "{count} virtual machines"),
+        template,
+        vms=counted(vm_count, "{count} virtual machine", "{count} virtual machines"),
         memory=format_bytes(node.memory_bytes),
     )
     rest = _with_age(rest, cluster_view, node)
@@ -206,11 +224,13 @@ def _switch(cluster: Cluster, ref: Ref) -> StateLine:
     switch = switch_of(cluster, ref)
     rest = tr("{kind} virtual switch.", kind=tr(KIND_TEXTS[switch.kind]))
     is_everywhere = not lacking_nodes(cluster, switch)
-    return StateLine(rest) if is_everywhere else StateLine(rest, f"{switch_state(cluster, ref)}.", "warning")
+    if is_everywhere:
+        return StateLine(rest)
+    return StateLine(rest, f"{switch_state(cluster, ref)}.", "warning")
 
 
 def _volume(cluster: Cluster, volume: Volume) -> StateLine:
-    """Only trouble is named. A green state would contradict the verdict of a volume that is full."""
+    """Name the state only if it's trouble. A green state would contradict the verdict on a volume that is full."""
     san = cluster.sans[cluster.luns[volume.lun].san].name
     where = tr("{path}, on {san}.", san=san, path=volume.path)
     if is_use_known(cluster, volume):
@@ -221,34 +241,54 @@ def _volume(cluster: Cluster, volume: Volume) -> StateLine:
     return _toned(state, tone, where)
 
 
-def _thing(cluster_view: ClusterView, ref: Ref) -> StateLine:
+def _other(cluster_view: ClusterView, ref: Ref) -> StateLine:
     cluster = cluster_view.cluster
     match ref.kind:
+        case Kind.POOL:
+            return _pool(cluster_view)
         case Kind.VOLUME:
             return _volume(cluster, cluster.volumes[VolumeId(ref.number)])
         case Kind.LUN:
-            lun = cluster.luns[LunId(ref.number)]
-            state, tone = lun_text(cluster, lun)
-            words = "{use}, not owned by any node." if lun.owner is None else "{use}, owned by {node}."
-            owner = "" if lun.owner is None else node_name(cluster, lun.owner)
-            return _toned(state, tone, tr(words, use=use_text(lun), node=owner))
+            return _lun(cluster, LunId(ref.number))
         case Kind.SAN:
-            san = cluster.sans[SanId(ref.number)]
-            luns = sum(lun.san == san.id for lun in cluster.luns.values())
-            words = counted(luns, "Storage system with {count} LUN.", "Storage system with {count} LUNs.")
-            return StateLine(words) if san.up else StateLine(words, tr("Failed."), "bad")
-        case Kind.NETWORK:
-            state = network_state(cluster, ref.network)
-            rest = tr("{role}.", role=role_of(cluster.networks[ref.network]))
-            return StateLine(rest, f"{state}.", "warning") if state else StateLine(rest)
-        case Kind.LINK:
-            link = cluster.links[ref.link]
-            speed = format_link_speed(link.bytes_per_second)
-            return _toned(link_state(cluster, link), link_look(cluster, link)[1], tr("{speed}.", speed=speed))
+            return _san(cluster, SanId(ref.number))
+        case Kind.NETWORK | Kind.LINK:
+            return _network_or_link(cluster, ref)
         case _:
             return _group(cluster_view, ref)
 
 
+def _lun(cluster: Cluster, lun_id: LunId) -> StateLine:
+    lun = cluster.luns[lun_id]
+    state, tone = lun_text(cluster, lun)
+    if lun.owner is None:
+        rest = tr("{use}, not owned by any node.", use=use_text(lun))
+    else:
+        rest = tr("{use}, owned by {node}.", use=use_text(lun), node=node_name(cluster, lun.owner))
+    return _toned(state, tone, rest)
+
+
+def _san(cluster: Cluster, san: SanId) -> StateLine:
+    lun_count = sum(lun.san == san for lun in cluster.luns.values())
+    rest = counted(lun_count, "Storage system with {count} LUN.", "Storage system with {count} LUNs.")
+    if cluster.sans[san].up:
+        return StateLine(rest)
+    return StateLine(rest, tr("Failed."), "bad")
+
+
+def _network_or_link(cluster: Cluster, ref: Ref) -> StateLine:
+    if ref.kind is Kind.LINK:
+        link = cluster.links[ref.link]
+        speed = format_link_speed(link.bytes_per_second)
+        return _toned(link_state(cluster, link), link_look(cluster, link)[1], tr("{speed}.", speed=speed))
+    rest = tr("{role}.", role=role_of(cluster.networks[ref.network]))
+    if state := network_state(cluster, ref.network):
+        return StateLine(rest, f"{state}.", "warning")
+    return StateLine(rest)
+
+
 def _toned(state: str, tone: str, rest: str) -> StateLine:
     """Color the state only if it needs attention."""
-    return StateLine(f"{state}. {rest}") if tone == "good" else StateLine(rest, f"{state}.", tone)
+    if tone == "good":
+        return StateLine(f"{state}. {rest}")
+    return StateLine(rest, f"{state}.", tone)

@@ -51,7 +51,7 @@ _MAX_TROUBLES = 12
 
 
 class StatusAction(msgspec.Struct, frozen=True):
-    """A way to solve the problem: a command and the objects that it acts on."""
+    """A button of the status line: a command and the objects that it acts on."""
 
     title: str
     command: str
@@ -77,7 +77,7 @@ class Status(msgspec.Struct, frozen=True):
     aside: str = ""
     """How long it takes, shown beside its progress."""
     steps: tuple[ProgressStep, ...] = ()
-    ways: tuple[StatusAction, ...] = ()
+    actions: tuple[StatusAction, ...] = ()
     next_ns: int | None = None
     """The time of the cluster's next action, if known."""
     result_of: Incident | None = None
@@ -87,7 +87,7 @@ class Status(msgspec.Struct, frozen=True):
     task_ended_ns: int | None = None
     """Set if this is the result of a task."""
     incident_key: str = ""
-    """The account that it tells, and links to."""
+    """The key of the incident that the link What happened opens."""
     summary: str = ""
     """What the line says, if `words` would be cut off before what matters most."""
     done_share: float | None = None
@@ -107,7 +107,7 @@ class Status(msgspec.Struct, frozen=True):
 
     @property
     def words(self) -> str:
-        """Everything that it says."""
+        """The title, the text and all findings as one text."""
         return joined(sentence(self.title), self.text, *(finding.text for finding in self.findings))
 
 
@@ -115,11 +115,11 @@ def calm(
     title: str,
     text: str = "",
     tone: str = "accent",
-    ways: tuple[StatusAction, ...] = (),
+    actions: tuple[StatusAction, ...] = (),
     findings: tuple[Remark, ...] = (),
 ) -> Status:
     """Return the status of an object to which nothing is happening."""
-    return Status(title, text, tone, TONE_ICONS[tone], ways=ways, findings=findings, is_calm=True)
+    return Status(title, text, tone, TONE_ICONS[tone], actions=actions, findings=findings, is_calm=True)
 
 
 def notes(*texts: str, rating: Rating = Rating.IN_PROGRESS) -> tuple[Remark, ...]:
@@ -127,7 +127,7 @@ def notes(*texts: str, rating: Rating = Rating.IN_PROGRESS) -> tuple[Remark, ...
     return tuple(Remark(rating, text) for text in texts if text)
 
 
-def skip_way() -> StatusAction:
+def skip_action() -> StatusAction:
     """Return the button that runs the simulation to what happens next."""
     return StatusAction(
         tr("Skip ahead"), SKIP, (), tip=tr("Runs the simulation as fast as possible until the wait is over.")
@@ -147,7 +147,9 @@ def clock(time_ns: int) -> str:
 def span(duration_ns: int) -> str:
     """Return a duration in whole seconds. It's rounded up, so that a countdown shows 1 s until it's over."""
     seconds = max(0, math.ceil(round(in_seconds(duration_ns), 3)))
-    return tr("{count} s", count=seconds) if seconds < 60 else format_seconds(seconds)
+    if seconds < 60:
+        return tr("{count} s", count=seconds)
+    return format_seconds(seconds)
 
 
 def time_until(view: ClusterView, end_ns: int | None) -> str:
@@ -158,8 +160,10 @@ def time_until(view: ClusterView, end_ns: int | None) -> str:
 
 
 def lost_connections(count: int, *, had_downtime: bool = False) -> str:
-    """Return how many client connections were lost, as a sentence. `had_downtime`: VMs were stopped. Their clients may
-    not be in the lab or in the count, so nothing reassuring is said."""
+    """Return how many client connections were lost, as a sentence.
+
+    `had_downtime`: VMs were stopped. Their clients may not be in the lab or in the count, so a count of 0 isn't named.
+    """
     if not count:
         return "" if had_downtime else tr("No connection was lost.")
     return counted(count, "{count} connection was lost.", "{count} connections were lost.")
@@ -185,13 +189,16 @@ def joined(*sentences: str) -> str:
 def remaining_troubles(
     view: ClusterView, nodes: Iterable[NodeId], aspects: tuple[Aspect, ...] = ()
 ) -> tuple[Remark, ...]:
-    """Return what is wrong now on these nodes, and with some aspects of the whole cluster, in the words of the
-    overview. Each kind is named."""
+    """Return what is wrong now on these nodes, and with these aspects of the whole cluster, worded as in the overview.
+
+    If there are too many, the list still has each kind of trouble.
+    """
     shares = cpu_shares_of(view.cluster, view.sample) or {}
-    of_cluster = (one for one in view.incidents.assessment().troubles if one.aspect in aspects) if aspects else ()
-    found = (*placement_troubles(view.cluster, nodes, shares), *of_cluster)
-    told = sorted(varied(found), key=lambda statement: -statement.rating.rank)[:_MAX_TROUBLES]
-    remarks = tuple(Remark(statement.rating, f"{statement.title}.") for statement in told)
-    if more := len(found) - len(told):
+    troubles = list(placement_troubles(view.cluster, nodes, shares))
+    if aspects:
+        troubles += [trouble for trouble in view.incidents.assessment().troubles if trouble.aspect in aspects]
+    worst = sorted(varied(tuple(troubles)), key=lambda statement: -statement.rating.rank)[:_MAX_TROUBLES]
+    remarks = tuple(Remark(statement.rating, f"{statement.title}.") for statement in worst)
+    if more := len(troubles) - len(worst):
         return (*remarks, Remark(Rating.WARNING, tr("The overview lists {count} more like these.", count=f"{more:,}")))
     return remarks

@@ -1,4 +1,4 @@
-"""Everything about a status that its line has no room for. It opens over the page, and so moves nothing."""
+"""The popup with the parts of a status that its line has no room for. It covers the page, so that nothing moves."""
 
 from __future__ import annotations
 
@@ -17,7 +17,8 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, vbox
 from hvgui.gui.widgets.finding_list import FindingLine, FindingList
 
-_BAR, _GAP = 6, 4
+_BAR_HEIGHT = 6
+_GAP = 4
 _GAP_BELOW_TEXT = 3
 _GAP_AFTER_TEXT = 8
 _FINDINGS_AT_FIRST = 8
@@ -48,8 +49,10 @@ class StepMeter(QWidget):
         self.update()
 
     def sizeHint(self) -> QSize:
-        words = self.fontMetrics().height() + _GAP_BELOW_TEXT if any(step.title for step in self._steps) else 0
-        return QSize(200, _BAR + words)
+        height = _BAR_HEIGHT
+        if any(step.title for step in self._steps):
+            height += self.fontMetrics().height() + _GAP_BELOW_TEXT
+        return QSize(200, height)
 
     def widths(self) -> tuple[list[float], bool]:
         """Return the width of each step, and whether all names fit.
@@ -57,13 +60,18 @@ class StepMeter(QWidget):
         Each step is as wide as its name, and the weights share the rest. Without room for that, only the current step
         is named.
         """
-        room, whole = self.width() - _GAP * (len(self._steps) - 1), sum(step.weight for step in self._steps)
-        least = [QFontMetrics(self._bold()).horizontalAdvance(_title(step)) + _GAP_AFTER_TEXT for step in self._steps]
-        shares = [room * step.weight / whole for step in self._steps]
-        if sum(least) > room or all(share >= needed for share, needed in zip(shares, least, strict=True)):
-            return shares, sum(least) <= room
-        rest = room - sum(least)
-        return [needed + rest * step.weight / whole for step, needed in zip(self._steps, least, strict=True)], True
+        room = self.width() - _GAP * (len(self._steps) - 1)
+        total_weight = sum(step.weight for step in self._steps)
+        min_widths = [
+            QFontMetrics(self._bold()).horizontalAdvance(_title(step)) + _GAP_AFTER_TEXT for step in self._steps
+        ]
+        shares = [room * step.weight / total_weight for step in self._steps]
+        if sum(min_widths) > room or all(share >= needed for share, needed in zip(shares, min_widths, strict=True)):
+            return shares, sum(min_widths) <= room
+        rest = room - sum(min_widths)
+        return [
+            needed + rest * step.weight / total_weight for step, needed in zip(self._steps, min_widths, strict=True)
+        ], True
 
     def _bold(self) -> QFont:
         bold = QFont(self.font())
@@ -71,23 +79,31 @@ class StepMeter(QWidget):
         return bold
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        scheme, painter = colors(), QPainter(self)
+        scheme = colors()
+        painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        left, bold = 0.0, self._bold()
+        left = 0.0
+        bold = self._bold()
         widths, all_fit = self.widths()
         for step, width in zip(self._steps, widths, strict=True):
-            painter.setPen(QColor(scheme.border) if scheme.name == "contrast" else Qt.PenStyle.NoPen)
-            painter.setBrush(QColor(scheme.border) if scheme.name != "contrast" else Qt.BrushStyle.NoBrush)
-            painter.drawRoundedRect(QRectF(left, 0.5, width, _BAR - 1), 3, 3)
+            if scheme.name == "contrast":
+                painter.setPen(QColor(scheme.border))
+                painter.setBrush(Qt.BrushStyle.NoBrush)
+            else:
+                painter.setPen(Qt.PenStyle.NoPen)
+                painter.setBrush(QColor(scheme.border))
+            painter.drawRoundedRect(QRectF(left, 0.5, width, _BAR_HEIGHT - 1), 3, 3)
             if step.done > 0:
                 painter.setPen(Qt.PenStyle.NoPen)
                 painter.setBrush(QColor(scheme.accent))
-                painter.drawRoundedRect(QRectF(left, 0.5, max(4.0, width * step.done), _BAR - 1), 3, 3)
+                painter.drawRoundedRect(QRectF(left, 0.5, max(4.0, width * step.done), _BAR_HEIGHT - 1), 3, 3)
             painter.setFont(bold if step.is_present else self.font())
             painter.setPen(QColor(scheme.text if step.is_present else scheme.muted))
             if all_fit or step.is_present:
                 start = max(0.0, min(left, self.width() - QFontMetrics(bold).horizontalAdvance(_title(step))))
-                painter.drawText(QRectF(start, _BAR + _GAP_BELOW_TEXT, self.width(), self.height()), _title(step))
+                painter.drawText(
+                    QRectF(start, _BAR_HEIGHT + _GAP_BELOW_TEXT, self.width(), self.height()), _title(step)
+                )
             left += width + _GAP
         painter.end()
 
@@ -97,9 +113,9 @@ def _title(step: ProgressStep) -> str:
 
 
 class StatusDetails(QFrame):
-    """It follows the status while it's open. Esc or a click elsewhere closes it."""
+    """The popup. It follows the status while it's open. Esc or a click elsewhere closes it."""
 
-    way_chosen = Signal(object)
+    action_chosen = Signal(object)
 
     def __init__(self, line: QWidget) -> None:
         super().__init__(line, Qt.WindowType.Popup)
@@ -118,25 +134,25 @@ class StatusDetails(QFrame):
         self.steps = StepMeter(self)
         self.steps.hide()
         self.buttons: list[QPushButton] = []
-        self._ways: tuple[StatusAction, ...] = ()
+        self._actions: tuple[StatusAction, ...] = ()
         self._rows: list[QWidget] = []
         self._column = vbox(self._title, self._text, self.findings, self.steps, margins=12, spacing=8)
         self.setLayout(self._column)
 
-    def show_status(self, status: Status, ways: tuple[StatusAction, ...], why_frozen: str) -> None:
+    def show_status(self, status: Status, actions: tuple[StatusAction, ...], why_disabled: str) -> None:
         """Show a status, with those of its buttons that the line has left out or can't explain."""
         self._title.setText(sentence(status.title))
         self._text.setText(status.text)
         self._text.setVisible(bool(status.text))
         # A row is identified by its place, because a countdown changes its text every second.
-        lines = [FindingLine(place, finding.rating, finding.text) for place, finding in enumerate(status.findings)]
+        lines = [FindingLine(index, finding.rating, finding.text) for index, finding in enumerate(status.findings)]
         self.findings.show_lines(lines, is_new=True)
         self.findings.setVisible(bool(lines))
         self.steps.show_steps(status.steps)
-        if ways != self._ways:
-            self._show_ways(ways)
-        for button, way in zip(self.buttons, ways, strict=True):
-            enable_way(button, way, why_frozen)
+        if actions != self._actions:
+            self._show_actions(actions)
+        for button, action in zip(self.buttons, actions, strict=True):
+            enable_action(button, action, why_disabled)
         self.setAccessibleName(status.words)
         self._fit()
 
@@ -153,18 +169,20 @@ class StatusDetails(QFrame):
         self.resize(self.width(), self._column.totalMinimumSize().height())
         self.move(self._line.mapToGlobal(QPoint(0, self._line.height() + 2)))
 
-    def _show_ways(self, ways: tuple[StatusAction, ...]) -> None:
+    def _show_actions(self, actions: tuple[StatusAction, ...]) -> None:
         for row in self._rows:
             row.hide()
             row.deleteLater()
-        self._ways = ways
+        self._actions = actions
         self._rows = []
         self.buttons = []
-        for way in ways:
+        for action in actions:
             row = QWidget(self)
-            button = push_button(escape_mnemonic(way.title), f"status {way.command}", partial(self._choose, way), row)
-            words = WrappedLabel(way.explanation or way.tip, row)
-            row.setLayout(hbox(button, (words, 1), margins=0, spacing=12))
+            button = push_button(
+                escape_mnemonic(action.title), f"status {action.command}", partial(self._choose, action), row
+            )
+            explanation = WrappedLabel(action.explanation or action.tip, row)
+            row.setLayout(hbox(button, (explanation, 1), margins=0, spacing=12))
             self._column.addWidget(row)
             row.show()
             self._rows.append(row)
@@ -173,16 +191,16 @@ class StatusDetails(QFrame):
         for button in self.buttons:
             button.setMinimumWidth(widest)
 
-    def _choose(self, way: StatusAction) -> None:
+    def _choose(self, action: StatusAction) -> None:
         self.hide()
-        self.way_chosen.emit(way)
+        self.action_chosen.emit(action)
 
 
-def enable_way(button: QPushButton, way: StatusAction, why_frozen: str) -> None:
+def enable_action(button: QPushButton, action: StatusAction, why_disabled: str) -> None:
     """Disable a button that would change the past, and say why."""
-    if why_frozen and way.command not in ONLY_SHOW:
+    if why_disabled and action.command not in ONLY_SHOW:
         button.setEnabled(False)
-        button.setToolTip(why_frozen)
+        button.setToolTip(why_disabled)
     else:
         button.setEnabled(True)
-        button.setToolTip(way.tip or way.explanation)
+        button.setToolTip(action.tip or action.explanation)

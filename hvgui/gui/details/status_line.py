@@ -1,4 +1,4 @@
-"""The status line below the tabs of every page: the present state of the page's object, with its cure."""
+"""The status line below the tabs of every page: the present state of the page's object, with buttons to fix it."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.cards.panels import ShareBar, ToneIcon
 from hvgui.gui.details.calm_status import CalmStatus
-from hvgui.gui.details.current_status import status_of, with_offered_ways
+from hvgui.gui.details.current_status import status_of, with_offered_actions
 from hvgui.gui.details.status import SKIP, Status, StatusAction
-from hvgui.gui.details.status_details import StatusDetails, enable_way
+from hvgui.gui.details.status_details import StatusDetails, enable_action
 from hvgui.gui.features.overview.top_line import VerdictLine
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.job_clock import job_clock_of
@@ -30,19 +30,22 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ElidedLabel, Gap, Label, hbox, link_button, tool_button
 from hvgui.lab.messages.frames import Frame
 
-_PADDING = 16
-"""What the line is higher than its text."""
-_GAP, _LINK_GAP = 8, 18
+_VERTICAL_PADDING = 16
+_GAP = 8
+_LINK_GAP = 18
 _BAR_WIDTH = 80
 _MIN_TEXT_SHARE = 0.5
 """Buttons move into the details, the last one first, rather than leave the sentence less of the line than this."""
 
 
 class StatusLine(QFrame):
-    """Its height never changes. A result stays until it's closed or the user asks for something else, and that of a
-    task only while its VM is selected."""
+    """A line of fixed height with the status of one object.
 
-    way_chosen = Signal(object)
+    A result stays until it's closed or the user makes another request. A task's result only stays while its VM is
+    selected.
+    """
+
+    action_chosen = Signal(object)
     """Emitted with a StatusAction when its button is clicked."""
 
     def __init__(self, cluster_view: ClusterView, page: QWidget) -> None:
@@ -61,7 +64,7 @@ class StatusLine(QFrame):
         """The simulated second for which the countdown was last shown."""
         self._trouble = ""
         self._is_stopped = False
-        self._ways: tuple[StatusAction, ...] = ()
+        self._actions: tuple[StatusAction, ...] = ()
         self.buttons: tuple[QPushButton, ...] = ()
         self.details: StatusDetails | None = None
         self.calm = CalmStatus(cluster_view, self)
@@ -77,7 +80,7 @@ class StatusLine(QFrame):
 
     def _lay_out(self) -> None:
         self.verdicts = VerdictLine(self._cluster_view, self)
-        self._sign = ToneIcon(self, pixels=16)
+        self._icon = ToneIcon(self, pixels=16)
         self._sentence = ElidedLabel(self)
         self._sentence.setObjectName("status sentence")
         self._sentence.setProperty("role", "")
@@ -90,11 +93,11 @@ class StatusLine(QFrame):
         self._close = tool_button("x", tr("Close"), "close status", self._close_result)
         keep_space(self.account_link, self.more, self._close)
         self._links = hbox(self.account_link, spacing=_LINK_GAP)
-        self._words = QWidget(self)
-        parts = (self._sign, (self._sentence, 1), self._bar, self._aside, Gap(4), self._links, self.more, self._close)
-        self._words.setLayout(hbox(*parts, margins=(6, 0, 8, 0), spacing=_GAP))
-        self._words.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
-        self.setLayout(hbox((self.verdicts, 1), (self._words, 1), margins=(3, 1, 3, 1), spacing=0))
+        self._content = QWidget(self)
+        parts = (self._icon, (self._sentence, 1), self._bar, self._aside, Gap(4), self._links, self.more, self._close)
+        self._content.setLayout(hbox(*parts, margins=(6, 0, 8, 0), spacing=_GAP))
+        self._content.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
+        self.setLayout(hbox((self.verdicts, 1), (self._content, 1), margins=(3, 1, 3, 1), spacing=0))
         self._fit_height()
 
     @property
@@ -112,7 +115,7 @@ class StatusLine(QFrame):
     @property
     def can_skip(self) -> bool:
         """Whether the line offers to skip ahead."""
-        return any(way.command == SKIP for way in self._ways)
+        return any(action.command == SKIP for action in self._actions)
 
     def skip(self) -> None:
         """Run the simulation to the end of the wait that the line shows."""
@@ -164,7 +167,7 @@ class StatusLine(QFrame):
         """Show the whole status over the page."""
         if self.details is None:
             self.details = StatusDetails(self)
-            self.details.way_chosen.connect(self._choose)
+            self.details.action_chosen.connect(self._choose)
         self._fill_details()
         self.details.show()
 
@@ -173,7 +176,7 @@ class StatusLine(QFrame):
     def _on_frame(self, frame: Frame) -> None:
         following = self._cluster_view.bridge.following
         if following is not None and trouble_text(following) != self._trouble:
-            # A lost connection changes no record, so no refresh tells of it.
+            # A lost connection changes no record, so it causes no refresh.
             self._trouble = trouble_text(following)
             self._refresh()
         if self.status is None or self.status.next_ns is None:
@@ -198,7 +201,7 @@ class StatusLine(QFrame):
         if status is not None:
             self.calm.stop()
         elif (calm := self.calm.of(self._ref)) is not None:
-            status = with_offered_ways(view, calm)
+            status = with_offered_actions(view, calm)
         if status != self.status:
             self._show(status)
 
@@ -206,10 +209,10 @@ class StatusLine(QFrame):
 
     def _show(self, status: Status | None) -> None:
         self.status = status
-        self._show_ways(() if status is None else status.ways)
+        self._show_actions(() if status is None else status.actions)
         if status is None:
             self._give_up_focus()
-        self._words.setVisible(status is not None)
+        self._content.setVisible(status is not None)
         self.verdicts.setVisible(status is None)
         if status is None:
             set_tone(self, "")
@@ -220,7 +223,7 @@ class StatusLine(QFrame):
             return
         is_colored = not status.is_calm or status.tone in ("warning", "bad")
         set_tone(self, status.tone if is_colored else "")
-        self._sign.show_tone(status.tone, status.icon)
+        self._icon.show_tone(status.tone, status.icon)
         self._sentence.show_message(status.summary or status.words)
         self._aside.setText(status.aside)
         self._aside.setVisible(bool(status.aside))
@@ -234,8 +237,8 @@ class StatusLine(QFrame):
         if self.details is not None and self.details.isVisible():
             self._fill_details()
 
-    def _show_ways(self, ways: tuple[StatusAction, ...]) -> None:
-        if ways == self._ways:
+    def _show_actions(self, actions: tuple[StatusAction, ...]) -> None:
+        if actions == self._actions:
             return
         focused = next((button.objectName() for button in self.buttons if button.hasFocus()), None)
         if focused is not None:
@@ -243,16 +246,16 @@ class StatusLine(QFrame):
         for button in self.buttons:
             button.hide()
             button.deleteLater()
-        self._ways = ways
-        self.buttons = tuple(map(self._add_button, ways))
+        self._actions = actions
+        self.buttons = tuple(map(self._add_button, actions))
         self._enable_buttons()
         for button in self.buttons:
             if button.objectName() == focused:
                 button.setFocus()
 
-    def _add_button(self, way: StatusAction) -> QPushButton:
-        button = link_button(escape_mnemonic(way.title), f"status {way.command}", partial(self._choose, way))
-        if way.is_main:
+    def _add_button(self, action: StatusAction) -> QPushButton:
+        button = link_button(escape_mnemonic(action.title), f"status {action.command}", partial(self._choose, action))
+        if action.is_main:
             button.setProperty("role", "main")
         keep_space(button)
         self._links.addWidget(button, 0, Qt.AlignmentFlag.AlignVCenter)
@@ -260,13 +263,13 @@ class StatusLine(QFrame):
         return button
 
     def _enable_buttons(self) -> None:
-        why_frozen = reason_of(self._cluster_view.bridge.timeline)
-        for button, way in zip(self.buttons, self._ways, strict=True):
-            enable_way(button, way, why_frozen)
+        why_disabled = reason_of(self._cluster_view.bridge.timeline)
+        for button, action in zip(self.buttons, self._actions, strict=True):
+            enable_action(button, action, why_disabled)
 
     def _give_up_focus(self) -> None:
         """Qt would pass the focus from a disappearing button to Undo, which Space would then press."""
-        if self._words.isAncestorOf(self.window().focusWidget()):
+        if self._content.isAncestorOf(self.window().focusWidget()):
             self._page.setFocus()
 
     def _give_up_focus_of_results(self, status: Status) -> None:
@@ -276,45 +279,45 @@ class StatusLine(QFrame):
             self._page.setFocus()
 
     def _fit_height(self) -> None:
-        self.setFixedHeight(self.fontMetrics().height() + _PADDING)
+        self.setFixedHeight(self.fontMetrics().height() + _VERTICAL_PADDING)
 
     def _fit_buttons(self) -> None:
         """Show the buttons that leave the sentence enough room, and the way to the details if there are any."""
         status = self.status
         if status is None:
             return
-        fixed = (self._sign, self._bar, self._aside, self.account_link, self._close)
+        fixed = (self._icon, self._bar, self._aside, self.account_link, self._close)
         room = self.width() - self.more.sizeHint().width() - 5 * _GAP
         room -= sum(max(part.minimumWidth(), part.sizeHint().width()) + _GAP for part in fixed if not part.isHidden())
         text_width = self._sentence.fontMetrics().horizontalAdvance(self.sentence)
         min_text_width = min(text_width, _MIN_TEXT_SHARE * self.width())
         fits = True
-        for place, button in enumerate(self.buttons):
+        for index, button in enumerate(self.buttons):
             width = button.sizeHint().width() + _LINK_GAP
-            fits = fits and (place == 0 or room - width >= min_text_width)
+            fits = fits and (index == 0 or room - width >= min_text_width)
             button.setVisible(fits)
             if fits:
                 room -= width
         has_named_steps = any(step.title for step in status.steps)
-        has_more = bool(status.summary or self._ways_in_details()) or has_named_steps or text_width > room
+        has_more = bool(status.summary or self._actions_in_details()) or has_named_steps or text_width > room
         self.more.setVisible(has_more or self.more.hasFocus())
 
-    def _ways_in_details(self) -> tuple[StatusAction, ...]:
-        pairs = zip(self.buttons, self._ways, strict=True)
-        return tuple(way for button, way in pairs if button.isHidden() or way.explanation)
+    def _actions_in_details(self) -> tuple[StatusAction, ...]:
+        pairs = zip(self.buttons, self._actions, strict=True)
+        return tuple(action for button, action in pairs if button.isHidden() or action.explanation)
 
     def _fill_details(self) -> None:
         if self.details is not None and self.status is not None:
-            why_frozen = reason_of(self._cluster_view.bridge.timeline)
-            self.details.show_status(self.status, self._ways_in_details(), why_frozen)
+            why_disabled = reason_of(self._cluster_view.bridge.timeline)
+            self.details.show_status(self.status, self._actions_in_details(), why_disabled)
 
     # What the buttons do
 
-    def _choose(self, way: StatusAction) -> None:
-        if way.command == SKIP:
+    def _choose(self, action: StatusAction) -> None:
+        if action.command == SKIP:
             self.skip()
         else:
-            self.way_chosen.emit(way)
+            self.action_chosen.emit(action)
 
     def _show_account(self) -> None:
         if self.status is not None:

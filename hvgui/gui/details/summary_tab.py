@@ -29,7 +29,7 @@ if TYPE_CHECKING:
     from hvgui.gui.details.properties import Section
     from hvgui.gui.details.tiles import TileRow
 
-_TWO_COLUMNS = 780
+_TWO_COLUMNS_WIDTH = 780
 """Minimum width for showing cards side by side."""
 _GRAPHS_HEIGHT = 200
 _LONGEST_WORD = 24
@@ -74,14 +74,17 @@ class SummaryTab(QScrollArea):
         from hvgui.gui.details.tiles import tiles, trends  # noqa: PLC0415
 
         sections = self._sections = properties(cluster_view, ref)
-        is_other_kind, self._kind = ref.kind is not self._kind, ref.kind
+        is_other_kind = ref.kind is not self._kind
+        self._kind = ref.kind
         captions = tuple(
             (heading, tuple((name, len(marks_of(value))) for name, value in rows)) for heading, rows in sections
         )
-        columns = 2 if self.viewport().width() >= _TWO_COLUMNS * text_scale(self) else 1
+        columns = 2 if self.viewport().width() >= _TWO_COLUMNS_WIDTH * text_scale(self) else 1
         has_graphs = ref.kind is Kind.VM
-        if captions != self._captions or columns != self._columns or has_graphs is not (self._graphs is not None):
-            self._captions, self._columns = captions, columns
+        is_other_layout = captions != self._captions or columns != self._columns
+        if is_other_layout or has_graphs is not (self._graphs is not None):
+            self._captions = captions
+            self._columns = columns
             self._build(cluster_view, has_graphs=has_graphs)
             self._building.begin(self._building_cards(sections, columns), at_once=False)
             # Below the graphs of a new page, hardly anyone sees that the cards come a moment later.
@@ -103,13 +106,15 @@ class SummaryTab(QScrollArea):
         values = [value for _, rows in self._sections for _, value in rows]
         for tag, mark in zip(self._tags, (mark for value in values for mark in marks_of(value)), strict=True):
             tag.show_mark(mark)
-        for shown, value in zip(self._values, values, strict=True):
-            if shown.text() != value:
-                _show_value(shown, value)
+        for label, value in zip(self._values, values, strict=True):
+            if label.text() != value:
+                _show_value(label, value)
 
     def _build(self, cluster_view: ClusterView, *, has_graphs: bool) -> None:
-        """Create what is above the cards, and remove them. Widgets are created in their final parents, because Qt
-        styles them again after a move."""
+        """Create the widgets above the cards, and delete the cards.
+
+        Widgets are created in their final parents, because Qt styles them again after a move.
+        """
         if self._tiles is None:
             from hvgui.gui.details.tiles import TileRow  # noqa: PLC0415
 
@@ -137,7 +142,8 @@ class SummaryTab(QScrollArea):
         cards.hide()
         row = hbox(margins=0, spacing=12)
         cards.setLayout(row)
-        self._values, self._tags = [], []
+        self._values = []
+        self._tags = []
         stacks = [QVBoxLayout() for _ in range(columns)]
         lengths = [0] * columns
         for heading, rows in sections:
@@ -170,17 +176,18 @@ class SummaryTab(QScrollArea):
             name.setProperty("role", "muted")
             name.setAlignment(Qt.AlignmentFlag.AlignTop)
             grid.addWidget(name, number, 0)
-            shown, tags = self._value(caption, value, card), [self._tag(card) for _ in marks_of(value)]
+            value_label = self._value(caption, value, card)
+            tags = [self._tag(card) for _ in marks_of(value)]
             if isinstance(value, SourcedText) and value.is_only_marks:
-                shown.hide()
+                value_label.hide()
                 add_layout_to_grid(grid, hbox(*tags, spring(), spacing=4), number, 1)
             elif tags:
                 if marks_of(value)[0].what is Input.MIGRATION_SPEED:
-                    shown.link_to(tags[0])
-                tagged = hbox((shown, 1), (tags[0], 0, Qt.AlignmentFlag.AlignTop), spacing=4)
+                    value_label.link_to(tags[0])
+                tagged = hbox((value_label, 1), (tags[0], 0, Qt.AlignmentFlag.AlignTop), spacing=4)
                 add_layout_to_grid(grid, tagged, number, 1)
             else:
-                grid.addWidget(shown, number, 1)
+                grid.addWidget(value_label, number, 1)
         grid.setColumnStretch(1, 1)
         return card
 

@@ -38,14 +38,16 @@ if TYPE_CHECKING:
     from hvgui.gui.graphs.ring_buffers import Series
     from hvgui.gui.model.bridge import Bridge
 
-_MAX_TILES, _MIN_TILES = 5, 3
-_GAP, _TAG_GAP = 8, 4
-_AROUND = 26
+_MIN_TILES = 3
+_MAX_TILES = 5
+_GAP = 8
+_TAG_GAP = 4
+_FRAME_WIDTH = 26
 """Margins and border."""
 
-_SECONDS = 60.0
-_SIZE = QSize(58, 30)
-_AIR = 1.15
+_TREND_SECONDS = 60.0
+_GRAPH_SIZE = QSize(58, 30)
+_HEADROOM = 1.15
 """Space above the largest value, as a factor."""
 
 
@@ -72,7 +74,7 @@ def tiles(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
         case Kind.NODE:
             return _node(cluster_view, ref)
         case _:
-            return _thing(cluster_view, ref)
+            return _storage_or_network(cluster_view, ref)
 
 
 def _cluster(cluster_view: ClusterView) -> tuple[ValueTile, ...]:
@@ -80,8 +82,9 @@ def _cluster(cluster_view: ClusterView) -> tuple[ValueTile, ...]:
     up = sum(node.is_up for node in cluster.nodes.values())
     saving = sum(node.saves_power for node in cluster.nodes.values())
     states = cluster_view.states
-    running, critical = states[VmState.RUNNING], states[VmState.CRITICAL] + states[VmState.PAUSED_CRITICAL]
-    whole = sum(node.memory_for_vms_bytes for node in cluster.nodes.values() if node.is_up)
+    running = states[VmState.RUNNING]
+    critical = states[VmState.CRITICAL] + states[VmState.PAUSED_CRITICAL]
+    total = sum(node.memory_for_vms_bytes for node in cluster.nodes.values() if node.is_up)
     used = sum(cluster.assigned_bytes_on(node) for node in cluster.nodes)
     migrating = sum(task.kind.is_migration for task in cluster.tasks.values())
     silent = [node.id for node in cluster.nodes.values() if node.unanswered_since_ns is not None]
@@ -89,102 +92,92 @@ def _cluster(cluster_view: ClusterView) -> tuple[ValueTile, ...]:
     nodes_up = tr("{up} of {all}", up=up, all=len(cluster.nodes))
     if is_unanswered(cluster):
         nodes_up = tr("Unknown")
+    running_caption = tr("VMs running")
+    if unknown:
+        running_caption = tr("VMs running ({count} as last known)", count=f"{unknown:,}")
     return (
-        ValueTile(
-            tr("Nodes up"),
-            nodes_up,
-            "bad" if up + saving < len(cluster.nodes) else "",
-        ),
-        ValueTile(
-            tr("VMs running ({count} as last known)", count=f"{unknown:,}") if unknown else tr("VMs running"),
-            tr("{running} of {all}", running=f"{running:,}", all=f"{len(cluster.vms):,}"),
-        ),
+        ValueTile(tr("Nodes up"), nodes_up, "bad" if up + saving < len(cluster.nodes) else ""),
+        ValueTile(running_caption, tr("{running} of {all}", running=f"{running:,}", all=f"{len(cluster.vms):,}")),
         ValueTile(tr("VMs in critical state"), f"{critical:,}", "bad" if critical else ""),
-        ValueTile(tr("Memory assigned"), tr("{used} of {whole}", used=format_bytes(used), whole=format_bytes(whole))),
+        ValueTile(tr("Memory assigned"), tr("{used} of {whole}", used=format_bytes(used), whole=format_bytes(total))),
         ValueTile(tr("Migrations"), f"{migrating:,}"),
     )
 
 
 def _vm(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
-    vm, sample = cluster_view.cluster.vms[ref.vm], cluster_view.sample
+    vm = cluster_view.cluster.vms[ref.vm]
+    sample = cluster_view.sample
     if not vm.state.holds_memory or sample is None:
         cpu = demand = iops = -1.0
     else:
         cpu = metric_value(sample.vm_cpu_share, ref.number)
         demand = metric_value(sample.vm_memory_demand_bytes, ref.number)
         iops = metric_value(sample.vm_iops, ref.number)
-    shown = {
+    disk_figure = tr("{iops} IOPS", iops=f"{iops:,.0f}") if iops >= 0 else "–"
+    by_input = {
         Input.CPU_LOAD: ValueTile(tr("CPU usage"), percent(cpu), trend="cpu", full=1.0),
         Input.MEMORY_DEMAND: _vm_memory(demand, vm.assigned_bytes),
-        Input.DISK_LOAD: ValueTile(
-            tr("Disk"), tr("{iops} IOPS", iops=f"{iops:,.0f}") if iops >= 0 else "–", trend="disk"
-        ),
+        Input.DISK_LOAD: ValueTile(tr("Disk"), disk_figure, trend="disk"),
         Input.CLIENTS: ValueTile(tr("Clients"), f"{vm.clients.connections:,}"),
     }
     if not is_simulated():
-        del shown[Input.CLIENTS]
+        del by_input[Input.CLIENTS]
         if demand < 0 <= cpu:  # Hyper-V only knows the demand of a VM with Dynamic Memory.
-            shown[Input.MEMORY_DEMAND] = ValueTile(tr("Assigned memory"), format_bytes(vm.assigned_bytes))
-        return tuple(shown.values())
-    return tuple(replace(tile, mark=mark_of(cluster_view.cluster, what, vm)) for what, tile in shown.items())
+            by_input[Input.MEMORY_DEMAND] = ValueTile(tr("Assigned memory"), format_bytes(vm.assigned_bytes))
+        return tuple(by_input.values())
+    return tuple(
+        replace(tile, mark=mark_of(cluster_view.cluster, load_input, vm)) for load_input, tile in by_input.items()
+    )
 
 
 def _vm_memory(demand_bytes: float, assigned_bytes: int) -> ValueTile:
-    """A guest with Dynamic Memory can demand more than it has, but not use it."""
+    """Return the memory tile. A guest with Dynamic Memory can demand more than it has, but not use it."""
     if demand_bytes < 0 or not assigned_bytes:
         return ValueTile(tr("Memory in use"), "–", trend="memory")
-    demand, assigned = format_bytes(demand_bytes), format_bytes(assigned_bytes)
-    is_short = demand_bytes > assigned_bytes and demand != assigned
-    words = tr("{assigned}, needs {demand}" if is_short else "{demand} of {assigned}", demand=demand, assigned=assigned)
-    return ValueTile(tr("Memory in use"), words, "warning" if is_short else "", "memory", full=assigned_bytes)
+    demand = format_bytes(demand_bytes)
+    assigned = format_bytes(assigned_bytes)
+    if demand_bytes > assigned_bytes and demand != assigned:
+        figure = tr("{assigned}, needs {demand}", demand=demand, assigned=assigned)
+        return ValueTile(tr("Memory in use"), figure, "warning", "memory", full=assigned_bytes)
+    figure = tr("{demand} of {assigned}", demand=demand, assigned=assigned)
+    return ValueTile(tr("Memory in use"), figure, "", "memory", full=assigned_bytes)
 
 
 def _node(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
-    node, sample = cluster_view.cluster.nodes[ref.node], cluster_view.sample
-    sent = metric_value(sample.node_sent_bytes_per_second if sample else None, ref.number)
-    received = metric_value(sample.node_received_bytes_per_second if sample else None, ref.number)
-    used = memory_used_bytes(cluster_view, ref)
-    is_assumed = is_memory_unread(cluster_view.cluster, node.id)
+    node = cluster_view.cluster.nodes[ref.node]
+    sample = cluster_view.sample
+    sent = received = -1.0
+    if sample is not None:
+        sent = metric_value(sample.node_sent_bytes_per_second, ref.number)
+        received = metric_value(sample.node_received_bytes_per_second, ref.number)
+    memory_caption = "Memory in use"
+    if is_memory_unread(cluster_view.cluster, node.id):
+        memory_caption = "Memory in use (assumed)"
+    memory = "–"
+    if is_measured(node):
+        used = format_bytes(memory_used_bytes(cluster_view, ref))
+        memory = tr("{used} of {whole}", used=used, whole=format_bytes(node.memory_bytes))
     return (
         ValueTile(tr("CPU usage"), percent(node_cpu(cluster_view, ref)), trend="cpu", full=1.0),
-        ValueTile(
-            tr("Memory in use (assumed)" if is_assumed else "Memory in use"),
-            tr("{used} of {whole}", used=format_bytes(used), whole=format_bytes(node.memory_bytes))
-            if is_measured(node)
-            else "–",
-            trend="memory",
-            full=node.memory_bytes,
-        ),
+        ValueTile(tr(memory_caption), memory, trend="memory", full=node.memory_bytes),
         ValueTile(tr("Sent"), rate_or_dash(sent), trend="network"),
         ValueTile(tr("Received"), rate_or_dash(received)),
     )
 
 
-def _thing(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
+def _storage_or_network(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     cluster = cluster_view.cluster
     match ref.kind:
         case Kind.VOLUME:
-            volume = cluster.volumes[VolumeId(ref.number)]
-            in_pool = cluster.pool.volume(volume.lun)
-            return (
-                ValueTile(tr("State"), *volume_text(cluster, volume)),
-                *([ValueTile(tr("Resiliency"), tr(in_pool.resiliency.title))] if in_pool else []),
-                ValueTile(tr("Coordinator"), coordinator_text(cluster, volume)),
-                *(
-                    ValueTile(title, format_bytes(max(0, size)) if is_use_known(cluster, volume) else tr("Not read"))
-                    for title, size in (
-                        (tr("Capacity"), volume.size_bytes),
-                        (tr("Free"), volume.size_bytes - volume.used_bytes),
-                    )
-                ),
-            )
+            return _volume(cluster_view, VolumeId(ref.number))
         case Kind.SAN:
             san = cluster.sans[SanId(ref.number)]
+            state, tone = ("Up", "good") if san.up else ("Down", "bad")
             return (
                 ValueTile(tr("Bandwidth"), format_rate(san.bytes_per_second)),
                 ValueTile(tr("Latency"), latency_text(san.latency_seconds)),
                 ValueTile(tr("Operations"), tr("{iops} per second", iops=f"{san.iops:,.0f}")),
-                ValueTile(tr("State"), tr("Up") if san.up else tr("Down"), "good" if san.up else "bad"),
+                ValueTile(tr("State"), tr(state), tone),
             )
         case Kind.LUN:
             lun = cluster.luns[LunId(ref.number)]
@@ -196,19 +189,39 @@ def _thing(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
                 *_lun_figures(cluster_view, ref),
             )
         case _:
-            return _net(cluster_view, ref)
+            return _network(cluster_view, ref)
+
+
+def _volume(cluster_view: ClusterView, volume_id: VolumeId) -> tuple[ValueTile, ...]:
+    cluster = cluster_view.cluster
+    volume = cluster.volumes[volume_id]
+    row = [ValueTile(tr("State"), *volume_text(cluster, volume))]
+    if in_pool := cluster.pool.volume(volume.lun):
+        row.append(ValueTile(tr("Resiliency"), tr(in_pool.resiliency.title)))
+    size = free = tr("Not read")
+    if is_use_known(cluster, volume):
+        size = format_bytes(max(0, volume.size_bytes))
+        free = format_bytes(max(0, volume.size_bytes - volume.used_bytes))
+    return (
+        *row,
+        ValueTile(tr("Coordinator"), coordinator_text(cluster, volume)),
+        ValueTile(tr("Capacity"), size),
+        ValueTile(tr("Free"), free),
+    )
 
 
 def _lun_figures(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     """Return the current load of a LUN."""
     sample = cluster_view.sample
-    iops = metric_value(sample.lun_iops if sample is not None else None, ref.number)
-    latency = metric_value(sample.lun_latency_seconds if sample is not None else None, ref.number)
-    waits = format_seconds(latency) if latency > 0 else "–"
-    return (ValueTile(tr("IOPS"), count_or_dash(iops)), ValueTile(tr("Latency"), waits))
+    iops = latency = -1.0
+    if sample is not None:
+        iops = metric_value(sample.lun_iops, ref.number)
+        latency = metric_value(sample.lun_latency_seconds, ref.number)
+    latency_figure = format_seconds(latency) if latency > 0 else "–"
+    return (ValueTile(tr("IOPS"), count_or_dash(iops)), ValueTile(tr("Latency"), latency_figure))
 
 
-def _net(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
+def _network(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     cluster = cluster_view.cluster
     if ref.kind is Kind.NETWORK:
         links = [link for link in cluster.links.values() if link.network == ref.network]
@@ -220,7 +233,8 @@ def _net(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
         )
     if ref.kind is Kind.SWITCH:
         switch = switch_of(cluster, ref)
-        lacking, every = len(lacking_nodes(cluster, switch)), len(cluster.nodes)
+        lacking = len(lacking_nodes(cluster, switch))
+        every = len(cluster.nodes)
         on_nodes = tr("{count} of {every}", count=every - lacking, every=every)
         return (
             ValueTile(tr("Connected VMs"), f"{len(vms_on_switch(cluster, switch.name)):,}"),
@@ -258,8 +272,8 @@ class TileWidget(QFrame):
 
     def show_trend(self, values: Sequence[float]) -> None:
         """Draw the last minute of the value, unless the tile is too narrow for both."""
-        room = self.width() >= self.minimumWidth() + _GAP + self.graph.width()
-        self.graph.setVisible(room and len(values) > 1)
+        has_room = self.width() >= self.minimumWidth() + _GAP + self.graph.width()
+        self.graph.setVisible(has_room and len(values) > 1)
         self.graph.show_values(values, 0.0 if self._shown is None else self._shown.full)
 
     def show_tile(self, tile: ValueTile) -> None:
@@ -281,9 +295,11 @@ class TileWidget(QFrame):
 
     def _widen(self) -> None:
         """Grow with the value and never shrink, so that the row doesn't jump every second."""
-        tag = 0 if self._shown is None or self._shown.mark is None else _TAG_GAP + self.tag.sizeHint().width()
-        words = max(self._caption.sizeHint().width() + tag, self._figure.sizeHint().width())
-        self.setMinimumWidth(max(self.minimumWidth(), words + _AROUND))
+        caption_width = self._caption.sizeHint().width()
+        if self._shown is not None and self._shown.mark is not None:
+            caption_width += _TAG_GAP + self.tag.sizeHint().width()
+        text_width = max(caption_width, self._figure.sizeHint().width())
+        self.setMinimumWidth(max(self.minimumWidth(), text_width + _FRAME_WIDTH))
 
     def event(self, event: QEvent) -> bool:
         """Measure the value again for another size of text."""
@@ -308,21 +324,21 @@ class TileRow(QWidget):
             tile.tag.chosen.connect(self.source_chosen)
         self._row = hbox(*((tile, 1) for tile in self._tiles), margins=0, spacing=8)
         self.setLayout(self._row)
-        self._wanted = 0
+        self._tile_count = 0
 
-    def show_tiles(self, shown: tuple[ValueTile, ...], trends: Mapping[str, Sequence[float]]) -> None:
+    def show_tiles(self, values: tuple[ValueTile, ...], trends: Mapping[str, Sequence[float]]) -> None:
         """Show values, the most important first, with their last minute."""
-        self._wanted = len(shown)
-        for widget, tile in zip(self._tiles, shown, strict=False):
+        self._tile_count = len(values)
+        for widget, tile in zip(self._tiles, values, strict=False):
             widget.show_tile(tile)
             widget.show_trend(() if tile.figure == "–" else trends.get(tile.trend, ()))
         self._fit()
 
     def minimumSizeHint(self) -> QSize:
         """Return the size of the first tiles."""
-        least = self._tiles[: min(self._wanted, _MIN_TILES)]
-        width = sum(tile.minimumWidth() for tile in least) + self._row.spacing() * max(0, len(least) - 1)
-        height = max((tile.sizeHint().height() for tile in least), default=0)
+        first_tiles = self._tiles[: min(self._tile_count, _MIN_TILES)]
+        width = sum(tile.minimumWidth() for tile in first_tiles) + self._row.spacing() * max(0, len(first_tiles) - 1)
+        height = max((tile.sizeHint().height() for tile in first_tiles), default=0)
         return QSize(width, height)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
@@ -331,38 +347,48 @@ class TileRow(QWidget):
         self._fit()
 
     def _fit(self) -> None:
-        room, taken = self.width(), 0
+        room = self.width()
+        taken = 0
         for number, tile in enumerate(self._tiles):
             taken += tile.minimumWidth() + (self._row.spacing() if number else 0)
             fits = number < _MIN_TILES or taken <= room
-            tile.setVisible(number < self._wanted and fits)
+            tile.setVisible(number < self._tile_count and fits)
 
 
 def trends(bridge: Bridge, ref: Ref) -> dict[str, Sequence[float]]:
     """Return the last minute of an object's values, by the names that its tiles use."""
     # This imports numpy, which the first paint must not wait for.
-    from hvgui.gui.graphs import history as kept  # noqa: PLC0415
+    from hvgui.gui.graphs.history import StoredMetrics, history_of  # noqa: PLC0415
 
-    history = kept.history_of(bridge)
-    since = history.now_seconds - _SECONDS
+    history = history_of(bridge)
+    since = history.now_seconds - _TREND_SECONDS
     if ref.kind is Kind.VM:
         times, cpu, _, _, demand = history.vm_series(ref.vm, since)
-        seen, iops, _ = history.seen(kept.StoredMetrics.VM_DISKS, ref.vm, since)
-        return {"cpu": _minute(times, cpu), "memory": _minute(times, demand), "disk": _minute(seen, iops)}
+        disk_times, iops, _ = history.seen(StoredMetrics.VM_DISKS, ref.vm, since)
+        return {
+            "cpu": _last_minute(times, cpu),
+            "memory": _last_minute(times, demand),
+            "disk": _last_minute(disk_times, iops),
+        }
     if ref.kind is Kind.NODE:
         times, cpu, memory, sent, _ = history.node_series(ref.node, since)
-        return {"cpu": _minute(times, cpu), "memory": _minute(times, memory), "network": _minute(times, sent)}
+        return {
+            "cpu": _last_minute(times, cpu),
+            "memory": _last_minute(times, memory),
+            "network": _last_minute(times, sent),
+        }
     return {}
 
 
-def _minute(times: Series, values: Series) -> list[float]:
+def _last_minute(times: Series, values: Series) -> list[float]:
     """Return a value for each second of the last minute. At a high speed, samples are much further apart."""
     import numpy as np  # noqa: PLC0415  as above
 
-    times, values = times[~np.isnan(values)], values[~np.isnan(values)]
+    times = times[~np.isnan(values)]
+    values = values[~np.isnan(values)]
     if not len(times):
         return []
-    seconds = times[-1] - np.arange(_SECONDS)[::-1]
+    seconds = times[-1] - np.arange(_TREND_SECONDS)[::-1]
     return [float(value) for value in np.interp(seconds[seconds >= times[0]], times, values)]
 
 
@@ -373,25 +399,29 @@ class TrendGraph(QWidget):
         super().__init__(parent)
         self._values: Sequence[float] = ()
         self._full = 0.0
-        self.setFixedSize(_SIZE)
+        self.setFixedSize(_GRAPH_SIZE)
         self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
         self.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents)
 
     def show_values(self, values: Sequence[float], full: float) -> None:
         """Show values, the oldest first. `full`: their limit, or 0."""
-        self._values, self._full = values, full
+        self._values = values
+        self._full = full
         self.update()
 
     @property
     def top(self) -> float:
         """The value at the upper edge."""
         highest = float(max(self._values, default=0.0))
-        return max(highest, self._full) if self._full else max(highest, 1e-9) * _AIR
+        if self._full:
+            return max(highest, self._full)
+        return max(highest, 1e-9) * _HEADROOM
 
     def paintEvent(self, event: QPaintEvent) -> None:
         if len(self._values) < 2:
             return
-        scheme, painter = colors(), QPainter(self)
+        scheme = colors()
+        painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         area = QRectF(self.rect()).adjusted(0, 1, -1, 0)
         top = self.top
@@ -399,16 +429,16 @@ class TrendGraph(QWidget):
             painter.setPen(QColor(scheme.border))
             painter.drawRect(QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5))
         # A minute takes the full width, so a new graph grows from the right.
-        step = area.width() / (_SECONDS - 1)
+        step = area.width() / (_TREND_SECONDS - 1)
         first = area.right() - step * (len(self._values) - 1)
         line = [
-            QPointF(first + step * place, area.bottom() - area.height() * float(value) / top)
-            for place, value in enumerate(self._values)
+            QPointF(first + step * index, area.bottom() - area.height() * float(value) / top)
+            for index, value in enumerate(self._values)
         ]
-        ground = QColor(scheme.accent)
-        ground.setAlphaF(0.14)
+        fill = QColor(scheme.accent)
+        fill.setAlphaF(0.14)
         painter.setPen(Qt.PenStyle.NoPen)
-        painter.setBrush(ground)
+        painter.setBrush(fill)
         painter.drawPolygon(QPolygonF([QPointF(first, area.bottom()), *line, QPointF(area.right(), area.bottom())]))
         painter.setPen(QPen(QColor(scheme.accent), 1.2))
         painter.setBrush(Qt.BrushStyle.NoBrush)

@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QFrame, QWidget
 from hvgui.gui.cards.panels import ToneIcon
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, vbox
 from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
 
@@ -32,13 +32,14 @@ def findings_on(report: HealthReport | None, ref: Ref) -> list[HealthFinding]:
 class _FindingRow(QWidget):
     def __init__(self, parent: VmFindings, number: int) -> None:
         super().__init__(parent)
-        self.icon, self.title = ToneIcon(self), WrappedLabel("", self, name="vm finding")
+        self.icon = ToneIcon(self)
+        self.title = WrappedLabel("", self, name="vm finding")
         self.link = link_button("", "show in health", partial(parent.open_finding, number))
         self.setLayout(hbox(self.icon, (self.title, 1), self.link, margins=0, spacing=14))
 
 
 class VmFindings(QFrame):
-    """Hidden while there are none. Only an imported cluster has it, on whose pages Health keeps looking."""
+    """The card, which is hidden without findings. Only an imported cluster has it: there Health runs on every page."""
 
     finding_wanted = Signal(str)
     """Emitted with the key of a finding."""
@@ -47,7 +48,8 @@ class VmFindings(QFrame):
         super().__init__(parent)
         self.setObjectName("vm findings")
         self.setProperty("role", "card")
-        self._view, self._ref = cluster_view, Ref(Kind.CLUSTER)
+        self._view = cluster_view
+        self._ref = Ref(Kind.CLUSTER)
         self.findings: list[HealthFinding] = []
         self._rows: list[_FindingRow] = []
         self._column = vbox(margins=(15, 5, 12, 5), spacing=0)
@@ -68,19 +70,20 @@ class VmFindings(QFrame):
     def _show_findings(self) -> None:
         is_imported = bool(self._view.cluster.readings.by_date)
         self.findings = findings_on(self._view.health.report, self._ref) if is_imported else []
-        shown = self.findings[:_MAX_ROWS]
-        while len(self._rows) < len(shown):
+        visible = self.findings[:_MAX_ROWS]
+        while len(self._rows) < len(visible):
             self._rows.append(_FindingRow(self, len(self._rows)))
             self._column.addWidget(self._rows[-1])
-        for row, finding in zip(self._rows, shown, strict=False):
-            more = len(self.findings) - len(shown) if finding is shown[-1] else 0
+        for row, finding in zip(self._rows, visible, strict=False):
+            more = len(self.findings) - len(visible) if finding is visible[-1] else 0
             row.icon.show_tone(finding.severity.rating.value)
             row.title.setText(finding.title)
             row.title.setToolTip(finding.consequence)
-            row.link.setText(
-                counted(more, "{count} more in Health", "{count} more in Health") if more else tr("Show in Health")
-            )
+            link_text = tr("Show in Health")
+            if more:
+                link_text = tr("{count} more in Health", count=f"{more:,}")
+            row.link.setText(link_text)
             row.link.setAccessibleDescription(finding.title)
         for number, row in enumerate(self._rows):
-            row.setVisible(number < len(shown))
-        self.setVisible(bool(shown))
+            row.setVisible(number < len(visible))
+        self.setVisible(bool(visible))

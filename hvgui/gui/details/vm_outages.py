@@ -15,7 +15,9 @@ from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, spring, vbox
 
-_AT_FIRST, _AT_ONCE = 2, 20
+_FIRST_LINES = 2
+_MORE_LINES = 20
+"""How many lines a click on Show more adds."""
 
 
 def outages_of(happened: WhatHappened, vm: VirtualMachine) -> list[tuple[IncidentAccount, VmOutage]]:
@@ -38,7 +40,7 @@ class _OutageLine(QWidget):
 
 
 class VmOutagesCard(QFrame):
-    """Hidden while there are none."""
+    """The card, which is hidden while the VM has had no outage."""
 
     def __init__(self, view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
@@ -47,7 +49,7 @@ class VmOutagesCard(QFrame):
         self._view = view
         self._ref = Ref(Kind.CLUSTER)
         self._is_outdated = False
-        self._limit = _AT_FIRST
+        self._limit = _FIRST_LINES
         self._outages: list[tuple[IncidentAccount, VmOutage]] = []
         self._lines: list[_OutageLine] = []
         self._more = link_button("", "earlier outages", self._show_more)
@@ -55,13 +57,13 @@ class VmOutagesCard(QFrame):
         self._column = vbox(heading, margins=(12, 8, 12, 5), spacing=0)
         self.setLayout(self._column)
         self.hide()
-        view.happened_changed.connect(self._take_news)
+        view.happened_changed.connect(self._on_incidents_changed)
 
     def show_ref(self, ref: Ref) -> None:
         """Show the outages of a VM. Any other object hides the card."""
         if ref != self._ref:
             self._ref = ref
-            self._limit = _AT_FIRST
+            self._limit = _FIRST_LINES
             self._is_outdated = True
         if self._is_outdated:
             self._show_outages()
@@ -71,14 +73,14 @@ class VmOutagesCard(QFrame):
         account, _ = self._outages[number]
         self._view.incident_wanted.emit(account.key)
 
-    def _take_news(self) -> None:
+    def _on_incidents_changed(self) -> None:
         self._is_outdated = True
         page = self.parentWidget()
         if page is not None and page.isVisible():
             self._show_outages()
 
     def _show_more(self) -> None:
-        self._limit += _AT_ONCE
+        self._limit += _MORE_LINES
         self._show_outages()
 
     def _show_outages(self) -> None:
@@ -87,12 +89,12 @@ class VmOutagesCard(QFrame):
         vms = self._view.cluster.vms
         if self._ref.kind is Kind.VM and self._ref.vm in vms:
             self._outages = outages_of(self._view.what_happened(), vms[self._ref.vm])
-        shown = self._outages[: self._limit]
-        while len(self._lines) < len(shown):
+        visible = self._outages[: self._limit]
+        while len(self._lines) < len(visible):
             self._lines.append(_OutageLine(self, len(self._lines)))
             self._column.addWidget(self._lines[-1])
         moment = moments_of(self._view)
-        for line, (account, outage) in zip(self._lines, shown, strict=False):
+        for line, (account, outage) in zip(self._lines, visible, strict=False):
             began = moment(account.began_ns)
             if is_in_lab_time(self._view, account):
                 began = lab_time_text(account.began_ns)
@@ -100,8 +102,8 @@ class VmOutagesCard(QFrame):
             line.sentence.setText(f"{incident_title(account)}. {vm_sentence(outage)}")
             line.link.setAccessibleDescription(line.sentence.text())
         for number, line in enumerate(self._lines):
-            line.setVisible(number < len(shown))
-        hidden = len(self._outages) - len(shown)
+            line.setVisible(number < len(visible))
+        hidden = len(self._outages) - len(visible)
         self._more.setText(tr("Show more ({count})", count=f"{hidden:,}"))
         self._more.setVisible(hidden > 0)
-        self.setVisible(bool(shown))
+        self.setVisible(bool(visible))

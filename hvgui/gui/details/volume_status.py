@@ -18,7 +18,7 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 
 
 class VolumeStatus:
-    """A LUN that has a volume on it has the status of that volume."""
+    """Finds the status of a volume or LUN. A LUN that has a volume on it has the status of that volume."""
 
     def __init__(self, view: ClusterView) -> None:
         self._view = view
@@ -27,7 +27,8 @@ class VolumeStatus:
 
     def of(self, ref: Ref) -> Status:
         """Return the status of a volume or LUN."""
-        cluster, health = self._view.cluster, self._view.health
+        cluster = self._view.cluster
+        health = self._view.health
         place = storage_place_at(cluster, ref)
         if place.volume is None:
             volume = None
@@ -38,7 +39,7 @@ class VolumeStatus:
             lun = cluster.luns[volume.lun]
             reach = volume_reach(cluster, volume, {})
         space = self._space_of(place)
-        self._hurry_health(space, reach)
+        self._recheck_health_on_change(space, reach)
         verdict = volume_verdict(cluster, health.report, volume, lun, space, reach)
         if health.error and not verdict.rating.is_trouble:
             return calm(health.error, tone=Rating.UNKNOWN.value)
@@ -54,8 +55,8 @@ class VolumeStatus:
         use = self._ledger.use_in(self._view.cluster)
         return SpacePicture(size=use.size, growth_bytes=sum(space.growth_bytes for space in use.vms))
 
-    def _hurry_health(self, space: SpacePicture, reach: StorageReach) -> None:
-        """Health takes its time when only the clock has run. It has to look at once if the pictures change color."""
+    def _recheck_health_on_change(self, space: SpacePicture, reach: StorageReach) -> None:
+        """Have Health check at once if the pictures change color. It's slow to do so when only the clock has run."""
         before = self._health_basis
         self._health_basis = (space.size and rating_of_share(space.size.used_share), reach.rating, reach.copies)
         if before not in (None, self._health_basis):

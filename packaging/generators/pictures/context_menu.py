@@ -21,5 +21,5 @@ class ContextMenuScene(Scene):
         self._skip_to(180)  # so that the graphs have some history
         panes.reveal(vm_ref(next(vm.id for vm in bridge.cluster.vms.values() if vm.name == _VM)))
         self._settle(1500)
-        self._wait(lambda: any(forecast.said.tone != "muted" for forecast in window.findChildren(FailureForecast)))
+        self._wait(lambda: any(forecast.latest.tone != "muted" for forecast in window.findChildren(FailureForecast)))
         self._write("right-click", self._with_context_menu(panes))

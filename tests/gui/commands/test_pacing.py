@@ -232,7 +232,7 @@ def test_graph_waits_for_preloading(qtbot: QtBot, paced: MainWindow, monkeypatch
     paced.panes.details.open_tab("graphs")
     tab = paced.panes.details.tabs.currentWidget()
     for _ in range(10):
-        tab._soon.timeout.emit()
+        tab._build_soon.timeout.emit()
     assert not tab.findChildren(Chart)
     Pacing.is_preloading = False
     qtbot.waitUntil(lambda: any(one.is_open for one in tab.findChildren(Chart)))

@@ -106,7 +106,7 @@ def test_window_shows_a_node_being_isolated_and_quarantined(qtbot: QtBot, furnis
     assert f" for NODE3, then fails over {cluster.vms[VmId(2)].name}." in said.words
     band = status_of(view, node_ref(2))
     assert band is not None
-    assert "node.clear-quarantine" in [way.command for way in band.ways]
+    assert "node.clear-quarantine" in [action.command for action in band.actions]
     select_object(app, node_ref(2))
     run_command(app, "node.clear-quarantine")
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(2)].quarantined_until_ns is None)

@@ -340,7 +340,10 @@ def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_op
     admin.send()
     followed.read(10)
     status = status_of(followed.panes.cluster_view, node)
-    assert (status.title, [way.title for way in status.ways]) == ("HV01 is draining.", ["Cancel drain", "Show graph"])
+    assert (status.title, [action.title for action in status.actions]) == (
+        "HV01 is draining.",
+        ["Cancel drain", "Show graph"],
+    )
     followed.window.notice.dismiss()
     FollowingControls(followed.window, followed.panes, followed.window.context.past).dispose()
     assert followed.window.notice.text.startswith("Sent: Drain HV01.")
@@ -354,7 +357,7 @@ def test_own_drain_can_be_stopped_and_is_named_by_the_next_window_while_it_is_op
     admin.press_real(dialog)
     admin.send()
     admin.settle()
-    assert "Fail roles back" in [way.title for way in status_of(followed.panes.cluster_view, node).ways]
+    assert "Fail roles back" in [action.title for action in status_of(followed.panes.cluster_view, node).actions]
 
 
 @pytest.mark.thorough

@@ -218,7 +218,7 @@ def test_dialogs_show_a_job_of_somebody_else_and_nothing_current_of_a_silent_nod
     dialog.close()
     status = status_of(followed.panes.cluster_view, vm_ref(followed.vm("RDS02")))
     assert status.icon == "clock", "It's no migration."
-    assert [way.title for way in status.ways] == ["Show graph"], "hvgui can't cancel it."
+    assert [action.title for action in status.actions] == ["Show graph"], "hvgui can't cancel it."
 
     followed.simulated.silence("HV01")
     followed.read(40)

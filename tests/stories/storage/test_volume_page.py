@@ -107,7 +107,7 @@ def test_vm_that_the_full_volume_has_paused_is_resumed_from_the_verdict(user_of)
     user.clicks("apply", dialog)
     user.skips_until(lambda: user.cluster.vms_on_volume(VOLUME2), 600)
     reads_status(user, "still paused")
-    user.until(lambda: "Resume" in _status(user).ways[0].title)
+    user.until(lambda: "Resume" in _status(user).actions[0].title)
     user.clicks("status fix finding")
     user.until(lambda: user.cluster.vms[0].is_running)
 

@@ -74,14 +74,14 @@ def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish)
     vm = next(one for one in cluster.vms.values() if one.is_running and one.highly_available)
     select_object(app, vm_ref(vm.id))
     forecast = app.window.panes.page.status_line.calm.forecast
-    qtbot.waitUntil(lambda: "restarts" in forecast.said.verdict)
-    first = forecast.said.verdict
+    qtbot.waitUntil(lambda: "restarts" in forecast.latest.verdict)
+    first = forecast.latest.verdict
     target = next(node for node in cluster.nodes.values() if f"restarts on {node.name} " in first)
     app.window.context.submit((PauseNode(target.id),))
-    qtbot.waitUntil(lambda: forecast.said.verdict != first and forecast.said.tone != "muted")
-    assert target.name not in forecast.said.verdict
+    qtbot.waitUntil(lambda: forecast.latest.verdict != first and forecast.latest.tone != "muted")
+    assert target.name not in forecast.latest.verdict
     app.session.undo().result(PATIENCE_SECONDS)
-    qtbot.waitUntil(lambda: forecast.said.verdict == first)
+    qtbot.waitUntil(lambda: forecast.latest.verdict == first)
     cluster, began_ns = cluster_of(app), app.bridge.time_ns
     ended = []
     app.window.panes.cluster_view.refreshed.connect(lambda refresh: ended.extend(refresh.ended_tasks))

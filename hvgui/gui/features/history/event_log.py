@@ -166,7 +166,7 @@ class EventPane(QWidget):
 
     opened = Signal(object)
     """Emitted with the object of an event that the user wants to see."""
-    said = Signal(str, str)
+    message_wanted = Signal(str, str)
     """Emitted with a message for the window and its tone."""
 
     def __init__(self, bridge: Bridge, parent: QWidget | None = None, model: EventModel | None = None) -> None:
@@ -210,7 +210,7 @@ class EventPane(QWidget):
 
     def export_to(self, path: str) -> None:
         """Write the visible events, oldest first, and report the result."""
-        save_at(path, writing(EVENT_FIELDS, self._bridge.cluster, self.model.events[::-1]), self.said.emit)
+        save_at(path, writing(EVENT_FIELDS, self._bridge.cluster, self.model.events[::-1]), self.message_wanted.emit)
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Open and close a group with Enter and the arrow keys, as in a tree."""

@@ -47,7 +47,7 @@ class FollowingControls(QObject):
         self.title = tr("{name}: {kind}", name=status.cluster, kind=kind_text(status))
         """The name for the window's title."""
         self.time = TimeControls(past, session, window.time_row)
-        self.time.said.connect(window.show_message)
+        self.time.message_wanted.connect(window.show_message)
         window.time_row.begin_with(self.time, self.time.strip)
         self.band = FollowingBand(self._bridge, window)
         if not (status.is_replay or status.is_practice):

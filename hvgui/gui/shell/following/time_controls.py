@@ -54,7 +54,7 @@ def typed_moment(calendar: Calendar, local: LocalTime, text: str, present_ns: in
 class TimeControls(QWidget):
     """Belongs to one followed cluster."""
 
-    said = Signal(str, str)
+    message_wanted = Signal(str, str)
     """Emitted with a message for the window and its tone."""
 
     def __init__(self, past: UndoController, session: FollowedSession, parent: QWidget) -> None:
@@ -94,12 +94,12 @@ class TimeControls(QWidget):
                 self._bridge.cluster.calendar, local_time(), self.moment.text(), self._past.present_ns
             )
         except ValueError as error:
-            self.said.emit(str(error), "warning")
+            self.message_wanted.emit(str(error), "warning")
             return
         first_ns = self._session.following.recorded_from_ns
         if first_ns is not None and time_ns < first_ns - MINUTE_NS:
             words = tr("The recording begins at {moment}. Enter a later moment.", moment=clock_text(first_ns))
-            self.said.emit(words, "warning")
+            self.message_wanted.emit(words, "warning")
             return
         self._typed_ns = time_ns
         self.moment.clear()
@@ -110,4 +110,4 @@ class TimeControls(QWidget):
         typed_ns, self._typed_ns = self._typed_ns, None
         if typed_ns is not None and self._past.is_looking and typed_ns - self._bridge.time_ns > MINUTE_NS:
             words = "There is no reading of {moment}. You see the last one before it."
-            self.said.emit(tr(words, moment=clock_text(typed_ns)), "info")
+            self.message_wanted.emit(tr(words, moment=clock_text(typed_ns)), "info")

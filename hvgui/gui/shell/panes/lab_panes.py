@@ -57,13 +57,13 @@ class LabPanes(QObject):
     """Forwards `wanted` of the snapshots tab."""
     command_wanted = Signal(object)
     """Emitted with a command to run on the selection."""
-    way_chosen = Signal(object)
-    """See StatusLine.way_chosen."""
+    action_chosen = Signal(object)
+    """See StatusLine.action_chosen."""
     dropped = Signal(object, object)
     """Emitted with the VMs and the node that they were dropped on."""
     dropped_on_volume = Signal(object, object)
     """Emitted with the VMs and the Ref of the volume that they were dropped on."""
-    said = Signal(str, str)
+    message_wanted = Signal(str, str)
     """Emitted with a message for the window and its tone."""
     cancel_wanted = Signal(object)
     """Emitted with the Ref of a task."""
@@ -202,7 +202,7 @@ class LabPanes(QObject):
         self.details.opened.connect(self._open)
         self.details.tab_wanted.connect(self.show_tab)
         self.details.time_wanted.connect(self.time_wanted)
-        self.details.said.connect(self.said)
+        self.details.message_wanted.connect(self.message_wanted)
         self.details.what_if_wanted.connect(self._open_what_if)
         self.details.health.command_wanted.connect(self._give_by_id)
         self.inventory.line.textChanged.connect(self.details.overview.show_filter)
@@ -225,7 +225,7 @@ class LabPanes(QObject):
             view.menu_wanted.connect(self.menu_wanted)
         self.page.command_wanted.connect(self._give_on_page)
         self.page.more_wanted.connect(self._open_menu_of_page)
-        self.page.status_line.way_chosen.connect(self._take_way)
+        self.page.status_line.action_chosen.connect(self._take_way)
         self.cluster_view.refreshed.connect(self._count_tasks)
         self._unseen.changed.connect(self._count)
         self.inventory.tree.page_wanted.connect(self._go_to_page)
@@ -233,7 +233,7 @@ class LabPanes(QObject):
     def _connect_events(self, area: EventArea) -> None:
         area.pane.show_chosen(self.refs)
         self.chosen.connect(area.pane.show_chosen)
-        area.pane.said.connect(self.said)
+        area.pane.message_wanted.connect(self.message_wanted)
         area.time_wanted.connect(self.time_wanted)
         area.task_wanted.connect(self._open_task)
 
@@ -326,7 +326,7 @@ class LabPanes(QObject):
         elif way.fix is not None:
             self._fix(way.fix)
         else:
-            self.way_chosen.emit(way)
+            self.action_chosen.emit(way)
 
     def _fix(self, fix: HealthFix) -> None:
         submit = partial(self._context.submit, fix.requests, starts_clock=True)

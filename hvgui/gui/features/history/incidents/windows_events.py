@@ -42,7 +42,7 @@ class WindowsEventList(QWidget):
 
     opened = Signal(object)
     """Emitted with the object of an event that the user wants to see."""
-    said = Signal(str, str)
+    message_wanted = Signal(str, str)
     """Emitted with a message for the window and its tone."""
 
     def __init__(self, view: ClusterView, parent: QWidget) -> None:
@@ -90,7 +90,7 @@ class WindowsEventList(QWidget):
         """Write the listed events, oldest first, and report the result."""
         self._filtering.finish()
         events = list(self.model.newest())[::-1]
-        save_at(path, writing(EXPORTED_FIELDS, self.model.world, events), self.said.emit)
+        save_at(path, writing(EXPORTED_FIELDS, self.model.world, events), self.message_wanted.emit)
 
     def showEvent(self, event: QShowEvent) -> None:
         super().showEvent(event)
