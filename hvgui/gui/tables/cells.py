@@ -35,12 +35,13 @@ Area = tuple[int, int, int, int]
 """Left, top, width and height. A QRect is slower to create and to read."""
 
 _SELECTED = QStyle.StateFlag.State_Selected
-_ICON = 16
+_ICON_SIZE = 16
 _MARGIN = 4
 _GAP = 6
-_BAR, _BAR_HEIGHT = 64, 6
-_ROW_AIR = 5
-_MAX_KEPT = 16_384
+_BAR_WIDTH = 64
+_BAR_HEIGHT = 6
+_ROW_PADDING = 5
+_MAX_CACHED = 16_384
 _MANY_CELLS = 1_000
 """Above this number, Qt takes its shortcut for a selection of all rows."""
 
@@ -74,22 +75,23 @@ def ink(color: str) -> QColor:
 
 
 class Lettering:
-    """Writes the texts of rows in one font. They are laid out only once, which takes most of the time."""
+    """Draws the texts of rows in one font. It caches their layout, which would take most of the time."""
 
     def __init__(self) -> None:
         self._texts: dict[tuple[str, int, bool], tuple[QStaticText, int]] = {}
         self._widths: dict[str, int] = {}
-        self._take(QFont())
+        self._set_font(QFont())
 
     def use_font(self, font: QFont) -> None:
         """Set the font, which must be the painter's."""
-        if len(self._texts) + len(self._widths) > _MAX_KEPT or font != self.font:
-            self._take(font)
+        if len(self._texts) + len(self._widths) > _MAX_CACHED or font != self.font:
+            self._set_font(font)
 
-    def _take(self, font: QFont) -> None:
+    def _set_font(self, font: QFont) -> None:
         self._texts.clear()
         self._widths.clear()
-        self.font, self._metrics = QFont(font), QFontMetrics(font)
+        self.font = QFont(font)
+        self._metrics = QFontMetrics(font)
         self._height = self._metrics.height()
 
     def width(self, text: str) -> int:
@@ -103,7 +105,9 @@ class Lettering:
         left, top, room, height = area
         key = (text, room, is_name)
         line, width = self._texts.get(key) or self._texts.setdefault(key, self._laid_out(*key))
-        painter.drawStaticText(left + room - width if at_right else left, top + (height - self._height + 1) // 2, line)
+        if at_right:
+            left += room - width
+        painter.drawStaticText(left, top + (height - self._height + 1) // 2, line)
 
     def _laid_out(self, text: str, room: int, is_name: bool) -> tuple[QStaticText, int]:
         text = " ".join(text.splitlines())
@@ -127,7 +131,8 @@ class CellDelegate(QStyledItemDelegate):
 
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
         """Paint background, icon and text. The view draws the focus line."""
-        area, chosen = option.rect, bool(option.state & _SELECTED)
+        area = option.rect
+        chosen = bool(option.state & _SELECTED)
         self.lettering.use_font(option.font)
         if chosen:
             painter.fillRect(area, ink(colors().selected))
@@ -140,20 +145,22 @@ class CellDelegate(QStyledItemDelegate):
             return
         left, top, width, height = area
         right = left + width - 1 - _MARGIN
-        left += _MARGIN + (_ICON + _GAP) * cell.is_indented
+        left += _MARGIN + (_ICON_SIZE + _GAP) * cell.is_indented
         if cell.per_mille is not None:
-            bar = QRectF(left, top + (height - 1) // 2 - _BAR_HEIGHT / 2 + 0.5, _BAR, _BAR_HEIGHT)
+            bar = QRectF(left, top + (height - 1) // 2 - _BAR_HEIGHT / 2 + 0.5, _BAR_WIDTH, _BAR_HEIGHT)
             paint_progress(painter, bar, cell.per_mille)
-            left += _BAR + _GAP
+            left += _BAR_WIDTH + _GAP
         if cell.icon is not None:
-            cell.icon.paint(painter, left, top + (height - _ICON) // 2, _ICON, _ICON)
-            left += _ICON + _GAP
+            cell.icon.paint(painter, left, top + (height - _ICON_SIZE) // 2, _ICON_SIZE, _ICON_SIZE)
+            left += _ICON_SIZE + _GAP
         if right <= left or not cell.text:
             return
-        scheme, tint = colors(), cell.tint or ("accent" if cell.is_link else "text")
-        painter.setPen(ink(scheme.on_selected if chosen and not cell.is_link else getattr(scheme, tint)))
-        place = (left, top, right - left, height)
-        self.lettering.write(painter, place, cell.text, at_right=cell.is_number, is_name=cell.is_name)
+        scheme = colors()
+        tint = cell.tint or ("accent" if cell.is_link else "text")
+        color = scheme.on_selected if chosen and not cell.is_link else getattr(scheme, tint)
+        painter.setPen(ink(color))
+        text_area = (left, top, right - left, height)
+        self.lettering.write(painter, text_area, cell.text, at_right=cell.is_number, is_name=cell.is_name)
         if cell.is_link:
             # Not by the font, because Qt misplaces the underline of a static text in a widget inside a window.
             below = top + (height + painter.fontMetrics().height()) // 2 - 1
@@ -161,15 +168,19 @@ class CellDelegate(QStyledItemDelegate):
 
     def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
         """Rows have the same height in every table and in the tree."""
-        cell, metrics = self._model.cell(index) or Cell(""), option.fontMetrics
-        icons = (_ICON + _GAP) * (cell.is_indented + (cell.icon is not None))
-        bar = 0 if cell.per_mille is None else _BAR + _GAP
-        return QSize(metrics.horizontalAdvance(cell.text) + icons + bar + 2 * _MARGIN + 1, metrics.height() + _ROW_AIR)
+        cell = self._model.cell(index) or Cell("")
+        metrics = option.fontMetrics
+        icons = (_ICON_SIZE + _GAP) * (cell.is_indented + (cell.icon is not None))
+        bar = 0 if cell.per_mille is None else _BAR_WIDTH + _GAP
+        return QSize(
+            metrics.horizontalAdvance(cell.text) + icons + bar + 2 * _MARGIN + 1, metrics.height() + _ROW_PADDING
+        )
 
 
 def paint_progress(painter: QPainter, area: QRectF, per_mille: int) -> None:
     """Paint a progress bar. The remaining part is outlined, so that it is visible in every scheme."""
-    scheme, filled = colors(), QRectF(area)
+    scheme = colors()
+    filled = QRectF(area)
     filled.setWidth(max(area.height(), area.width() * per_mille / 1000))
     radius = area.height() / 2
     painter.save()
@@ -209,12 +220,14 @@ class LargeSelection(QObject):
 
     def __init__(self, view: QAbstractItemView, model: QAbstractItemModel, rows: KeyedRows) -> None:
         super().__init__(view)
-        self._view, self._model, self._rows = view, model, rows
+        self._view = view
+        self._model = model
+        self._rows = rows
         self._keys: set[Any] = set()
-        model.layoutAboutToBeChanged.connect(self._put_aside)
+        model.layoutAboutToBeChanged.connect(self._save)
         model.layoutChanged.connect(self._restore)
 
-    def _put_aside(self) -> None:
+    def _save(self) -> None:
         selection = self._view.selectionModel()
         spans = list(selected_spans(selection))
         if sum(last - first + 1 for _, first, last in spans) * self._model.columnCount() > _MANY_CELLS:
@@ -223,13 +236,17 @@ class LargeSelection(QObject):
                 selection.clearSelection()
 
     def _restore(self) -> None:
-        keys, self._keys = self._keys, set()
+        keys = self._keys
+        self._keys = set()
         if not keys:
             return
-        ranges, index, right = QItemSelection(), self._model.index, self._model.columnCount() - 1
+        ranges = QItemSelection()
+        index = self._model.index
+        right = self._model.columnCount() - 1
         for parent, rows in self._rows.rows_with(keys):
-            there = set(rows)
-            firsts, lasts = [row for row in rows if row - 1 not in there], [row for row in rows if row + 1 not in there]
+            row_set = set(rows)
+            firsts = [row for row in rows if row - 1 not in row_set]
+            lasts = [row for row in rows if row + 1 not in row_set]
             for first, last in zip(firsts, lasts, strict=True):
                 ranges.select(index(first, 0, parent), index(last, right, parent))
         selection = self._view.selectionModel()
@@ -237,9 +254,9 @@ class LargeSelection(QObject):
             selection.select(ranges, QItemSelectionModel.SelectionFlag.Select)
 
 
-def drag_many(view: QWidget, data: QMimeData, words: str) -> None:
+def drag_many(view: QWidget, data: QMimeData, label: str) -> None:
     """Start dragging with a label instead of pictures of the rows."""
-    text = view.fontMetrics().boundingRect(words).size()
+    text = view.fontMetrics().boundingRect(label).size()
     area = QRect(0, 0, text.width() + 20, text.height() + 10)
     picture = QPixmap(area.size() * view.devicePixelRatioF())
     picture.setDevicePixelRatio(view.devicePixelRatioF())
@@ -247,7 +264,7 @@ def drag_many(view: QWidget, data: QMimeData, words: str) -> None:
     painter = QPainter(picture)
     painter.setFont(view.font())
     painter.setPen(view.palette().highlightedText().color())
-    painter.drawText(area, int(Qt.AlignmentFlag.AlignCenter), words)
+    painter.drawText(area, int(Qt.AlignmentFlag.AlignCenter), label)
     painter.end()
     drag = QDrag(view)
     drag.setMimeData(data)

@@ -58,7 +58,9 @@ def _links(view: ClusterView, network: Network) -> tuple[int, int]:
 
 def _links_text(links: tuple[int, int]) -> str:
     cut, number = links
-    return tr("{number}, {cut} down", number=number, cut=cut) if cut else str(number)
+    if cut:
+        return tr("{number}, {cut} down", number=number, cut=cut)
+    return str(number)
 
 
 NETWORK_TABLE = TableKind(
@@ -124,12 +126,16 @@ LINK_TABLE = TableKind(
 
 
 def _network(view: ClusterView, switch: VirtualSwitch) -> str:
-    return "" if switch.network is None else view.cluster.networks[switch.network].name
+    if switch.network is None:
+        return ""
+    return view.cluster.networks[switch.network].name
 
 
 def _nodes(view: ClusterView, switch: VirtualSwitch) -> str:
     lacking = lacking_nodes(view.cluster, switch)
-    return tr("Missing on {nodes}", nodes=", ".join(lacking)) if lacking else tr("All")
+    if lacking:
+        return tr("Missing on {nodes}", nodes=", ".join(lacking))
+    return tr("All")
 
 
 SWITCH_TABLE = TableKind(

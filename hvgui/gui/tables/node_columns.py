@@ -25,11 +25,9 @@ def _state_tint(view: ClusterView, node: Node) -> str:
 
 def node_cpu(view: ClusterView, ref: Ref) -> float:
     """Return the share of the node's processors in use, 0..1, or -1 if unknown."""
-    return (
-        metric_value(getattr(view.sample, "node_cpu_share", None), ref.number)
-        if view.cluster.nodes[ref.node].is_up
-        else -1.0
-    )
+    if view.cluster.nodes[ref.node].is_up:
+        return metric_value(getattr(view.sample, "node_cpu_share", None), ref.number)
+    return -1.0
 
 
 def memory_used_bytes(view: ClusterView, ref: Ref) -> int:
@@ -43,11 +41,15 @@ def is_measured(node: Node) -> bool:
 
 
 def _memory(view: ClusterView, node: Node) -> tuple[int, int] | None:
-    return (memory_used_bytes(view, node_ref(node.id)), node.memory_bytes) if is_measured(node) else None
+    if is_measured(node):
+        return (memory_used_bytes(view, node_ref(node.id)), node.memory_bytes)
+    return None
 
 
 def _available(view: ClusterView, node: Node) -> int | None:
-    return max(0, view.cluster.free_bytes_on(node.id)) if node.is_up and is_measured(node) else None
+    if node.is_up and is_measured(node):
+        return max(0, view.cluster.free_bytes_on(node.id))
+    return None
 
 
 def _memory_text(memory: tuple[int, int]) -> str:
@@ -60,13 +62,15 @@ def _release(view: ClusterView, node: Node) -> str:
 
 
 def _sent(view: ClusterView, node: Node) -> float:
-    return metric_value(getattr(view.sample, "node_sent_bytes_per_second", None), node.id) if node.has_power else -1.0
+    if node.has_power:
+        return metric_value(getattr(view.sample, "node_sent_bytes_per_second", None), node.id)
+    return -1.0
 
 
 def _received(view: ClusterView, node: Node) -> float:
-    return (
-        metric_value(getattr(view.sample, "node_received_bytes_per_second", None), node.id) if node.has_power else -1.0
-    )
+    if node.has_power:
+        return metric_value(getattr(view.sample, "node_received_bytes_per_second", None), node.id)
+    return -1.0
 
 
 def _migrations(view: ClusterView, node: Node) -> int | None:

@@ -17,8 +17,8 @@ from hvgui.gui.tables.tree_model import vms_as_mime
 
 Scope = Callable[[ClusterView], Iterable[Ref]]
 _VM = Kind.VM
-_parsed = lru_cache(maxsize=1)(SearchFilter.read)
-_REFRESHES_A_SORT = 4
+_parse_filter = lru_cache(maxsize=1)(SearchFilter.read)
+_REFRESHES_PER_SORT = 4
 """If a table is sorted by changing measurements, it is sorted again after this number of samples (2.4 s)."""
 
 
@@ -30,7 +30,7 @@ class RecordTable(TableModel):
         self._cluster_view = cluster_view
         self._scope: Scope = _nothing
         self._shown = False
-        self._is_old = False
+        self._has_stale_rows = False
         """Whether it has the rows of another object."""
         self._refreshes = 0
         live = [number for number, column in enumerate(self.columns) if column.live]
@@ -52,30 +52,37 @@ class RecordTable(TableModel):
             return self._cluster_view.cluster.pool.drive(*row.drive)
         if row.kind is not Kind.DISK:
             return record_of(self._cluster_view.cluster, row)
-        vm, slot = self._cluster_view.cluster.vms.get(row.disk[0]), row.disk[1]
-        return None if vm is None else next(((vm, disk) for disk in vm.disks if disk.slot == slot), None)
+        vm = self._cluster_view.cluster.vms.get(row.disk[0])
+        slot = row.disk[1]
+        if vm is None:
+            return None
+        return next(((vm, disk) for disk in vm.disks if disk.slot == slot), None)
 
     def passes(self, row: Ref) -> bool:
         """Apply the filter as the tree does. Nodes also match by their VMs."""
-        wanted = _parsed(self._filter)
+        search = _parse_filter(self._filter)
         if row.kind is Kind.VM:
-            return wanted.fits_vm(self._cluster_view, row.vm)
+            return search.fits_vm(self._cluster_view, row.vm)
         vms = self._cluster_view.cluster.vms_on(row.node) if row.kind is Kind.NODE else ()
-        return any(wanted.fits_vm(self._cluster_view, vm) for vm in vms) or super().passes(row)
+        return any(search.fits_vm(self._cluster_view, vm) for vm in vms) or super().passes(row)
 
     def show_scope(self, scope: Scope, filter_text: str = "") -> None:
         """Show the objects that a function returns, filtered. A hidden table does this once it is shown."""
-        self._scope, self._filter = scope, filter_text.strip().casefold()
-        self._is_old = not self._shown
+        self._scope = scope
+        self._filter = filter_text.strip().casefold()
+        self._has_stale_rows = not self._shown
         if self._shown:
             self.reset()
 
-    def set_shown(self, shown: bool) -> None:
+    def set_shown(self, is_shown: bool) -> None:
         """Stop updating while hidden, and catch up when shown."""
-        if shown and not self._shown:
-            (self.reset if self._is_old else self.rearrange)()
-            self._is_old = False
-        self._shown = shown
+        if is_shown and not self._shown:
+            if self._has_stale_rows:
+                self.reset()
+            else:
+                self.rearrange()
+            self._has_stale_rows = False
+        self._shown = is_shown
 
     def follow(self, refresh: Refresh) -> None:
         """Apply a refresh if the table is visible."""
@@ -94,33 +101,32 @@ class RecordTable(TableModel):
     def _may_rearrange(self, refresh: Refresh) -> bool:
         """Return whether rows may have been added, removed or moved."""
         changed = [vm_ref(vm) for vm in refresh.vms]
-        if (
-            refresh.replaced
-            or refresh.removed_vms
-            or (refresh.metrics and _parsed(self._filter).is_live)
-            or ((refresh.nodes or refresh.things) and not self._has_same_vms_by_name())
-            or any(self.row_of(ref) is None for ref in changed)
-        ):
+        if refresh.replaced or refresh.removed_vms:
+            return True
+        filter_may_differ = refresh.metrics and _parse_filter(self._filter).is_live
+        others_matter = (refresh.nodes or refresh.things) and not self._has_same_vms_by_name()
+        if filter_may_differ or others_matter or any(self.row_of(ref) is None for ref in changed):
             return True
         if self._sorted_by is not None and self.columns[self._sorted_by].live:
-            return refresh.metrics and self._refreshes % _REFRESHES_A_SORT == 0
+            return refresh.metrics and self._refreshes % _REFRESHES_PER_SORT == 0
         # Only a sorted list of all VMs knows where each belongs.
         if self._sorted_by is None or self._filter or len(self._rows) != len(self._cluster_view.cluster.vms):
             return bool(changed)
-        return any(place != self._places[ref] for ref, place in zip(changed, self.places(changed), strict=True))
+        new_keys = zip(changed, self.sort_keys(changed), strict=True)
+        return any(key != self._sort_keys[ref] for ref, key in new_keys)
 
     def _has_same_vms_by_name(self) -> bool:
         """Return whether the rows are the same VMs as before, in an order that no other object affects."""
         is_by_name = self._sorted_by is not None and self.columns[self._sorted_by].id == "name" and not self._filter
         if not (is_by_name and self._rows and self._rows[0].kind is _VM):
             return False
-        return list(self.source()) == list(self._places)
+        return list(self.source()) == list(self._sort_keys)
 
     def dragged(self, rows: tuple[Ref, ...]) -> tuple[QMimeData, str] | None:
         """Return VMs as data for dragging to a node in the tree."""
         vms = tuple(ref.vm for ref in rows if ref.kind is Kind.VM)
-        said = counted(len(vms), "{count} virtual machine", "{count} virtual machines")
-        return (vms_as_mime(vms), said) if vms else None
+        label = counted(len(vms), "{count} virtual machine", "{count} virtual machines")
+        return (vms_as_mime(vms), label) if vms else None
 
 
 def _nothing(_cluster_view: ClusterView) -> Iterable[Ref]:

@@ -55,7 +55,7 @@ FILE_TABLE = TableKind(
 )
 
 _T = TypeVar("_T")
-_Attached = tuple[VirtualMachine, VirtualDisk]
+_AttachedDisk = tuple[VirtualMachine, VirtualDisk]
 
 
 def _lun_tone(view: ClusterView, lun: Lun) -> str:
@@ -73,6 +73,10 @@ def _lun_paths(view: ClusterView, lun: Lun) -> str:
     return ", ".join(node_name(view.cluster, node) for node in lun.paths)
 
 
+def _lun_owner(view: ClusterView, lun: Lun) -> str | None:
+    return None if lun.owner is None else node_name(view.cluster, lun.owner)
+
+
 LUN_TABLE = TableKind(
     id="luns",
     rows="Disks",
@@ -81,9 +85,7 @@ LUN_TABLE = TableKind(
         Column("state", "State", lambda view, lun: lun_text(view.cluster, lun)[0], 9, tint=_lun_tone),
         Column("use", "Assigned to", lambda _, lun: use_text(lun), 21),
         Column("drive", "Path", lambda view, lun: lun_path(view.cluster, lun), 15, is_name=True),
-        Column(
-            "owner", "Owner node", lambda view, lun: None if lun.owner is None else node_name(view.cluster, lun.owner)
-        ),
+        Column("owner", "Owner node", _lun_owner),
         Number("size", "Capacity", lambda _, lun: lun.size_bytes, 10, format_bytes),
         Column("san", "Storage system", lambda view, lun: view.cluster.sans[lun.san].name, 18),
         Column("site", "Site and rack", lambda view, lun: place_of(view.cluster.sans[lun.san]), 16, shown=False),
@@ -162,13 +164,20 @@ VOLUME_TABLE = TableKind(
 )
 
 
-def _of_pool(ask: Callable[[ClusterView, PoolVolume], _T]) -> Callable[[ClusterView, Volume], _T | None]:
-    """Return a column's function that asks about the pool's record of a volume."""
-    return lambda view, volume: None if (found := view.cluster.pool.volume(volume.lun)) is None else ask(view, found)
+def _of_pool(value_of: Callable[[ClusterView, PoolVolume], _T]) -> Callable[[ClusterView, Volume], _T | None]:
+    """Turn a function of the pool's record of a volume into a column function of the volume."""
+
+    def value(view: ClusterView, volume: Volume) -> _T | None:
+        in_pool = view.cluster.pool.volume(volume.lun)
+        return None if in_pool is None else value_of(view, in_pool)
+
+    return value
 
 
 def _repair(view: ClusterView, volume: PoolVolume) -> str | None:
-    return repair_text(repair_progress(view.cluster.pool, view.time_ns, volume.lun)) if volume.repairs else None
+    if volume.repairs:
+        return repair_text(repair_progress(view.cluster.pool, view.time_ns, volume.lun))
+    return None
 
 
 def _repair_bar(view: ClusterView, volume: PoolVolume) -> int | None:
@@ -177,29 +186,32 @@ def _repair_bar(view: ClusterView, volume: PoolVolume) -> int | None:
     return round(1000 * repair_share(repair_progress(view.cluster.pool, view.time_ns, volume.lun)))
 
 
-_OF_VOLUME = {column.id: column for column in VOLUME_TABLE.columns}
+_VOLUME_COLUMNS = {column.id: column for column in VOLUME_TABLE.columns}
 POOL_VOLUME_TABLE = TableKind(
     id="pool volumes",
     rows="Volumes",
     columns=(
-        _OF_VOLUME["name"],
-        replace(_OF_VOLUME["state"], width=11),
+        _VOLUME_COLUMNS["name"],
+        replace(_VOLUME_COLUMNS["state"], width=11),
         Column(
-            "resiliency", "Resiliency", _of_pool(lambda _, one: resiliency_text(one.resiliency, one.mirror_share)), 18
+            "resiliency",
+            "Resiliency",
+            _of_pool(lambda _, volume: resiliency_text(volume.resiliency, volume.mirror_share)),
+            18,
         ),
-        _OF_VOLUME["size"],
+        _VOLUME_COLUMNS["size"],
         Number(
             "footprint",
             "Footprint",
-            _of_pool(lambda _, one: one.footprint_bytes),
+            _of_pool(lambda _, volume: volume.footprint_bytes),
             10,
             format_bytes,
             explanation="What the volume takes of the pool, with all copies",
         ),
-        _OF_VOLUME["used"],
-        _OF_VOLUME["free"],
+        _VOLUME_COLUMNS["used"],
+        _VOLUME_COLUMNS["free"],
         Column("repair", "Repair", _of_pool(_repair), 30, live=True, per_mille=_of_pool(_repair_bar), takes_rest=True),
-        *(replace(_OF_VOLUME[one], shown=False) for one in ("coordinator", "iops", "path")),
+        *(replace(_VOLUME_COLUMNS[column_id], shown=False) for column_id in ("coordinator", "iops", "path")),
     ),
     empty="The pool has no volumes.",
 )
@@ -211,7 +223,9 @@ def _drive_tint(view: ClusterView, drive: Drive) -> str:
 
 
 def _drive_used(view: ClusterView, drive: Drive) -> int | None:
-    return None if drive.is_cache else drive_used_bytes(view.cluster.pool, drive)
+    if drive.is_cache:
+        return None
+    return drive_used_bytes(view.cluster.pool, drive)
 
 
 DRIVE_TABLE = TableKind(
@@ -240,34 +254,37 @@ DRIVE_TABLE = TableKind(
 )
 
 
-def _access(view: ClusterView, attached: _Attached) -> tuple[str, str]:
-    return disk_text(view.cluster, attached[0].owner, attached[1])
+def _access(view: ClusterView, attached: _AttachedDisk) -> tuple[str, str]:
+    vm, disk = attached
+    return disk_text(view.cluster, vm.owner, disk)
 
 
-def _icon(view: ClusterView, attached: _Attached) -> tuple[str, str]:
+def _icon(view: ClusterView, attached: _AttachedDisk) -> tuple[str, str]:
     return "device-floppy", _access_tint(view, attached) or "text"
 
 
-def _access_tint(view: ClusterView, attached: _Attached) -> str:
+def _access_tint(view: ClusterView, attached: _AttachedDisk) -> str:
     tone = _access(view, attached)[1]
     return "" if tone == "good" else tone
 
 
-def _kind(_view: ClusterView, attached: _Attached) -> str:
-    kind = tr(capitalized(label(attached[1].kind)))
-    return tr("{kind}, shared", kind=kind) if attached[1].shared else kind
+def _kind(_view: ClusterView, attached: _AttachedDisk) -> str:
+    _, disk = attached
+    kind = tr(capitalized(label(disk.kind)))
+    return tr("{kind}, shared", kind=kind) if disk.shared else kind
 
 
-def _letters(view: ClusterView, attached: _Attached) -> str:
+def _letters(view: ClusterView, attached: _AttachedDisk) -> str:
     if is_imported(view.cluster):
         return tr("Not read")
-    seen = disk_at(attached[0], attached[1].slot)
-    if seen is None:
+    vm, disk = attached
+    in_guest = disk_at(vm, disk.slot)
+    if in_guest is None:
         return ""
-    if seen.contents.style is None:
+    if in_guest.contents.style is None:
         return tr("Not initialized")
-    found = [f"{part.letter}:" if part.letter else part.mount_path for part in seen.contents.partitions]
-    return ", ".join(one for one in found if one)
+    paths = [f"{part.letter}:" if part.letter else part.mount_path for part in in_guest.contents.partitions]
+    return ", ".join(filter(None, paths))
 
 
 DISK_TABLE = TableKind(

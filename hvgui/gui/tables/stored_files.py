@@ -53,7 +53,7 @@ class StoredFiles(NamedTuple):
 
 
 class StoredFileTable(RecordTable):
-    """Its sizes only count the files on the volume or LUN that is shown."""
+    """The model of the Files tab. Its sizes only count the files on the volume or LUN that is shown."""
 
     storage = Ref(Kind.VOLUME)
 

@@ -29,13 +29,13 @@ _DECORATION = int(Qt.ItemDataRole.DecorationRole)
 _ALIGNMENT = int(Qt.ItemDataRole.TextAlignmentRole)
 _FOREGROUND = int(Qt.ItemDataRole.ForegroundRole)
 _TOOL_TIP = int(Qt.ItemDataRole.ToolTipRole)
-_ANSWERED = frozenset((_DISPLAY, _DECORATION, _ALIGNMENT, _FOREGROUND, _TOOL_TIP))
+_CELL_ROLES = frozenset((_DISPLAY, _DECORATION, _ALIGNMENT, _FOREGROUND, _TOOL_TIP))
 _RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
 
 Drawing = tuple[str, str]
 """Name and tint of an icon."""
 
-_TICK, _TOOL_TIP_ROLE = int(Qt.ItemDataRole.CheckStateRole), int(Qt.ItemDataRole.ToolTipRole)
+_CHECK_STATE = int(Qt.ItemDataRole.CheckStateRole)
 
 
 class TableModel(QStandardItemModel):
@@ -43,13 +43,15 @@ class TableModel(QStandardItemModel):
 
     def __init__(self, kind: TableKind, world: Any = None, parent: QObject | None = None) -> None:
         super().__init__(0, len(kind.columns), parent)
-        self.kind, self.columns, self.world = kind, kind.columns, world
+        self.kind = kind
+        self.columns = kind.columns
+        self.world = world
         self.empty = tr(kind.empty)
         self.known: dict[Hashable, Any] = {}
         """The added rows by key."""
         self._rows: list[Any] = []
-        self._numbers: dict[Hashable, int] | None = None
-        self._places: dict[Hashable, Any] = {}
+        self._positions: dict[Hashable, int] | None = None
+        self._sort_keys: dict[Hashable, Any] = {}
         """The sort key of each row."""
         self._filter = ""
         self._sorted_by = kind.sorted_by
@@ -106,11 +108,12 @@ class TableModel(QStandardItemModel):
     def reset(self) -> None:
         """Show entirely different rows and clear the selection."""
         self.beginResetModel()
-        self._rows, self._numbers = self._ordered(), None
-        self._count_rows(len(self._rows))
+        self._rows = self._ordered()
+        self._positions = None
+        self._set_row_count(len(self._rows))
         self.endResetModel()
 
-    def _count_rows(self, number: int) -> None:
+    def _set_row_count(self, number: int) -> None:
         """Tell Qt the number of rows, as part of a change that the caller announces."""
         with QSignalBlocker(self):
             self.setRowCount(number)
@@ -135,10 +138,10 @@ class TableModel(QStandardItemModel):
 
     def notify_rows(self, numbers: Iterable[int], first: int = 0, last: int = -1) -> None:
         """Notify the views about changed rows and columns."""
-        ones = list(numbers)
-        if ones:
-            end = self.index(max(ones), last % len(self.columns))
-            self.dataChanged.emit(self.index(min(ones), first), end)
+        positions = list(numbers)
+        if positions:
+            end = self.index(max(positions), last % len(self.columns))
+            self.dataChanged.emit(self.index(min(positions), first), end)
 
     def notify_all(self, first: int = 0, last: int = -1) -> None:
         """Notify the views that all rows have changed."""
@@ -153,9 +156,9 @@ class TableModel(QStandardItemModel):
 
     def row_of(self, key: Hashable) -> int | None:
         """Return the position of the row with this key, or None if it is hidden."""
-        if self._numbers is None:
-            self._numbers = dict(zip(self.keys_of(self._rows), count()))
-        return self._numbers.get(key)
+        if self._positions is None:
+            self._positions = dict(zip(self.keys_of(self._rows), count()))
+        return self._positions.get(key)
 
     def index_of(self, key: Hashable) -> QModelIndex:
         """Return the first cell of a row, which is invalid if the row is hidden."""
@@ -175,24 +178,31 @@ class TableModel(QStandardItemModel):
         return [(QModelIndex(), [row for row, key in enumerate(self.keys_of(self._rows)) if key in keys])]
 
     def _by_key(self, rows: Iterable[Any]) -> dict[Hashable, Any]:
-        ones = tuple(rows)
-        return dict(zip(self.keys_of(ones), ones, strict=True))
+        row_list = tuple(rows)
+        return dict(zip(self.keys_of(row_list), row_list, strict=True))
 
     # Sorting
 
     def sort(self, column: int, order: Qt.SortOrder = Qt.SortOrder.AscendingOrder) -> None:
         """Sort by a column, or restore the original order with -1. The selection is kept."""
-        wanted = (column if 0 <= column < len(self.columns) else None, order is Qt.SortOrder.DescendingOrder)
-        if wanted != (self._sorted_by, self._descending):  # Qt calls this twice.
-            self._sorted_by, self._descending = wanted
+        sorted_by = column if 0 <= column < len(self.columns) else None
+        descending = order is Qt.SortOrder.DescendingOrder
+        if (sorted_by, descending) != (self._sorted_by, self._descending):  # Qt calls this twice.
+            self._sorted_by = sorted_by
+            self._descending = descending
             self.rearrange()
 
-    def places(self, rows: list[Any]) -> list[Any]:
-        """Return the sort keys. Rows with None come first."""
-        column, world, record = self.columns[self._sorted_by or 0], self.world, self.record
-        value, order = column.value, column.order
+    def sort_keys(self, rows: list[Any]) -> list[Any]:
+        """Return the sort key of each row. Rows with None come first."""
+        column = self.columns[self._sorted_by or 0]
+        world = self.world
+        record = self.record
+        value = column.value
+        order = column.order
         values = [value(world, record(row)) for row in rows]
-        return values if order is None else [None if one is None else order(one) for one in values]
+        if order is None:
+            return values
+        return [None if cell_value is None else order(cell_value) for cell_value in values]
 
     def rearrange(self) -> None:
         """Apply the current source, filter and order. The selection is kept."""
@@ -202,27 +212,29 @@ class TableModel(QStandardItemModel):
         self.layoutAboutToBeChanged.emit()
         before = self.persistentIndexList()
         keys = list(self.keys_of(self._rows))
-        kept = [(keys[index.row()], index.column()) for index in before]
-        self._rows, self._numbers = rows, None
-        numbers = [(self.row_of(key), column) for key, column in kept]
+        cells = [(keys[index.row()], index.column()) for index in before]
+        self._rows = rows
+        self._positions = None
+        numbers = [(self.row_of(key), column) for key, column in cells]
         # Both the old and the new indexes must exist while they are exchanged.
-        self._count_rows(max(len(keys), len(rows)))
+        self._set_row_count(max(len(keys), len(rows)))
         after = [QModelIndex() if row is None else self.index(row, column) for row, column in numbers]
         self.changePersistentIndexList(before, after)
-        self._count_rows(len(rows))
+        self._set_row_count(len(rows))
         self.layoutChanged.emit()
 
     def _ordered(self) -> list[Any]:
         rows = list(filter(self.passes, self.source()) if self.is_filtered else self.source())
         if self._sorted_by is None:
             return rows
-        places = self.places(rows)
-        self._places = dict(zip(self.keys_of(rows), places, strict=True))
-        said = [number for number, place in enumerate(places) if place is not None]
-        said.sort(key=places.__getitem__, reverse=self._descending)
-        silent = [row for row, place in zip(rows, places, strict=True) if place is None]
-        told = [rows[number] for number in said]
-        return told + silent if self._descending else silent + told
+        keys = self.sort_keys(rows)
+        self._sort_keys = dict(zip(self.keys_of(rows), keys, strict=True))
+        # None can't be compared, so the rows with an empty cell are set apart.
+        positions = [position for position, key in enumerate(keys) if key is not None]
+        positions.sort(key=keys.__getitem__, reverse=self._descending)
+        filled = [rows[position] for position in positions]
+        empty = [row for row, key in zip(rows, keys, strict=True) if key is None]
+        return filled + empty if self._descending else empty + filled
 
     # QAbstractItemModel
 
@@ -239,7 +251,7 @@ class TableModel(QStandardItemModel):
 
     def data(self, index: Index, role: int = _DISPLAY) -> object:
         """Return a cell's data for a role. Painting uses `cell` instead."""
-        cell = self.cell(index) if role in _ANSWERED else None
+        cell = self.cell(index) if role in _CELL_ROLES else None
         if cell is None:
             return None
         if role == _ALIGNMENT:
@@ -262,7 +274,8 @@ class TableModel(QStandardItemModel):
         record = None if row is None else self.record(row)
         if record is None:
             return None
-        world, column = self.world, self.columns[index.column()]
+        world = self.world
+        column = self.columns[index.column()]
         drawn = column.icon(world, record) if column.icon is not None else None
         return Cell(
             column.written(world, record),
@@ -356,7 +369,7 @@ class TableKind(msgspec.Struct, frozen=True):
 
 
 class CheckableTable(TableModel):
-    """See `Column.has_tick`."""
+    """A table with check boxes that can only be cleared. See `Column.has_tick`."""
 
     unticked = Signal(object)
     """Emitted with the row whose check box was clicked. The check mark stays until the rows are updated."""
@@ -367,16 +380,16 @@ class CheckableTable(TableModel):
 
     def data(self, index: Index, role: int = int(Qt.ItemDataRole.DisplayRole)) -> object:
         has_tick = self.may_tick and index.isValid() and self.columns[index.column()].has_tick
-        if role == _TICK:
+        if role == _CHECK_STATE:
             return Qt.CheckState.Checked if has_tick else None
-        if role == _TOOL_TIP_ROLE and not has_tick:
+        if role == _TOOL_TIP and not has_tick:
             return super().data(index)
         return super().data(index, role)
 
     def setData(self, index: Index, value: object, role: int = int(Qt.ItemDataRole.EditRole)) -> bool:
         """Report that a check box was cleared."""
         row = self.row_at(index)
-        if row is None or role != _TICK or not self.columns[index.column()].has_tick or not self.may_tick:
+        if row is None or role != _CHECK_STATE or not self.columns[index.column()].has_tick or not self.may_tick:
             return False
         if Qt.CheckState(value) is Qt.CheckState.Unchecked:
             self.unticked.emit(row)

@@ -41,11 +41,11 @@ from hvgui.gui.widgets.controls import hbox
 _ASCENDING = Qt.SortOrder.AscendingOrder
 _MAX_MEASURED = 40
 """Number of rows that determine the initial column widths."""
-_AROUND_TEXT = 12
-_ICON = 22
-_NOTHING_STANDS = int(Qt.AlignmentFlag.AlignHCenter | Qt.AlignmentFlag.AlignTop | Qt.TextFlag.TextWordWrap)
+_TEXT_PADDING = 12
+_ICON_WIDTH = 22
+_EMPTY_TEXT_FLAGS = int(Qt.AlignmentFlag.AlignHCenter | Qt.AlignmentFlag.AlignTop | Qt.TextFlag.TextWordWrap)
 
-_FILTER_LETTERS = 24
+_FILTER_CHARS = 24
 
 
 class TableView(QTreeView):
@@ -59,12 +59,13 @@ class TableView(QTreeView):
     """Emitted when a link in a row is clicked."""
     menu_wanted = Signal(object)
     """Emitted with the position on the screen."""
-    _letter = 0
+    _char_width = 0
     """The width of a character for which the columns are sized. 0 until they are."""
 
     def __init__(self, model: TableModel, parent: QWidget | None = None) -> None:
         super().__init__(parent)
-        self._model, kind = model, model.kind
+        self._model = model
+        kind = model.kind
         self.setObjectName(model.name)
         self.setAccessibleName(tr(kind.rows))
         LargeSelection(self, model, model)
@@ -80,7 +81,7 @@ class TableView(QTreeView):
             self.setDragEnabled(True)
             self.setDragDropMode(QAbstractItemView.DragDropMode.DragOnly)
         self.setFrameShape(QTreeView.Shape.NoFrame)
-        self._uses_room = remembered_bytes(f"tables/{kind.id}/header").isEmpty()
+        self._may_widen = remembered_bytes(f"tables/{kind.id}/header").isEmpty()
         """Whether columns may still be widened to fit their text."""
         self._lent: dict[int, int] = {}
         """By how many pixels each column is narrower, in favor of the one that takes the rest."""
@@ -98,13 +99,13 @@ class TableView(QTreeView):
         self.copy_action.setShortcutContext(Qt.ShortcutContext.WidgetShortcut)
         self.copy_action.triggered.connect(self.copy)
         self.addAction(self.copy_action)
-        self._told: frozenset[Hashable] = frozenset()
+        self._emitted_keys: frozenset[Hashable] = frozenset()
         self.selectionModel().selectionChanged.connect(self._emit_chosen)
         # Qt keeps rows selected that a filter hides, without a signal. Commands must not act on hidden objects.
         model.layoutChanged.connect(self._emit_chosen)
         model.modelReset.connect(self._emit_chosen)
-        model.layoutChanged.connect(self._use_room)
-        model.modelReset.connect(self._use_room)
+        model.layoutChanged.connect(self._widen_columns)
+        model.modelReset.connect(self._widen_columns)
         self.activated.connect(self._emit_opened)
         self.clicked.connect(self._emit_pressed)
 
@@ -113,19 +114,20 @@ class TableView(QTreeView):
     def choose(self, keys: Iterable[Hashable]) -> None:
         """Select the rows with these keys, if they are visible."""
         selection = QItemSelection()
-        found = [index for index in map(self._model.index_of, keys) if index.isValid()]
+        indexes = [index for index in map(self._model.index_of, keys) if index.isValid()]
         # Qt compares each range with every other one, so neighbors are joined.
-        for first, last in _runs_of({index.row() for index in found}):
+        for first, last in _runs_of({index.row() for index in indexes}):
             selection.select(self._model.index(first, 0), self._model.index(last, 0))
         flags = QItemSelectionModel.SelectionFlag
         self.selectionModel().select(selection, flags.ClearAndSelect | flags.Rows)
-        if found:
-            self.selectionModel().setCurrentIndex(found[0], flags.NoUpdate)
-            self.scrollTo(found[0])
+        if indexes:
+            self.selectionModel().setCurrentIndex(indexes[0], flags.NoUpdate)
+            self.scrollTo(indexes[0])
 
     def chosen_rows(self) -> tuple[Any, ...]:
         """The selected rows in their order."""
-        rows, spans = self._model.rows, selected_spans(self.selectionModel())
+        rows = self._model.rows
+        spans = selected_spans(self.selectionModel())
         numbers = sorted({number for _, first, last in spans for number in range(first, last + 1)})
         return tuple(rows[number] for number in numbers if number < len(rows))
 
@@ -133,8 +135,8 @@ class TableView(QTreeView):
         """Select all rows as one range, which is faster than Qt's implementation."""
         model = self._model
         if model.rowCount() and not model.kind.one_at_a_time:
-            every = QItemSelection(model.index(0, 0), model.index(model.rowCount() - 1, model.columnCount() - 1))
-            self.selectionModel().select(every, QItemSelectionModel.SelectionFlag.ClearAndSelect)
+            all_rows = QItemSelection(model.index(0, 0), model.index(model.rowCount() - 1, model.columnCount() - 1))
+            self.selectionModel().select(all_rows, QItemSelectionModel.SelectionFlag.ClearAndSelect)
 
     def copy(self) -> None:
         """Copy the selected rows with the visible columns as lines of text."""
@@ -146,7 +148,8 @@ class TableView(QTreeView):
         return [titles, *self._written(self._model.rows)]
 
     def _written(self, rows: Iterable[Any]) -> Iterator[list[str]]:
-        columns, world = self._shown_columns(), self._model.world
+        columns = self._shown_columns()
+        world = self._model.world
         for record in filter(None, map(self._model.record, rows)):
             yield [column.written(world, record) for column in columns]
 
@@ -158,13 +161,17 @@ class TableView(QTreeView):
         """Return the number and title of each visible column, and whether the table is sorted by it."""
         if not self._model.kind.can_sort:
             return ()
-        now = self.header().sortIndicatorSection()
-        columns = enumerate(self._model.columns)
-        return tuple((n, tr(one.title), n == now) for n, one in columns if one.title and not self.isColumnHidden(n))
+        sorted_by = self.header().sortIndicatorSection()
+        return tuple(
+            (number, tr(column.title), number == sorted_by)
+            for number, column in enumerate(self._model.columns)
+            if column.title and not self.isColumnHidden(number)
+        )
 
     def sort_by(self, number: int) -> None:
         """Sort like a click on the column's title. The second time reverses the order."""
-        header, order = self.header(), Qt.SortOrder.AscendingOrder
+        header = self.header()
+        order = Qt.SortOrder.AscendingOrder
         if header.sortIndicatorSection() == number and header.sortIndicatorOrder() == order:
             order = Qt.SortOrder.DescendingOrder
         self.sortByColumn(number, order)
@@ -177,10 +184,10 @@ class TableView(QTreeView):
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Open the context menu by mouse or keyboard."""
-        place = event.globalPos()
+        position = event.globalPos()
         if event.reason() is QContextMenuEvent.Reason.Keyboard:
-            place = self.viewport().mapToGlobal(self.visualRect(self.currentIndex()).bottomLeft())
-        self.menu_wanted.emit(place)
+            position = self.viewport().mapToGlobal(self.visualRect(self.currentIndex()).bottomLeft())
+        self.menu_wanted.emit(position)
 
     def paintEvent(self, event: QPaintEvent) -> None:
         """Paint the rows, or the text for an empty table."""
@@ -191,19 +198,22 @@ class TableView(QTreeView):
         if self._model.rowCount() == 0:
             painter = QPainter(self.viewport())
             painter.setPen(self.palette().placeholderText().color())
-            painter.drawText(self.viewport().rect().adjusted(20, 20, -20, -20), _NOTHING_STANDS, self._model.nothing)
+            painter.drawText(self.viewport().rect().adjusted(20, 20, -20, -20), _EMPTY_TEXT_FLAGS, self._model.nothing)
 
     def drawRow(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
         """Paint all cells of a row in one call. Qt would consult the style sheet and call Python for each."""
         if self._painted is None:
             super().drawRow(painter, option, index)
             return
-        row, top, height = index.row(), option.rect.top(), option.rect.height()
+        row = index.row()
+        top = option.rect.top()
+        height = option.rect.height()
         chosen = self.selectionModel().isSelected(index)
         if self._painted and (chosen or (row % 2 and self.alternatingRowColors())):
-            start, end = self._painted[0][1], self._painted[-1][1] + self._painted[-1][2]
-            ground = ink(colors().selected) if chosen else option.palette.alternateBase()
-            painter.fillRect(QRect(start, top, end - start, height), ground)
+            start = self._painted[0][1]
+            end = self._painted[-1][1] + self._painted[-1][2]
+            background = ink(colors().selected) if chosen else option.palette.alternateBase()
+            painter.fillRect(QRect(start, top, end - start, height), background)
         for column, left, width in self._painted:
             self._cells.paint_cell(painter, index.sibling(row, column), (left, top, width, height), chosen=chosen)
 
@@ -212,7 +222,8 @@ class TableView(QTreeView):
         if QAccessible.isActive() or self.isColumnHidden(0):
             super().dataChanged(first, last, list(roles))
         elif self.isVisible():
-            top, bottom = (self.visualRect(one.sibling(one.row(), 0)) for one in (first, last))
+            top = self.visualRect(first.sibling(first.row(), 0))
+            bottom = self.visualRect(last.sibling(last.row(), 0))
             self.viewport().update(QRect(0, top.top(), self.viewport().width(), bottom.bottom() + 1 - top.top()))
 
     def _columns_in(self, area: QRect) -> list[tuple[int, int, int]] | None:
@@ -221,14 +232,19 @@ class TableView(QTreeView):
         if self.itemDelegate() is not self._cells or any(map(self.itemDelegateForColumn, numbers)):
             return None
         self._cells.lettering.use_font(self.font())
-        places = ((number, self.columnViewportPosition(number), self.columnWidth(number)) for number in numbers)
-        return sorted((one for one in places if area.left() - one[2] < one[1] <= area.right()), key=itemgetter(1))
+        columns = []
+        for number in numbers:
+            left = self.columnViewportPosition(number)
+            width = self.columnWidth(number)
+            if area.left() - width < left <= area.right():
+                columns.append((number, left, width))
+        return sorted(columns, key=itemgetter(1))
 
     def _emit_chosen(self) -> None:
         rows = self.chosen_rows()
         keys = frozenset(self._model.keys_of(rows))
-        if keys != self._told:
-            self._told = keys
+        if keys != self._emitted_keys:
+            self._emitted_keys = keys
             self.chosen.emit(rows)
 
     def _emit_opened(self, index: QModelIndex) -> None:
@@ -245,16 +261,17 @@ class TableView(QTreeView):
 
     def keep_settings(self) -> None:
         """Save columns, widths and sort order."""
-        self._take_back_width()
+        self._restore_lent_width()
         with written_together():
             remember(f"tables/{self._model.kind.id}/header", self.header().saveState())
-            remember(f"tables/{self._model.kind.id}/letter", self._letter)
+            remember(f"tables/{self._model.kind.id}/letter", self._char_width)
             for number, column in enumerate(self._model.columns):
                 remember(f"tables/{self._model.kind.id}/columns/{column.id}", not self.isColumnHidden(number))
         self._lend_width()
 
     def _prepare_header(self) -> None:
-        kind, header = self._model.kind, self.header()
+        kind = self._model.kind
+        header = self.header()
         # Otherwise the header would check the selection of every cell before painting a title.
         header.setSelectionModel(QItemSelectionModel(self._model, header))
         header.setStretchLastSection(kind.is_filled)
@@ -262,81 +279,87 @@ class TableView(QTreeView):
         header.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
         header.customContextMenuRequested.connect(self._choose_columns)
         header.setAccessibleName(tr("Columns of {table}", table=tr(kind.rows)))
-        letter = self._letter = self._letter_of_font()
+        char_width = self._char_width = self._char_width_of_font()
         for number, column in enumerate(kind.columns):
-            title = header.fontMetrics().horizontalAdvance(tr(column.title) if column.title else "") + 32
-            self.setColumnWidth(number, max(column.width * letter, title))
+            title = tr(column.title) if column.title else ""
+            title_width = header.fontMetrics().horizontalAdvance(title) + 32
+            self.setColumnWidth(number, max(column.width * char_width, title_width))
             if column.takes_rest:
                 header.setSectionResizeMode(number, QHeaderView.ResizeMode.Stretch)
         if kind.can_sort:
             header.setSortIndicatorClearable(kind.sorted_by is None)
             header.setSortIndicator(-1 if kind.sorted_by is None else kind.sorted_by, _ASCENDING)
             self.setSortingEnabled(True)
-        kept = remembered_bytes(f"tables/{kind.id}/header")
-        if not kept.isEmpty():
-            header.restoreState(kept)
-            self._letter = max(1, round(remembered_number(f"tables/{kind.id}/letter", letter)))
+        state = remembered_bytes(f"tables/{kind.id}/header")
+        if not state.isEmpty():
+            header.restoreState(state)
+            self._char_width = max(1, round(remembered_number(f"tables/{kind.id}/letter", char_width)))
             if kind.sorted_by is None:
                 header.setSortIndicator(-1, _ASCENDING)
         for number, column in enumerate(kind.columns):
-            shown = remembered_flag(f"tables/{kind.id}/columns/{column.id}", column.shown)
-            self.setColumnHidden(number, not shown)
+            is_visible = remembered_flag(f"tables/{kind.id}/columns/{column.id}", column.shown)
+            self.setColumnHidden(number, not is_visible)
         self._follow_font()
 
     def changeEvent(self, event: QEvent) -> None:
         super().changeEvent(event)
-        if event.type() is QEvent.Type.FontChange and self._letter:
+        if event.type() is QEvent.Type.FontChange and self._char_width:
             self._follow_font()
 
-    def _letter_of_font(self) -> int:
+    def _char_width_of_font(self) -> int:
         return self.fontMetrics().averageCharWidth() + 1
 
     def _follow_font(self) -> None:
         """Scale the columns if they were sized for another size of text."""
-        before, self._letter = self._letter, self._letter_of_font()
-        if self._letter != before:
-            self._take_back_width()
+        before = self._char_width
+        self._char_width = self._char_width_of_font()
+        if self._char_width != before:
+            self._restore_lent_width()
             for number, column in enumerate(self._model.columns):
                 # A hidden column doesn't tell its width.
                 letters = self.columnWidth(number) / before or column.width
-                self.setColumnWidth(number, round(letters * self._letter))
+                self.setColumnWidth(number, round(letters * self._char_width))
             self._lend_width()
 
     def _lend_width(self) -> None:
         """Shrink the columns that allow it, from the left, until the one that takes the rest has its width."""
-        shown = {number: column for number, column in enumerate(self._model.columns) if not self.isColumnHidden(number)}
-        if not any(column.takes_rest for column in shown.values()):
+        visible = {
+            number: column for number, column in enumerate(self._model.columns) if not self.isColumnHidden(number)
+        }
+        if not any(column.takes_rest for column in visible.values()):
             return
-        wanted = (one.width * self._letter if one.takes_rest else self.columnWidth(n) for n, one in shown.items())
-        lacking = sum(wanted) - self.viewport().width()
-        for number, column in shown.items():
-            lent = min(lacking, self.columnWidth(number) - column.min_width * self._letter)
+        lacking = -self.viewport().width()
+        for number, column in visible.items():
+            lacking += column.width * self._char_width if column.takes_rest else self.columnWidth(number)
+        for number, column in visible.items():
+            lent = min(lacking, self.columnWidth(number) - column.min_width * self._char_width)
             if column.min_width and lent > 0:
-                self._lent[number], lacking = lent, lacking - lent
+                self._lent[number] = lent
+                lacking -= lent
                 self.setColumnWidth(number, self.columnWidth(number) - lent)
 
-    def _take_back_width(self) -> None:
+    def _restore_lent_width(self) -> None:
         while self._lent:
             number, lent = self._lent.popitem()
             self.setColumnWidth(number, self.columnWidth(number) + lent)
 
     def showEvent(self, event: QShowEvent) -> None:
         super().showEvent(event)
-        self._use_room()
+        self._widen_columns()
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         super().resizeEvent(event)
         if event.size().width() != event.oldSize().width():
-            self._take_back_width()
+            self._restore_lent_width()
             self._lend_width()
-        self._use_room()
+        self._widen_columns()
 
-    def _use_room(self) -> None:
+    def _widen_columns(self) -> None:
         """When the first rows appear, widen columns whose texts are cut off while there is room beside the last one."""
         room = self.viewport().width() - self.header().length()
-        if not self._uses_room or room <= 0 or not self._model.rowCount() or not self.isVisible():
+        if not self._may_widen or room <= 0 or not self._model.rowCount() or not self.isVisible():
             return
-        self._uses_room = False
+        self._may_widen = False
         for number in range(len(self._model.columns)):
             if not self.isColumnHidden(number):
                 more = min(room, self._wanted_width(number) - self.columnWidth(number))
@@ -346,13 +369,13 @@ class TableView(QTreeView):
 
     def _wanted_width(self, column: int) -> int:
         cells = [self._model.cell(self._model.index(row, column)) for row in range(_MAX_MEASURED)]
-        measured = self.fontMetrics().horizontalAdvance
-        return max(
-            (measured(one.text) + _AROUND_TEXT + _ICON * (one.icon is not None) for one in cells if one is not None),
-            default=0,
-        )
+        width = 0
+        for cell in filter(None, cells):
+            icon_width = 0 if cell.icon is None else _ICON_WIDTH
+            width = max(width, self.fontMetrics().horizontalAdvance(cell.text) + _TEXT_PADDING + icon_width)
+        return width
 
-    def _choose_columns(self, place: QPoint) -> None:
+    def _choose_columns(self, position: QPoint) -> None:
         menu = QMenu(self)
         menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
         for number, column in enumerate(self._model.columns):
@@ -362,10 +385,10 @@ class TableView(QTreeView):
             action.setEnabled(number != 0)
             action.setData(number)
         menu.triggered.connect(self._toggle_column)
-        menu.popup(self.header().mapToGlobal(place))
+        menu.popup(self.header().mapToGlobal(position))
 
     def _toggle_column(self, action: QAction) -> None:
-        self._take_back_width()
+        self._restore_lent_width()
         self.setColumnHidden(action.data(), not action.isChecked())
         self.keep_settings()
 
@@ -378,7 +401,10 @@ def _runs_of(rows: set[int]) -> Iterator[tuple[int, int]]:
 
 
 class NewestFirst(TableModel):
-    """Subclasses define the order of rows (`newest`), and report new ones (`add_on_top`, `note_new`)."""
+    """A table with the newest row at the top.
+
+    Subclasses define the order of rows (`newest`), and report new ones (`add_on_top`, `note_new`).
+    """
 
     waiting_changed = Signal()
 
@@ -407,38 +433,38 @@ class NewestFirst(TableModel):
             return
         self._held = list(self.newest()) if held else None
         if not held:
-            self._wait_for(0)
+            self._set_waiting(0)
             self.rearrange()
 
     def reset(self) -> None:
         """Show entirely different rows."""
         if self._held is not None:
             self._held = list(self.newest())
-        self._wait_for(0)
+        self._set_waiting(0)
         super().reset()
 
     def add_on_top(self, rows: Iterable[Any]) -> None:
         """Add new rows, given oldest first."""
         added = self._by_key(rows)
         self.known.update(added)
-        fresh = [row for row in reversed(added.values()) if not self.is_filtered or self.passes(row)]
-        if not fresh:
+        new_rows = [row for row in reversed(added.values()) if not self.is_filtered or self.passes(row)]
+        if not new_rows:
             return
         if self._held is not None:
-            self._wait_for(self.waiting + len(fresh))
+            self._set_waiting(self.waiting + len(new_rows))
             return
-        self.beginInsertRows(QModelIndex(), 0, len(fresh) - 1)
-        self._rows[:0] = fresh
-        self._numbers = None
-        self._count_rows(len(self._rows))
+        self.beginInsertRows(QModelIndex(), 0, len(new_rows) - 1)
+        self._rows[:0] = new_rows
+        self._positions = None
+        self._set_row_count(len(self._rows))
         self.endInsertRows()
 
     def note_new(self, count: int) -> None:
         """Report the number of new rows that aren't shown yet."""
         if self.is_held and count:
-            self._wait_for(self.waiting + count)
+            self._set_waiting(self.waiting + count)
 
-    def _wait_for(self, count: int) -> None:
+    def _set_waiting(self, count: int) -> None:
         if count != self.waiting:
             self.waiting = count
             self.waiting_changed.emit()
@@ -450,7 +476,8 @@ class ListTools(QWidget):
     def __init__(self, view: TableView, model: NewestFirst, hint: str, name: str) -> None:
         super().__init__()
         self.setObjectName(f"{name} tools")
-        self._view, self._model = view, model
+        self._view = view
+        self._model = model
         self._is_pointed_at = False
         self.news = QToolButton(self)
         self.news.setObjectName(f"new {name}")
@@ -464,7 +491,7 @@ class ListTools(QWidget):
         self.search.setPlaceholderText(hint)
         self.search.setAccessibleName(hint)
         self.search.setClearButtonEnabled(True)
-        self.search.setFixedWidth(_FILTER_LETTERS * self.search.fontMetrics().averageCharWidth() + 24)
+        self.search.setFixedWidth(_FILTER_CHARS * self.search.fontMetrics().averageCharWidth() + 24)
         self.row = hbox(self.news, self.search, margins=(0, 3, 0, 3), spacing=8)
         self.setLayout(self.row)
         model.waiting_changed.connect(self._show_waiting)

@@ -63,7 +63,6 @@ _DECORATION = int(Qt.ItemDataRole.DecorationRole)
 _TOOL_TIP = int(Qt.ItemDataRole.ToolTipRole)
 _FOREGROUND = int(Qt.ItemDataRole.ForegroundRole)
 _ACCESSIBLE = int(Qt.ItemDataRole.AccessibleTextRole)
-_FLAGS = Qt.ItemFlag.NoItemFlags
 _FLAGS = Qt.ItemFlag.ItemIsEnabled | Qt.ItemFlag.ItemIsSelectable
 _FLAGS_BY_KIND = {
     Kind.NODE: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled,
@@ -112,7 +111,9 @@ class TreeModel(QStandardItemModel):
             return self._items[_ROOT].index().siblingAtColumn(column)
         # A branch may be left out although its contents match the filter.
         item = self._items.get(parent)
-        return QModelIndex() if item is None else self.index(row, column, item.index())
+        if item is None:
+            return QModelIndex()
+        return self.index(row, column, item.index())
 
     def index_of_ref(self, ref: Ref) -> QModelIndex:
         """Return the index of an object. For VMs, this is the one below Virtual machines."""
@@ -124,7 +125,8 @@ class TreeModel(QStandardItemModel):
         return None if key is None else ref_of(key)
 
     def _key_or_none(self, index: Index) -> int | None:
-        keys, row = self._keys.get(index.internalId(), ()), index.row()
+        keys = self._keys.get(index.internalId(), ())
+        row = index.row()
         return keys[row] if 0 <= row < len(keys) else None
 
     def key_at(self, index: Index) -> int:
@@ -137,7 +139,9 @@ class TreeModel(QStandardItemModel):
 
     def keys_in(self, parent: Index, first: int, last: int) -> list[int]:
         """Return the keys of a range of rows."""
-        return self._branches.children(self.key_at(parent))[first : last + 1] if parent.isValid() else [_ROOT]
+        if parent.isValid():
+            return self._branches.children(self.key_at(parent))[first : last + 1]
+        return [_ROOT]
 
     def rows_with(self, keys: Container[int]) -> Iterator[tuple[QModelIndex, list[int]]]:
         """See `KeyedRows`."""
@@ -155,10 +159,10 @@ class TreeModel(QStandardItemModel):
         if self._inventory.set_filter(text):
             self._rearrange()
 
-    def show_unseen(self, words: str, tint: str) -> None:
+    def show_unseen(self, text: str, tint: str) -> None:
         """Show the number of unseen events beside Cluster Events."""
-        if (words, tint) != self._unseen:
-            self._unseen = (words, tint)
+        if (text, tint) != self._unseen:
+            self._unseen = (text, tint)
             events = self.index_of_ref(Ref(Kind.EVENTS))
             self.dataChanged.emit(events, events.siblingAtColumn(1))
 
@@ -189,7 +193,8 @@ class TreeModel(QStandardItemModel):
 
     def row_cells(self, index: Index) -> tuple[Cell, Cell] | None:
         """Return name and state of a row, or None if the index is no longer valid."""
-        cluster_view, ref = self._cluster_view, self.ref_at(index)
+        cluster_view = self._cluster_view
+        ref = self.ref_at(index)
         if ref is None or not exists(cluster_view.cluster, ref):
             return None
         drawing, tint = cell_icon(cluster_view, ref)
@@ -206,17 +211,17 @@ class TreeModel(QStandardItemModel):
             return self._unseen[0]
         if column == 1 and ref.kind is Kind.SERVICES and self.filter_text:
             return f"{self.vms_shown:,}"
-        words = cell_text(self._cluster_view, ref, column)
-        if column == 1 and not words and ref.kind in BRANCHES:
+        text = cell_text(self._cluster_view, ref, column)
+        if column == 1 and not text and ref.kind in BRANCHES:
             return f"{len(self._branches.children(tree_key(ref))):,}"
-        return words
+        return text
 
     def _cell(self, ref: Ref, column: int, role: int) -> object:
         if role == _DISPLAY or (role == _ACCESSIBLE and column == 1):
             return self._text(ref, column)
         if role == _ACCESSIBLE:
             # The tree paints both in one cell.
-            return ", ".join(filter(None, (self._text(ref, one) for one in (0, 1))))
+            return ", ".join(filter(None, (self._text(ref, part) for part in (0, 1))))
         if role == _DECORATION:
             return icon(*cell_icon(self._cluster_view, ref)) if column == 0 else None
         if role == _FOREGROUND:
@@ -240,17 +245,19 @@ class TreeModel(QStandardItemModel):
 
     def canDropMimeData(self, data: QMimeData, action: Qt.DropAction, row: int, column: int, parent: Index) -> bool:
         """Allow VMs on nodes, on other volumes and in other folders, and folders in other folders."""
-        if self._to_store(data, parent):
+        if self._vms_to_move_to_volume(data, parent):
             return True
         if self._node_at(parent) is not None:
             return bool(vms_of_mime(data))
         folder = self._folder_at(parent)
-        return folder is not None and bool(self._to_file(data, folder) or _folders_of_mime(data) - {folder})
+        return folder is not None and bool(
+            self._vms_to_put_in_folder(data, folder) or _folders_of_mime(data) - {folder}
+        )
 
     def dropMimeData(self, data: QMimeData, action: Qt.DropAction, row: int, column: int, parent: Index) -> bool:
         """Report that VMs were dropped on a node or a volume. A dialog then asks how to migrate them."""
-        if to_store := self._to_store(data, parent):
-            self.dropped_on_volume.emit(to_store, self.ref_at(parent))
+        if moving := self._vms_to_move_to_volume(data, parent):
+            self.dropped_on_volume.emit(moving, self.ref_at(parent))
         node = self._node_at(parent)
         vms = vms_of_mime(data)
         if node is not None and vms:
@@ -259,12 +266,12 @@ class TreeModel(QStandardItemModel):
         if folder is not None:
             folders = self._cluster_view.folders
             if vms:
-                folders.put(self._to_file(data, folder), folder)
+                folders.put(self._vms_to_put_in_folder(data, folder), folder)
             for number in _folders_of_mime(data):
                 folders.put_folder(number, folder)
         return False
 
-    def _to_store(self, data: QMimeData, index: Index) -> tuple[VmId, ...]:
+    def _vms_to_move_to_volume(self, data: QMimeData, index: Index) -> tuple[VmId, ...]:
         """Return the dragged VMs that have disks elsewhere, if the row is a volume."""
         ref = self.ref_at(index)
         if ref is None or ref.kind is not Kind.VOLUME:
@@ -284,9 +291,10 @@ class TreeModel(QStandardItemModel):
             return None
         return ref.number
 
-    def _to_file(self, data: QMimeData, folder: int) -> list[VirtualMachine]:
+    def _vms_to_put_in_folder(self, data: QMimeData, folder: int) -> list[VirtualMachine]:
         """Return the dragged VMs that aren't in this folder yet."""
-        vms, folder_of = self._cluster_view.cluster.vms, self._cluster_view.folders.folder_of
+        vms = self._cluster_view.cluster.vms
+        folder_of = self._cluster_view.folders.folder_of
         return [vms[vm] for vm in vms_of_mime(data) if vm in vms and folder_of(vms[vm]) != folder]
 
     def dragged_over(self, data: QMimeData, index: Index) -> tuple[tuple[VmId, ...], NodeId | None]:
@@ -332,7 +340,8 @@ class TreeModel(QStandardItemModel):
         moves = []
         for vm in vms:
             key = tree_key(vm_ref(vm), on_node=True)
-            source, target = self._branches.parent_of(key), tree_key(node_ref(self._cluster_view.cluster.vms[vm].owner))
+            source = self._branches.parent_of(key)
+            target = tree_key(node_ref(self._cluster_view.cluster.vms[vm].owner))
             self._inventory.note_owner(vm)
             if source is not None and source != target:
                 moves.append((vm, key, source, target))
@@ -354,11 +363,13 @@ class TreeModel(QStandardItemModel):
         if branches == self._branches:
             return
         with self._changing_layout() as follow_rows:
-            old_items, old_branches, self._branches = self._items, self._branches, branches
+            old_items = self._items
+            old_branches = self._branches
+            self._branches = branches
             self._add_shape()
             follow_rows()
             self.takeRow(0)
-            self._take_apart(old_items, old_branches)
+            self._recycle_items(old_items, old_branches)
 
     @contextmanager
     def _changing_layout(self) -> Iterator[Callable[[], None]]:
@@ -366,18 +377,18 @@ class TreeModel(QStandardItemModel):
         selection and the expanded rows."""
         self.layoutAboutToBeChanged.emit()
         before = self.persistentIndexList()
-        kept = [(self._key_or_none(index), index.column()) for index in before]
+        cells = [(self._key_or_none(index), index.column()) for index in before]
 
         def follow_rows() -> None:
-            after = [QModelIndex() if key is None else self.index_of(key, column) for key, column in kept]
+            after = [QModelIndex() if key is None else self.index_of(key, column) for key, column in cells]
             self.changePersistentIndexList(before, after)
 
         with QSignalBlocker(self):
             yield follow_rows
         self.layoutChanged.emit()
 
-    def _take_apart(self, items: dict[int, QStandardItem], branches: Branches) -> None:
-        """Keep the items of a shape that is no longer in the model."""
+    def _recycle_items(self, items: dict[int, QStandardItem], branches: Branches) -> None:
+        """Detach the items of a shape that is no longer in the model, and keep them for a later shape."""
         for key, item in items.items():
             if (parent := branches.parent_of(key)) is not None:
                 items[parent].takeChild(item.row())
@@ -397,7 +408,8 @@ class TreeModel(QStandardItemModel):
     def _item(self, key: int) -> QStandardItem:
         """Return the item of a row with those below it. Qt lets rows without an item, the VMs, be dragged."""
         children = self._branches.children(key)
-        item = self._spare.pop() if children and self._spare else QStandardItem(0, 2 if children else 0)
+        columns = 2 if children else 0
+        item = self._spare.pop() if children and self._spare else QStandardItem(0, columns)
         item.setRowCount(len(children))
         item.setFlags(_FLAGS_BY_KIND.get(ref_of(key).kind, _FLAGS))
         if children:
@@ -414,7 +426,7 @@ class TreeModel(QStandardItemModel):
         return {volume.id: 1000 * volume.used_bytes // max(1, volume.size_bytes) for volume in volumes}
 
     def _keys_of_changed_volumes(self) -> list[int]:
-        """A refresh doesn't name them, because their use is a measurement."""
+        """Return the keys of the volumes whose use has changed. A refresh doesn't list them: use is a measurement."""
         uses_before = self._volume_uses
         self._volume_uses = self._read_volume_uses()
         changed = self._volume_uses.items() - uses_before.items()
@@ -430,10 +442,11 @@ class TreeModel(QStandardItemModel):
         keys += [tree_key(node_ref(node)) for node in refresh.nodes]
         if refresh.nodes or refresh.things:
             keys += [tree_key(place_ref(place)) for place in places(self._cluster_view.cluster)]
-        keys += [key_in_search(vm, one) for one in self._cluster_view.folders.searches for vm in refresh.vms]
+        keys += [key_in_search(vm, search) for search in self._cluster_view.folders.searches for vm in refresh.vms]
         spans: dict[int, tuple[int, int]] = {}
         for key in keys:
-            row, parent = self._branches.row_of(key), self._branches.parent_of(key)
+            row = self._branches.row_of(key)
+            parent = self._branches.parent_of(key)
             if row is None or parent is None:
                 continue
             low, high = spans.get(parent, (row, row))
@@ -447,22 +460,25 @@ class TreeModel(QStandardItemModel):
             root = self.index_of(_ROOT)
             self.dataChanged.emit(root, root.siblingAtColumn(1))
         for parent, (low, high) in spans.items():
-            above = self.index_of(parent)
-            if above.isValid():
-                self.dataChanged.emit(self.index(low, 0, above), self.index(high, 1, above))
+            parent_index = self.index_of(parent)
+            if parent_index.isValid():
+                self.dataChanged.emit(self.index(low, 0, parent_index), self.index(high, 1, parent_index))
 
     def _notify_all(self) -> None:
         root = self.index_of(_ROOT)
         self.dataChanged.emit(root, root.siblingAtColumn(1))
         for parent in self._branches.parents():
-            above, rows = self.index_of(parent), len(self._branches.children(parent))
-            if above.isValid() and rows:
-                self.dataChanged.emit(self.index(0, 0, above), self.index(rows - 1, 1, above))
+            parent_index = self.index_of(parent)
+            rows = len(self._branches.children(parent))
+            if parent_index.isValid() and rows:
+                self.dataChanged.emit(self.index(0, 0, parent_index), self.index(rows - 1, 1, parent_index))
 
     def _spans_of_things(self) -> dict[int, tuple[int, int]]:
         kinds = (Kind.STORAGE, Kind.SAN, Kind.POOL, Kind.VOLUMES, Kind.NETWORKS, Kind.NETWORK, Kind.SWITCHES)
-        places = {key: self._branches.children(key) for key in self._branches.parents() if ref_of(key).kind in kinds}
-        return {key: (0, len(children) - 1) for key, children in places.items() if children}
+        children_by_key = {
+            key: self._branches.children(key) for key in self._branches.parents() if ref_of(key).kind in kinds
+        }
+        return {key: (0, len(children) - 1) for key, children in children_by_key.items() if children}
 
 
 def vms_as_mime(vms: tuple[VmId, ...]) -> QMimeData:
@@ -474,9 +490,9 @@ def vms_as_mime(vms: tuple[VmId, ...]) -> QMimeData:
 
 def refs_as_mime(refs: Iterable[Ref]) -> QMimeData:
     """Return VMs and folders as data for dragging."""
-    ones = dict.fromkeys(refs)
-    data = vms_as_mime(tuple(ref.vm for ref in ones if ref.kind is Kind.VM))
-    folders = ",".join(str(ref.number) for ref in ones if ref.kind is Kind.FOLDER)
+    unique = dict.fromkeys(refs)
+    data = vms_as_mime(tuple(ref.vm for ref in unique if ref.kind is Kind.VM))
+    folders = ",".join(str(ref.number) for ref in unique if ref.kind is Kind.FOLDER)
     if folders:
         data.setData(FOLDERS_MIME, QByteArray(folders.encode()))
     return data
@@ -484,10 +500,10 @@ def refs_as_mime(refs: Iterable[Ref]) -> QMimeData:
 
 def _folders_of_mime(data: QMimeData) -> set[int]:
     text = bytes(data.data(FOLDERS_MIME).data()).decode("ascii", "replace")
-    return {int(one) for one in text.split(",") if one.isdecimal()}
+    return {int(number) for number in text.split(",") if number.isdecimal()}
 
 
 def vms_of_mime(data: QMimeData) -> tuple[VmId, ...]:
     """Return the dragged VMs, or none if the data isn't valid."""
     text = bytes(data.data(VMS_MIME).data()).decode("ascii", "replace")
-    return tuple(VmId(int(one)) for one in text.split(",") if one.isdecimal())
+    return tuple(VmId(int(number)) for number in text.split(",") if number.isdecimal())

@@ -35,12 +35,16 @@ def _state_tint(view: ClusterView, vm: VirtualMachine) -> str:
         return "warning"
     if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL):
         return "bad"
-    return "muted" if vm.state in (VmState.OFF, VmState.SAVED) or is_last_known(view.cluster, vm) else ""
+    if vm.state in (VmState.OFF, VmState.SAVED) or is_last_known(view.cluster, vm):
+        return "muted"
+    return ""
 
 
 def _sampled(view: ClusterView, vm: VirtualMachine, column: str) -> float | None:
     """Return a measurement from the latest sample, or None if the VM isn't running."""
-    return metric_value(getattr(view.sample, column, None), vm.id) if vm.state.holds_memory else None
+    if vm.state.holds_memory:
+        return metric_value(getattr(view.sample, column, None), vm.id)
+    return None
 
 
 def _assigned_bytes(view: ClusterView, vm: VirtualMachine) -> float | None:
@@ -74,7 +78,9 @@ def _memory_tint(view: ClusterView, vm: VirtualMachine) -> str:
 
 def _pressure(view: ClusterView, vm: VirtualMachine) -> float | None:
     demand = _demand(view, vm)
-    return None if demand is None or demand < 0 else pressure(demand, vm.assigned_bytes)
+    if demand is None or demand < 0:
+        return None
+    return pressure(demand, vm.assigned_bytes)
 
 
 def _fact_column(column_id: str, field: str, width: int, explanation: str = "", *, shown: bool = False) -> Column:
@@ -118,7 +124,9 @@ def clients_of(vm: VirtualMachine) -> str:
     """Describe the VM's connections and video stream."""
     if not is_simulated():
         return "–"
-    parts = [tr("{count} connections", count=f"{vm.clients.connections:,}")] if vm.clients.connections else []
+    parts = []
+    if vm.clients.connections:
+        parts.append(tr("{count} connections", count=f"{vm.clients.connections:,}"))
     if vm.clients.video is not None:
         parts.append(tr("video stream"))
     if vm.clients.guest_cluster:
