@@ -20,9 +20,9 @@ if TYPE_CHECKING:
     # PySide builds a class when it is imported, and the first paint needs none of these.
     from PySide6.QtGui import QAccessible, QAccessibleInterface
 
-_STEPS = {int(Qt.Key.Key_Left): -1, int(Qt.Key.Key_Right): 1}
+_STEP_OF_KEY = {int(Qt.Key.Key_Left): -1, int(Qt.Key.Key_Right): 1}
 
-_WIDTH = 2
+_FOCUS_LINE_WIDTH = 2
 
 _ROLE = "spoken role"
 _installed: list[object] = []
@@ -63,13 +63,13 @@ class SingleTabStop(QObject):
 
     def refresh(self) -> None:
         """Update the tab stop after buttons were hidden, shown, enabled or disabled."""
-        there = self._there()
-        if self._stop not in there:
-            self._stop = next(iter(there), None)
+        usable = self._usable_buttons()
+        if self._stop not in usable:
+            self._stop = next(iter(usable), None)
         for button in self._buttons:
-            wanted = Qt.FocusPolicy.TabFocus if button is self._stop else Qt.FocusPolicy.NoFocus
-            if button.focusPolicy() is not wanted:
-                button.setFocusPolicy(wanted)
+            policy = Qt.FocusPolicy.TabFocus if button is self._stop else Qt.FocusPolicy.NoFocus
+            if button.focusPolicy() is not policy:
+                button.setFocusPolicy(policy)
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Move the focus with Left and Right."""
@@ -77,15 +77,15 @@ class SingleTabStop(QObject):
             self._stop = watched
             self.refresh()
         elif isinstance(event, QKeyEvent) and event.type() is QEvent.Type.KeyPress:
-            step = _STEPS.get(event.key())
-            there = self._there()
-            here = next((place for place, button in enumerate(there) if button is watched), None)
-            if step is not None and here is not None:
-                there[(here + step) % len(there)].setFocus(Qt.FocusReason.TabFocusReason)
+            step = _STEP_OF_KEY.get(event.key())
+            usable = self._usable_buttons()
+            current = next((index for index, button in enumerate(usable) if button is watched), None)
+            if step is not None and current is not None:
+                usable[(current + step) % len(usable)].setFocus(Qt.FocusReason.TabFocusReason)
                 return True
         return False
 
-    def _there(self) -> list[QAbstractButton]:
+    def _usable_buttons(self) -> list[QAbstractButton]:
         return [button for button in self._buttons if button.isEnabled() and not button.isHidden()]
 
 
@@ -100,20 +100,21 @@ class CommandMenu(QMenu):
         self.setToolTipsVisible(True)
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
-        found = self._next_entry(event.text().casefold()) if event.text().isalnum() else None
-        if found is None:
+        entry = self._next_entry(event.text().casefold()) if event.text().isalnum() else None
+        if entry is None:
             super().keyPressEvent(event)
         else:
-            self.setActiveAction(found)
+            self.setActiveAction(entry)
 
     def _next_entry(self, letter: str) -> QAction | None:
         """Return the next available entry that starts with a letter, wrapping around at the end."""
-        entries, present = self.actions(), self.activeAction()
+        entries = self.actions()
+        present = self.activeAction()
         after = entries.index(present) + 1 if present in entries else 0
         fitting = (
-            one
-            for one in (*entries[after:], *entries[:after])
-            if one.isEnabled() and without_mnemonic(one.text()).casefold().startswith(letter)
+            entry
+            for entry in (*entries[after:], *entries[:after])
+            if entry.isEnabled() and without_mnemonic(entry.text()).casefold().startswith(letter)
         )
         return next(fitting, None)
 
@@ -128,8 +129,10 @@ def paint_focus_line(view: QAbstractItemView) -> None:
         return
     row = view.visualRect(index)
     painter = QPainter(view.viewport())
-    painter.setPen(QPen(QColor(colors().accent), _WIDTH))
-    painter.drawRect(QRect(1, row.top() + 1, view.viewport().width() - _WIDTH, row.height() - _WIDTH))
+    painter.setPen(QPen(QColor(colors().accent), _FOCUS_LINE_WIDTH))
+    painter.drawRect(
+        QRect(1, row.top() + 1, view.viewport().width() - _FOCUS_LINE_WIDTH, row.height() - _FOCUS_LINE_WIDTH)
+    )
     painter.end()
 
 
@@ -145,12 +148,14 @@ def set_accessible_role(widget: QWidget, role: QAccessible.Role) -> None:
         QtGui.QAccessible.installFactory(_interface)
 
 
-def _interface(_kind: str, what: QObject) -> QAccessibleInterface | None:
-    if not isinstance(what, QWidget) or what.property(_ROLE) is None:
+def _interface(_kind: str, widget: QObject) -> QAccessibleInterface | None:
+    if not isinstance(widget, QWidget) or widget.property(_ROLE) is None:
         return None
     import ctypes  # noqa: PLC0415  not before the first paint
 
-    made: QAccessibleInterface = QtWidgets.QAccessibleWidget(what, QtGui.QAccessible.Role(what.property(_ROLE)))
+    interface: QAccessibleInterface = QtWidgets.QAccessibleWidget(
+        widget, QtGui.QAccessible.Role(widget.property(_ROLE))
+    )
     # Qt deletes it with the widget, so Python must keep its reference forever to avoid a double delete.
-    ctypes.pythonapi.Py_IncRef(ctypes.py_object(made))
-    return made
+    ctypes.pythonapi.Py_IncRef(ctypes.py_object(interface))
+    return interface

@@ -48,19 +48,19 @@ class ApplicationStyle(QProxyStyle):
     def __init__(self) -> None:
         super().__init__("fusion")
 
-    def polish(self, what: QWidget | QApplication | QPalette) -> None:  # type: ignore[override]  # three overloads
-        if isinstance(what, QLabel):
-            draw_as_text(what)
-        elif isinstance(what, QAbstractSpinBox):
-            count_when_complete(what)
-            _indent(what)
-        elif isinstance(what, QTreeWidget | QListWidget):
-            show_cut_cells_in_tooltips(what)
-        elif isinstance(what, QDialog | QMainWindow) and not isinstance(what, QMessageBox | QFileDialog):
-            # A message box fits itself. A file dialog is polished by its constructor, so `what` is a second Python
+    def polish(self, target: QWidget | QApplication | QPalette) -> None:  # type: ignore[override]  # three overloads
+        if isinstance(target, QLabel):
+            draw_as_text(target)
+        elif isinstance(target, QAbstractSpinBox):
+            count_when_complete(target)
+            _indent(target)
+        elif isinstance(target, QTreeWidget | QListWidget):
+            show_cut_cells_in_tooltips(target)
+        elif isinstance(target, QDialog | QMainWindow) and not isinstance(target, QMessageBox | QFileDialog):
+            # A message box fits itself. A file dialog is polished by its constructor, so `target` is a second Python
             # object for it. Keeping that one crashes PySide when the dialog is deleted.
-            keep_on_screen(what)
-        super().polish(what)
+            keep_on_screen(target)
+        super().polish(target)
 
 
 def _indent(field: QAbstractSpinBox) -> None:
@@ -99,14 +99,15 @@ class TypedNumber(QObject):
 
     def __init__(self, field: QAbstractSpinBox, line: QLineEdit) -> None:
         super().__init__(field)
-        self._field, self._line = field, line
+        self._field = field
+        self._line = line
         self._pause = QTimer(self)
         self._pause.setObjectName("typed number")
         self._pause.setSingleShot(True)
         self._pause.setInterval(_PAUSE_MS)
         self._pause.timeout.connect(self._complete)
         field.setKeyboardTracking(False)
-        line.textEdited.connect(self._typed)
+        line.textEdited.connect(self._on_text_edited)
         field.editingFinished.connect(self._end)
         _application().aboutToQuit.connect(self._end)
         line.inputRejected.connect(self._show_range)
@@ -117,7 +118,7 @@ class TypedNumber(QObject):
             self._complete()
         return super().eventFilter(watched, event)
 
-    def _typed(self) -> None:
+    def _on_text_edited(self) -> None:
         if not self._pause.isActive():
             _application().installEventFilter(self)
         self._pause.start()
@@ -146,12 +147,12 @@ class TypedNumber(QObject):
             # The two field types take different number types.
             numbers = (field.textFromValue(end) for end in ends)  # type: ignore[arg-type]
             least, most = (f"{field.prefix()}{number}{field.suffix()}" for number in numbers)
-            words = tr("Enter a number from {least} to {most}.", least=least, most=most)
-            QToolTip.showText(field.mapToGlobal(field.rect().bottomLeft()), words, field)
+            hint = tr("Enter a number from {least} to {most}.", least=least, most=most)
+            QToolTip.showText(field.mapToGlobal(field.rect().bottomLeft()), hint, field)
 
 
 def count_when_complete(field: QAbstractSpinBox) -> None:
-    """Apply this to a field. Further calls have no effect."""
+    """Make a field report its number only once it's complete. Further calls have no effect."""
     line = field.findChild(QLineEdit)
     if line is not None and field.keyboardTracking():
         TypedNumber(field, line)

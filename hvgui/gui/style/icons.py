@@ -66,15 +66,15 @@ def _pixmap(name: str, colour: str, size: int) -> QPixmap:
 
 @cache
 def _icon(name: str, colour: str, disabled: str) -> QIcon:
-    made = QIcon()
+    result = QIcon()
     # Keep the icon unchanged in selected rows, because Qt's own tint would dull the state's color.
     for modes, tint in (((QIcon.Mode.Normal, QIcon.Mode.Selected), colour), ((QIcon.Mode.Disabled,), disabled)):
         for size in _SIZES:
             for ratio in _ratios():
                 picture = _tinted(name, tint, size, ratio)
                 for mode in modes:
-                    made.addPixmap(picture, mode)
-    return made
+                    result.addPixmap(picture, mode)
+    return result
 
 
 def _tinted(name: str, colour: str, size: int, ratio: float) -> QPixmap:
@@ -92,7 +92,8 @@ def _tinted(name: str, colour: str, size: int, ratio: float) -> QPixmap:
 @cache
 def _shape(name: str, pixels: int) -> QImage:
     """Return an icon's drawing. It has one color, so all tints can share it."""
-    renderer, shape = _renderer(name), QImage(pixels, pixels, _FORMAT)
+    renderer = _renderer(name)
+    shape = QImage(pixels, pixels, _FORMAT)
     shape.fill(0)
     painter = QPainter(shape)
     renderer.render(painter, QRectF(0, 0, pixels, pixels))
@@ -108,17 +109,19 @@ def _renderer(name: str) -> QSvgRenderer:
 
 def program_icon() -> QIcon:
     """Return the icon in the sizes that title bars and taskbars use."""
-    made = QIcon()
+    result = QIcon()
     for size in _PROGRAM_ICON_SIZES:
-        made.addPixmap(_draw_program_icon(size, 1.0))
-    return made
+        result.addPixmap(_draw_program_icon(size, 1.0))
+    return result
 
 
 def program_picture(size: int) -> QPixmap:
     """Return the icon as a picture with the resolution of the sharpest screen."""
-    return _draw_program_icon(
-        size, max((screen.devicePixelRatio() for screen in QGuiApplication.screens()), default=1.0)
-    )
+    return _draw_program_icon(size, _highest_ratio())
+
+
+def _highest_ratio() -> float:
+    return max((screen.devicePixelRatio() for screen in QGuiApplication.screens()), default=1.0)
 
 
 def _draw_program_icon(size: int, ratio: float) -> QPixmap:

@@ -24,7 +24,7 @@ def wants_less_motion() -> bool:
         ctypes.windll.user32.SystemParametersInfoW(_GET_CLIENT_AREA_ANIMATION, 0, ctypes.byref(animates), 0)
         return not animates.value
     elif sys.platform == "darwin":  # noqa: RET505  mypy skips another system's code only in a branch
-        return _printed("defaults", "read", "com.apple.universalaccess", "reduceMotion") == "1"
+        return _output_of("defaults", "read", "com.apple.universalaccess", "reduceMotion") == "1"
     else:
         return _desktop_wants_less_motion()
 
@@ -32,7 +32,7 @@ def wants_less_motion() -> bool:
 def _desktop_wants_less_motion() -> bool:
     desktop = os.environ.get("XDG_CURRENT_DESKTOP", "")
     if "GNOME" in desktop:
-        return _printed("gsettings", "get", "org.gnome.desktop.interface", "enable-animations") == "false"
+        return _output_of("gsettings", "get", "org.gnome.desktop.interface", "enable-animations") == "false"
     if "KDE" in desktop:
         return _setting("kdeglobals", "KDE/AnimationDurationFactor") == "0"
     return _setting("gtk-3.0/settings.ini", "Settings/gtk-enable-animations") in ("0", "false")
@@ -43,7 +43,7 @@ def _setting(file: str, key: str) -> str:
     return str(QSettings(str(Path(folder) / file), QSettings.Format.IniFormat).value(key, "")).lower()
 
 
-def _printed(program: str, *arguments: str) -> str:
+def _output_of(program: str, *arguments: str) -> str:
     """Return the output of a desktop utility, or an empty string if there is none."""
     path = shutil.which(program)
     if path is None:
@@ -51,7 +51,7 @@ def _printed(program: str, *arguments: str) -> str:
     import subprocess  # noqa: PLC0415  most systems open a lab without it
 
     try:
-        done = subprocess.run([path, *arguments], capture_output=True, text=True, timeout=_MAX_SECONDS, check=False)  # noqa: S603  fixed arguments
+        process = subprocess.run([path, *arguments], capture_output=True, text=True, timeout=_MAX_SECONDS, check=False)  # noqa: S603  fixed arguments
     except (OSError, subprocess.TimeoutExpired):
         return ""
-    return done.stdout.strip()
+    return process.stdout.strip()

@@ -8,7 +8,7 @@ from PySide6.QtWidgets import QAbstractScrollArea, QLabel, QStyle, QWidget
 
 _SHOWN_MS = 60_000
 _BELOW_POINTER = QPoint(2, 18)
-_ENDS = frozenset(
+_CLOSING_EVENTS = frozenset(
     {
         QEvent.Type.DragLeave,
         QEvent.Type.Drop,
@@ -30,15 +30,17 @@ class RichTip(QLabel):
         # It accepts no clicks, and no drops while a VM is being dragged.
         super().__init__(owner, Qt.WindowType.ToolTip | Qt.WindowType.WindowTransparentForInput)
         self._around = QRect()
-        self._watched = (owner, owner.viewport()) if isinstance(owner, QAbstractScrollArea) else (owner,)
+        self._watched = [owner]
+        if isinstance(owner, QAbstractScrollArea):
+            self._watched.append(owner.viewport())
         self.setObjectName("rich tip")
         self.setTextFormat(Qt.TextFormat.RichText)
         self.setWordWrap(True)
         self.setMargin(1 + self.style().pixelMetric(QStyle.PixelMetric.PM_ToolTipLabelFrameWidth, None, self))
-        self._end = QTimer(self)
-        self._end.setObjectName("rich tip")
-        self._end.setSingleShot(True)
-        self._end.timeout.connect(self.hide)
+        self._hide_timer = QTimer(self)
+        self._hide_timer.setObjectName("rich tip")
+        self._hide_timer.setSingleShot(True)
+        self._hide_timer.timeout.connect(self.hide)
 
     def show_at(self, place: QPoint, html: str, around: QRect | None = None) -> None:
         """Show HTML beside a screen position, or nothing if it is empty.
@@ -51,14 +53,14 @@ class RichTip(QLabel):
             return
         self.setText(html)
         self.adjustSize()
-        self.move(self._beside(place))
+        self.move(self._position_beside(place))
         self.show()
         # Only while visible, because each event of a watched widget costs a call into Python.
         for widget in self._watched:
             widget.installEventFilter(self)
-        self._end.start(_SHOWN_MS)
+        self._hide_timer.start(_SHOWN_MS)
 
-    def _beside(self, place: QPoint) -> QPoint:
+    def _position_beside(self, place: QPoint) -> QPoint:
         """Return a position that is fully on the screen and never under the pointer."""
         room = self.screen().availableGeometry()
         corner = place + _BELOW_POINTER
@@ -69,13 +71,14 @@ class RichTip(QLabel):
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Close the tip on the user's next action."""
-        moves = event.type() in (QEvent.Type.MouseMove, QEvent.Type.HoverMove)
-        if event.type() in _ENDS or (moves and self._around.isValid() and not self._around.contains(QCursor.pos())):
+        is_move = event.type() in (QEvent.Type.MouseMove, QEvent.Type.HoverMove)
+        has_left = is_move and self._around.isValid() and not self._around.contains(QCursor.pos())
+        if event.type() in _CLOSING_EVENTS or has_left:
             self.hide()
         return super().eventFilter(watched, event)
 
     def hideEvent(self, event: QHideEvent) -> None:
-        self._end.stop()
+        self._hide_timer.stop()
         for widget in self._watched:
             widget.removeEventFilter(self)
         super().hideEvent(event)

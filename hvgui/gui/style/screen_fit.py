@@ -43,18 +43,19 @@ def shrink_to_screen(window: QWidget) -> bool:
 
 def move_on_screen(window: QWidget) -> None:
     """Move a window so that all of it is on its screen."""
-    area, frame = screen_area(window), window.frameGeometry()
+    area = screen_area(window)
+    frame = window.frameGeometry()
     left = max(area.left(), min(frame.left(), area.right() + 1 - frame.width()))
     top = max(area.top(), min(frame.top(), area.bottom() + 1 - frame.height()))
     if (left, top) != (frame.left(), frame.top()):
         window.move(left, top)
 
 
-def _least(layout: QLayout, width: int) -> QSize:
+def _min_size(layout: QLayout, width: int) -> QSize:
     """Return the smallest size at this width or more in which nothing is cut off."""
-    least = layout.totalMinimumSize()
-    width = max(width, least.width())
-    return QSize(width, max(least.height(), layout.totalMinimumHeightForWidth(width)))
+    minimum = layout.totalMinimumSize()
+    width = max(width, minimum.width())
+    return QSize(width, max(minimum.height(), layout.totalMinimumHeightForWidth(width)))
 
 
 class ScrolledWindow(QScrollArea):
@@ -72,7 +73,7 @@ class ScrolledWindow(QScrollArea):
         self.setWidget(self._holder)
 
     def sizeHint(self) -> QSize:
-        return _least(self._contents, self.width()).boundedTo(_room(self))
+        return _min_size(self._contents, self.width()).boundedTo(_room(self))
 
     def event(self, event: QEvent) -> bool:
         """Follow the size of the window."""
@@ -87,12 +88,15 @@ class ScrolledWindow(QScrollArea):
         return super().eventFilter(watched, event)
 
     def _size_contents(self) -> None:
-        room, bar = self.size(), self.verticalScrollBar().sizeHint().width()
-        size = _least(self._contents, room.width())
+        room = self.size()
+        bar = self.verticalScrollBar().sizeHint().width()
+        size = _min_size(self._contents, room.width())
         if size.height() > room.height() - (bar if size.width() > room.width() else 0):
             room -= QSize(bar, 0)
-            size = _least(self._contents, room.width())
-        self._holder.resize(size.expandedTo(room - QSize(0, bar if size.width() > room.width() else 0)))
+            size = _min_size(self._contents, room.width())
+        if size.width() > room.width():
+            room -= QSize(0, bar)
+        self._holder.resize(size.expandedTo(room))
 
 
 class ScreenFit(QObject):
@@ -102,11 +106,12 @@ class ScreenFit(QObject):
     def __init__(self, window: QWidget) -> None:
         super().__init__(window)
         self._window = window
-        self._scrolls = self._is_shown = False
-        self._soon = QTimer(self)
-        self._soon.setObjectName("fit on screen")
-        self._soon.setSingleShot(True)
-        self._soon.timeout.connect(self.fit)
+        self._scrolls = False
+        self._is_shown = False
+        self._timer = QTimer(self)
+        self._timer.setObjectName("fit on screen")
+        self._timer.setSingleShot(True)
+        self._timer.timeout.connect(self.fit)
         window.installEventFilter(self)
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
@@ -128,11 +133,12 @@ class ScreenFit(QObject):
         return False
 
     def _fit_soon(self, *_: object) -> None:
-        self._soon.start(0)
+        self._timer.start(0)
 
     def fit(self) -> None:
         """Make the window no larger than its screen, and move all of it onto the screen."""
-        window, room = self._window, _room(self._window)
+        window = self._window
+        room = _room(self._window)
         if self._must_scroll():
             self._scroll()
         if window.minimumSize().boundedTo(room) != window.minimumSize():
@@ -149,18 +155,20 @@ class ScreenFit(QObject):
         if self._scrolls or layout is None:
             return False
         room = _room(self._window)
-        least = _least(layout, min(room.width(), self._window.width()))
-        return least.boundedTo(room) != least
+        minimum = _min_size(layout, min(room.width(), self._window.width()))
+        return minimum.boundedTo(room) != minimum
 
     def _scroll(self) -> None:
-        host, focus = self._host(), self._window.focusWidget()
+        host = self._host()
+        focus = self._window.focusWidget()
         contents = host.layout()
         if contents is None:
             return
         self._scrolls = True
         last = last_widget(contents)
-        fits = last is not None and last.minimumSizeHint().width() <= _room(host).width()
-        row = last if last is not None and fits and last.property(STAYS_IN_VIEW) else None
+        row = None
+        if last is not None and last.property(STAYS_IN_VIEW) and last.minimumSizeHint().width() <= _room(host).width():
+            row = last
         if row is not None:
             contents.removeWidget(row)
         area = ScrolledWindow(contents, host)
@@ -181,7 +189,7 @@ class ScreenFit(QObject):
 
 
 def keep_on_screen(window: QWidget) -> None:
-    """Apply this to a window. Further calls have no effect."""
+    """Keep a window on its screen from now on. Further calls have no effect."""
     direct = Qt.FindChildOption.FindDirectChildrenOnly
     if has_screen() and window.findChild(ScreenFit, options=direct) is None:
         ScreenFit(window)

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 
 from PySide6.QtCore import QByteArray, QSettings
 
-_RECENT_MOST = 8
+_MAX_RECENT_FILES = 8
 _shared: list[QSettings] = []
 
 
@@ -59,7 +59,7 @@ def remembered_list(key: str) -> list[str]:
     value = settings().value(key, [])
     if isinstance(value, str):
         return [value] if value else []
-    return [str(one) for one in value] if isinstance(value, list) else []
+    return [str(item) for item in value] if isinstance(value, list) else []
 
 
 def remember(key: str, value: object) -> None:
@@ -74,8 +74,8 @@ def recent_files() -> list[str]:
 
 def remember_file(path: str) -> None:
     """Move a file to the top of the recent files."""
-    kept = [path, *(one for one in recent_files() if one != path)]
-    remember("recent", kept[:_RECENT_MOST])
+    paths = [path, *(other for other in recent_files() if other != path)]
+    remember("recent", paths[:_MAX_RECENT_FILES])
 
 
 def forget_file(path: str) -> None:

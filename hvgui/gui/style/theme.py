@@ -375,8 +375,8 @@ class Theme(QObject):
         self.text_percent = 100
         self._system_font = application.font()
         hints = application.styleHints()
-        hints.colorSchemeChanged.connect(self._system_changed)
-        hints.accessibility().contrastPreferenceChanged.connect(self._system_changed)
+        hints.colorSchemeChanged.connect(self._on_system_changed)
+        hints.accessibility().contrastPreferenceChanged.connect(self._on_system_changed)
 
     def choose(self, choice: str) -> None:
         """Apply `system`, `light`, `dark` or `contrast`, and remember the choice."""
@@ -391,8 +391,10 @@ class Theme(QObject):
 
     def next_text_percent(self, steps: int) -> int:
         """Return the next larger (1) or smaller (-1) size of text, or the current one if there is none."""
-        place = TEXT_PERCENTS.index(self.text_percent) + steps
-        return TEXT_PERCENTS[place] if 0 <= place < len(TEXT_PERCENTS) else self.text_percent
+        index = TEXT_PERCENTS.index(self.text_percent) + steps
+        if 0 <= index < len(TEXT_PERCENTS):
+            return TEXT_PERCENTS[index]
+        return self.text_percent
 
     def choose_text_percent(self, percent: int) -> None:
         """Apply one of `TEXT_PERCENTS`, and remember it."""
@@ -404,7 +406,8 @@ class Theme(QObject):
     def _scale_font(self, percent: int) -> None:
         if percent == self.text_percent:
             return
-        self.text_percent, font = percent, QFont(self._system_font)
+        self.text_percent = percent
+        font = QFont(self._system_font)
         if percent != 100:
             font.setPointSizeF(QFontInfo(font).pointSizeF() * percent / 100)
         self._application.setFont(font)
@@ -425,7 +428,7 @@ class Theme(QObject):
             self._application.setStyleSheet(sheet)
         self.changed.emit(colours)
 
-    def _system_changed(self) -> None:
+    def _on_system_changed(self) -> None:
         if self.choice == "system":
             self.apply("system")
 
@@ -452,7 +455,7 @@ def _system_colours() -> Colors:
 def palette(colours: Colors) -> QPalette:
     """Return the scheme as a Qt palette."""
     roles = QPalette.ColorRole
-    made = QPalette(QColor(colours.raised), QColor(colours.window))
+    result = QPalette(QColor(colours.raised), QColor(colours.window))
     for role, colour in (
         (roles.Window, colours.window),
         (roles.WindowText, colours.text),
@@ -473,35 +476,37 @@ def palette(colours: Colors) -> QPalette:
         (roles.Mid, colours.border),
         (roles.Midlight, colours.border),
     ):
-        made.setColor(role, QColor(colour))
+        result.setColor(role, QColor(colour))
     for role in (roles.WindowText, roles.Text, roles.ButtonText):
-        made.setColor(QPalette.ColorGroup.Disabled, role, _faded(colours))
-    return made
+        result.setColor(QPalette.ColorGroup.Disabled, role, _faded(colours))
+    return result
 
 
 def _faded(colours: Colors) -> QColor:
-    text, ground, share = QColor(colours.text), QColor(colours.base), 0.45
-    mixed = [
-        round(share * one + (1 - share) * other)
-        for one, other in (
-            (text.red(), ground.red()),
-            (text.green(), ground.green()),
-            (text.blue(), ground.blue()),
-        )
-    ]
-    return QColor(*mixed)
+    text = QColor(colours.text)
+    background = QColor(colours.base)
+    share = 0.45
+    channels = (
+        (text.red(), background.red()),
+        (text.green(), background.green()),
+        (text.blue(), background.blue()),
+    )
+    return QColor(*(round(share * front + (1 - share) * back) for front, back in channels))
 
 
 def style_sheet(colours: Colors, body_points: float = _BODY_POINTS) -> str:
     """Return the style sheet in the scheme's colors. Larger fonts scale with the system font."""
-    arrow = shipped_file(f"icons/arrow-{'light' if colours.is_dark else 'dark'}.svg").as_posix()
-    arrow_up = shipped_file(f"icons/arrow-up-{'light' if colours.is_dark else 'dark'}.svg").as_posix()
-    tick = shipped_file(f"icons/tick-on-{'light' if colours.is_dark else 'dark'}.svg").as_posix()
+    shade = "light" if colours.is_dark else "dark"
+    arrow = shipped_file(f"icons/arrow-{shade}.svg").as_posix()
+    arrow_up = shipped_file(f"icons/arrow-up-{shade}.svg").as_posix()
+    tick = shipped_file(f"icons/tick-on-{shade}.svg").as_posix()
+    dash = shipped_file(f"icons/dash-on-{shade}.svg").as_posix()
     sizes = {name: f"{points * body_points / _BODY_POINTS:.1f}" for name, points in _SIZES.items()}
-    dash = shipped_file(f"icons/dash-on-{'light' if colours.is_dark else 'dark'}.svg").as_posix()
     card = colours.window if colours.is_dark else colours.base
     sheet = _SHEET.substitute(vars(colours), card=card, arrow=arrow, arrow_up=arrow_up, tick=tick, dash=dash, **sizes)
-    return sheet + _CONTRAST.substitute(vars(colours)) if colours.name == "contrast" else sheet
+    if colours.name == "contrast":
+        return sheet + _CONTRAST.substitute(vars(colours))
+    return sheet
 
 
 def text_scale(widget: QWidget) -> float:
@@ -511,15 +516,15 @@ def text_scale(widget: QWidget) -> float:
 
 def set_tone(widget: QWidget, tone: str) -> None:
     """Set a widget's tone: `good`, `warning`, `bad`, or none."""
-    _set(widget, "tone", tone)
+    _set_style_property(widget, "tone", tone)
 
 
 def set_role(widget: QWidget, role: str) -> None:
     """Set a label's role: `muted`, `section`, or none."""
-    _set(widget, "role", role)
+    _set_style_property(widget, "role", role)
 
 
-def _set(widget: QWidget, name: str, value: str) -> None:
+def _set_style_property(widget: QWidget, name: str, value: str) -> None:
     if widget.property(name) == value:
         return
     widget.setProperty(name, value)

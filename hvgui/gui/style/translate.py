@@ -43,6 +43,6 @@ def tr(text: str, **values: object) -> str:
     return translated.format(**values) if values else translated
 
 
-def counted(number: int, one: str, many: str, **values: object) -> str:
+def counted(number: int, singular: str, plural: str, **values: object) -> str:
     """Return `1 VM` or `25 VMs`. Both forms contain `{count}` and are translated as a whole."""
-    return tr(one if number == 1 else many, count=f"{number:,}", **values)
+    return tr(singular if number == 1 else plural, count=f"{number:,}", **values)
