@@ -1,1 +1,5 @@
-"""Commands as data: their menus, objects, and whether they are available."""
+"""Commands as data: their menus, objects, and whether they are available.
+
+Begin with `command.py`, which defines a `Command`, and `context.py`, which is what a running command gets. `opens.py`
+and `request_commands.py` build the usual kinds of commands. The commands themselves are defined by their features.
+"""

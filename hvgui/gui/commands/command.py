@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 RequestOf = Callable[[Cluster, Ref], Request | None]
 """Returns the request of a command for one selected object, or None if there is none."""
 
-_FIRST = {
+_SELECT_FIRST = {
     Kind.VM: "Select a virtual machine first.",
     Kind.NODE: "Select a node first.",
     Kind.PLACE: "Select a site or rack first (in the tree, below Nodes).",
@@ -48,7 +48,7 @@ Objections = Callable[[Cluster, Ref], Iterator[str]]
 
 An empty string means that this way is possible.
 """
-_MAX_AHEAD = 500
+_MAX_PRIORITY_REFS = 500
 
 ONLY_IN_A_LAB = "This is only possible in a lab. Select Rehearse from here to open a lab of this moment."
 
@@ -107,7 +107,7 @@ class CommandPage(msgspec.Struct, frozen=True):
         """Return why the dialog doesn't have this page on the cluster's release, or an empty string."""
         if self.is_of_2008 and not is_of_2008(cluster.profile):
             return tr("This shows what was new in Windows Server 2008 R2. Try it in the sample Two-node test lab.")
-        return _lack(self.needs, cluster)
+        return _why_unsupported(self.needs, cluster)
 
 
 class Command(msgspec.Struct, frozen=True):
@@ -188,7 +188,9 @@ class Command(msgspec.Struct, frozen=True):
     def named(self, context: CommandContext) -> str:
         """Return the current title."""
         offered = self.as_offered(context)
-        return tr(offered.title) if offered.naming is None else offered.naming(context)
+        if offered.naming is None:
+            return tr(offered.title)
+        return offered.naming(context)
 
 
 def does_damage(problem: Problem) -> bool:
@@ -205,15 +207,16 @@ class CommandPlan(msgspec.Struct, frozen=True):
     @property
     def warnings(self) -> tuple[Problem, ...]:
         """Warnings to show before the command runs."""
-        return tuple(one for _, problems in self.going for one in problems if one.severity is Severity.WARNING)
+        problems = (problem for _, problems in self.going for problem in problems)
+        return tuple(problem for problem in problems if problem.severity is Severity.WARNING)
 
 
 def verdict(command: Command, context: CommandContext) -> Availability:
     """Return whether the command is available, with the reason as a sentence if not. This can take long; the window
     uses `AvailabilityChecker`, which works in slices."""
-    said = first_verdict(command, context)
-    if said is not None:
-        return said
+    known = first_verdict(command, context)
+    if known is not None:
+        return known
     check = availability_check_of(command, context)
     while check.verdict is None:
         check.ask(context.cluster, 1)
@@ -223,34 +226,38 @@ def verdict(command: Command, context: CommandContext) -> Availability:
 def first_verdict(command: Command, context: CommandContext) -> Availability | None:
     """Return the availability if it doesn't depend on the selected objects, otherwise None."""
     command = command.as_offered(context)
-    if lack := missing_feature_reason(command, context) or command.why_withheld(context.bridge):
-        return Availability(False, lack)
-    if command.changes_lab and context.past_reason:
-        return Availability(False, context.past_reason)
-    if command.reason is not None:
-        reason = command.reason(context)
-        if reason:
-            return Availability(False, reason)
+    if reason := _reason_apart_from_objects(command, context):
+        return Availability(False, reason)
     if command.is_global:
         return Availability(True)
     if not chosen(command, context):
         return Availability(False, nothing_selected(command))
-    return Availability(True) if command.request is None and command.objections is None else None
+    if command.request is None and command.objections is None:
+        return Availability(True)
+    return None
+
+
+def _reason_apart_from_objects(command: Command, context: CommandContext) -> str:
+    if reason := missing_feature_reason(command, context) or command.why_withheld(context.bridge):
+        return reason
+    if command.changes_lab and context.past_reason:
+        return context.past_reason
+    return "" if command.reason is None else command.reason(context)
 
 
 def missing_feature_reason(command: Command, context: CommandContext) -> str:
     """Return why the open lab's release or kind of storage doesn't support the command, or an empty string."""
     if command.not_applicable is not None and context.has_lab and (why := command.not_applicable(context)):
         return why
-    return _lack(command.needs, context.cluster) if context.has_lab else ""
+    return _why_unsupported(command.needs, context.cluster) if context.has_lab else ""
 
 
-def _lack(needs: Callable[[Profile], bool] | None, cluster: Cluster) -> str:
+def _why_unsupported(needs: Callable[[Profile], bool] | None, cluster: Cluster) -> str:
     if needs is None or needs(capabilities(cluster.profile)):
         return ""
-    first = next(one for one in PROFILES.values() if one.name != TEST_LAB and needs(one))
-    words = "Needs Windows Server {first} or later. This cluster runs {release}."
-    return tr(words, first=first.title, release=cluster.profile.title)
+    first = next(profile for profile in PROFILES.values() if profile.name != TEST_LAB and needs(profile))
+    template = "Needs Windows Server {first} or later. This cluster runs {release}."
+    return tr(template, first=first.title, release=cluster.profile.title)
 
 
 def availability_check_of(command: Command, context: CommandContext) -> AvailabilityCheck:
@@ -290,8 +297,8 @@ class Planning:
 
     def steps(self, request: RequestOf, cluster: Cluster, refs: tuple[Ref, ...]) -> Iterator[None]:
         """Plan one object per step. Deleted objects are skipped."""
-        for wanted in requests_for(request, cluster, refs):
-            self.add(wanted, cluster)
+        for planned in requests_for(request, cluster, refs):
+            self.add(planned, cluster)
             yield
 
     def add(self, request: Request, cluster: Cluster) -> None:
@@ -316,16 +323,19 @@ def requests_for(request_of: RequestOf, cluster: Cluster, refs: tuple[Ref, ...])
 
 def nothing_selected(command: Command) -> str:
     """Return what must be selected first."""
-    return next((tr(words) for kind, words in _FIRST.items() if kind in command.on), tr("Select a task first."))
+    for kind, text in _SELECT_FIRST.items():
+        if kind in command.on:
+            return tr(text)
+    return tr("Select a task first.")
 
 
 def _refusals(request: RequestOf, cluster: Cluster, ref: Ref) -> Iterator[str]:
     """Yield the objection to a command that can be run in only one way."""
-    one = request(cluster, ref)
-    if one is None:
+    planned = request(cluster, ref)
+    if planned is None:
         yield tr("Nothing to cancel.")
         return
-    blocking = one.refusals(cluster)
+    blocking = planned.refusals(cluster)
     yield str(blocking[0]) if blocking else ""
 
 
@@ -337,18 +347,19 @@ class Availability(msgspec.Struct, frozen=True):
 
 
 class AvailabilityCheck:
-    """One command and its selected objects. It is available if one object allows it, and unavailable only if none
-    does."""
+    """Checks a command against the selected objects, a few at a time. It's available if any object allows it."""
 
     def __init__(self, objections: Objections, refs: tuple[Ref, ...]) -> None:
-        self._objections, self._refs = objections, refs
-        self._at, self._left = 0, len(refs)
-        self._ahead: list[Ref] = []
+        self._objections = objections
+        self._refs = refs
+        self._position = 0
+        self._remaining = len(refs)
+        self._priority_refs: list[Ref] = []
         """Objects that have just changed, so that their answer may differ."""
-        self._is_ahead = False
-        self._ways: Iterator[str] | None = None
-        self._first = ""
-        self._once_more = False
+        self._is_priority_ref = False
+        self._current_objections: Iterator[str] | None = None
+        self._first_reason = ""
+        self._needs_another_round = False
         self.verdict: Availability | None = None
         """The last reliable answer, or None."""
         self.rounds = 0
@@ -357,62 +368,66 @@ class AvailabilityCheck:
     @property
     def is_certain(self) -> bool:
         """Whether the answer reflects the cluster at the last `renew`."""
-        return self._left == 0
+        return self._remaining == 0
 
     def renew(self, changed: Sequence[Ref] = ()) -> None:
-        """Start a new round after the cluster has changed. Changed objects are checked first, then the object that
-        allowed the command last time. A running round is completed first; otherwise constant changes would prevent
-        it from ever ending."""
-        self._ahead = [*self._ahead, *changed][-_MAX_AHEAD:] if self.verdict != Availability(True) else []
-        self._once_more = not self.is_certain
-        self._left = self._left or len(self._refs)
+        """Start a new round after the cluster has changed.
+
+        Changed objects are checked first, then the object that allowed the command last time. A running round is
+        completed first; otherwise constant changes would prevent it from ever ending.
+        """
+        if self.verdict == Availability(True):
+            self._priority_refs = []
+        else:
+            self._priority_refs = [*self._priority_refs, *changed][-_MAX_PRIORITY_REFS:]
+        self._needs_another_round = not self.is_certain
+        self._remaining = self._remaining or len(self._refs)
 
     def ask(self, cluster: Cluster, most: int) -> int:
         """Check a limited number of objects. Return how many were checked."""
-        asked = 0
-        while asked < most and not self.is_certain:
-            if self._ways is None:
-                self._ways = self._objections(cluster, self._next_ref())
-            why = next(self._ways, None)
+        checked = 0
+        while checked < most and not self.is_certain:
+            if self._current_objections is None:
+                self._current_objections = self._objections(cluster, self._next_ref())
+            why = next(self._current_objections, None)
             if why is None:
-                self._go_on()
+                self._skip_object()
                 continue
-            asked += 1
+            checked += 1
             if not why:
-                self._end(Availability(True))
-            elif self._at == 0 and not self._is_ahead:
-                self._first = self._first or why
-        return asked
+                self._end_round(Availability(True))
+            elif self._position == 0 and not self._is_priority_ref:
+                self._first_reason = self._first_reason or why
+        return checked
 
     def _next_ref(self) -> Ref:
-        self._is_ahead = bool(self._ahead)
-        if self._ahead:
-            return self._ahead.pop()
-        if self._at == 0:
-            self._first = ""
-        return self._refs[self._at]
+        self._is_priority_ref = bool(self._priority_refs)
+        if self._priority_refs:
+            return self._priority_refs.pop()
+        if self._position == 0:
+            self._first_reason = ""
+        return self._refs[self._position]
 
-    def _go_on(self) -> None:
+    def _skip_object(self) -> None:
         """Note that an object doesn't allow the command in any way."""
-        self._ways = None
-        if self._is_ahead:
+        self._current_objections = None
+        if self._is_priority_ref:
             return
-        self._at = (self._at + 1) % len(self._refs)
-        self._left -= 1
-        if self._left == 0:
-            self._end(Availability(False, self._reason()))
+        self._position = (self._position + 1) % len(self._refs)
+        self._remaining -= 1
+        if self._remaining == 0:
+            self._end_round(Availability(False, self._reason()))
 
-    def _end(self, said: Availability) -> None:
-        self.verdict, self._ways = said, None
-        self._left = len(self._refs) if self._once_more else 0
-        self._once_more = False
+    def _end_round(self, availability: Availability) -> None:
+        self.verdict = availability
+        self._current_objections = None
+        self._remaining = len(self._refs) if self._needs_another_round else 0
+        self._needs_another_round = False
         self.rounds += 1
 
     def _reason(self) -> str:
         """Return the first object's reason."""
         more = len(self._refs) - 1
-        return (
-            self._first
-            if more == 0
-            else tr("{reason} ({more} more can't be changed either.)", reason=self._first, more=f"{more:,}")
-        )
+        if more == 0:
+            return self._first_reason
+        return tr("{reason} ({more} more can't be changed either.)", reason=self._first_reason, more=f"{more:,}")

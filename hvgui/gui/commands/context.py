@@ -195,7 +195,7 @@ class Window(Protocol):
     def withdraw_message(self, text: str) -> None:
         """Remove a notice that no longer holds."""
 
-    def copy_text(self, text: str, said: str) -> None:
+    def copy_text(self, text: str, confirmation: str) -> None:
         """Copy text to the clipboard and confirm it."""
 
     def close_window(self) -> None:
@@ -222,7 +222,9 @@ class CommandContext:
     def about(self, refs: tuple[Ref, ...]) -> CommandContext:
         """Return the same context with another selection."""
         other = CommandContext(self.window, self.parent)
-        other.bridge, other.cluster_view, other.past = self.bridge, self.cluster_view, self.past
+        other.bridge = self.bridge
+        other.cluster_view = self.cluster_view
+        other.past = self.past
         other.sent_powershell = self.sent_powershell
         other.refs = refs
         return other
@@ -244,13 +246,17 @@ class CommandContext:
     def one_vm(self) -> VmId | None:
         """The selected VM, or None unless exactly one is selected."""
         vms = self.vms()
-        return vms[0] if self.has_lab and len(vms) == 1 and vms[0] in self.cluster.vms else None
+        if self.has_lab and len(vms) == 1 and vms[0] in self.cluster.vms:
+            return vms[0]
+        return None
 
     @property
     def one_node(self) -> NodeId | None:
         """The selected node, or None unless exactly one is selected."""
         nodes = [ref.node for ref in self._by_kind.get(Kind.NODE, ())]
-        return nodes[0] if self.has_lab and len(nodes) == 1 and nodes[0] in self.cluster.nodes else None
+        if self.has_lab and len(nodes) == 1 and nodes[0] in self.cluster.nodes:
+            return nodes[0]
+        return None
 
     @property
     def has_lab(self) -> bool:
@@ -274,11 +280,12 @@ class CommandContext:
 
     @refs.setter
     def refs(self, refs: tuple[Ref, ...]) -> None:
-        self._refs, self._vms = refs, None
+        self._refs = refs
+        self._vms = None
         by_kind: dict[Kind, list[Ref]] = {}
-        for kind, alike in groupby(refs, attrgetter("kind")):
-            by_kind.setdefault(kind, []).extend(alike)
-        self._by_kind = {kind: tuple(alike) for kind, alike in by_kind.items()}
+        for kind, group in groupby(refs, attrgetter("kind")):
+            by_kind.setdefault(kind, []).extend(group)
+        self._by_kind = {kind: tuple(group) for kind, group in by_kind.items()}
 
     @property
     def kinds(self) -> frozenset[Kind]:
@@ -287,8 +294,10 @@ class CommandContext:
 
     def chosen(self, kinds: frozenset[Kind]) -> tuple[Ref, ...]:
         """Return the selected objects of these kinds."""
-        found = [refs for kind, refs in self._by_kind.items() if kind in kinds]
-        return found[0] if len(found) == 1 else tuple(ref for refs in found for ref in refs)
+        groups = [refs for kind, refs in self._by_kind.items() if kind in kinds]
+        if len(groups) == 1:
+            return groups[0]
+        return tuple(ref for refs in groups for ref in refs)
 
     def vms(self) -> tuple[VmId, ...]:
         """The selected VMs."""

@@ -27,7 +27,7 @@ Steps = Generator[QWidget | None, None, Any]
 """Builds a dialog or its page and returns it. Between two steps, it yields the page or dialog that it has made so far,
 if any. Only the first step may read the selection."""
 
-_INPUT = frozenset({QEvent.Type.ShortcutOverride, QEvent.Type.KeyPress, QEvent.Type.MouseButtonPress})
+_INPUT_EVENTS = frozenset({QEvent.Type.ShortcutOverride, QEvent.Type.KeyPress, QEvent.Type.MouseButtonPress})
 
 
 class OpenMode(Enum):
@@ -56,34 +56,38 @@ class Opens(msgspec.Struct, frozen=True):
 
     def __call__(self, context: CommandContext) -> None:
         finish_assemblies()
-        opened = context.parent.findChild(import_named(self.dialog)) if self.place is OpenMode.ONCE else None
-        open_in_steps(context, opened or self._begun(context), self.place)
+        existing = None
+        if self.place is OpenMode.ONCE:
+            existing = context.parent.findChild(import_named(self.dialog))
+        open_in_steps(context, existing or self._create(context), self.place)
 
-    def _begun(self, context: CommandContext) -> Any:
-        given = [subject(context) for subject in self.subjects]
-        return None if any(one is None for one in given) else import_named(self.dialog)(*given, context)
+    def _create(self, context: CommandContext) -> Any:
+        arguments = [subject(context) for subject in self.subjects]
+        if any(argument is None for argument in arguments):
+            return None
+        return import_named(self.dialog)(*arguments, context)
 
 
-def built(made: Any) -> Any:
+def built(source: Any) -> Any:
     """Return the result of `Steps` without waiting between them. Anything else is returned as it is."""
     try:
-        while isinstance(made, Generator):
-            next(made)
+        while isinstance(source, Generator):
+            next(source)
     except StopIteration as end:
         return end.value
-    return made
+    return source
 
 
-def open_in_steps(context: CommandContext, made: Any, place: OpenMode, vms: Iterable[VmId] | None = None) -> None:
+def open_in_steps(context: CommandContext, source: Any, place: OpenMode, vms: Iterable[VmId] | None = None) -> None:
     """Open a dialog or a page, or what `Steps` return. `vms`: the VMs that it is about, if not the selected ones."""
-    if made is not None:
+    if source is not None:
         assembly = Assembly(context, context.parent, context.vms() if vms is None else vms)
         assembly.can_escape = True
-        assembly.begin(_opening(made, place))
+        assembly.begin(_opening(source, place))
 
 
-def _opening(made: Any, place: OpenMode) -> Steps:
-    dialog = (yield from made) if isinstance(made, Generator) else made
+def _opening(source: Any, place: OpenMode) -> Steps:
+    dialog = (yield from source) if isinstance(source, Generator) else source
     if dialog is None:
         return
     if not isinstance(dialog, QDialog):
@@ -114,7 +118,8 @@ class Assembly(QObject):
     def __init__(self, context: CommandContext, parent: QWidget, vms: Iterable[VmId] = ()) -> None:
         """If one of the `vms` is deleted in the meantime, what was built is discarded."""
         super().__init__(parent)
-        self._context, self._vms = context, frozenset(vms)
+        self._context = context
+        self._vms = frozenset(vms)
         self._parts: list[QWidget] = []
         self._is_in_step = False
         self._slices = Slices("build a dialog", self, steps=1)
@@ -128,8 +133,8 @@ class Assembly(QObject):
         if bridge is None or not Pacing.is_on:
             self.finish()
         elif self._slices.is_busy:
-            bridge.cluster_changed.connect(self._look_for_vms)
-            bridge.world_replaced.connect(self._look_for_vms)
+            bridge.cluster_changed.connect(self._discard_if_vm_is_gone)
+            bridge.world_replaced.connect(self._discard_if_vm_is_gone)
 
     def finish(self) -> None:
         """Run the remaining steps now."""
@@ -138,7 +143,7 @@ class Assembly(QObject):
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Finish before any input is handled."""
-        if event.type() not in _INPUT or not self._slices.is_busy or self._is_in_step:
+        if event.type() not in _INPUT_EVENTS or not self._slices.is_busy or self._is_in_step:
             return False
         if self.can_escape and isinstance(event, QKeyEvent) and event.key() == Qt.Key.Key_Escape:
             event.accept()
@@ -154,8 +159,10 @@ class Assembly(QObject):
         try:
             self._is_in_step = True
             for part in steps:
-                self._parts += [] if part is None else [part]
-                self._is_in_step, Pacing.stepped_at_seconds = False, time.thread_time()
+                if part is not None:
+                    self._parts.append(part)
+                self._is_in_step = False
+                Pacing.stepped_at_seconds = time.thread_time()
                 yield
                 self._is_in_step = True
         except Exception:
@@ -164,7 +171,7 @@ class Assembly(QObject):
         Pacing.stepped_at_seconds = time.thread_time()
         self.stop()
 
-    def _look_for_vms(self, _changes: object) -> None:
+    def _discard_if_vm_is_gone(self, _changes: object) -> None:
         if not self._vms <= self._context.cluster.vms.keys():
             self.discard()
             self._context.window.show_message(tr("Can't open the dialog because a VM is no longer in the cluster."))
@@ -183,7 +190,8 @@ class Assembly(QObject):
     def stop(self) -> None:
         """Skip the remaining steps."""
         _UNFINISHED.discard(self)
-        self._vms, self._parts = frozenset(), []
+        self._vms = frozenset()
+        self._parts = []
         self._slices.stop()
         self.deleteLater()
 

@@ -1,4 +1,4 @@
-"""Gives a command of labs its form on a followed cluster, where it leads to the confirmation of one real step."""
+"""Gives a lab command its variant for a followed cluster, which leads to the confirmation of one real step."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from hvgui.gui.style.translate import tr
 
 
 def with_real_step(command: Command, request: RequestOf | None = None, *, title: str = "") -> Command:
-    """Return a command that is also offered on a followed cluster. `request`: if the lab's opens a dialog."""
+    """Return a command that is also offered on a followed cluster. Pass `request` if the lab command has none."""
     request = request or command.request
     if request is None:
         raise ValueError(f"{command.id} has no request")
@@ -45,7 +45,10 @@ def _objections(request_of: RequestOf, cluster: Cluster, ref: Ref) -> Iterator[s
     from hvgui.real_cluster.steps.allowed import objections  # noqa: PLC0415  a lab doesn't need it
 
     request = request_of(cluster, ref)
-    yield tr("Nothing to cancel.") if request is None else next(map(str, objections(request, cluster)), "")
+    if request is None:
+        yield tr("Nothing to cancel.")
+    else:
+        yield next(map(str, objections(request, cluster)), "")
 
 
 def _confirm(request_of: RequestOf, kinds: frozenset[Kind], context: CommandContext) -> None:

@@ -20,7 +20,9 @@ def no_lab(context: CommandContext) -> str:
 
 def not_one_vm(context: CommandContext) -> str:
     """Return why a command that needs exactly one VM is unavailable."""
-    return "" if context.one_vm is not None else tr("Select one virtual machine.")
+    if context.one_vm is not None:
+        return ""
+    return tr("Select one virtual machine.")
 
 
 def no_vm(context: CommandContext) -> str:
@@ -32,7 +34,8 @@ def always_refused(context: CommandContext, request: Request, code: str) -> str:
     """Return why a dialog or menu is unavailable if its request has this problem code whatever is entered."""
     if not context.has_lab:
         return no_lab(context)
-    return next((str(one) for one in blockers(request.check(context.cluster)) if one.code == code), "")
+    problems = blockers(request.check(context.cluster))
+    return next((str(problem) for problem in problems if problem.code == code), "")
 
 
 def why_not(request: Request) -> Callable[[CommandContext], str]:
@@ -41,14 +44,14 @@ def why_not(request: Request) -> Callable[[CommandContext], str]:
     def reason(context: CommandContext) -> str:
         if not context.has_lab:
             return no_lab(context)
-        found = request.refusals(context.cluster)
-        return str(found[0]) if found else ""
+        refusals = request.refusals(context.cluster)
+        return str(refusals[0]) if refusals else ""
 
     return reason
 
 
 def sends(request: Request) -> Callable[[CommandContext], None]:
-    """Return a function that sends the requests of the selected objects."""
+    """Return a `run` function that sends this request."""
 
     def run(context: CommandContext) -> None:
         context.submit((request,))
@@ -70,16 +73,16 @@ def entry(
     A menu can't wait for thousands of requests to be checked. If the first few are impossible, the entry stays enabled
     and gives the reason when it is used.
     """
-    found: list[tuple[Problem, ...]] = []
+    checks: list[tuple[Problem, ...]] = []
     for request in requests[:FEW]:
-        found.append(request.check(context.cluster))
-        if not blockers(found[-1]):
+        checks.append(request.check(context.cluster))
+        if not blockers(checks[-1]):
             break
-    blocking = blockers(found[0])
-    if blocking and blockers(found[-1]) and len(requests) <= FEW:
-        return MenuEntry(title, _nothing, reason=str(blocking[0]), checked=checked)
-    words = "" if blockers(found[-1]) else "\n".join(str(problem) for problem in found[-1])
-    return MenuEntry(title, run or partial(_send, requests=tuple(requests)), explanation=words, checked=checked)
+    is_possible = not blockers(checks[-1])
+    if not is_possible and len(requests) <= FEW:
+        return MenuEntry(title, _nothing, reason=str(blockers(checks[0])[0]), checked=checked)
+    warnings = "\n".join(map(str, checks[-1])) if is_possible else ""
+    return MenuEntry(title, run or partial(_send, requests=tuple(requests)), explanation=warnings, checked=checked)
 
 
 def _nothing(context: CommandContext) -> None:
@@ -87,5 +90,5 @@ def _nothing(context: CommandContext) -> None:
 
 
 def _send(context: CommandContext, requests: tuple[Request, ...]) -> None:
-    able = tuple(one for one in requests if not blockers(one.check(context.cluster)))
-    context.submit(able or requests[:1])
+    possible = tuple(request for request in requests if not blockers(request.check(context.cluster)))
+    context.submit(possible or requests[:1])
