@@ -79,7 +79,7 @@ def paints(app: Application) -> None:
     strip = app.window.time_row.strip
     assert strip is not None
     end = strip.past.present_ns
-    strip.marks.take_events(
+    strip.marks.add_events(
         tuple(
             Event(number, end * number // _EVENTS, Level.ERROR if number % 5 else Level.WARNING, "bench", "bench")
             for number in range(_EVENTS)
@@ -88,7 +88,7 @@ def paints(app: Application) -> None:
     picture = QPixmap(strip.size())
     fresh, kept = [], []
     for _ in range(_PAINTS):
-        strip._ground = None
+        strip._background = None
         began = time.perf_counter()
         strip.render(picture)
         fresh.append(time.perf_counter() - began)

@@ -1,4 +1,4 @@
-"""The tab All events: Windows' events if its logs were read, and those of the lab or of the readings."""
+"""The tab All events: Windows' events if its logs were read, and those of the lab or of a followed cluster's polls."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from hvgui.gui.widgets.controls import hbox, spring, vbox
 
 
 class AllEventsPage(QWidget):
-    """The two lists have other clocks and other columns, so one is shown at a time."""
+    """Shows one of the two lists at a time, because their clocks and columns differ."""
 
     def __init__(self, view: ClusterView, model: EventModel, parent: QWidget) -> None:
         super().__init__(parent)

@@ -43,7 +43,7 @@ if TYPE_CHECKING:
     from hvgui.gui.model.undo import UndoController
     from hvgui.lab.messages.frames import BranchComparison, BranchMark, CommandMark, Timeline
 
-_ID = int(Qt.ItemDataRole.UserRole)
+_ID_ROLE = int(Qt.ItemDataRole.UserRole)
 _TITLES = ("Branch", "Created from", "Saved until", "Commands", "")
 
 _MAX_ROWS = 2_000
@@ -59,7 +59,7 @@ _ICONS = {
     **dict.fromkeys(("storage system", "lun", "cluster disk", "pool", "drive", "detached disk"), "database"),
 }
 
-_LONGEST = 80
+_MAX_NAME_LENGTH = 80
 
 
 class BranchesDialog(FormDialog):
@@ -76,7 +76,7 @@ class BranchesDialog(FormDialog):
         self._past = past
         self._shown: Timeline | None = None
         self._query = LiveQuery("compare branches", past.bridge, self)
-        self.tree = self._made_tree()
+        self.tree = self._new_tree()
         self.comparison = ComparisonView(self)
         self._query.answered.connect(self.comparison.show_comparison)
         self._query.failed.connect(self.comparison.show_message)
@@ -87,7 +87,7 @@ class BranchesDialog(FormDialog):
         self.delete_button = push_button(tr("Delete..."), "branch delete", self.delete)
         self._lay_out(picture)
         self.tree.itemSelectionChanged.connect(self._update_buttons)
-        self.tree.itemActivated.connect(self._activated)
+        self.tree.itemActivated.connect(self._on_activated)
         past.changed.connect(self.refresh)
         past.destroyed.connect(self.reject)
         self.refresh()
@@ -97,13 +97,13 @@ class BranchesDialog(FormDialog):
         timeline = self._past.timeline
         if timeline is None:
             return ()
-        ids = {item.data(0, _ID) for item in self.tree.selectedItems()}
-        return tuple(one for one in timeline.branches if one.id in ids)
+        ids = {item.data(0, _ID_ROLE) for item in self.tree.selectedItems()}
+        return tuple(branch for branch in timeline.branches if branch.id in ids)
 
     def choose(self, *branches: int) -> None:
         """Select these branches."""
         for item in self._items():
-            item.setSelected(item.data(0, _ID) in branches)
+            item.setSelected(item.data(0, _ID_ROLE) in branches)
 
     # Commands
 
@@ -118,7 +118,7 @@ class BranchesDialog(FormDialog):
         if timeline is None:
             return
         for mark in self.chosen()[:1]:
-            taken = tuple(one.name for one in timeline.branches if one.id != mark.id)
+            taken = tuple(branch.name for branch in timeline.branches if branch.id != mark.id)
             sentence = tr("Rename the branch {name}?", name=mark.name)
             dialog = BranchNameDialog(self, sentence, tr("Rename"), mark.name, taken)
             dialog.named.connect(partial(self._past.rename, mark.id))
@@ -151,12 +151,13 @@ class BranchesDialog(FormDialog):
             question.open()
 
     def _pair(self) -> tuple[BranchMark, BranchMark] | None:
-        marks, timeline = self.chosen(), self._past.timeline
+        marks = self.chosen()
+        timeline = self._past.timeline
         if len(marks) == 2:
             return marks[0], marks[1]
-        lived = branch_of(timeline, timeline.branch) if timeline is not None else None
-        if len(marks) == 1 and lived is not None and marks[0].id != lived.id:
-            return lived, marks[0]
+        current = branch_of(timeline, timeline.branch) if timeline is not None else None
+        if len(marks) == 1 and current is not None and marks[0].id != current.id:
+            return current, marks[0]
         return None
 
     # Contents
@@ -164,12 +165,15 @@ class BranchesDialog(FormDialog):
     def refresh(self) -> None:
         """Update the list and keep the selection."""
         timeline = self._past.timeline
-        if timeline is not None and (
-            self._shown is None or (timeline.branches, timeline.branch) != (self._shown.branches, self._shown.branch)
-        ):
+        if timeline is not None and self._has_other_branches(timeline):
             self._shown = timeline
             self._fill(timeline)
         self._update_buttons()
+
+    def _has_other_branches(self, timeline: Timeline) -> bool:
+        if self._shown is None:
+            return True
+        return timeline.branches != self._shown.branches or timeline.branch != self._shown.branch
 
     def _fill(self, timeline: Timeline) -> None:
         chosen = {mark.id for mark in self.chosen()} or {timeline.branch}
@@ -185,70 +189,75 @@ class BranchesDialog(FormDialog):
             else:
                 parent.addChild(items[mark.id])
         self.tree.expandAll()
-        for one, item in items.items():
-            item.setSelected(one in chosen)
+        for branch_id, item in items.items():
+            item.setSelected(branch_id in chosen)
         self.tree.blockSignals(False)
 
     def _item(self, timeline: Timeline, mark: BranchMark) -> QTreeWidgetItem:
-        lived = mark.id == timeline.branch
+        is_current = mark.id == timeline.branch
         columns = (mark.name, parted_text(timeline, mark), format_clock(mark.last_ns), f"{mark.commands:,}")
-        item = QTreeWidgetItem([*columns, tr("current") if lived else ""])
-        item.setData(0, _ID, mark.id)
+        item = QTreeWidgetItem([*columns, tr("current") if is_current else ""])
+        item.setData(0, _ID_ROLE, mark.id)
         item.setToolTip(0, mark.name)
-        item.setIcon(0, icon("branches", "good" if lived else "muted"))
+        item.setIcon(0, icon("branches", "good" if is_current else "muted"))
         item.setTextAlignment(3, Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
-        if lived:
+        if is_current:
             font = QFont(self.tree.font())
             font.setBold(True)
             item.setFont(0, font)
         return item
 
     def _update_buttons(self) -> None:
-        timeline, marks = self._past.timeline, self.chosen()
-        one = marks[0] if len(marks) == 1 else None
-        keeps = self._past.bridge.session.is_read_only
-        reading = tr("The lab is read-only.") if keeps else ""
-        lived = one is not None and timeline is not None and one.id == timeline.branch and not self._past.is_looking
-        alone = "" if one is not None else tr("Select one branch.")
-        undeleted = why_not_deleted(timeline, one) if one is not None and timeline is not None else ""
-        self._allow(self.live_button, alone or reading or (tr("This is the current branch.") if lived else ""))
-        self._allow(self.rename_button, alone or reading)
-        self._allow(self.delete_button, alone or reading or undeleted)
-        pair = self._pair()
-        self._allow(
-            self.compare_button, "" if pair else tr("Select two branches, or one that isn't the current branch.")
-        )
-        self.compare_button.setText(
-            tr("Compare with {name}", name=escape_mnemonic(pair[0].name)) if pair and one else tr("Compare")
-        )
-        if one is None:
-            words = counted(len(marks), "{count} branch is selected.", "{count} branches are selected.")
+        marks = self.chosen()
+        if len(marks) == 1:
+            sentence = self._update_for_branch(marks[0])
         else:
-            template = "{name} is the current branch, and has {commands}." if lived else "{name} has {commands}."
-            words = tr(template, name=one.name, commands=commands_text(one.commands))
-        self.answer.show_sentence(self._past.busy or words, Rating.IN_PROGRESS)
+            for button in (self.live_button, self.rename_button, self.delete_button):
+                self._enable_unless(button, tr("Select one branch."))
+            sentence = counted(len(marks), "{count} branch is selected.", "{count} branches are selected.")
+        pair = self._pair()
+        why_no_pair = "" if pair else tr("Select two branches, or one that isn't the current branch.")
+        self._enable_unless(self.compare_button, why_no_pair)
+        compare_text = tr("Compare")
+        if pair and len(marks) == 1:
+            compare_text = tr("Compare with {name}", name=escape_mnemonic(pair[0].name))
+        self.compare_button.setText(compare_text)
+        self.answer.show_sentence(self._past.busy or sentence, Rating.IN_PROGRESS)
 
-    def _allow(self, button: QPushButton, reason: str) -> None:
+    def _update_for_branch(self, branch: BranchMark) -> str:
+        """Enable the buttons that act on one branch, and return the sentence that describes it."""
+        timeline = self._past.timeline
+        read_only = tr("The lab is read-only.") if self._past.bridge.session.is_read_only else ""
+        is_current = timeline is not None and branch.id == timeline.branch and not self._past.is_looking
+        why_no_switch = tr("This is the current branch.") if is_current else ""
+        why_no_delete = "" if timeline is None else why_not_deleted(timeline, branch)
+        self._enable_unless(self.live_button, read_only or why_no_switch)
+        self._enable_unless(self.rename_button, read_only)
+        self._enable_unless(self.delete_button, read_only or why_no_delete)
+        template = "{name} is the current branch, and has {commands}." if is_current else "{name} has {commands}."
+        return tr(template, name=branch.name, commands=commands_text(branch.commands))
+
+    def _enable_unless(self, button: QPushButton, reason: str) -> None:
         button.setEnabled(not reason)
         button.setToolTip(reason)
 
     def _items(self) -> list[QTreeWidgetItem]:
-        found: list[QTreeWidgetItem] = []
+        items: list[QTreeWidgetItem] = []
         waiting = [self.tree.topLevelItem(row) for row in range(self.tree.topLevelItemCount())]
         while waiting:
             item = waiting.pop(0)
             if item is not None:
-                found.append(item)
+                items.append(item)
                 waiting += [item.child(row) for row in range(item.childCount())]
-        return found
+        return items
 
-    def _activated(self, _item: QTreeWidgetItem) -> None:
+    def _on_activated(self, _item: QTreeWidgetItem) -> None:
         if self.live_button.isEnabled():
             self.live()
 
     # Layout
 
-    def _made_tree(self) -> QTreeWidget:
+    def _new_tree(self) -> QTreeWidget:
         titles = [tr(title) if title else "" for title in _TITLES]
         tree = tree_listing("branches", tr("Branches"), titles, self, widths=(230, 230, 110, 90))
         tree.setAlternatingRowColors(True)
@@ -300,7 +309,8 @@ class ComparisonView(QWidget):
 
     def show_comparison(self, comparison: BranchComparison) -> None:
         """Fill the table."""
-        first, second = comparison.first.name, comparison.second.name
+        first = comparison.first.name
+        second = comparison.second.name
         self.begin(first, second)
         verdicts = [
             Remark(verdict.rating, f"{name}: {verdict.sentence}")
@@ -312,12 +322,12 @@ class ComparisonView(QWidget):
         self._copy.setEnabled(bool(self._sentences))
         self.words.setText(" ".join((_heading(comparison), *comparison.calculated_anew)))
         rows = [
-            QTreeWidgetItem([one.name, one.what, one.first or "–", one.second or "–"])
-            for one in comparison.differences[:_MAX_ROWS]
+            QTreeWidgetItem([change.name, change.what, change.first or "–", change.second or "–"])
+            for change in comparison.differences[:_MAX_ROWS]
         ]
-        for row, one in zip(rows, comparison.differences, strict=False):
-            row.setToolTip(0, one.sentence)
-            row.setIcon(0, icon(_ICONS.get(one.kind, "circle"), "muted"))
+        for row, change in zip(rows, comparison.differences, strict=False):
+            row.setToolTip(0, change.sentence)
+            row.setIcon(0, icon(_ICONS.get(change.kind, "circle"), "muted"))
         rows += [_command_row(mark, in_first=True) for mark in comparison.only_in_first[:_MAX_ROWS]]
         rows += [_command_row(mark, in_first=False) for mark in comparison.only_in_second[:_MAX_ROWS]]
         self.table.addTopLevelItems(rows)
@@ -331,8 +341,9 @@ class ComparisonView(QWidget):
 
 def _heading(comparison: BranchComparison) -> str:
     parts = (comparison.differences, comparison.only_in_first, comparison.only_in_second)
-    differences, left = sum(map(len, parts)), sum(max(0, len(part) - _MAX_ROWS) for part in parts)
-    words = tr(
+    differences = sum(map(len, parts))
+    unlisted = sum(max(0, len(part) - _MAX_ROWS) for part in parts)
+    heading = tr(
         "The branches are identical up to {parted}. {first} at {first_moment} and {second} at {second_moment}: "
         "{differences}.",
         parted=format_clock(comparison.parted_ns),
@@ -342,14 +353,15 @@ def _heading(comparison: BranchComparison) -> str:
         second_moment=format_clock(comparison.second_ns),
         differences=counted(differences, "{count} difference", "{count} differences"),
     )
-    if not left:
-        return words
-    return f"{words} " + counted(left, "{count} more isn't listed.", "{count} more aren't listed.")
+    if not unlisted:
+        return heading
+    return f"{heading} " + counted(unlisted, "{count} more isn't listed.", "{count} more aren't listed.")
 
 
 def _command_row(mark: CommandMark, *, in_first: bool) -> QTreeWidgetItem:
-    words = tr("run at {moment}", moment=format_clock(mark.time_ns))
-    row = QTreeWidgetItem([mark.title, tr("command"), words if in_first else "–", "–" if in_first else words])
+    when = tr("run at {moment}", moment=format_clock(mark.time_ns))
+    sides = [when, "–"] if in_first else ["–", when]
+    row = QTreeWidgetItem([mark.title, tr("command"), *sides])
     row.setIcon(0, icon("command", "muted"))
     row.setToolTip(0, mark.title)
     return row
@@ -364,7 +376,7 @@ class BranchNameDialog(QuestionDialog):
     def __init__(
         self, parent: QWidget, sentence: str, verb: str, default: str, taken: tuple[str, ...], note: str = ""
     ) -> None:
-        self.name = text("branch name", tr("&Name"), default, most=_LONGEST)
+        self.name = text("branch name", tr("&Name"), default, most=_MAX_NAME_LENGTH)
         super().__init__(parent, sentence, name="branch name dialog", verb=verb, note=note, field=self.name)
         self._verb = verb
         self._taken = {name.casefold() for name in taken}
@@ -398,7 +410,7 @@ def open_create_branch(context: CommandContext) -> None:
         branch=timeline.branch_name,
     )
     default = free_name(timeline, tr("From {moment}", moment=moment))
-    taken = tuple(one.name for one in timeline.branches)
+    taken = tuple(branch.name for branch in timeline.branches)
     dialog = BranchNameDialog(
         context.parent, tr("Create a branch from here?"), tr("Create branch"), default, taken, about
     )
@@ -436,13 +448,13 @@ def why_not_deleted(timeline: Timeline, mark: BranchMark) -> str:
         return tr("{name} is the current branch. Switch to another branch first.", name=mark.name)
     if timeline.looking_at_ns is not None and mark.id == timeline.looking_at_branch:
         return tr("You are viewing {name}. Return to the present first.", name=mark.name)
-    below = [one.name for one in timeline.branches if one.parent == mark.id]
-    if below:
-        return tr("{others} branched from {name}. Delete them first.", others=", ".join(below), name=mark.name)
+    children = [branch.name for branch in timeline.branches if branch.parent == mark.id]
+    if children:
+        return tr("{others} branched from {name}. Delete them first.", others=", ".join(children), name=mark.name)
     return ""
 
 
 def free_name(timeline: Timeline | None, wanted: str) -> str:
     """Return the name, with a number if another branch has it."""
-    taken = {one.name.casefold() for one in timeline.branches} if timeline is not None else set()
+    taken = {branch.name.casefold() for branch in timeline.branches} if timeline is not None else set()
     return unique_name(lambda number: f"{wanted} ({number})", lambda name: name.casefold() in taken, first=wanted)

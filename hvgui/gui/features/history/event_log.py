@@ -35,7 +35,7 @@ from hvgui.gui.widgets.controls import hbox, spring, vbox
 from hvgui.gui.widgets.file_dialogs import Fields, ask_new_file, save_at, writing
 from hvgui.requests.core.request import node_name, vm_name
 
-_OPENS: dict[int, bool | None] = {
+_EXPANDS_BY_KEY: dict[int, bool | None] = {
     Qt.Key.Key_Right: True,
     Qt.Key.Key_Left: False,
     Qt.Key.Key_Return: None,
@@ -52,7 +52,7 @@ _ICONS = {
     Level.ERROR: ("circle-x", "bad"),
 }
 
-_LONGEST = 18
+_MAX_BUTTON_NAME_LENGTH = 18
 
 EVENT_FIELDS: Fields = {
     "time_seconds": lambda _, event: f"{in_seconds(event.time_ns):.6f}",
@@ -76,7 +76,7 @@ class EventArea(QWidget):
     """See EventDetailsPanel.task_wanted."""
 
     def __init__(self, bridge: Bridge, parent: QWidget | None = None, model: EventModel | None = None) -> None:
-        """`model`: one that has heard the events before the area is built."""
+        """`model`: an existing one, which has collected the events from before the area was built."""
         super().__init__(parent)
         self.setObjectName("events")
         self.pane = EventPane(bridge, self, model)
@@ -86,7 +86,7 @@ class EventArea(QWidget):
         self._row = hbox((self.pane, 1), margins=0, spacing=0)
         self.setLayout(self._row)
         # Not the current row: the first row becomes current as soon as the log gets the focus.
-        self.pane.view.selectionModel().selectionChanged.connect(self._follow)
+        self.pane.view.selectionModel().selectionChanged.connect(self._on_selection_changed)
         self.pane.view.clicked.connect(self._show)
 
     @property
@@ -122,7 +122,7 @@ class EventArea(QWidget):
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Show log and explanation side by side, or only the explanation if there isn't enough room."""
         super().resizeEvent(event)
-        self._share()
+        self._share_width()
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Close the explanation with Escape."""
@@ -131,9 +131,10 @@ class EventArea(QWidget):
         else:
             super().keyPressEvent(event)
 
-    def _follow(self) -> None:
+    def _on_selection_changed(self) -> None:
         """Follow the arrow keys without hiding the log."""
-        selection, index = self.pane.view.selectionModel(), self.pane.view.currentIndex()
+        selection = self.pane.view.selectionModel()
+        index = self.pane.view.currentIndex()
         if selection.isSelected(index) and (self._has_details_open or self._has_room_for_both):
             self._show(index)
 
@@ -148,9 +149,9 @@ class EventArea(QWidget):
         if row is not None and (self._has_room_for_both or not is_group):
             self.details.show_event(row.first if is_group else row)
             self.details.show()
-            self._share()
+            self._share_width()
 
-    def _share(self) -> None:
+    def _share_width(self) -> None:
         if not self._has_details_open:
             return
         fits = self._has_room_for_both
@@ -178,7 +179,8 @@ class EventPane(QWidget):
         self.tools = ListTools(self.view, self.model, tr("Filter events"), "events")
         """Shown above the log unless it is placed elsewhere."""
         self._level = QComboBox()
-        self._about, self._export = QToolButton(), QToolButton()
+        self._about = QToolButton()
+        self._export = QToolButton()
         self._lay_out()
         self._level.currentIndexChanged.connect(self._filter)
         self.tools.search.textChanged.connect(self._filter)
@@ -205,7 +207,8 @@ class EventPane(QWidget):
 
     def ask_export(self) -> None:
         """Ask for a file and write the visible events."""
-        kinds, file = (tr("Tables (*.csv)"),), tr("events.csv")
+        kinds = (tr("Tables (*.csv)"),)
+        file = tr("events.csv")
         ask_new_file(self, tr("Export events"), kinds, self.export_to, name="export events", proposed=file)
 
     def export_to(self, path: str) -> None:
@@ -216,8 +219,8 @@ class EventPane(QWidget):
         """Open and close a group with Enter and the arrow keys, as in a tree."""
         if isinstance(event, QKeyEvent) and event.type() is QEvent.Type.KeyPress:
             row = self.model.row_at(self.view.currentIndex())
-            if isinstance(row, EventGroup) and event.key() in _OPENS:
-                opens = _OPENS[event.key()]
+            if isinstance(row, EventGroup) and event.key() in _EXPANDS_BY_KEY:
+                opens = _EXPANDS_BY_KEY[event.key()]
                 self.model.set_open(row, not row.is_open if opens is None else opens)
                 return True
         return super().eventFilter(watched, event)
@@ -227,7 +230,7 @@ class EventPane(QWidget):
         if isinstance(row, EventGroup) and QGuiApplication.mouseButtons() != Qt.MouseButton.RightButton:
             self.model.set_open(row, not row.is_open)
 
-    def _show_menu(self, place: QPoint) -> None:
+    def _show_menu(self, position: QPoint) -> None:
         """Show a menu with commands to copy, filter and export."""
         menu = QMenu(self)
         menu.setObjectName("event menu")
@@ -236,8 +239,8 @@ class EventPane(QWidget):
         current = self.model.row_at(self.view.currentIndex())
         menu.setToolTipsVisible(True)
         happened = menu.addAction(tr("What happened"))
-        if (told := self.model.account_of(current)) is not None:
-            happened.triggered.connect(partial(self._show_account, told.account.key))
+        if (incident := self.model.account_of(current)) is not None:
+            happened.triggered.connect(partial(self._show_account, incident.account.key))
         else:
             happened.setEnabled(False)
             happened.setToolTip(tr("This row isn't part of an incident."))
@@ -249,7 +252,7 @@ class EventPane(QWidget):
             only.setEnabled(False)
             only.setToolTip(tr("This row has no event ID."))
         menu.addAction(tr("Export as CSV...")).triggered.connect(self.ask_export)
-        menu.popup(place)
+        menu.popup(position)
 
     def _show_account(self, key: str, _checked: bool = False) -> None:
         self._bridge.incident_wanted.emit(key)
@@ -258,29 +261,29 @@ class EventPane(QWidget):
         self.tools.search.setText(number_of(self.model.row_at(self.view.currentIndex())))
 
     def _lay_out(self) -> None:
-        for level, words in (
+        for level, title in (
             (Level.INFORMATION, tr("All levels")),
             (Level.WARNING, tr("Warnings and errors")),
             (Level.ERROR, tr("Errors")),
         ):
-            self._level.addItem(words, int(level))
+            self._level.addItem(title, int(level))
         self._level.setObjectName("event level")
         self._level.setAccessibleName(tr("Event level"))
         self.tools.search.setToolTip(tr("Text of an event or its explanation, or an event number"))
         self._about.setObjectName("event chosen")
         self._about.setCheckable(True)
         self._export.setObjectName("event export")
-        for button, words in (
+        for button, title in (
             (self._about, tr("Show only events about the selected objects")),
             (self._export, tr("Export as CSV...")),
         ):
-            button.setToolTip(words)
-            button.setAccessibleName(words)
+            button.setToolTip(title)
+            button.setAccessibleName(title)
             button.setAutoRaise(True)
         self.dress()
         keep_space(self._level, self._about, self._export)
-        for place, widget in enumerate((self._about, self._level)):
-            self.tools.row.insertWidget(1 + place, widget)
+        for index, widget in enumerate((self._about, self._level)):
+            self.tools.row.insertWidget(1 + index, widget)
         self.tools.row.addWidget(self._export)
         bar = hbox(self.tools, margins=(8, 0, 8, 0))
         bar.insertStretch(0, 1)
@@ -314,7 +317,8 @@ class EventDetailsPanel(QFrame):
         self.setProperty("role", "aside")
         self._bridge = bridge
         self._event: Event | None = None
-        self._sign, self._title = QLabel(self), _text(self, "event title")
+        self._icon = QLabel(self)
+        self._title = _selectable_label(self, "event title")
         self._title.setProperty("role", "strong")
         self._close = QToolButton(self)
         self._close.setObjectName("close event")
@@ -322,10 +326,10 @@ class EventDetailsPanel(QFrame):
         self._close.setAccessibleName(tr("Close"))
         self._close.setAutoRaise(True)
         self._close.clicked.connect(self.closed)
-        self._message = _text(self, "event message")
-        self._cause, self._action, self._log = (
-            _text(self, name) for name in ("event cause", "event action", "event log")
-        )
+        self._message = _selectable_label(self, "event message")
+        self._cause = _selectable_label(self, "event cause")
+        self._action = _selectable_label(self, "event action")
+        self._log = _selectable_label(self, "event log")
         self._form = QFormLayout()
         self._form.setHorizontalSpacing(12)
         self._form.setVerticalSpacing(6)
@@ -366,18 +370,20 @@ class EventDetailsPanel(QFrame):
         self._event = event
         explained = help_for(event.code)
         clock = clock_text(event.time_ns)
-        where = tr("(Event {number}, {clock})", number=event.number, clock=clock) if event.number else f"({clock})"
+        where = f"({clock})"
+        if event.number:
+            where = tr("(Event {number}, {clock})", number=event.number, clock=clock)
         self._title.setText(tr(explained.title))
         self._message.setText(f"{event.message} {where}")
-        for label, words in (
+        for label, text in (
             (self._cause, explained.cause),
             (self._action, explained.action),
             (self._log, event.log if event.number else ""),
         ):
-            label.setText(tr(words) if words else "")
-            self._form.setRowVisible(label, bool(words))
+            label.setText(tr(text) if text else "")
+            self._form.setRowVisible(label, bool(text))
         self._form.setRowVisible(self.show_task, event.task is not None)
-        self._sign.setPixmap(pixmap(*_ICONS[event.level], 16))
+        self._icon.setPixmap(pixmap(*_ICONS[event.level], 16))
         self.go_to.setText(tr("Go to {clock}", clock=clock.rpartition(".")[0]))
         about = object_of(self._bridge.cluster, event)
         self.show_object.setVisible(about is not None)
@@ -386,12 +392,12 @@ class EventDetailsPanel(QFrame):
             self.show_object.setText(tr("Show {name}", name=escape_mnemonic(_short(name))))
             self.show_object.setToolTip(name)
         self.setAccessibleName(self._title.text())
-        self._ask_for_room()
+        self._fit_height()
 
-    def _ask_for_room(self) -> None:
+    def _fit_height(self) -> None:
         """Make the pane tall enough for the whole text. It only scrolls in a small window."""
-        words = self._scroll.widget()
-        needed = 0 if words is None else words.heightForWidth(WIDTH - 24)
+        content = self._scroll.widget()
+        needed = 0 if content is None else content.heightForWidth(WIDTH - 24)
         self._scroll.setMinimumHeight(max(0, min(needed + 2, self.window().height() - _REST_OF_WINDOW)))
 
     def dress(self) -> None:
@@ -405,14 +411,16 @@ class EventDetailsPanel(QFrame):
         ):
             button.setIcon(icon(drawing))
         if self._event is not None:
-            self._sign.setPixmap(pixmap(*_ICONS[self._event.level], 16))
+            self._icon.setPixmap(pixmap(*_ICONS[self._event.level], 16))
 
     def _ask_time(self) -> None:
         if self._event is not None:
             self.time_wanted.emit(self._event.time_ns)
 
     def _ask_object(self) -> None:
-        about = object_of(self._bridge.cluster, self._event) if self._event is not None else None
+        if self._event is None:
+            return
+        about = object_of(self._bridge.cluster, self._event)
         if about is not None:
             self.object_wanted.emit(about)
 
@@ -429,13 +437,13 @@ class EventDetailsPanel(QFrame):
         return button
 
     def _lay_out(self) -> None:
-        top = hbox(self._sign, (self._title, 1), self._close, spacing=8)
-        words = QWidget(self)
-        words.setLayout(vbox(self._message, self._form, spring(), margins=(0, 0, 8, 0), spacing=8))
+        top = hbox(self._icon, (self._title, 1), self._close, spacing=8)
+        content = QWidget(self)
+        content.setLayout(vbox(self._message, self._form, spring(), margins=(0, 0, 8, 0), spacing=8))
         scroll = self._scroll = QScrollArea(self)
-        scroll.setWidget(words)
+        scroll.setWidget(content)
         scroll.setWidgetResizable(True)
-        words.setAutoFillBackground(False)  # let the pane's own background show
+        content.setAutoFillBackground(False)  # let the pane's own background show
         scroll.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         bottom = hbox(self.go_to, self.show_object, self.copy, spring(), spacing=8)
         self.setLayout(vbox(top, (scroll, 1), bottom, margins=(12, 8, 12, 8), spacing=8))
@@ -443,10 +451,12 @@ class EventDetailsPanel(QFrame):
 
 def _short(name: str) -> str:
     """Shorten a name for a button. The tooltip has the full name."""
-    return name if len(name) <= _LONGEST else f"{name[: _LONGEST - 1].rstrip()}…"
+    if len(name) <= _MAX_BUTTON_NAME_LENGTH:
+        return name
+    return f"{name[: _MAX_BUTTON_NAME_LENGTH - 1].rstrip()}…"
 
 
-def _text(parent: QWidget, name: str) -> QLabel:
+def _selectable_label(parent: QWidget, name: str) -> QLabel:
     label = QLabel(parent)
     label.setObjectName(name)
     label.setWordWrap(True)

@@ -55,14 +55,18 @@ def number_of(event: Event) -> str:
 
 
 def _number_tip(_world: object, event: Event) -> str:
-    return tr("Windows logs this as event {number}.", number=event.number) if event.number else ""
+    if event.number:
+        return tr("Windows logs this as event {number}.", number=event.number)
+    return ""
 
 
 def object_of(cluster: Cluster, event: Event) -> Ref | None:
     """Return the object of the event if it still exists. A VM takes precedence over its node."""
-    candidates = [] if event.vm is None else [vm_ref(event.vm)]
-    candidates += [] if event.node is None else [node_ref(event.node)]
-    return next((ref for ref in candidates if exists(cluster, ref)), None)
+    if event.vm is not None and exists(cluster, vm_ref(event.vm)):
+        return vm_ref(event.vm)
+    if event.node is not None and exists(cluster, node_ref(event.node)):
+        return node_ref(event.node)
+    return None
 
 
 def _object_name(bridge: Bridge, event: Event) -> str:
@@ -73,7 +77,9 @@ def _object_name(bridge: Bridge, event: Event) -> str:
         return labels[event.vm]
     if about is not None:
         return ref_name(bridge.cluster, about)
-    return bridge.cluster.name if event.vm is None and event.node is None else ""
+    if event.vm is None and event.node is None:
+        return bridge.cluster.name
+    return ""
 
 
 def _tint(_world: object, event: Event) -> str:
@@ -143,6 +149,7 @@ def _is_in_details(event: Event, details: EventDetails, ref: Ref, name: str) -> 
 
 
 def _explained_with(text: str) -> frozenset[str]:
+    """Return the codes of the events whose explanation contains a lowercase text."""
     if not text:
         return frozenset()
     return frozenset(
@@ -184,16 +191,16 @@ class EventGroup:
         """The event that explains the group."""
         return self.cause or self.events[0]
 
-    def summary(self, told: ToldIncident | None) -> Event:
+    def summary(self, incident: ToldIncident | None) -> Event:
         """Return the row's contents: the account and the number of events, with their most serious level."""
         count = counted(len(self.events), "{count} event", "{count} events")
         if self.errors:
             count = f"{count}, {counted(self.errors, '{count} error', '{count} errors')}"
-        if told is not None:
-            return replace(self.first, message=f"{told.headline} ({count})", level=self.level)
+        if incident is not None:
+            return replace(self.first, message=f"{incident.headline} ({count})", level=self.level)
         if self.cause is None:
-            what = tr(help_for(self.first.code).title)
-            return replace(self.first, message=f"{what} ({count})", level=self.level, vm=None, node=None, task=None)
+            title = tr(help_for(self.first.code).title)
+            return replace(self.first, message=f"{title} ({count})", level=self.level, vm=None, node=None, task=None)
         return replace(self.cause, message=f"{self.cause.message.partition('. ')[0]} ({count})", level=self.level)
 
 
@@ -211,8 +218,8 @@ class EventModel(NewestFirst):
         self._groups: dict[Hashable, EventGroup] = {}
         self._group_of: dict[Hashable, EventGroup] = {}
         """By the key of an event."""
-        self._take_world()
-        bridge.world_replaced.connect(self._take_world)
+        self._on_world_replaced()
+        bridge.world_replaced.connect(self._on_world_replaced)
         bridge.events_arrived.connect(self.add)
         self._account_revision = 0
         bridge.frame_arrived.connect(self._follow_account)
@@ -228,7 +235,9 @@ class EventModel(NewestFirst):
 
     def newest(self) -> Iterable[Event | EventGroup]:
         """Return the newest rows. A group stays at its first event, so it doesn't move while it grows."""
-        return super().newest() if self.is_filtered or not self._group_of else self._grouped()
+        if self.is_filtered or not self._group_of:
+            return super().newest()
+        return self._grouped()
 
     def _grouped(self) -> Iterator[Event | EventGroup]:
         for key, event in reversed(self.known.items()):
@@ -237,7 +246,8 @@ class EventModel(NewestFirst):
                 yield event
             elif event is group.events[0]:
                 yield group
-                yield from reversed(group.events) if group.is_open else ()
+                if group.is_open:
+                    yield from reversed(group.events)
 
     def record(self, row: Event | EventGroup) -> Event:
         if isinstance(row, EventGroup):
@@ -260,11 +270,13 @@ class EventModel(NewestFirst):
 
     def cell(self, index: Index) -> Cell | None:
         """Return a cell. A group has an arrow, and its events are indented."""
-        cell, row = super().cell(index), self.row_at(index)
+        cell = super().cell(index)
+        row = self.row_at(index)
         if cell is None or index.column() != _EVENT_COLUMN or self.is_filtered:
             return cell
         if isinstance(row, EventGroup):
-            return cell._replace(icon=icon("chevron-down" if row.is_open else "chevron-right", _ICONS[row.level][1]))
+            arrow = "chevron-down" if row.is_open else "chevron-right"
+            return cell._replace(icon=icon(arrow, _ICONS[row.level][1]))
         group = self._group_of.get(id(row))
         if group is None or not group.is_open:
             return cell
@@ -280,14 +292,15 @@ class EventModel(NewestFirst):
         group.is_open = is_open
         if self._held is not None:
             held = [row for row in self._held if self._group_of.get(id(row)) is not group]
-            place = held.index(group) + 1
-            held[place:place] = reversed(group.events) if is_open else ()
+            index = held.index(group) + 1
+            held[index:index] = reversed(group.events) if is_open else ()
             self._held = held
         self.rearrange()
 
     def _group(self, events: Iterable[Event]) -> list[EventGroup]:
         """Put events into their groups, and return those of the groups that are rows."""
-        of_event, grown = self._bridge.incidents.of_event, {}
+        of_event = self._bridge.incidents.of_event
+        grown = {}
         for event in events:
             incident = of_event.get(event.serial)
             if incident is None and event.vm is None:
@@ -300,8 +313,9 @@ class EventModel(NewestFirst):
             self._group_of[id(event)] = grown[key] = group
         return [group for group in grown.values() if group.is_row]
 
-    def _group_anew(self, events: Iterable[Event]) -> None:
-        self._groups, self._group_of = {}, {}
+    def _regroup(self, events: Iterable[Event]) -> None:
+        self._groups = {}
+        self._group_of = {}
         self._group(events)
 
     def latest(self, count: int) -> tuple[Event, ...]:
@@ -317,7 +331,7 @@ class EventModel(NewestFirst):
         elif all(not group.is_open and self.row_of(id(group)) is not None for group in groups):
             # The usual case while an outage goes on: only the count of its row changes.
             self.known.update(self._by_key(new))
-            self.add_on_top([one for one in new if self._group_of.get(id(one)) not in groups])
+            self.add_on_top([event for event in new if self._group_of.get(id(event)) not in groups])
             self.notify_all()
         else:
             self.known.update(self._by_key(new))
@@ -329,13 +343,14 @@ class EventModel(NewestFirst):
         if surplus > (KEPT if self.is_held else KEPT // 10):
             for key in tuple(islice(self.known, surplus)):
                 del self.known[key]
-            self._group_anew(self.known.values())
+            self._regroup(self.known.values())
             self.reset()
 
     def narrow(self, level: Level, text: str, about: tuple[Ref, ...] | None = None) -> None:
         """Show only events of a minimum level that contain the text, in the event or its explanation, or have that
         number. `about` limits them to these objects."""
-        self._level, self._filter = level, text.strip().casefold()
+        self._level = level
+        self._filter = text.strip().casefold()
         self._codes = _explained_with(self._filter)
         self._about = None if about is None else tuple(map(self._with_names, about))
         self.reset()
@@ -343,7 +358,8 @@ class EventModel(NewestFirst):
     def _with_names(self, ref: Ref) -> tuple[Ref, str, tuple[str, ...]]:
         name = ref_name(self._bridge.cluster, ref)
         has_own_id = ref.kind in (Kind.VM, Kind.NODE, Kind.TASK)
-        return ref, name, () if has_own_id else longer_names(self._bridge.cluster, name)
+        longer = () if has_own_id else longer_names(self._bridge.cluster, name)
+        return ref, name, longer
 
     @property
     def is_filtered(self) -> bool:
@@ -356,10 +372,11 @@ class EventModel(NewestFirst):
             return False
         return self._filter in row.message.casefold() or self._filter == number_of(row) or row.code in self._codes
 
-    def _take_world(self, _opening: Opening | None = None) -> None:
+    def _on_world_replaced(self, _opening: Opening | None = None) -> None:
         """Show the log as it was at another moment. An incident that reaches into it is shown from its beginning."""
-        last, of_event = self._bridge.opening_events, self._bridge.incidents.of_event
+        last = self._bridge.opening_events
+        of_event = self._bridge.incidents.of_event
         present = {of_event[event.serial] for event in last if event.serial in of_event}
         events = (*(event for event in self._bridge.earlier_events if of_event.get(event.serial) in present), *last)
-        self._group_anew(events)
+        self._regroup(events)
         self.show_rows(events)

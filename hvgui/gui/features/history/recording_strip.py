@@ -20,7 +20,7 @@ from hvgui.lab.messages.frames import CommandMark, Frame, RecordedSpan, Timeline
 if TYPE_CHECKING:
     from hvgui.gui.model.undo import UndoController
 
-_SETTLE_MS = 150
+_DEBOUNCE_MS = 150
 _MAX_RECENT = 2_000
 
 
@@ -31,27 +31,27 @@ class RecordedMarks(Marks):
         super().__init__()
         self._recorded = RecordedSpan()
         self._recent: tuple[Event, ...] = ()
-        """Those that this window has heard of. The recording may not have them yet, or there may be none."""
+        """The events that this window has received. The recording may not have them yet, or there may be none."""
         self._outages: tuple[Event, ...] = ()
 
-    def take_timeline(self, timeline: Timeline) -> None:
+    def set_timeline(self, timeline: Timeline) -> None:
         """Do nothing: there are no commands."""
 
-    def take_world(self, timeline: Timeline | None, time_ns: int, events: tuple[Event, ...]) -> None:
+    def jump_to(self, timeline: Timeline | None, time_ns: int, events: tuple[Event, ...]) -> None:
         """Keep all marks, since what has really happened is never undone."""
         if timeline is None or timeline.looking_at_ns is None:
-            self.take_events(events)
+            self.add_events(events)
 
-    def take_events(self, events: tuple[Event, ...]) -> None:
+    def add_events(self, events: tuple[Event, ...]) -> None:
         self._recent = _distinct((*self._recent, *events))[-_MAX_RECENT:]
         self._mark()
 
-    def take_recorded(self, recorded: RecordedSpan) -> None:
+    def set_recorded(self, recorded: RecordedSpan) -> None:
         """Replace what was read from the recording."""
         self._recorded = recorded
         self._mark()
 
-    def take_outages(self, outages: Iterable[IncidentAccount]) -> None:
+    def set_outages(self, outages: Iterable[IncidentAccount]) -> None:
         """Mark the beginning of each outage. One that only Windows' logs tell has no events."""
         marks = tuple(Event(0, outage.began_ns, Level.ERROR, "", incident_title(outage)) for outage in outages)
         if marks != self._outages:
@@ -60,7 +60,9 @@ class RecordedMarks(Marks):
 
     def show_open_gap(self, gap_ns: tuple[int, int] | None) -> None:
         """Add the time since the connection was lost."""
-        gaps_ns = (*self._recorded.gaps_ns, *(() if gap_ns is None else (gap_ns,)))
+        gaps_ns = self._recorded.gaps_ns
+        if gap_ns is not None:
+            gaps_ns = (*gaps_ns, gap_ns)
         if gaps_ns != self.gaps_ns:
             self.gaps_ns = gaps_ns
             self.version += 1
@@ -69,13 +71,13 @@ class RecordedMarks(Marks):
         events = _distinct((*self._recorded.events, *self._recent, *self._outages))
         plain = (event for event in events if event.level < Level.WARNING)
         marks = tuple(CommandMark(number, 0, event.time_ns, event.message) for number, event in enumerate(plain))
-        super().take_timeline(Timeline(0, "", 0, commands=marks))
+        super().set_timeline(Timeline(0, "", 0, commands=marks))
         self.replace_events(event for event in events if event.level >= Level.WARNING)
         self.gaps_ns = self._recorded.gaps_ns
 
 
 def _distinct(events: Iterable[Event]) -> tuple[Event, ...]:
-    """An event has another serial each time it's read."""
+    """Drop repeated events by their time and message, because an event has another serial each time it's read."""
     return tuple({(event.time_ns, event.message): event for event in events}.values())
 
 
@@ -85,47 +87,53 @@ class RecordingStrip(TimelineStrip):
     step_ns = MINUTE_NS
 
     def __init__(self, past: UndoController, read: Callable[[int, int], Future[RecordedSpan]], parent: QWidget) -> None:
-        self._recorded_marks, self._read = RecordedMarks(), read
+        self._recorded_marks = RecordedMarks()
+        self._read = read
         status = past.bridge.following
-        first_ns = past.present_ns if status is None or status.recorded_from_ns is None else status.recorded_from_ns
-        self._asked: Future[RecordedSpan] | None = None
-        self._asked_about: tuple[int, int] | None = None
+        first_ns = past.present_ns
+        if status is not None and status.recorded_from_ns is not None:
+            first_ns = status.recorded_from_ns
+        self._pending_read: Future[RecordedSpan] | None = None
+        self._read_span_ns: tuple[int, int] | None = None
         self._account_revision = 0
         super().__init__(past, parent, self._recorded_marks)
         self._mark_outages()
-        self._ask_soon = QTimer(self, singleShot=True, interval=_SETTLE_MS)
-        self._ask_soon.setObjectName("read the timeline")
-        self._ask_soon.timeout.connect(self._ask)
+        self._read_soon = QTimer(self, singleShot=True, interval=_DEBOUNCE_MS)
+        self._read_soon.setObjectName("read the timeline")
+        self._read_soon.timeout.connect(self._read_visible_span)
         self._scale = TimeScale(first_ns, first_ns, self._scale.pixels, first_ns, MINUTE_NS).whole(self.last_ns)
         if past.present_ns - first_ns > DAY_NS:
-            self._fits = False
+            self._shows_whole = False
             self._scale = self._scale.showing(past.present_ns - DAY_NS, DAY_NS * 21 // 20, self.last_ns)
-        self._ask()
+        self._read_visible_span()
 
     def show_present(self) -> None:
         """Return to the present, and scroll to it."""
         self.past.return_to_present()
-        span_ns, present_ns = self._scale.span_ns, self.past.present_ns
+        span_ns = self._scale.span_ns
+        present_ns = self.past.present_ns
         if not self._scale.shows(present_ns):
             self._scale = self._scale.showing(present_ns - span_ns * 19 // 20, span_ns, self.last_ns)
         self._redraw()
 
     def go_to(self, time_ns: int, command: int | None = None) -> None:
-        """Show a moment. No reading is later than the present."""
+        """Show a moment. No poll is later than the present."""
         if time_ns >= self.past.present_ns:
             self.show_present()
         else:
             super().go_to(time_ns, command)
 
-    def _take_frame(self, frame: Frame) -> None:
-        super()._take_frame(frame)
-        status, before = self.past.bridge.following, self.marks.version
+    def _on_frame(self, frame: Frame) -> None:
+        super()._on_frame(frame)
+        status = self.past.bridge.following
+        before = self.marks.version
         self._mark_outages()
-        is_cut_off = status is not None and self.past.bridge.is_cut_off
-        since_ns = status.read_ns if status is not None and is_cut_off else None
-        self._recorded_marks.show_open_gap(None if since_ns is None else (since_ns, self.past.present_ns))
+        gap_ns = None
+        if status is not None and self.past.bridge.is_cut_off and status.read_ns is not None:
+            gap_ns = (status.read_ns, self.past.present_ns)
+        self._recorded_marks.show_open_gap(gap_ns)
         if any(event.code == "connection-back" for event in frame.events):
-            self._ask()
+            self._read_visible_span()
         if self.marks.version != before:
             self.update()
 
@@ -140,24 +148,24 @@ class RecordingStrip(TimelineStrip):
         revision = self.past.bridge.account.revision()
         if revision != self._account_revision:
             self._account_revision = revision
-            self._recorded_marks.take_outages(self._outages())
+            self._recorded_marks.set_outages(self._outages())
 
     def _scale_changed(self) -> None:
-        if self._asked_about not in (None, (self._scale.begin_ns, self._scale.end_ns)):
-            self._ask_soon.start()
+        if self._read_span_ns not in (None, (self._scale.begin_ns, self._scale.end_ns)):
+            self._read_soon.start()
 
-    def _ask(self) -> None:
+    def _read_visible_span(self) -> None:
         scale = self._scale
-        self._asked_about = (scale.begin_ns, scale.end_ns)
-        if self._asked is not None:
-            self._asked.cancel()
+        self._read_span_ns = (scale.begin_ns, scale.end_ns)
+        if self._pending_read is not None:
+            self._pending_read.cancel()
         # The keys go to marks that are out of view too.
-        self._asked = self._read(max(0, scale.begin_ns - scale.span_ns), scale.end_ns + scale.span_ns // 4)
-        self.past.bridge.follow(self._asked, self._take_recorded)
+        self._pending_read = self._read(max(0, scale.begin_ns - scale.span_ns), scale.end_ns + scale.span_ns // 4)
+        self.past.bridge.follow(self._pending_read, self._on_recorded)
 
-    def _take_recorded(self, answer: Future[RecordedSpan]) -> None:
+    def _on_recorded(self, answer: Future[RecordedSpan]) -> None:
         # The band says why there is no recording.
-        if answer is self._asked and not answer.cancelled() and answer.exception() is None:
-            self._recorded_marks.take_recorded(answer.result())
+        if answer is self._pending_read and not answer.cancelled() and answer.exception() is None:
+            self._recorded_marks.set_recorded(answer.result())
             self._describe()
             self.update()

@@ -52,8 +52,9 @@ class RecoverDialog(FormDialog):
         page.next_text = tr("Recover")
         page.opening_size = SMALL_SIZE
         super().__init__(page, parent)
-        self.damaged, self.to = damaged, recovered_path(damaged)
-        self._spent = QElapsedTimer()
+        self.damaged = damaged
+        self.to = recovered_path(damaged)
+        self._elapsed = QElapsedTimer()
         self._bar = QProgressBar(self)
         self._bar.setRange(0, 1)
         self._bar.setTextVisible(False)
@@ -64,7 +65,7 @@ class RecoverDialog(FormDialog):
         self._work = BackgroundWork(self, "recover", max_news=1)
         self._work.heard.connect(self._show_progress)
         self._work.ticked.connect(self._show_time)
-        self._work.succeeded.connect(self._report)
+        self._work.succeeded.connect(self._on_recovered)
         self._work.raised.connect(self._show_error)
         self._lay_out(picture, why)
 
@@ -76,7 +77,7 @@ class RecoverDialog(FormDialog):
     def accept(self) -> None:
         """Start recovering."""
         self._work.begin_work(partial(_recover, self.damaged, self.to))
-        self._spent.start()
+        self._elapsed.start()
         self.recover_button.setEnabled(False)
         self._bar.setRange(0, 1000)
         self._bar.setValue(0)
@@ -105,8 +106,8 @@ class RecoverDialog(FormDialog):
         self._bar.setValue(round(1000 * fraction))
 
     def _show_time(self) -> None:
-        if spent := self._spent.elapsed() // 1000:
-            self.answer.show_sentence(f"{tr('Reading {file}...', file=self.damaged.name)} {format_seconds(spent)}")
+        if seconds := self._elapsed.elapsed() // 1000:
+            self.answer.show_sentence(f"{tr('Reading {file}...', file=self.damaged.name)} {format_seconds(seconds)}")
 
     def _show_ended(self) -> None:
         self._bar.hide()
@@ -119,9 +120,10 @@ class RecoverDialog(FormDialog):
         self.answer.show_sentence(str(error) or type(error).__name__, Rating.BAD)
         self.recover_button.setEnabled(isinstance(error, RestoreCanceledError))
 
-    def _report(self, salvage: Salvage) -> None:
+    def _on_recovered(self, salvage: Salvage) -> None:
         self._show_ended()
-        self.answer.show_sentence(_summary(salvage), Rating.WARNING if salvage.sentences else Rating.GOOD)
+        rating = Rating.WARNING if salvage.sentences else Rating.GOOD
+        self.answer.show_sentence(_summary(salvage), rating)
         self._card.show_file(self._new_lab, is_saved=True)
         for sentence in salvage.sentences:
             self._lost.addItem(sentence)
@@ -146,7 +148,8 @@ class RecoverDialog(FormDialog):
         self._card.show_file(self._new_lab, is_saved=False)
         picture.setLayout(vbox(self._bar, self._card, (self._lost, 1), spring(0), margins=0, spacing=10))
         row = self.buttons
-        self.recover_button, self.close_button = row.main, row.cancel
+        self.recover_button = row.main
+        self.close_button = row.cancel
         self.open_button = row.add(tr("Open recovered lab"), "open recovered", self.open_it)
         self.copy_button = row.add(tr("Copy report"), "copy report", self.copy, left=True)
         self.open_button.hide()
@@ -171,7 +174,7 @@ def _recover(damaged: Path, to: Path, channel: Channel) -> Salvage:
 def _summary(salvage: Salvage) -> str:
     commands = counted(salvage.commands_read, "{count} command", "{count} commands")
     events = counted(salvage.events_read, "{count} event", "{count} events")
-    kept = tr(
+    recovered = tr(
         "{commands} and {events} up to {moment} were recovered to {new}.",
         new=salvage.to.name,
         commands=commands,
@@ -179,11 +182,11 @@ def _summary(salvage: Salvage) -> str:
         moment=format_clock(salvage.reached_ns),
     )
     if not salvage.sentences:
-        return f"{kept} {tr('Everything could be read.')}"
+        return f"{recovered} {tr('Everything could be read.')}"
     lost = tr(
         "At least {commands}, {events} and {checkpoints} were lost.",
         commands=counted(salvage.commands_lost, "{count} command", "{count} commands"),
         events=counted(salvage.events_lost, "{count} event", "{count} events"),
         checkpoints=counted(salvage.checkpoints_lost, "{count} saved moment", "{count} saved moments"),
     )
-    return f"{kept} {lost}"
+    return f"{recovered} {lost}"

@@ -1,4 +1,4 @@
-"""Keeps the answers to what would have helped, and has the labs of replays created."""
+"""Asks what would have helped against an outage, caches the answers, and creates the labs of replays."""
 
 from __future__ import annotations
 
@@ -22,8 +22,8 @@ if TYPE_CHECKING:
 _DEBOUNCE_MS = 250
 """Nothing is asked while the user runs through the list, or while an account grows quickly."""
 _POLL_MS = 100
-_KEPT_ANSWERS = 16
-_LOOK_AGAIN_NS = nanoseconds(120.0)
+_MAX_CACHED_ANSWERS = 16
+_ASK_AGAIN_NS = nanoseconds(120.0)
 
 
 class ReplayModel(QObject):
@@ -44,8 +44,8 @@ class ReplayModel(QObject):
         self._bridge = bridge
         self._outage: IncidentAccount | None = None
         self._is_wanted = False
-        self._answers: deque[tuple[IncidentAccount, ReplayAdvice]] = deque(maxlen=_KEPT_ANSWERS)
-        self._coming_lab: Future[ReplayLab] | None = None
+        self._answers: deque[tuple[IncidentAccount, ReplayAdvice]] = deque(maxlen=_MAX_CACHED_ANSWERS)
+        self._pending_lab: Future[ReplayLab] | None = None
         self.query = LiveQuery("ask what would have helped", bridge, self, debounce_ms=_DEBOUNCE_MS)
         self.query.answered.connect(self._on_advice)
         self.query.failed.connect(self._on_failure)
@@ -53,12 +53,12 @@ class ReplayModel(QObject):
         self._poll.setObjectName("replay progress")
         self._poll.timeout.connect(self._report_progress)
         bridge.world_replaced.connect(self._forget_other_history)
-        bridge.frame_arrived.connect(self._look_again_if_due)
+        bridge.frame_arrived.connect(self._ask_again_if_due)
 
     @property
     def is_creating_lab(self) -> bool:
         """Whether a lab is on its way."""
-        return self._coming_lab is not None
+        return self._pending_lab is not None
 
     @property
     def is_busy(self) -> bool:
@@ -74,7 +74,7 @@ class ReplayModel(QObject):
         goes_on = before is not None and outage is not None and outage.key == before.key and outage.ended_ns is None
         # Otherwise the sentence would flicker with each VM that comes back.
         if not (goes_on and self._is_in_progress):
-            self.advice = self._kept_advice()
+            self.advice = self._cached_advice()
         self._start_over()
 
     def set_wanted(self, *, is_wanted: bool) -> None:
@@ -88,7 +88,7 @@ class ReplayModel(QObject):
             return
         self.failure = ""
         self.query.ask_once(partial(self._send, self._outage), at_once=True)
-        self._tell()
+        self._notify()
 
     def why_no_lab(self) -> str:
         """Return why no lab can be created now, or an empty string."""
@@ -106,15 +106,15 @@ class ReplayModel(QObject):
         if precaution is not None:
             name = f"{name} ({precaution.title})"
         order = ReplayLabOrder(name, precaution)
-        self._coming_lab = self._bridge.session.replay_lab(ReplayQuestion(self._outage, self._bridge.time_ns), order)
-        self._bridge.follow(self._coming_lab, self._take_lab)
-        self._tell()
+        self._pending_lab = self._bridge.session.replay_lab(ReplayQuestion(self._outage, self._bridge.time_ns), order)
+        self._bridge.follow(self._pending_lab, self._on_lab_created)
+        self._notify()
 
     @property
     def _is_in_progress(self) -> bool:
         return self.advice is not None and self.advice.verdict is ReplayVerdict.IN_PROGRESS
 
-    def _kept_advice(self) -> ReplayAdvice | None:
+    def _cached_advice(self) -> ReplayAdvice | None:
         for outage, advice in self._answers:
             if _have_same_course(outage, self._outage):
                 return advice
@@ -126,7 +126,7 @@ class ReplayModel(QObject):
         needs_answer = self.advice is None or self._is_in_progress
         if self._is_wanted and self._outage is not None and needs_answer:
             self.query.ask_once(partial(self._send, self._outage))
-        self._tell()
+        self._notify()
 
     def _forget_other_history(self) -> None:
         """On another branch of a lab, the same outage can have hit another cluster. A recording has only one past."""
@@ -135,10 +135,10 @@ class ReplayModel(QObject):
             self.advice = None
             self._start_over()
 
-    def _look_again_if_due(self) -> None:
-        """An account doesn't change if what the replay expects fails to happen."""
+    def _ask_again_if_due(self) -> None:
+        """Ask again after a while, because an account doesn't change if what the replay expects fails to happen."""
         is_idle = self._is_wanted and not self.query.is_busy
-        if is_idle and self._is_in_progress and self._bridge.time_ns > self.query.asked_ns + _LOOK_AGAIN_NS:
+        if is_idle and self._is_in_progress and self._bridge.time_ns > self.query.asked_ns + _ASK_AGAIN_NS:
             self.query.ask_once()
 
     def _send(self, outage: IncidentAccount) -> Future[ReplayAdvice]:
@@ -148,16 +148,16 @@ class ReplayModel(QObject):
         self.advice = advice
         if self._outage is not None and not self._is_in_progress:
             self._answers.append((self._outage, advice))
-        self._tell()
+        self._notify()
 
     def _on_failure(self, why: str) -> None:
         self.advice = None
         self.failure = tr("The replay failed. {why}.", why=why[:1].upper() + why[1:])
-        self._tell()
+        self._notify()
 
-    def _take_lab(self, answer: Future[ReplayLab]) -> None:
-        self._coming_lab = None
-        self._tell()
+    def _on_lab_created(self, answer: Future[ReplayLab]) -> None:
+        self._pending_lab = None
+        self._notify()
         if answer.cancelled():
             return
         if (error := answer.exception()) is not None:
@@ -165,7 +165,7 @@ class ReplayModel(QObject):
         else:
             self.lab_created.emit(answer.result())
 
-    def _tell(self) -> None:
+    def _notify(self) -> None:
         if self.is_busy:
             self._poll.start()
             self._report_progress()

@@ -22,7 +22,7 @@ def _cancel(cluster: Cluster, ref: Ref) -> Request | None:
     return cancellation_of(task)
 
 
-def _vm_gone(context: CommandContext) -> str:
+def _why_no_vm(context: CommandContext) -> str:
     return "" if _vms(context) else tr("Select a running task first.")
 
 
@@ -82,7 +82,7 @@ COMMANDS = (
         TASK,
         "device-desktop",
         run=_show_vm,
-        reason=_vm_gone,
+        reason=_why_no_vm,
         changes=False,
     ),
 )

@@ -42,30 +42,27 @@ _CAPTIONS = (
 
 def task_lines(view: ClusterView, row: TaskRow) -> tuple[tuple[str, str], ...]:
     """Return captions with their values. Unknown values are left out."""
-    task, cluster = row.task, view.cluster
+    task = row.task
+    cluster = view.cluster
     lines = [(tr("Task"), what_of(view, row)), (tr("State"), tr(TASK_STATES[task.state]))]
     has_figures = isinstance(task, Task) and task.result is not None
-    if task.state is TaskState.FAILED or (task.message and not has_figures):
-        lines.append((tr("Reason") if task.state is TaskState.FAILED else tr("Message"), status_of(view, row)))
+    if task.state is TaskState.FAILED:
+        lines.append((tr("Reason"), status_of(view, row)))
+    elif task.message and not has_figures:
+        lines.append((tr("Message"), status_of(view, row)))
     began_ns = task.started_ns if isinstance(task, Task) else task.asked_ns
     if isinstance(task, Task):
         lines.append((tr("From"), node_name(cluster, task.source)))
         if task.network is not None and task.network in cluster.networks:
             lines.append((tr("Network"), cluster.networks[task.network].name))
-    lines += [
-        (caption, clock_text(moment_ns))
-        for caption, moment_ns in (
-            (tr("Requested"), task.asked_ns),
-            (tr("Started"), began_ns),
-            (tr("Finished"), task.ended_ns),
-        )
-        if moment_ns is not None
-    ]
+    for caption, moment_ns in (("Requested", task.asked_ns), ("Started", began_ns), ("Finished", task.ended_ns)):
+        if moment_ns is not None:
+            lines.append((tr(caption), clock_text(moment_ns)))
     if began_ns is not None and task.ended_ns is not None:
         lines.append((tr("Duration"), format_seconds(max(0.0, in_seconds(task.ended_ns - began_ns)))))
     if isinstance(task, Task) and task.result is not None:
         lines.append((tr("Result"), task_values(task.result)))
-    return tuple((caption, words) for caption, words in lines if words)
+    return tuple((caption, value) for caption, value in lines if value)
 
 
 class TaskDetails(AnswerPage):
@@ -91,12 +88,12 @@ class TaskDetails(AnswerPage):
         view.bridge.events_arrived.connect(self._add_events)
 
     def _show_task(self) -> None:
-        shown = self._row.task
-        current = self._view.bridge.task_log.find(shown.id) or self._view.cluster.operations.found(shown.id)
-        if current is not None and current.asked_ns == shown.asked_ns:
+        previous = self._row.task
+        current = self._view.bridge.task_log.find(previous.id) or self._view.cluster.operations.found(previous.id)
+        if current is not None and current.asked_ns == previous.asked_ns:
             self._row = TaskRow(current, self._row.name)
         lines = dict(task_lines(self._view, self._row))
-        if current is None and not shown.state.has_ended:
+        if current is None and not previous.state.has_ended:
             lines[tr("State")] = tr("Not requested at the moment that is shown")
         for caption, label in self._values.items():
             label.setText(lines.get(caption, ""))
@@ -115,20 +112,20 @@ def open_task_details(view: ClusterView, row: TaskRow, events: Iterable[Event], 
     """Open the details, with a button that shows the task's object."""
     page = TaskDetails(view, row, events)
     dialog = FormDialog(page, context.parent)
-    about = _about(view, row.task)
+    about = _object_of(view, row.task)
     if about is not None:
-        words = tr("Show {name}", name=escape_mnemonic(row.name))
+        title = tr("Show {name}", name=escape_mnemonic(row.name))
 
         def show() -> None:
             dialog.accept()
             context.window.reveal(about)
 
-        dialog.buttons.add(words, "show object", show, left=True)
+        dialog.buttons.add(title, "show object", show, left=True)
     dialog.open()
     return dialog
 
 
-def _about(view: ClusterView, task: Task | Operation) -> Ref | None:
+def _object_of(view: ClusterView, task: Task | Operation) -> Ref | None:
     if isinstance(task, Operation):
         return ref_of_operation(view.cluster, task)
     return vm_ref(task.vm) if task.vm in view.cluster.vms else None

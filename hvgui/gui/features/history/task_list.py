@@ -43,7 +43,7 @@ _STATE_ICONS = {
     TaskState.UNKNOWN: ("help", "warning"),
 }
 _TINTS = {TaskState.FAILED: "bad", TaskState.CANCELLED: "warning", TaskState.UNKNOWN: "warning"}
-_COUNTED = {
+_PROGRESS_TEXTS = {
     Phase.COPYING: "Copying, pass {number}: {percent} %",
     Phase.CREATING_DISKS: "Creating disks, file {number}: {percent} %",
     Phase.EXPANDING: "Expanding: {percent} %",
@@ -73,7 +73,7 @@ class TaskModel(NewestFirst):
         self._cluster_view = cluster_view
         self._tasks: dict[TaskId, TaskRow] = {}
         """Oldest first."""
-        self._take_world()
+        self._load_tasks()
         cluster_view.refreshed.connect(self.follow)
         job_clock_of(cluster_view.bridge).changed.connect(self._on_new_ends)
 
@@ -108,20 +108,21 @@ class TaskModel(NewestFirst):
     def follow(self, refresh: Refresh) -> None:
         """Add new tasks at the top, and update the others in place."""
         if refresh.replaced:
-            self._take_world()
+            self._load_tasks()
         running = self._cluster_view.cluster.tasks
-        news: list[Task | Operation] = [running[one] for one in refresh.tasks if one in running]
-        news += refresh.ended_tasks
+        updates: list[Task | Operation] = [running[task_id] for task_id in refresh.tasks if task_id in running]
+        updates += refresh.ended_tasks
         if refresh.things:
-            news += self._changed_operations()
-        self.note_new(len({task.id for task in news} - self._tasks.keys()))
-        for task in sorted(news, key=lambda task: task.id):
+            updates += self._changed_operations()
+        self.note_new(len({task.id for task in updates} - self._tasks.keys()))
+        for task in sorted(updates, key=lambda task: task.id):
             before = self._tasks.get(task.id)
-            self._tasks[task.id] = TaskRow(task, before.name if before is not None else self._name_of(task))
-        if news:
+            name = self._name_of(task) if before is None else before.name
+            self._tasks[task.id] = TaskRow(task, name)
+        if updates:
             self._drop_oldest()
             self.rearrange()
-        changed = {task.id for task in news}
+        changed = {task.id for task in updates}
         self.notify_rows(
             number for number, ref in enumerate(self._rows) if ref.task in changed or self._is_under_way(ref)
         )
@@ -133,10 +134,13 @@ class TaskModel(NewestFirst):
         row = self.record(ref)
         return row is not None and not row.task.state.has_ended
 
-    def _take_world(self) -> None:
+    def _load_tasks(self) -> None:
         """Show the tasks of another moment: those that were running and those that had finished."""
         ended = self._cluster_view.bridge.opening_ended
-        rows = {one.task.id: TaskRow(one.task, one.vm_name or self._name_of(one.task)) for one in ended}
+        rows = {
+            finished.task.id: TaskRow(finished.task, finished.vm_name or self._name_of(finished.task))
+            for finished in ended
+        }
         present: tuple[Task | Operation, ...] = (*self._cluster_view.cluster.tasks.values(), *self._operations())
         rows |= {task.id: TaskRow(task, self._name_of(task)) for task in present}
         self._tasks = dict(sorted(rows.items()))
@@ -150,15 +154,14 @@ class TaskModel(NewestFirst):
     def _changed_operations(self) -> list[Operation]:
         """Return operations that are new or have changed. Those older than every row were dropped."""
         oldest = next(iter(self._tasks), -1)
-        return [
-            one for one in self._operations() if one.id >= oldest and self.task_of(Ref(Kind.TASK, one.id)) is not one
-        ]
+        recent = (operation for operation in self._operations() if operation.id >= oldest)
+        return [operation for operation in recent if self.task_of(Ref(Kind.TASK, operation.id)) is not operation]
 
     def _drop_oldest(self) -> None:
         surplus = len(self._tasks) - KEPT - self.under_way
-        ended = (one for one, row in self._tasks.items() if row.task.state.has_ended)
-        for one in tuple(islice(ended, max(0, surplus))):
-            del self._tasks[one]
+        ended = (task_id for task_id, row in self._tasks.items() if row.task.state.has_ended)
+        for task_id in tuple(islice(ended, max(0, surplus))):
+            del self._tasks[task_id]
 
     def _name_of(self, task: Task | Operation) -> str:
         if isinstance(task, Operation):
@@ -166,7 +169,9 @@ class TaskModel(NewestFirst):
             is_of_several = task.request in ("patch-nodes", "upgrade-nodes") and ", " in task.subject
             return self._cluster_view.cluster.name if is_of_several else task.subject
         vm = self._cluster_view.cluster.vms.get(task.vm)
-        return vm.name if vm is not None else tr("VM {number}", number=int(task.vm))
+        if vm is not None:
+            return vm.name
+        return tr("VM {number}", number=int(task.vm))
 
 
 class TaskRow(NamedTuple):
@@ -185,19 +190,25 @@ def _name_in_list(view: ClusterView, row: TaskRow) -> str:
 def what_of(view: ClusterView, row: TaskRow) -> str:
     """Describe the task and its target: `Live migration to HV02`."""
     task = row.task
+    name = job_name(view.bridge, task)
+    target = None
     if isinstance(task, Operation):
-        words, target = job_name(view.bridge, task), task.to
-    else:
-        words, target = job_name(view.bridge, task), task.target if task.target != task.source else None
-    return words if target is None else tr("{task} to {node}", task=words, node=node_name(view.cluster, target))
+        target = task.to
+    elif task.target != task.source:
+        target = task.target
+    if target is None:
+        return name
+    return tr("{task} to {node}", task=name, node=node_name(view.cluster, target))
 
 
-def _way(view: ClusterView, row: TaskRow) -> str:
+def _route(view: ClusterView, row: TaskRow) -> str:
     task = row.task
     if isinstance(task, Operation):
         return "" if task.to is None else f"→ {node_name(view.cluster, task.to)}"
     source = node_name(view.cluster, task.source)
-    return f"{source} → {node_name(view.cluster, task.target)}" if task.source != task.target else source
+    if task.source != task.target:
+        return f"{source} → {node_name(view.cluster, task.target)}"
+    return source
 
 
 def status_of(view: ClusterView, row: TaskRow) -> str:
@@ -212,14 +223,14 @@ def status_of(view: ClusterView, row: TaskRow) -> str:
             left = time_left_text(view, task)
         return ", ".join(filter(None, (_phase(view, row), left[:1].lower() + left[1:])))
     if task.state is TaskState.SUCCEEDED and isinstance(task, Task) and task.result is not None:
-        return ", ".join((tr("Succeeded"), *_noticed(task.result)))
+        return ", ".join((tr("Succeeded"), *_client_effects(task.result)))
     if task.state is TaskState.SUCCEEDED and isinstance(task, Task) and task.kind is TaskKind.FAILOVER:
         # Its message only repeats the name and the task.
         return tr("Succeeded")
     return task.message or tr(TASK_STATES[task.state])
 
 
-def _noticed(result: MigrationResult) -> list[str]:
+def _client_effects(result: MigrationResult) -> list[str]:
     """Describe how clients were affected by the migration."""
     parts = []
     if result.blackout_seconds > 0:
@@ -236,31 +247,39 @@ def _phase(view: ClusterView, row: TaskRow) -> str:
     if (repair := _repair(view, task)) is not None:
         return repair_text(repair)
     if isinstance(task, Operation):
-        waits = task.request in ("patch-nodes", "upgrade-nodes") and view.cluster.maintenance.step in (
-            PlanStep.WAITING,
-            PlanStep.REPAIRING,
-        )
-        running = "Waiting for repairs" if waits else "In progress"
-        if task.state is TaskState.RUNNING:
-            return ". ".join(filter(None, (tr(running), task.message)))
-        return tr(TASK_STATES[task.state])
+        return _phase_of_operation(view, task)
     if task.state.has_ended:
-        words, passes = tr(TASK_STATES[task.state]), task.result.passes if task.result is not None else 0
-        return f"{words}, {counted(passes, '{count} pass', '{count} passes')}" if passes else words
+        state = tr(TASK_STATES[task.state])
+        passes = task.result.passes if task.result is not None else 0
+        if passes:
+            return f"{state}, {counted(passes, '{count} pass', '{count} passes')}"
+        return state
     per_mille = _per_mille(view, row)
     if per_mille is None:
         return tr(PHASES[task.phase])
-    words = "{phase}: {percent} %" if task.kind in CANCELLABLE else _COUNTED[task.phase]
-    return tr(words, phase=tr(PHASES[task.phase]), number=max(1, task.pass_number), percent=per_mille // 10)
+    template = "{phase}: {percent} %" if task.kind in CANCELLABLE else _PROGRESS_TEXTS[task.phase]
+    return tr(template, phase=tr(PHASES[task.phase]), number=max(1, task.pass_number), percent=per_mille // 10)
+
+
+def _phase_of_operation(view: ClusterView, operation: Operation) -> str:
+    if operation.state is not TaskState.RUNNING:
+        return tr(TASK_STATES[operation.state])
+    is_plan = operation.request in ("patch-nodes", "upgrade-nodes")
+    phase = "In progress"
+    if is_plan and view.cluster.maintenance.step in (PlanStep.WAITING, PlanStep.REPAIRING):
+        phase = "Waiting for repairs"
+    return ". ".join(filter(None, (tr(phase), operation.message)))
 
 
 def _repair(view: ClusterView, task: Task | Operation) -> RepairProgress | None:
     """Return the progress of a pool's running repair or rebalance, or None for any other task."""
-    if isinstance(task, Operation) and task.request == "rebalance-pool" and not task.state.has_ended:
-        return rebalance_progress(view.cluster.pool, view.time_ns)
-    if not isinstance(task, Operation) or task.request != "repair-volume" or task.state.has_ended:
+    if not isinstance(task, Operation) or task.state.has_ended:
         return None
-    return repair_progress(view.cluster.pool, view.time_ns, task.lun)
+    if task.request == "rebalance-pool":
+        return rebalance_progress(view.cluster.pool, view.time_ns)
+    if task.request == "repair-volume":
+        return repair_progress(view.cluster.pool, view.time_ns, task.lun)
+    return None
 
 
 def _per_mille(view: ClusterView, row: TaskRow) -> int | None:
@@ -268,7 +287,9 @@ def _per_mille(view: ClusterView, row: TaskRow) -> int | None:
     progress = view.progress.get(task.id)
     if isinstance(task, Operation) or task.state.has_ended or progress is None or not has_passes(task):
         return None
-    return pass_per_mille(progress) if task.phase in _COUNTED or task.kind in CANCELLABLE else None
+    if task.phase in _PROGRESS_TEXTS or task.kind in CANCELLABLE:
+        return pass_per_mille(progress)
+    return None
 
 
 def _bar(view: ClusterView, row: TaskRow) -> int | None:
@@ -277,7 +298,9 @@ def _bar(view: ClusterView, row: TaskRow) -> int | None:
     if isinstance(task, Task) and task.kind is TaskKind.LIVE_MIGRATION and task.state is TaskState.RUNNING:
         return round(1000 * share_done(view, task)) if has_passes(task) else None
     repair = _repair(view, task)
-    return _per_mille(view, row) if repair is None else round(1000 * repair_share(repair))
+    if repair is None:
+        return _per_mille(view, row)
+    return round(1000 * repair_share(repair))
 
 
 def _elapsed(view: ClusterView, row: TaskRow) -> str:
@@ -289,7 +312,9 @@ def _elapsed(view: ClusterView, row: TaskRow) -> str:
     end_ns = view.time_ns if task.ended_ns is None else task.ended_ns
     minutes, seconds = divmod(max(0, round(in_seconds(end_ns - began_ns))), 60)
     hours, minutes = divmod(minutes, 60)
-    return f"{hours}:{minutes:02d}:{seconds:02d}" if hours else f"{minutes:02d}:{seconds:02d}"
+    if hours:
+        return f"{hours}:{minutes:02d}:{seconds:02d}"
+    return f"{minutes:02d}:{seconds:02d}"
 
 
 def _left(view: ClusterView, row: TaskRow) -> str | None:
@@ -302,7 +327,9 @@ def _left(view: ClusterView, row: TaskRow) -> str | None:
 
 
 def _cancel(_view: ClusterView, row: TaskRow) -> str | None:
-    return tr("Cancel") if isinstance(row.task, Task) and row.task.can_cancel and is_simulated() else None
+    if isinstance(row.task, Task) and row.task.can_cancel and is_simulated():
+        return tr("Cancel")
+    return None
 
 
 def result_of(view: ClusterView, row: TaskRow) -> str:
@@ -316,7 +343,9 @@ def result_of(view: ClusterView, row: TaskRow) -> str:
         return task.message
     network = view.cluster.networks.get(task.network) if task.network is not None else None
     figures = task_values(task.result)
-    return figures if network is None else tr("{figures}, over {network}", figures=figures, network=network.name)
+    if network is None:
+        return figures
+    return tr("{figures}, over {network}", figures=figures, network=network.name)
 
 
 def task_values(result: MigrationResult) -> str:
@@ -336,7 +365,7 @@ def task_values(result: MigrationResult) -> str:
 
 
 def _state_icon(_view: ClusterView, row: TaskRow) -> tuple[str, str]:
-    """A task that succeeded at the cost of its clients gets no green check mark."""
+    """Return a task's icon. One that succeeded at the cost of its clients gets no green check mark."""
     task = row.task
     if isinstance(task, Task) and task.state is TaskState.RUNNING and task.kind.is_migration:
         return MIGRATING_ICON
@@ -358,7 +387,7 @@ TASK_TABLE = TableKind(
         Column("status", "Status", status_of, 30, tint=_tint, per_mille=_bar, takes_rest=True),
         Column("cancel", "", _cancel, 8, is_link=True, explanation="Cancel"),
         Column("elapsed", "Time", _elapsed, 8, numeric=True, explanation="Time since the task started"),
-        Column("way", "From – to", _way, 18, shown=False),
+        Column("way", "From – to", _route, 18, shown=False),
         Column("phase", "Phase", _phase, 23, shown=False),
         Column("left", "Time left", _left, 22, shown=False),
         Column("result", "Result", result_of, 50, tint=_tint, shown=False),
@@ -372,13 +401,13 @@ TASK_TABLE = TableKind(
 
 def ref_of_operation(cluster: Cluster, operation: Operation) -> Ref | None:
     """Return the object of an operation, or None if it was removed or there are several."""
-    found = None
+    ref = None
     if operation.vm is not None:
-        found = vm_ref(operation.vm)
+        ref = vm_ref(operation.vm)
     elif operation.volume is not None:
-        found = Ref(Kind.VOLUME, operation.volume)
+        ref = Ref(Kind.VOLUME, operation.volume)
     elif operation.lun is not None:
-        found = Ref(Kind.LUN, operation.lun)
+        ref = Ref(Kind.LUN, operation.lun)
     elif operation.node is not None:
-        found = node_ref(operation.node)
-    return found if found is not None and exists(cluster, found) else None
+        ref = node_ref(operation.node)
+    return ref if ref is not None and exists(cluster, ref) else None

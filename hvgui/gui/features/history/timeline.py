@@ -64,7 +64,7 @@ _MARKS_MS = 250
 _MIN_HEIGHT = 30
 _MARK_ROOM = 14
 """Height of the marks below the labels."""
-_KNOB = 4.0
+_KNOB_RADIUS = 4.0
 
 _SQUARE = ((-3.5, -3.5), (3.5, -3.5), (3.5, 3.5), (-3.5, 3.5))
 _SHAPES = {
@@ -74,9 +74,10 @@ _SHAPES = {
     MarkLook.ERROR: ((0.0, -5.0), (5.0, 0.0), (0.0, 5.0), (-5.0, 0.0)),
 }
 
-_MAX_COMMANDS, _MAX_EVENTS = 6, 6
+_MAX_COMMANDS = 6
+_MAX_EVENTS = 6
 _MAX_OUTAGES = 3
-_LONGEST = 110
+_MAX_LINE_LENGTH = 110
 _MENU_ROWS = 20
 
 
@@ -103,8 +104,8 @@ class TimelineStrip(QWidget):
         self.past = past
         self.marks = marks or Marks()
         self._scale = whole(past.present_ns, max(1, self.width() - 2))
-        self._fits = True
-        self._ground: tuple[object, QPixmap] | None = None
+        self._shows_whole = True
+        self._background: tuple[object, QPixmap] | None = None
         self._groups: tuple[MarkGroup, ...] = ()
         """The marks as they were painted last."""
         self._hover: int | None = None
@@ -117,14 +118,14 @@ class TimelineStrip(QWidget):
         self._marks_soon.setInterval(_MARKS_MS)
         self._marks_soon.timeout.connect(self._redraw)
         bridge = past.bridge
-        self.marks.take_world(past.timeline, bridge.time_ns, bridge.opening_events)
-        bridge.world_replaced.connect(self._take_world)
-        bridge.events_arrived.connect(self._take_events)
-        bridge.timeline_changed.connect(self._take_timeline)
-        bridge.frame_arrived.connect(self._take_frame)
+        self.marks.jump_to(past.timeline, bridge.time_ns, bridge.opening_events)
+        bridge.world_replaced.connect(self._on_world_replaced)
+        bridge.events_arrived.connect(self._on_events)
+        bridge.timeline_changed.connect(self._on_timeline)
+        bridge.frame_arrived.connect(self._on_frame)
         past.changed.connect(self._redraw)
         if past.timeline is not None:
-            self._take_timeline(past.timeline)
+            self._on_timeline(past.timeline)
         self._describe()
 
     # Visible span
@@ -154,54 +155,59 @@ class TimelineStrip(QWidget):
 
     def zoom(self, factor: float) -> None:
         """Zoom in (factor below 1) or out around the moment that is shown."""
-        at = self.past.shown_ns
-        self._zoom(factor, at if self._scale.shows(at) else (self._scale.begin_ns + self._scale.end_ns) // 2)
+        center_ns = self.past.shown_ns
+        if not self._scale.shows(center_ns):
+            center_ns = (self._scale.begin_ns + self._scale.end_ns) // 2
+        self._zoom(factor, center_ns)
 
     def show_whole(self) -> None:
         """Show the whole history."""
-        self._fits = True
+        self._shows_whole = True
         self._scale = self._scale.whole(self.last_ns)
         self._redraw()
 
     def go_to_mark(self, *, forward: bool) -> None:
         """Show the next or previous marked moment. After the last one comes the present."""
-        at, present = self.past.shown_ns, self.past.present_ns
-        found = self.marks.after(at) if forward else self.marks.before(at)
-        on_lived_line = self._is_lived_line()
-        if found is None and not forward:
-            found = 0
-        if found is None or (forward and on_lived_line and at < present <= found):
+        shown_ns = self.past.shown_ns
+        present = self.past.present_ns
+        mark_ns = self.marks.after(shown_ns) if forward else self.marks.before(shown_ns)
+        is_current_branch = self._shows_current_branch()
+        if mark_ns is None and not forward:
+            mark_ns = 0
+        if mark_ns is None or (forward and is_current_branch and shown_ns < present <= mark_ns):
             self.past.return_to_present()
         else:
-            self.go_to(found)
+            self.go_to(mark_ns)
 
     def go_to(self, time_ns: int, command: int | None = None) -> None:
         """Show a moment and scroll to it. `command`: up to which of the commands at that time; by default all."""
         time_ns = max(self._scale.first_ns, min(time_ns, self.last_ns))
-        branch = None if self._is_lived_line() else shown_branch(self.past.timeline) if self.past.timeline else None
+        branch = None
+        if self.past.timeline is not None and not self._shows_current_branch():
+            branch = shown_branch(self.past.timeline)
         self.past.look_at(time_ns, branch, command)
         if not self._scale.shows(time_ns):
             self._scale = self._scale.moved(time_ns - self._scale.span_ns // 2 - self._scale.begin_ns, self.last_ns)
         self._redraw()
 
-    def _is_lived_line(self) -> bool:
+    def _shows_current_branch(self) -> bool:
         timeline = self.past.timeline
         return timeline is None or shown_branch(timeline) == timeline.branch
 
     # Updates
 
-    def _take_world(self, opening: Opening) -> None:
-        self.marks.take_world(self.past.timeline, opening.time_ns, opening.events)
+    def _on_world_replaced(self, opening: Opening) -> None:
+        self.marks.jump_to(self.past.timeline, opening.time_ns, opening.events)
         self._redraw()
 
-    def _take_events(self, events: tuple[Event, ...]) -> None:
+    def _on_events(self, events: tuple[Event, ...]) -> None:
         before = self.marks.version
-        self.marks.take_events(events)
+        self.marks.add_events(events)
         if self.marks.version != before and not self._marks_soon.isActive():
             self._marks_soon.start()
 
-    def _take_timeline(self, timeline: Timeline) -> None:
-        self.marks.take_timeline(timeline)
+    def _on_timeline(self, timeline: Timeline) -> None:
+        self.marks.set_timeline(timeline)
         self.marks.note_timeline(timeline)
         for branch in timeline.branches:
             if branch.parent is None and branch.parted_ns > self._scale.first_ns:
@@ -209,24 +215,25 @@ class TimelineStrip(QWidget):
                 self._scale = replace(self._scale, first_ns=branch.parted_ns).whole(self.last_ns)
         if self._branch != shown_branch(timeline):
             self._branch = shown_branch(timeline)
-            if self._fits:
+            if self._shows_whole:
                 self.show_whole()
         self._describe()
         self._redraw()
 
-    def _take_frame(self, _frame: Frame) -> None:
+    def _on_frame(self, _frame: Frame) -> None:
         """Move the handles as time passes, until the present reaches the edge."""
-        if self.last_ns > self._scale.end_ns and self._follows():
+        if self.last_ns > self._scale.end_ns and self._keep_present_visible():
             self._redraw()
             return
         drawn = (round(self._scale.x(self.past.present_ns)), round(self._scale.x(self.past.shown_ns)))
         if drawn != self._drawn:
-            low, high = min(*drawn, *self._drawn), max(*drawn, *self._drawn)
+            low = min(*drawn, *self._drawn)
+            high = max(*drawn, *self._drawn)
             self.update(QRect(low - 8, 0, high - low + 18, self.height()))
 
-    def _follows(self) -> bool:
+    def _keep_present_visible(self) -> bool:
         """Keep the present visible: extend the whole history, or scroll a part of it."""
-        if self._fits:
+        if self._shows_whole:
             self._scale = self._scale.whole(self.last_ns)
             return True
         if self._scale.end_ns >= self.past.present_ns or self.past.is_looking or self._dragging:
@@ -237,7 +244,7 @@ class TimelineStrip(QWidget):
         return True
 
     def _redraw(self) -> None:
-        if self._fits and self.last_ns > self._scale.end_ns:
+        if self._shows_whole and self.last_ns > self._scale.end_ns:
             self._scale = self._scale.whole(self.last_ns)
         self._scale_changed()
         self.update()
@@ -246,9 +253,9 @@ class TimelineStrip(QWidget):
         """Called when another span may have come into view. For subclasses."""
 
     def _describe(self) -> None:
-        words = position_text(self.past, self.marks)
-        if words != self.accessibleDescription():
-            self.setAccessibleDescription(words)
+        description = position_text(self.past, self.marks)
+        if description != self.accessibleDescription():
+            self.setAccessibleDescription(description)
 
     # Painting
 
@@ -273,15 +280,15 @@ class TimelineStrip(QWidget):
         """Paint the cached background if it is still valid, and the handles."""
         scheme = colors()
         key = (self._scale, self.marks.version, scheme.name, self.devicePixelRatioF(), self.font().key())
-        if self._ground is None or self._ground[0] != key:
+        if self._background is None or self._background[0] != key:
             width_of = QFontMetrics(small_font(self.font())).horizontalAdvance
             self._groups = mark_groups(self._scale, self.marks, width_of)
             ratio = self.devicePixelRatioF()
-            self._ground = (key, ground(self._scale, self._groups, scheme, self.font(), ratio, self._height))
-            hatch_gaps(self._ground[1], self._scale, self.marks.gaps_ns, scheme, self._height)
+            self._background = (key, ground(self._scale, self._groups, scheme, self.font(), ratio, self._height))
+            hatch_gaps(self._background[1], self._scale, self.marks.gaps_ns, scheme, self._height)
         painter = QPainter(self)
         painter.translate(1, 1)
-        painter.drawPixmap(0, 0, self._ground[1])
+        painter.drawPixmap(0, 0, self._background[1])
         painter.setFont(small_font(self.font()))
         past = self.past
         self._drawn = (round(self._scale.x(past.present_ns)), round(self._scale.x(past.shown_ns)))
@@ -291,7 +298,7 @@ class TimelineStrip(QWidget):
         draw_handles(
             painter,
             self._scale,
-            Handles(past.present_ns, past.shown_ns, self.last_ns, looking, self._hover, self._pointed()),
+            Handles(past.present_ns, past.shown_ns, self.last_ns, looking, self._hover, self._hover_text()),
             scheme,
             self._height,
         )
@@ -301,10 +308,12 @@ class TimelineStrip(QWidget):
         painter.drawRect(-1, -1, self.width() - 1, self._height + 1)
         painter.end()
 
-    def _pointed(self) -> str:
+    def _hover_text(self) -> str:
         if self._dragging:
             return clock_text(self.past.shown_ns)
-        return "" if self._hover is None else clock_text(self._scale.moment(self._hover))
+        if self._hover is None:
+            return ""
+        return clock_text(self._scale.moment(self._hover))
 
     # Mouse
 
@@ -316,13 +325,13 @@ class TimelineStrip(QWidget):
         self.setFocus(Qt.FocusReason.MouseFocusReason)
         x = event.position().x() - 1
         self._dragging = True
-        near_present = self._is_lived_line() and abs(self._scale.x(self.past.present_ns) - x) <= _SNAP_PIXELS
+        near_present = self._shows_current_branch() and abs(self._scale.x(self.past.present_ns) - x) <= _SNAP_PIXELS
         if near_present:
             self.past.return_to_present()
             return
         begin, end = self._span_at(x)
-        marked = [one.time_ns for one in self.marks.commands_near(begin, end)]
-        marked += [one.time_ns for one in self.marks.events_near(begin, end)]
+        marked = [command.time_ns for command in self.marks.commands_near(begin, end)]
+        marked += [marked_event.time_ns for marked_event in self.marks.events_near(begin, end)]
         self.go_to(max(marked, default=self._scale.moment(x)))
 
     def mouseMoveEvent(self, event: QMouseEvent) -> None:
@@ -345,15 +354,17 @@ class TimelineStrip(QWidget):
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Offer each command of the mark under the pointer, or all of them. Several can have the same time."""
         is_pointed = event.reason() is QContextMenuEvent.Reason.Mouse
-        pointed = self.marks.commands_near(*self._span_at(event.pos().x() - 1)) if is_pointed else ()
-        menu = QMenu(self)
-        menu.setObjectName("timeline menu")
-        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        menu.addAction(tr("Go to command") if self.marks.commands else tr("No commands yet")).setEnabled(False)
-        self._fill(menu, pointed or self.marks.commands)
+        pointed: tuple[CommandMark, ...] = ()
         span_ns = (self._scale.begin_ns, self._scale.end_ns)
         if is_pointed:
             span_ns = self._span_at(event.pos().x() - 1)
+            pointed = self.marks.commands_near(*span_ns)
+        menu = QMenu(self)
+        menu.setObjectName("timeline menu")
+        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        heading = "Go to command" if self.marks.commands else "No commands yet"
+        menu.addAction(tr(heading)).setEnabled(False)
+        self._fill(menu, pointed or self.marks.commands)
         if outages := self._outages_between(*span_ns):
             menu.addSeparator()
         for outage in outages:
@@ -382,7 +393,7 @@ class TimelineStrip(QWidget):
         events = self.marks.events_near(begin_ns, end_ns)
         for outage in outages:
             events = _apart_from(outage, events)
-        accounts = [textwrap.fill(incident_sentence(outage, clock_seconds), _LONGEST) for outage in outages]
+        accounts = [textwrap.fill(incident_sentence(outage, clock_seconds), _MAX_LINE_LENGTH) for outage in outages]
         return "\n".join(filter(None, (marks_text(self.marks.commands_near(begin_ns, end_ns), events), *accounts)))
 
     def _fill(self, menu: QMenu, commands: tuple[CommandMark, ...]) -> None:
@@ -425,7 +436,7 @@ class TimelineStrip(QWidget):
         turn = event.angleDelta()
         if turn.x() or event.modifiers() & Qt.KeyboardModifier.ShiftModifier:
             steps = (turn.x() or turn.y()) / 120
-            self._fits = False
+            self._shows_whole = False
             self._scale = self._scale.moved(round(-steps * self._scale.span_ns / 8), self.last_ns)
             self._redraw()
         elif turn.y():
@@ -434,27 +445,27 @@ class TimelineStrip(QWidget):
 
     def _zoom(self, factor: float, at_ns: int) -> None:
         self._scale = self._scale.zoomed(factor, at_ns, self.last_ns)
-        self._fits = self._scale.span_ns >= self._scale.whole(self.last_ns).span_ns
+        self._shows_whole = self._scale.span_ns >= self._scale.whole(self.last_ns).span_ns
         self._redraw()
 
     def _drag(self, x: float) -> None:
         x = max(0.0, min(x, self._scale.pixels))
-        if self._is_lived_line() and abs(self._scale.x(self.past.present_ns) - x) <= _SNAP_PIXELS:
+        if self._shows_current_branch() and abs(self._scale.x(self.past.present_ns) - x) <= _SNAP_PIXELS:
             self.past.return_to_present()
         else:
             self.go_to(self._scale.moment(x))
 
     def _span_at(self, x: float) -> tuple[int, int]:
         """Return the time span of the mark under the pointer, or an empty span if there is none."""
-        found = next((group for group in self._groups if group.covers(x)), None)
-        if found is None:
+        pointed = next((group for group in self._groups if group.covers(x)), None)
+        if pointed is None:
             return self._scale.end_ns + 1, self._scale.end_ns
-        return self._scale.moment(found.x) - 1, self._scale.moment(found.last_x + 1)
+        return self._scale.moment(pointed.x) - 1, self._scale.moment(pointed.last_x + 1)
 
-    def _show_tooltip(self, x: float, place: QPoint) -> None:
-        words = self.text_between(*self._span_at(x))
-        if words:
-            QToolTip.showText(place, words, self)
+    def _show_tooltip(self, x: float, position: QPoint) -> None:
+        text = self.text_between(*self._span_at(x))
+        if text:
+            QToolTip.showText(position, text, self)
         elif QToolTip.isVisible():
             QToolTip.hideText()
 
@@ -485,7 +496,7 @@ class TimelineStrip(QWidget):
 
     def _step(self, by_ns: int) -> None:
         wanted = self.past.shown_ns + by_ns
-        if self._is_lived_line() and wanted >= self.past.present_ns:
+        if self._shows_current_branch() and wanted >= self.past.present_ns:
             self.past.return_to_present()
         else:
             self.go_to(wanted)
@@ -538,10 +549,12 @@ def hatch_gaps(
     picture: QPixmap, scale: TimeScale, gaps_ns: tuple[tuple[int, int], ...], colours: Colors, height: int
 ) -> None:
     """Hatch the times of which nothing is known. Even a short one stays visible."""
-    painter, color = QPainter(picture), QColor(colours.muted)
+    painter = QPainter(picture)
+    color = QColor(colours.muted)
     color.setAlphaF(0.55)
     for begin_ns, end_ns in gaps_ns:
-        left, right = max(0.0, scale.x(begin_ns)), min(float(scale.pixels), scale.x(end_ns))
+        left = max(0.0, scale.x(begin_ns))
+        right = min(float(scale.pixels), scale.x(end_ns))
         if left <= right:
             painter.fillRect(QRectF(left, 0, max(2.0, right - left), height), QBrush(color, Qt.BrushStyle.BDiagPattern))
     painter.end()
@@ -549,21 +562,23 @@ def hatch_gaps(
 
 def _draw_ruler(painter: QPainter, scale: TimeScale, colours: Colors, height: int) -> None:
     metrics = painter.fontMetrics()
-    for x, words in ticks(scale):
+    for x, label in ticks(scale):
         painter.setPen(QColor(colours.border))
         painter.drawLine(QPointF(x, 0), QPointF(x, height))
-        if x + metrics.horizontalAdvance(words) + 6 <= scale.pixels:
+        if x + metrics.horizontalAdvance(label) + 6 <= scale.pixels:
             painter.setPen(QColor(colours.muted))
-            painter.drawText(QPointF(x + 4, metrics.ascent() + 1), words)
+            painter.drawText(QPointF(x + 4, metrics.ascent() + 1), label)
 
 
 def _draw_mark(painter: QPainter, group: MarkGroup, colours: Colors, height: int) -> None:
     middle = height - _MARK_ROOM / 2 - 1
-    color = QColor(
-        {MarkLook.UNDONE: colours.muted, MarkLook.COMMAND: colours.accent, MarkLook.WARNING: colours.warning}.get(
-            group.look, colours.bad
-        )
-    )
+    color_of_look = {
+        MarkLook.UNDONE: colours.muted,
+        MarkLook.COMMAND: colours.accent,
+        MarkLook.WARNING: colours.warning,
+        MarkLook.ERROR: colours.bad,
+    }
+    color = QColor(color_of_look[group.look])
     painter.setPen(QPen(color, 1))
     painter.setBrush(Qt.BrushStyle.NoBrush if group.look is MarkLook.UNDONE else color)
     # At the beginning, half of the mark would be cut off.
@@ -578,23 +593,25 @@ def _draw_mark(painter: QPainter, group: MarkGroup, colours: Colors, height: int
 
 def draw_handles(painter: QPainter, scale: TimeScale, handles: Handles, colours: Colors, height: int) -> None:
     """Paint the present, the moment that is shown, the range between them, and the moment under the pointer."""
-    present, shown = scale.x(handles.present_ns), scale.x(handles.shown_ns)
+    present_x = scale.x(handles.present_ns)
+    shown_x = scale.x(handles.shown_ns)
     if handles.is_looking:
-        _shade(painter, (shown, present), QColor(colours.warning), 0.16, height)
+        _shade(painter, (shown_x, present_x), QColor(colours.warning), 0.16, height)
     if handles.hover_x is not None:
         painter.setPen(QPen(QColor(colours.muted), 1, Qt.PenStyle.DotLine))
         painter.drawLine(handles.hover_x, 0, handles.hover_x, height)
     painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-    if -MARK_REACH <= present <= scale.pixels + MARK_REACH:
-        _handle(painter, present, QColor(colours.text), height, filled=not handles.is_looking)
-    if handles.is_looking and -MARK_REACH <= shown <= scale.pixels + MARK_REACH:
-        _handle(painter, shown, QColor(colours.warning), height, filled=True)
+    if -MARK_REACH <= present_x <= scale.pixels + MARK_REACH:
+        _handle(painter, present_x, QColor(colours.text), height, filled=not handles.is_looking)
+    if handles.is_looking and -MARK_REACH <= shown_x <= scale.pixels + MARK_REACH:
+        _handle(painter, shown_x, QColor(colours.warning), height, filled=True)
     if handles.words:
         _label(painter, scale, handles, colours)
 
 
 def _shade(painter: QPainter, between: tuple[float, float], color: QColor, alpha: float, height: int) -> None:
-    left, right = max(0.0, min(between)), max(between)
+    left = max(0.0, min(between))
+    right = max(between)
     if right > left:
         color.setAlphaF(alpha)
         painter.fillRect(QRectF(left, 0, right - left, height), color)
@@ -603,18 +620,18 @@ def _shade(painter: QPainter, between: tuple[float, float], color: QColor, alpha
 def _handle(painter: QPainter, x: float, color: QColor, height: int, *, filled: bool) -> None:
     """Paint a vertical line with a knob at the top."""
     painter.setPen(QPen(color, 2))
-    painter.drawLine(QPointF(x, 2 * _KNOB), QPointF(x, height))
+    painter.drawLine(QPointF(x, 2 * _KNOB_RADIUS), QPointF(x, height))
     painter.setPen(QPen(color, 1.5))
     painter.setBrush(color if filled else Qt.BrushStyle.NoBrush)
-    painter.drawEllipse(QPointF(x, _KNOB + 0.5), _KNOB - 0.5, _KNOB - 0.5)
+    painter.drawEllipse(QPointF(x, _KNOB_RADIUS + 0.5), _KNOB_RADIUS - 0.5, _KNOB_RADIUS - 0.5)
 
 
 def _label(painter: QPainter, scale: TimeScale, handles: Handles, colours: Colors) -> None:
     """Paint the moment under the pointer beside it on the ruler."""
-    at = handles.hover_x if handles.hover_x is not None else round(scale.x(handles.shown_ns))
+    x = handles.hover_x if handles.hover_x is not None else round(scale.x(handles.shown_ns))
     metrics = painter.fontMetrics()
     width = metrics.horizontalAdvance(handles.words) + 12
-    left = at + 9 if at + 9 + width <= scale.pixels else at - 9 - width
+    left = x + 9 if x + 9 + width <= scale.pixels else x - 9 - width
     area = QRect(left, 0, width, metrics.height() + 2)
     painter.setPen(QPen(QColor(colours.accent), 1))
     painter.setBrush(QColor(colours.base))
@@ -628,40 +645,40 @@ def _is_marked(outage: IncidentAccount, marked_ns: set[int]) -> bool:
 
 
 def _apart_from(outage: IncidentAccount, events: tuple[Event, ...]) -> tuple[Event, ...]:
-    """Return the events that the account of an outage doesn't tell."""
+    """Return the events that aren't part of an outage's account."""
     vms = {stopped.vm for stopped in outage.vms} - {None}
     nodes = {part.node for part in outage.parts} - {None}
 
-    def is_told(event: Event) -> bool:
+    def is_covered(event: Event) -> bool:
         if event.time_ns < outage.began_ns or (outage.ended_ns is not None and event.time_ns > outage.ended_ns):
             return False
         return event.time_ns == outage.began_ns or event.vm in vms or event.node in nodes
 
-    return tuple(event for event in events if not is_told(event))
+    return tuple(event for event in events if not is_covered(event))
 
 
 def marks_text(commands: tuple[CommandMark, ...], events: tuple[Event, ...]) -> str:
     """List the marks at a position, one per line, or return an empty string."""
-    lines = [_command_text(one) for one in commands[:_MAX_COMMANDS]]
+    lines = [_command_text(command) for command in commands[:_MAX_COMMANDS]]
     if len(commands) > _MAX_COMMANDS:
         lines.append(counted(len(commands) - _MAX_COMMANDS, "and {count} more command", "and {count} more commands"))
-    gravest = sorted(events, key=lambda one: (-int(one.level), one.time_ns))
-    lines += [f"{clock_text(one.time_ns)}  {_short(one.message)}" for one in gravest[:_MAX_EVENTS]]
+    gravest = sorted(events, key=lambda event: (-int(event.level), event.time_ns))
+    lines += [f"{clock_text(event.time_ns)}  {_short(event.message)}" for event in gravest[:_MAX_EVENTS]]
     if len(events) > _MAX_EVENTS:
-        words = counted(
-            len(events) - _MAX_EVENTS, "and {count} more warning or error", "and {count} more warnings and errors"
-        )
-        lines.append(words)
+        more = len(events) - _MAX_EVENTS
+        lines.append(counted(more, "and {count} more warning or error", "and {count} more warnings and errors"))
     return "\n".join(lines)
 
 
 def _command_text(mark: CommandMark) -> str:
-    words = tr("{title} (undone)", title=mark.title) if mark.undone else mark.title
-    return f"{clock_text(mark.time_ns)}  {_short(words)}"
+    title = tr("{title} (undone)", title=mark.title) if mark.undone else mark.title
+    return f"{clock_text(mark.time_ns)}  {_short(title)}"
 
 
 def _short(text: str) -> str:
-    return text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1].rstrip()}…"
+    if len(text) <= _MAX_LINE_LENGTH:
+        return text
+    return f"{text[: _MAX_LINE_LENGTH - 1].rstrip()}…"
 
 
 def position_text(past: UndoController, marks: Marks) -> str:

@@ -68,27 +68,30 @@ class Marks:
 
     # Updating
 
-    def take_timeline(self, timeline: Timeline) -> None:
+    def set_timeline(self, timeline: Timeline) -> None:
         """Update the commands from the timeline."""
-        commands = tuple(one for one in timeline.commands if one.on_line)
+        commands = tuple(command for command in timeline.commands if command.on_line)
         if commands != self.commands:
-            self.commands = tuple(sorted(commands, key=lambda one: (one.time_ns, one.number)))
-            self._command_times = np.fromiter((one.time_ns for one in self.commands), np.int64, len(self.commands))
-            looks = (_UNDONE if one.undone else _COMMAND for one in self.commands)
+            self.commands = tuple(sorted(commands, key=lambda command: (command.time_ns, command.number)))
+            self._command_times = np.fromiter(
+                (command.time_ns for command in self.commands), np.int64, len(self.commands)
+            )
+            looks = (_UNDONE if command.undone else _COMMAND for command in self.commands)
             self._command_looks = np.fromiter(looks, np.int64, len(self.commands))
             self.version += 1
 
-    def take_events(self, events: tuple[Event, ...]) -> None:
+    def add_events(self, events: tuple[Event, ...]) -> None:
         """Add new events. Informational events aren't marked."""
-        fresh = [one for one in events if one.level >= Level.WARNING and (one.time_ns, one.serial) not in self._known]
+        troubles = (event for event in events if event.level >= Level.WARNING)
+        fresh = [event for event in troubles if _key(event) not in self._known]
         if not fresh:
             return
         self._events.extend(fresh)
         if len(self._events) > KEPT + KEPT // 10:
             del self._events[:-KEPT]
-            self._known = {(one.time_ns, one.serial) for one in self._events}
+            self._known = set(map(_key, self._events))
         else:
-            self._known.update((one.time_ns, one.serial) for one in fresh)
+            self._known.update(map(_key, fresh))
         self._changed()
 
     def replace_events(self, events: Iterable[Event]) -> None:
@@ -96,17 +99,17 @@ class Marks:
         self._events = list(events)
         self._changed()
 
-    def take_world(self, timeline: Timeline | None, time_ns: int, events: tuple[Event, ...]) -> None:
+    def jump_to(self, timeline: Timeline | None, time_ns: int, events: tuple[Event, ...]) -> None:
         """Show another moment: remove marks that were undone, and keep those that are still ahead."""
         until, comes_back = holds_until(self._timeline, timeline, time_ns)
         same_line = until == time_ns
         self._timeline = timeline
         if not (comes_back and same_line):
             # Events at exactly that moment may have been caused by the undone command. Others come with the new world.
-            self._events = [one for one in self._events if one.time_ns < until]
-            self._known = {(one.time_ns, one.serial) for one in self._events}
+            self._events = [event for event in self._events if event.time_ns < until]
+            self._known = set(map(_key, self._events))
         self._changed()
-        self.take_events(events)
+        self.add_events(events)
 
     def note_timeline(self, timeline: Timeline | None) -> None:
         """Remember the history that belongs to the next world."""
@@ -119,11 +122,11 @@ class Marks:
     def _columns(self) -> tuple[Moments, NDArray[np.int8]]:
         if self._arrays is None:
             count = len(self._events)
-            times = np.fromiter((one.time_ns for one in self._events), np.int64, count)
-            levels = np.fromiter((int(one.level) for one in self._events), np.int8, count)
+            times = np.fromiter((event.time_ns for event in self._events), np.int64, count)
+            levels = np.fromiter((int(event.level) for event in self._events), np.int8, count)
             order = np.argsort(times, kind="stable")
             if count and bool(np.any(order[1:] < order[:-1])):
-                self._events = [self._events[place] for place in order.tolist()]
+                self._events = [self._events[index] for index in order.tolist()]
             self._arrays = (times[order], levels[order])
         return self._arrays
 
@@ -159,19 +162,25 @@ class Marks:
 
     def before(self, time_ns: int) -> int | None:
         """Return the last marked moment before this one."""
-        found = [int(times[place - 1]) for times, place in self._places(time_ns, "left") if place > 0]
-        return max(found, default=None)
+        candidates = []
+        for times in (self._command_times, self._columns()[0]):
+            index = int(np.searchsorted(times, time_ns, side="left"))
+            if index > 0:
+                candidates.append(int(times[index - 1]))
+        return max(candidates, default=None)
 
     def after(self, time_ns: int) -> int | None:
         """Return the next marked moment after this one."""
-        found = [int(times[place]) for times, place in self._places(time_ns, "right") if place < len(times)]
-        return min(found, default=None)
+        candidates = []
+        for times in (self._command_times, self._columns()[0]):
+            index = int(np.searchsorted(times, time_ns, side="right"))
+            if index < len(times):
+                candidates.append(int(times[index]))
+        return min(candidates, default=None)
 
-    def _places(self, time_ns: int, side: str) -> list[tuple[Moments, int]]:
-        both = (self._command_times, self._columns()[0])
-        if side == "left":
-            return [(times, int(np.searchsorted(times, time_ns, side="left"))) for times in both]
-        return [(times, int(np.searchsorted(times, time_ns, side="right"))) for times in both]
+
+def _key(event: Event) -> tuple[int, int]:
+    return event.time_ns, event.serial
 
 
 class MarkLook(enum.IntEnum):
@@ -201,20 +210,22 @@ class MarkGroup(msgspec.Struct, frozen=True):
 
 def mark_groups(scale: TimeScale, marks: Marks, width_of: Callable[[str], int]) -> tuple[MarkGroup, ...]:
     """Return the visible marks from left to right. `width_of` returns the width of a number's text."""
-    found: list[MarkGroup] = []
+    groups: list[MarkGroup] = []
     for x, look, count in zip(*marks.columns(scale), strict=True):
-        last = found[-1] if found else None
+        last = groups[-1] if groups else None
         if last is not None and x - MARK_REACH <= last.right:
-            found[-1] = _group(last.x, x, max(last.look, MarkLook(look)), last.count + count, width_of)
+            groups[-1] = _group(last.x, x, max(last.look, MarkLook(look)), last.count + count, width_of)
         else:
-            found.append(_group(x, x, MarkLook(look), count, width_of))
-    return tuple(found)
+            groups.append(_group(x, x, MarkLook(look), count, width_of))
+    return tuple(groups)
 
 
 def _group(x: int, last_x: int, look: MarkLook, count: int, width_of: Callable[[str], int]) -> MarkGroup:
-    words = COUNT_GAP + width_of(f"{count:,}") + _AFTER_COUNT if count > 1 else 0
+    count_width = 0
+    if count > 1:
+        count_width = COUNT_GAP + width_of(f"{count:,}") + _AFTER_COUNT
     # The first mark is drawn further right, so that it isn't cut off.
-    return MarkGroup(x, last_x, look, count, max(x, MARK_REACH) + MARK_REACH + words)
+    return MarkGroup(x, last_x, look, count, max(x, MARK_REACH) + MARK_REACH + count_width)
 
 
 class TimeScale(msgspec.Struct, frozen=True):
@@ -274,10 +285,10 @@ def whole(last_ns: int, pixels: int) -> TimeScale:
 def ticks(scale: TimeScale) -> tuple[tuple[float, str], ...]:
     """Return the pixels and labels of the visible ticks."""
     wanted = scale.span_ns * _LABEL_PIXELS / max(1, scale.pixels)
-    step = next((nanoseconds(one) for one in _STEPS_SECONDS if nanoseconds(one) >= wanted), None)
+    step = next((nanoseconds(seconds) for seconds in _STEPS_SECONDS if nanoseconds(seconds) >= wanted), None)
     if step is None:
         step = nanoseconds(_STEPS_SECONDS[-1])
-        step *= -(-round(wanted) // step)
+        step *= -(-round(wanted) // step)  # A multiple of the longest step, rounded up.
     moments_ns = round_moments(scale.begin_ns, scale.end_ns, step)
     return tuple((scale.x(moment_ns), _label(moment_ns, step)) for moment_ns in moments_ns)
 

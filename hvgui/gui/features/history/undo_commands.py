@@ -28,14 +28,18 @@ def _nothing_to_undo(context: CommandContext) -> str:
     if context.past is None:
         return _no_lab(context)
     timeline = context.past.timeline
-    return "" if timeline is not None and timeline.undo_title else tr("There is nothing to undo.")
+    if timeline is not None and timeline.undo_title:
+        return ""
+    return tr("There is nothing to undo.")
 
 
 def _nothing_to_redo(context: CommandContext) -> str:
     if context.past is None:
         return _no_lab(context)
     timeline = context.past.timeline
-    return "" if timeline is not None and timeline.redo_title else tr("There is nothing to redo.")
+    if timeline is not None and timeline.redo_title:
+        return ""
+    return tr("There is nothing to redo.")
 
 
 def _undo(context: CommandContext) -> None:
@@ -51,25 +55,25 @@ def _redo(context: CommandContext) -> None:
 def _not_looking(context: CommandContext) -> str:
     if context.past is None:
         return _no_lab(context)
-    return (
-        ""
-        if context.past.is_looking
-        else tr("You are in the present. Drag the handle on the timeline to look at the past.")
-    )
+    if context.past.is_looking:
+        return ""
+    return tr("You are in the present. Drag the handle on the timeline to look at the past.")
 
 
-def _reading_only(context: CommandContext) -> str:
-    said = _not_looking(context)
-    if said or context.bridge is None or not context.bridge.session.is_read_only:
-        return said
+def _why_no_branch(context: CommandContext) -> str:
+    reason = _not_looking(context)
+    if reason or context.bridge is None or not context.bridge.session.is_read_only:
+        return reason
     return tr("The lab is read-only. Save it under another name first (Save lab as...).")
 
 
 def _nowhere_to_return(context: CommandContext) -> str:
-    return "" if context.past is not None and context.past.busy else _not_looking(context)
+    if context.past is not None and context.past.busy:
+        return ""
+    return _not_looking(context)
 
 
-def _return(context: CommandContext) -> None:
+def _return_to_present(context: CommandContext) -> None:
     if context.past is None:
         return
     if context.past.busy:
@@ -133,7 +137,7 @@ PAST_COMMANDS = (
         TIME_MENU,
         icon="present",
         shortcut="Esc",
-        run=_return,
+        run=_return_to_present,
         reason=_nowhere_to_return,
         explanation="Returns to the present. If a moment is still loading, cancels it.",
     ),
@@ -143,7 +147,7 @@ PAST_COMMANDS = (
         TIME_MENU,
         icon="branches",
         run=calls("features.history.branch_dialogs:open_create_branch"),
-        reason=_reading_only,
+        reason=_why_no_branch,
         explanation="Continues from the moment that you are viewing. Later events stay on their branch.",
         followed=Command(
             "time.go-on",

@@ -262,7 +262,7 @@ def test_exported_events_contain_no_formulas(
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
     _sample_events(office_bridge, stand_in)
-    with qtbot.waitSignal(pane.said) as said:
+    with qtbot.waitSignal(pane.message_wanted) as said:
         pane.export_to(str(tmp_path / "night.csv"))
     assert said.args == [f"The file was saved as {tmp_path / 'night.csv'}.", "info"]
     with (tmp_path / "night.csv").open(encoding="utf-8-sig", newline="") as file:
@@ -270,7 +270,7 @@ def test_exported_events_contain_no_formulas(
     assert [row["number"] for row in rows] == ["1135", "1069", "1135", ""]
     assert (rows[1]["message"], rows[1]["code"]) == ("'=SUM(A1) was lost with HV01", "vm-lost")
     assert (rows[3]["time_seconds"], rows[3]["node"], rows[3]["vm"]) == ("4.000000", "HV02", "")
-    with qtbot.waitSignal(pane.said) as said:
+    with qtbot.waitSignal(pane.message_wanted) as said:
         pane.export_to(str(tmp_path / "no" / "such" / "folder.csv"))
     assert "Can't write" in said.args[0]
 

@@ -133,7 +133,7 @@ def _letters(words: str) -> int:
 def test_every_mark_is_in_one_group_and_groups_do_not_touch(moments: list[tuple[int, Level]]) -> None:
     marks, scale = Marks(), TimeScale(0, 100 * S, 500)
     for serial, (second, level) in enumerate(moments):
-        marks.take_events((event(serial, second, level),))
+        marks.add_events((event(serial, second, level),))
     groups = mark_groups(scale, marks, _letters)
     marked = [level for _, level in moments if level >= Level.WARNING]
     assert sum(group.count for group in groups) == len(marked)
@@ -143,19 +143,19 @@ def test_every_mark_is_in_one_group_and_groups_do_not_touch(moments: list[tuple[
 
 def test_touching_marks_merge_and_show_the_worst_severity() -> None:
     marks, scale = Marks(), TimeScale(0, 100 * S, 500)
-    marks.take_timeline(Timeline(1, "main", 50 * S, commands=(command(1, 10), command(2, 60))))
-    marks.take_events((event(1, 11, Level.ERROR), event(2, 12, Level.WARNING)))
+    marks.set_timeline(Timeline(1, "main", 50 * S, commands=(command(1, 10), command(2, 60))))
+    marks.add_events((event(1, 11, Level.ERROR), event(2, 12, Level.WARNING)))
     assert [(group.x, group.look, group.count) for group in mark_groups(scale, marks, _letters)] == [
         (50, MarkLook.ERROR, 3),
         (300, MarkLook.COMMAND, 1),
     ]
-    marks.take_events((event(3, 14, Level.WARNING),))  # It would begin 2 pixels after the number.
+    marks.add_events((event(3, 14, Level.WARNING),))  # It would begin 2 pixels after the number.
     assert [group.count for group in mark_groups(scale, marks, _letters)] == [4, 1]
 
 
 def test_marks_are_found_by_time_and_described() -> None:
     marks = Marks()
-    marks.take_timeline(
+    marks.set_timeline(
         Timeline(
             1,
             "main",
@@ -163,7 +163,7 @@ def test_marks_are_found_by_time_and_described() -> None:
             commands=(command(1, 10), command(2, 10, "Crash NODE1"), command(3, 30), command(4, 5, on_line=False)),
         )
     )
-    marks.take_events((event(1, 20), event(2, 25, Level.INFORMATION)))
+    marks.add_events((event(1, 20), event(2, 25, Level.INFORMATION)))
     assert [one.number for one in marks.commands] == [1, 2, 3]
     assert marks.after(0) == 10 * S
     assert marks.after(10 * S) == 20 * S
@@ -183,17 +183,17 @@ def test_marks_are_found_by_time_and_described() -> None:
 
 def test_undo_removes_marks_and_look_back_keeps_them() -> None:
     marks, lived = Marks(), timeline()
-    marks.take_world(lived, 0, tuple(event(number, number) for number in range(10, 20)))
-    marks.take_world(timeline(looking_ns=12 * S), 12 * S, (event(10, 10), event(11, 11), event(12, 12)))
+    marks.jump_to(lived, 0, tuple(event(number, number) for number in range(10, 20)))
+    marks.jump_to(timeline(looking_ns=12 * S), 12 * S, (event(10, 10), event(11, 11), event(12, 12)))
     assert marks.event_count == 10
-    marks.take_world(lived, 100 * S, ())
+    marks.jump_to(lived, 100 * S, ())
     assert marks.event_count == 10
-    marks.take_world(lived, 15 * S, ())
+    marks.jump_to(lived, 15 * S, ())
     assert marks.event_count == 5
 
 
 def test_a_flood_of_events_is_thinned_to_the_newest() -> None:
     marks = Marks()
-    marks.take_events(tuple(event(number, number) for number in range(KEPT + KEPT // 10 + 1)))
+    marks.add_events(tuple(event(number, number) for number in range(KEPT + KEPT // 10 + 1)))
     assert marks.event_count == KEPT
     assert marks.before(1) is None

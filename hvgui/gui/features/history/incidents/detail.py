@@ -47,7 +47,7 @@ class _IncidentAnswer(QFrame):
 
 
 class IncidentDetail(Panel):
-    """Everything scrolls, except for the buttons."""
+    """Shows one entry of What happened. Everything scrolls, except for the buttons."""
 
     time_wanted = Signal(object)
     """Emitted with a moment to show, in ns."""

@@ -29,7 +29,7 @@ from hvgui.gui.style.translate import counted, tr
 QUIET = "quiet time"
 UNPLACED = "unplaced errors"
 _ABSENCE_NS = 60 * MINUTE_NS
-"""After a shorter time, it's no news that nothing has failed meanwhile."""
+"""If the user was away for less than this, the list doesn't say that nothing has failed meanwhile."""
 _ICONS = {IncidentKind.DRAIN: "tool", IncidentKind.MAINTENANCE: "tool", IncidentKind.CHANGES: "adjustments"}
 
 
@@ -52,7 +52,7 @@ class HappenedEntry(NamedTuple):
     blind_spots: tuple[BlindSpot, ...] = ()
     is_new: bool = False
     age: str = ""
-    """What has to be said with its time."""
+    """Follows its time, such as `4 h before the lab began`."""
     is_in_lab_time: bool = False
 
     @property
@@ -64,7 +64,7 @@ class HappenedEntry(NamedTuple):
 
     @property
     def is_new_outage(self) -> bool:
-        """Whether it deserves the first look."""
+        """Whether it's an outage that the user hasn't seen yet."""
         return self.is_new and self.account is not None and self.account.kind is IncidentKind.OUTAGE
 
     @property
@@ -85,7 +85,7 @@ class HappenedEntry(NamedTuple):
         return condensed(self.unplaced, moment)[::-1]
 
     def texts(self, moment: MomentText) -> EntryTexts:
-        """Word it. That goes through all of its VMs, so it's only done for the entries in sight."""
+        """Return its texts. That goes through all of its VMs, so it's only done for the visible entries."""
         if isinstance(self.subject, EntryTexts):
             return self.subject
         if self.is_in_lab_time:
@@ -154,7 +154,10 @@ def news_line(view: ClusterView) -> str:
 
 
 def _is_still_broken(happened: WhatHappened) -> bool:
-    """Of other parts than nodes, the logs often don't tell the return. That alone doesn't count."""
+    """Return whether a failed part hasn't returned.
+
+    The logs often don't record the return of other parts than nodes, so an unknown state only counts for a node.
+    """
     for outage in happened.outages:
         for part in outage.parts:
             if not part.spans or part.spans[-1].ended_ns is not None:

@@ -1,4 +1,4 @@
-"""The list at the left of What happened. Only the entries in sight are worded and painted."""
+"""The list at the left of What happened. Texts are only built for the visible entries."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _SMALL_TEXT = 0.92
 _UNBROKEN = re.compile(r"\d+ \S+(?: \d+ \S+)?|\S+")
 """A word, or numbers with their units: `1 min 40 s`."""
 _MEASURED_ENTRIES = 12
-"""The newest entries decide on the height of all, so that the others needn't be worded."""
+"""The newest entries decide on the height of all, so that the texts of the others needn't be built."""
 
 
 class HappenedModel(QAbstractListModel):
@@ -41,13 +41,13 @@ class HappenedModel(QAbstractListModel):
 
     def show_entries(self, entries: Sequence[HappenedEntry], moment: MomentText) -> None:
         """Replace the entries."""
-        are_others = [entry.key for entry in entries] != [entry.key for entry in self.entries]
-        if are_others:
+        has_other_keys = [entry.key for entry in entries] != [entry.key for entry in self.entries]
+        if has_other_keys:
             self.beginResetModel()
         self.entries = entries
         self._moment = moment
         self._texts.clear()
-        if are_others:
+        if has_other_keys:
             self.endResetModel()
         else:
             self.dataChanged.emit(self.index(0), self.index(len(entries) - 1))
@@ -149,17 +149,17 @@ class _HappenedDelegate(QStyledItemDelegate):
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: _Index) -> None:
         scheme = colors()
         texts = self._rows.texts(index.row())
-        whole = QRectF(option.rect).adjusted(0, 0, 0, -1)
+        area = QRectF(option.rect).adjusted(0, 0, 0, -1)
         painter.save()
-        painter.fillRect(QRectF(whole.left(), whole.bottom(), whole.width(), 1), QColor(scheme.border))
+        painter.fillRect(QRectF(area.left(), area.bottom(), area.width(), 1), QColor(scheme.border))
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         if option.state & QStyle.StateFlag.State_Selected:
-            box(painter, whole, RADIUS - 1, QColor(scheme.selected))
+            box(painter, area, RADIUS - 1, QColor(scheme.selected))
         if option.state & QStyle.StateFlag.State_HasFocus:
-            box(painter, whole, RADIUS - 1, None, QColor(scheme.accent))
-        line = whole.adjusted(_TEXT_LEFT, _MARGIN, -_LINE_GAP, 0)
+            box(painter, area, RADIUS - 1, None, QColor(scheme.accent))
+        line = area.adjusted(_TEXT_LEFT, _MARGIN, -_LINE_GAP, 0)
         line.setHeight(option.fontMetrics.height())
-        corner = QPointF(whole.left() + _MARGIN, round(line.center().y() - ICON_PIXELS / 2))
+        corner = QPointF(area.left() + _MARGIN, round(line.center().y() - ICON_PIXELS / 2))
         painter.drawPixmap(corner, pixmap(texts.icon, texts.tone, ICON_PIXELS))
         painter.setFont(option.font)
         write(painter, line, texts.title, scheme.text, bold=self._rows.entries[index.row()].is_new)

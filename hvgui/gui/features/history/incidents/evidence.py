@@ -14,7 +14,8 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, spring, vbox
 
-_BELOW_A_CHART, _AT_ONCE = 3, 30
+_LINES_BELOW_CHART = 3
+_LINES_AT_ONCE = 30
 _CAUSE_EVENTS = (41, 1001, 1074)
 """A node logs why it stopped when it's back, so that line is among the last. It's shown from the beginning."""
 
@@ -57,7 +58,7 @@ class EvidenceList(QWidget):
         super().__init__(parent)
         self._view = view
         self._entry: HappenedEntry | None = None
-        self._limit = _AT_ONCE
+        self._limit = _LINES_AT_ONCE
         self._lines: list[_EvidenceLine] = []
         self._heading = Label("", self, role="section", name="evidence heading")
         self._column = vbox(spacing=8)
@@ -70,7 +71,7 @@ class EvidenceList(QWidget):
         """Show the evidence of an entry, or nothing if it has none."""
         if self._entry is None or entry.key != self._entry.key:
             has_vms = entry.account is not None and bool(entry.account.vms)
-            self._limit = _BELOW_A_CHART if has_vms else _AT_ONCE
+            self._limit = _LINES_BELOW_CHART if has_vms else _LINES_AT_ONCE
         self._entry = entry
         moment = moments_of(self._view)
         time_text = moment
@@ -79,16 +80,16 @@ class EvidenceList(QWidget):
         self._heading.setText(_heading_of(entry))
         lines = entry.evidence(moment)
         causes = [line for line in lines[self._limit :] if line.event_number in _CAUSE_EVENTS]
-        shown = [*lines[: self._limit], *causes[:1]]
-        for line, evidence in zip(self._visible_lines(len(shown)), shown, strict=True):
+        visible = [*lines[: self._limit], *causes[:1]]
+        for line, evidence in zip(self._visible_lines(len(visible)), visible, strict=True):
             line.show_evidence(evidence, time_text(evidence.time_ns))
         unread = blind_spot_sentences(entry.blind_spots, moment)
         self._unread.setText("\n".join(unread[: self._limit]))
         self._unread.setVisible(bool(unread))
-        hidden = len(lines) - len(shown) + len(unread[self._limit :])
+        hidden = len(lines) - len(visible) + len(unread[self._limit :])
         self._more.setText(tr("Show more ({count})", count=f"{hidden:,}"))
         self._more.setVisible(hidden > 0)
-        self.setVisible(bool(shown or unread))
+        self.setVisible(bool(visible or unread))
 
     def _visible_lines(self, count: int) -> list[_EvidenceLine]:
         while len(self._lines) < count:
@@ -100,5 +101,5 @@ class EvidenceList(QWidget):
 
     def _show_more(self) -> None:
         if self._entry is not None:
-            self._limit += _AT_ONCE
+            self._limit += _LINES_AT_ONCE
             self.show_entry(self._entry)

@@ -1,4 +1,4 @@
-"""The present of what happened, and the names of its moments in the window."""
+"""The clocks by which What happened names its moments, and the incidents up to the present."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def moments_of(view: ClusterView) -> MomentText:
 
 
 def is_in_lab_time(view: ClusterView, account: IncidentAccount | None) -> bool:
-    """Return whether something was simulated in the hours that an imported lab's logs tell too. It has no date."""
+    """Return whether an incident was simulated in the hours that an imported lab's logs also cover. It has no date."""
     if account is None or view.bridge.following is not None or not view.bridge.account.has_windows_logs():
         return False
     return account.began_ns < view.cluster.calendar.read_ns and account.is_simulated

@@ -25,11 +25,12 @@ if TYPE_CHECKING:
     from hvgui.cluster.results.incident import IncidentAccount
     from hvgui.gui.commands.context import CommandContext
 
-_LIST_SHARE, _MAX_LIST_WIDTH = 0.29, 400
+_LIST_SHARE = 0.29
+_MAX_LIST_WIDTH = 400
 
 
 class WhatHappenedPage(QWidget):
-    """Does nothing while it's hidden."""
+    """The list of incidents and the selected one. It only updates while it's visible."""
 
     def __init__(self, context: CommandContext, view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
@@ -40,7 +41,7 @@ class WhatHappenedPage(QWidget):
         """Of the entry that is selected, or will be again when the present is shown."""
         self._seen: tuple[IncidentAccount, ...] | None = None
         self._seen_until_ns = 0
-        self._worded_on_day = 0
+        self._texts_day = 0
         self._list_panel = Panel(self)
         self.list = HappenedList(self._list_panel)
         self._list_panel.setLayout(vbox(self.list, margins=1))
@@ -48,7 +49,7 @@ class WhatHappenedPage(QWidget):
         self.setLayout(hbox(self._list_panel, (self.detail, 1), margins=(16, 11, 16, 10), spacing=10))
         self.setFocusProxy(self.list)
         self._growing = DeferredCall("grow the incident", self, self._follow_clock, REFRESH_MS)
-        self.list.entry_chosen.connect(self._take_choice)
+        self.list.entry_chosen.connect(self._on_entry_chosen)
         view.happened_changed.connect(self._refresh_if_shown)
         view.bridge.frame_arrived.connect(self._follow_clock_soon)
 
@@ -80,7 +81,7 @@ class WhatHappenedPage(QWidget):
             self._refresh()
 
     def _refresh(self) -> None:
-        self._worded_on_day = self._today()
+        self._texts_day = self._today()
         entries = entries_of(self._view)
         self._key = self._key_to_show(entries)
         self._visit = self._view.last_look.visits
@@ -93,7 +94,7 @@ class WhatHappenedPage(QWidget):
         self._note_seen()
 
     def _key_to_show(self, entries: list[HappenedEntry]) -> str:
-        """A visit begins with the most important news. Later news doesn't interrupt the reading of an older entry."""
+        """Return the entry to select: the most important news at first. Later news doesn't replace an older entry."""
         news = [entry for entry in entries if entry.is_new]
         if self._visit == self._view.last_look.visits:
             listed = {entry.key for entry in self.list.rows.entries}
@@ -111,7 +112,7 @@ class WhatHappenedPage(QWidget):
     def _entries_above(self) -> Sequence[HappenedEntry]:
         return self.list.rows.entries[: self.list.currentIndex().row()]
 
-    def _take_choice(self) -> None:
+    def _on_entry_chosen(self) -> None:
         if self.list.entry is not None:
             self._key = self.list.entry.key
             self._show_selected()
@@ -135,7 +136,7 @@ class WhatHappenedPage(QWidget):
         return local_ns(self._view.time_ns) // DAY_NS
 
     def _follow_clock(self) -> None:
-        if self._today() != self._worded_on_day:  # Yesterday's moments need their date now.
+        if self._today() != self._texts_day:  # Yesterday's moments need their date now.
             self._refresh()
         self.detail.follow_clock()
         if not self._view.bridge.is_in_past and not self.window().isMinimized():

@@ -1,4 +1,4 @@
-"""The table of Windows' events. A row is only worded when it's painted, searched or exported."""
+"""The table of Windows' events. A row's texts are only built when it's painted, searched or exported."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from hvgui.gui.widgets.file_dialogs import Fields
 from hvgui.lab.incidents.from_logs.wording import event_sentence
 
 _EVENTS_PER_STEP = 200
-_MAX_WORDED_ROWS = 500
+_MAX_CACHED_ROWS = 500
 _MAX_CELL_CHARACTERS = 150
 _ICONS = {
     WindowsLevel.INFORMATION: ("info-circle", "accent"),
@@ -106,7 +106,7 @@ class WindowsEventFilter(NamedTuple):
 
 
 class WindowsEventModel(NewestFirst):
-    """Gets its rows filtered, because filtering 100,000 of them has to be done in slices."""
+    """The model, which gets rows that are already filtered: filtering 100,000 of them has to be done in slices."""
 
     def __init__(self, view: ClusterView, parent: QObject) -> None:
         super().__init__(WINDOWS_EVENT_TABLE, clock_of(view), parent)
@@ -126,13 +126,13 @@ class WindowsEventModel(NewestFirst):
         return self.empty
 
     def cell(self, index: Index) -> Cell | None:
-        """Return a cell. Scrolling paints all rows again, so each is worded once, and as a whole."""
+        """Return a cell. Scrolling paints all rows again, so the cells of a row are built together and cached."""
         event = self.row_at(index)
         if event is None:
             return None
         cells = self._cells.get(id(event))
         if cells is None:
-            if len(self._cells) > _MAX_WORDED_ROWS:
+            if len(self._cells) > _MAX_CACHED_ROWS:
                 self.forget_cells()
             cells = self._cells[id(event)] = tuple([self._cell(column, event) for column in self.columns])
         return cells[index.column()]
@@ -144,7 +144,7 @@ class WindowsEventModel(NewestFirst):
         return Cell(text, icon(*_ICONS[event.level]))
 
     def forget_cells(self) -> None:
-        """Word the rows anew, for example in the colors of another scheme."""
+        """Clear the cached cells, for example because the color scheme has changed."""
         self._cells.clear()
 
     def rearrange(self) -> None:

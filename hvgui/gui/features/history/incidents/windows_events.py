@@ -106,8 +106,8 @@ class WindowsEventList(QWidget):
         box = QComboBox(self)
         box.setObjectName("windows event level")
         box.setAccessibleName(tr("Event level"))
-        for level, words in _LEVELS.items():
-            box.addItem(tr(words), int(level))
+        for level, title in _LEVELS.items():
+            box.addItem(tr(title), int(level))
         return box
 
     def _refresh(self) -> None:
@@ -151,13 +151,13 @@ class WindowsEventList(QWidget):
                 self.opened.emit(ref)
                 return
 
-    def _show_menu(self, place: QPoint) -> None:
+    def _show_menu(self, position: QPoint) -> None:
         menu = QMenu(self)
         menu.setObjectName("windows event menu")
         menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
         menu.addAction(self.table.copy_action)
         menu.addAction(tr("Export as CSV...")).triggered.connect(self._ask_export)
-        menu.popup(place)
+        menu.popup(position)
 
     def _ask_export(self) -> None:
         kinds = (tr("Tables (*.csv)"),)
