@@ -16,7 +16,8 @@ from hvgui.requests.capacity_options import CapacityOption, NewVmsOption, NodesO
 if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView
 
-_AFTER_COMMAND_MS, _AFTER_TIME_MS = 150, 2_000
+_AFTER_COMMAND_MS = 150
+_AFTER_TIME_MS = 2_000
 
 
 class CapacityAnswers(QObject):
@@ -36,7 +37,7 @@ class CapacityAnswers(QObject):
         self.stopped = ""
         """Why the report or the options are missing, although nothing is being calculated."""
         self._is_wanted = False
-        self._of_report = LiveQuery(
+        self._report_query = LiveQuery(
             "ask for capacity",
             self._bridge,
             self,
@@ -44,13 +45,13 @@ class CapacityAnswers(QObject):
             debounce_ms=_AFTER_COMMAND_MS,
             depends_on=self._hardware,
         )
-        self._of_report.outdated.connect(self._outdate_options)
-        self._of_report.answered.connect(self._show_report)
-        self._of_options = LiveQuery("ask for options", self._bridge, self, self._ask_for_options, debounce_ms=0)
-        self._of_options.answered.connect(self._show_options)
-        for question in (self._of_report, self._of_options):
-            question.began.connect(self.changed)
-            question.failed.connect(self._show_failure)
+        self._report_query.outdated.connect(self._outdate_options)
+        self._report_query.answered.connect(self._show_report)
+        self._options_query = LiveQuery("ask for options", self._bridge, self, self._ask_for_options, debounce_ms=0)
+        self._options_query.answered.connect(self._show_options)
+        for query in (self._report_query, self._options_query):
+            query.began.connect(self.changed)
+            query.failed.connect(self._show_failure)
         self._slow_timer = QTimer(self, singleShot=True)
         self._slow_timer.setObjectName("look for changes of capacity")
         self._slow_timer.timeout.connect(self._look_at_hardware)
@@ -59,25 +60,27 @@ class CapacityAnswers(QObject):
     @property
     def is_outdated(self) -> bool:
         """Whether `report` is missing, or no longer answers the question for the lab as it is."""
-        return not self._of_report.is_current
+        return not self._report_query.is_current
 
     @property
     def is_busy(self) -> bool:
         """Whether the report or the options are on their way."""
-        return self._of_report.is_busy or self._of_options.is_busy
+        return self._report_query.is_busy or self._options_query.is_busy
 
     @property
     def fraction(self) -> float:
         """The progress of the options, from 0 to 1."""
-        return (self._bridge.session.capacity_options_fraction or 0.0) if self._of_options.is_sent else 0.0
+        if self._options_query.is_sent:
+            return self._bridge.session.capacity_options_fraction or 0.0
+        return 0.0
 
     def watch(self, *, is_wanted: bool) -> None:
         """Say whether the answers are on screen. What isn't shown isn't calculated."""
         self._is_wanted = is_wanted
         if is_wanted:
-            self._of_report.look_for_change()
-        self._of_report.watch(is_wanted=is_wanted)
-        self._of_report.hurry()
+            self._report_query.look_for_change()
+        self._report_query.watch(is_wanted=is_wanted)
+        self._report_query.hurry()
         self._try_options_if_wanted()
 
     def choose(self, **choices: Any) -> None:
@@ -94,12 +97,12 @@ class CapacityAnswers(QObject):
 
     def ask_again(self) -> None:
         """Start over."""
-        self._of_report.outdate()
+        self._report_query.outdate()
 
     def cancel(self) -> None:
         """Stop calculating until the user asks again or changes something."""
-        self._of_report.cancel()
-        self._of_options.cancel()
+        self._report_query.cancel()
+        self._options_query.cancel()
         self.stopped = tr("The calculation was canceled.")
         self.changed.emit()
 
@@ -119,7 +122,7 @@ class CapacityAnswers(QObject):
         if self.is_busy:
             self._look_at_hardware_later()
         elif self._is_wanted:
-            self._of_report.look_for_change()
+            self._report_query.look_for_change()
 
     def _is_gone(self, about: object) -> bool:
         """Return whether a question or a wish is about a VM or a node that the lab no longer has."""
@@ -140,12 +143,13 @@ class CapacityAnswers(QObject):
         self.changed.emit()
 
     def _try_options_if_wanted(self) -> None:
-        self._of_options.watch(is_wanted=self._is_wanted and not self.is_outdated)
+        self._options_query.watch(is_wanted=self._is_wanted and not self.is_outdated)
 
     def _outdate_options(self) -> None:
         self._try_options_if_wanted()
-        self._of_options.ask()
-        self.options, self.stopped = (), ""
+        self._options_query.ask()
+        self.options = ()
+        self.stopped = ""
         self.changed.emit()
 
     def _ask_for_options(self) -> Future[tuple[CapacityOption, ...]]:

@@ -33,7 +33,8 @@ class ResourceCard(QAbstractButton):
         self.setCursor(Qt.CursorShape.PointingHandCursor)
         self.setSizePolicy(QSizePolicy.Policy.Preferred, QSizePolicy.Policy.Preferred)
         keep_space(self)
-        self.answer, self._bar = Label("", self, role="strong"), ShareBar(self)
+        self.answer = Label("", self, role="strong")
+        self._bar = ShareBar(self)
         self._detail = WrappedLabel("", self, role="small")
         top = hbox(Label(title, self, role="strong"), spring(), self.answer)
         self.setLayout(vbox(spring(), top, self._bar, self._detail, spring(), margins=_MARGINS, spacing=3))
@@ -57,7 +58,8 @@ class ResourceCard(QAbstractButton):
 
     def paintEvent(self, event: QPaintEvent) -> None:
         paint_panel(self, is_marked=self.isChecked() or self.underMouse())
-        painter, accent = QPainter(self), QColor(colors().accent)
+        painter = QPainter(self)
+        accent = QColor(colors().accent)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         for inset in range(1, 1 + self.isChecked() + self.hasFocus()):
             box(painter, self.rect().toRectF().adjusted(inset, inset, -inset, -inset), RADIUS - inset, None, accent)
@@ -85,25 +87,39 @@ class RoomCard(Panel):
         self.count = Label("", self, role="title", name="room")
         self.limit = WrappedLabel("", self, role="small", name="room limit")
         top = hbox(Label(tr("Room for more VMs like"), self, role="strong"), spring())
-        middle, below = hbox((self.vms, 1), self.count, spacing=12), hbox((self.limit, 1), self.enter_size)
+        middle = hbox((self.vms, 1), self.count, spacing=12)
+        below = hbox((self.limit, 1), self.enter_size)
         self.setLayout(vbox(spring(), top, middle, below, spring(), margins=_MARGINS, spacing=2))
 
     def show_room(self, report: CapacityReport, cluster: Cluster) -> None:
         """Show the room of a report."""
-        room, like = report.room, report.question.like
-        self._size = like if isinstance(like, NewVmSize) else self._size
+        room = report.room
+        like = report.question.like
+        if isinstance(like, NewVmSize):
+            self._size = like
         vms = sorted(cluster.vms.values(), key=lambda vm: (vm.name.casefold(), vm.id))
         sizes = [] if self._size is None else [self._size]
-        self._likes, names = [*sizes, *(vm.id for vm in vms)], [size.text for size in sizes] + [vm.name for vm in vms]
+        self._likes = [*sizes, *(vm.id for vm in vms)]
+        names = [size.text for size in sizes] + [vm.name for vm in vms]
         if names != self._names:
             self._names = names
             self.vms.clear()
             self.vms.addItems(names)
-        self.vms.setCurrentIndex(self._likes.index(like) if like is not None and like in self._likes else -1)
+        index = -1
+        if like is not None and like in self._likes:
+            index = self._likes.index(like)
+        self.vms.setCurrentIndex(index)
         self.vms.setEnabled(bool(names))
         self.vms.setToolTip(report.room_sentence if room is None else room.size.text)
-        self.count.setText("" if room is None else f"{tr('Up to ') * bool(room.doubts and room.vms)}{room.count_text}")
-        set_tone(self.count, "" if room is None or room.vms else "warning" if room.is_known else "muted")
+        count = tone = ""
+        if room is not None:
+            count = room.count_text
+            if not room.vms:
+                tone = "warning" if room.is_known else "muted"
+            elif room.doubts:
+                count = tr("Up to ") + count
+        self.count.setText(count)
+        set_tone(self.count, tone)
         limit = tr("no VM is running") if room is None else room.limit_text
         self.limit.setText(limit[:1].upper() + limit[1:])
         self.count.setToolTip(report.room_sentence)

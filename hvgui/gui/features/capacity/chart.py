@@ -20,11 +20,13 @@ from hvgui.gui.graphs.painted_chart import PaintedChart, write
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 
-_SOLID, _DASHED = Qt.PenStyle.SolidLine, Qt.PenStyle.DashLine
+_SOLID = Qt.PenStyle.SolidLine
+_DASHED = Qt.PenStyle.DashLine
 _MONTH_STEPS = (1, 2, 3, 6, 12, 24, 60, 120)
-_HIGHEST = 1.6
+_MAX_TOP_FACTOR = 1.6
 """A steep trend leaves the chart at this multiple of the limit, so that it doesn't flatten everything else."""
-_STEPS, _CLOSE_UP_DAYS = 48, 90
+_STEPS = 48
+_CLOSE_UP_DAYS = 90
 _PIXELS_PER_DAY = 2
 """With fewer, the weekends would blur the line, so it shows the peak of each week."""
 
@@ -48,33 +50,30 @@ class CapacityChart(PaintedChart):
         self, resource: CapacityResource | None, option: CapacityResource | None, months: int, empty: str = ""
     ) -> None:
         """Draw a resource for at least so many months ahead. `empty` is shown if there is none."""
-        self.resource, self.option, self._empty, self._days = resource, option, empty, []
+        self.resource = resource
+        self.option = option
+        self._empty = empty
+        self._days = []
         if resource is not None:
             both = [resource] if option is None else [resource, option]
-            rise = resource.trend.rise if resource.trend and resource.growth_percent is None else None
-            # Among years, a sudden rise would be a vertical line.
-            is_close_up = rise is not None and rise.is_pace and resource.runway.days < _CLOSE_UP_DAYS
-            ahead = _CLOSE_UP_DAYS if is_close_up else months * MONTH_DAYS
-            behind = max(_CLOSE_UP_DAYS, 2 * rise.days) if rise and is_close_up else math.inf
-            ahead = max([ahead, *(1.1 * one.runway.days for one in both if one.runway.days <= 2.5 * ahead)])
-            past = [day for day, _ in resource.history if 0 < (resource.today - day).days <= behind]
-            coming = {resource.today + timedelta(round(ahead * step / _STEPS)) for step in range(_STEPS + 1)}
-            self._days = sorted({*past, *coming})
+            self._days = _days_to_draw(resource, both, months)
             self._scale(resource, both)
-        self.current = self.current if self.current in self._days else None
+        if self.current not in self._days:
+            self.current = None
         self.describe()
         self.update()
 
     def _scale(self, resource: CapacityResource, both: Sequence[CapacityResource]) -> None:
-        known = [*(value for _, value in resource.history), *(one.used for one in both)]
-        known += [one.limit for one in both if one.is_limit_known]
-        expected = [point for one in both for point in one.line(self._days[-1])]
-        greatest = max(*known, min(max((point.high for point in expected), default=0.0), _HIGHEST * max(known)))
+        known = [*(value for _, value in resource.history), *(curve.used for curve in both)]
+        known += [curve.limit for curve in both if curve.is_limit_known]
+        expected = [point for curve in both for point in curve.line(self._days[-1])]
+        greatest = max(*known, min(max((point.high for point in expected), default=0.0), _MAX_TOP_FACTOR * max(known)))
         # Without a line, the use is one point, which only means something in proportion to the limit.
         least = 0.85 * min(*known, *(point.low for point in expected)) if expected else 0.0
         is_share = resource.kind == "cpu" and resource.limit > 0
         unit = resource.limit / 100 if is_share else 1.0
-        scale = scale_for(Quantity.BYTES if resource.is_in_bytes else Quantity.COUNT, (greatest - least) / unit)
+        quantity = Quantity.BYTES if resource.is_in_bytes else Quantity.COUNT
+        scale = scale_for(quantity, (greatest - least) / unit)
         step = scale.step * scale.factor * unit
         self._bottom = step * (least // step)
         self._top = max(self._bottom + step, greatest + 0.12 * (greatest - self._bottom))
@@ -97,7 +96,8 @@ class CapacityChart(PaintedChart):
 
     def text_of(self, item: date) -> str:
         """Return the use on a day."""
-        resource, when = self.resource, format_date(item)
+        resource = self.resource
+        when = format_date(item)
         if resource is None:
             return ""
         if item <= resource.today:
@@ -106,8 +106,8 @@ class CapacityChart(PaintedChart):
         if not resource.has_growth:
             return tr("{when}: unknown", when=when)
         value, low, high = map(resource.format, resource.expected(item)[1:])
-        words = "{when}: about {value}" if low == high else "{when}: about {value} ({low} to {high})"
-        return tr(words, when=when, value=value, low=low, high=high)
+        template = "{when}: about {value}" if low == high else "{when}: about {value} ({low} to {high})"
+        return tr(template, when=when, value=value, low=low, high=high)
 
     def summary(self) -> str:
         """Return the use and the date."""
@@ -121,28 +121,29 @@ class CapacityChart(PaintedChart):
     @property
     def _plot(self) -> QRectF:
         metrics = self.fontMetrics()
-        left = 10 + max((metrics.horizontalAdvance(words) for _, words in self._ticks), default=0)
+        left = 10 + max((metrics.horizontalAdvance(label) for _, label in self._ticks), default=0)
         return QRectF(self.rect()).adjusted(left, metrics.height() + 8, -6, -metrics.height() - 4)
 
     def _x(self, day: date) -> float:
-        first, last, plot = self._days[0], self._days[-1], self._plot
+        first = self._days[0]
+        last = self._days[-1]
+        plot = self._plot
         return plot.left() + plot.width() * (day - first).days / max(1, (last - first).days)
 
     def _y(self, value: float) -> float:
-        return self._plot.bottom() - self._plot.height() * min(
-            (value - self._bottom) / (self._top - self._bottom), 100.0
-        )
+        share = min((value - self._bottom) / (self._top - self._bottom), 100.0)
+        return self._plot.bottom() - self._plot.height() * share
 
     def _points(self, values: Iterable[tuple[date, float]]) -> list[QPointF]:
         return [QPointF(self._x(day), self._y(value)) for day, value in values]
 
-    def _label(self, painter: QPainter, left: float, top: float, words: str, color: QColor | str) -> QRectF:
-        """Write words at a place, or as near as the widget has room."""
+    def _label(self, painter: QPainter, left: float, top: float, text: str, color: QColor | str) -> QRectF:
+        """Write a text at a position, or as near as the widget has room. Return its rectangle."""
         metrics = self.fontMetrics()
-        width = min(self.width(), metrics.horizontalAdvance(words) + 2)
+        width = min(self.width(), metrics.horizontalAdvance(text) + 2)
         place = QRectF(max(0.0, min(left, self.width() - width)), top, width, metrics.height())
         painter.fillRect(place, panel_color())
-        write(painter, place, words, color)
+        write(painter, place, text, color)
         return place
 
     def paint(self, painter: QPainter, sight: QRegion) -> None:
@@ -162,19 +163,24 @@ class CapacityChart(PaintedChart):
         self._paint_legend(painter, resource)
 
     def _paint_axes(self, painter: QPainter, today: date) -> None:
-        scheme, plot, metrics = colors(), self._plot, self.fontMetrics()
-        for value, words in self._ticks:
-            y, line = self._y(value), metrics.height()
+        scheme = colors()
+        plot = self._plot
+        metrics = self.fontMetrics()
+        for value, label in self._ticks:
+            y = self._y(value)
+            line = metrics.height()
             painter.fillRect(QRectF(plot.left(), round(y), plot.width(), 1), QColor(scheme.border))
-            write(painter, QRectF(0, y - line / 2, plot.left() - 6, line), words, scheme.muted, is_right=True)
+            write(painter, QRectF(0, y - line / 2, plot.left() - 6, line), label, scheme.muted, is_right=True)
         painter.fillRect(QRectF(round(self._x(today)), plot.top(), 1, plot.height()), QColor(scheme.text))
         taken: list[QRectF] = []
-        for day, words in ((today, tr("now")), *((day, format_month(day)) for day in self._months())):
-            width = metrics.horizontalAdvance(words)
+        labels = [(today, tr("now"))]
+        labels += [(day, format_month(day)) for day in self._months()]
+        for day, label in labels:
+            width = metrics.horizontalAdvance(label)
             place = QRectF(self._x(day) - width / 2, plot.bottom() + 3, width, metrics.height())
             is_free = not any(_padded(other).intersects(place) for other in taken)
             if is_free and place.right() < self.width():
-                write(painter, place.adjusted(0, 0, 2, 0), words, scheme.muted)
+                write(painter, place.adjusted(0, 0, 2, 0), label, scheme.muted)
                 taken.append(place)
 
     def _months(self) -> Iterator[date]:
@@ -189,9 +195,12 @@ class CapacityChart(PaintedChart):
         past = [(day, value) for day, value in resource.history if self._days[0] <= day < resource.today]
         if self._plot.width() < _PIXELS_PER_DAY * (self._days[-1] - self._days[0]).days:
             past = _weekly_peaks(past, resource.today)
-        measured, line = self._points((*past, (resource.today, resource.used))), resource.line(self._days[-1])
+        measured = self._points((*past, (resource.today, resource.used)))
+        line = resource.line(self._days[-1])
         ground = [QPointF(point.x(), self._plot.bottom()) for point in (measured[-1], measured[0])]
-        band = self._points([*((one.day, one.high) for one in line), *((one.day, one.low) for one in line[::-1])])
+        upper_edge = [(point.day, point.high) for point in line]
+        lower_edge = [(point.day, point.low) for point in reversed(line)]
+        band = self._points(upper_edge + lower_edge)
         painter.setPen(Qt.PenStyle.NoPen)
         painter.setBrush(fill_color(ColorRole.MAIN))
         for area in (measured + ground, band):
@@ -202,49 +211,65 @@ class CapacityChart(PaintedChart):
 
     def _paint_line(self, painter: QPainter, resource: CapacityResource, role: ColorRole) -> None:
         painter.setPen(_pen(role, _DASHED))
-        painter.drawPolyline(QPolygonF(self._points((one.day, one.value) for one in resource.line(self._days[-1]))))
+        painter.drawPolyline(
+            QPolygonF(self._points((point.day, point.value) for point in resource.line(self._days[-1])))
+        )
         _dot(painter, self._points([(resource.today, resource.used)])[0], role, 3.0)
 
     def _paint_limits(self, painter: QPainter, resource: CapacityResource) -> None:
-        plot, line, option = self._plot, self.fontMetrics().height(), self.option
+        plot = self._plot
+        line = self.fontMetrics().height()
+        option = self.option
         limits = [(resource, ColorRole.BLACKOUT, resource.limit_title)]
         if option is not None and option.is_limit_known and abs(self._y(option.limit) - self._y(resource.limit)) >= 2:
             limits.append((option, ColorRole.THIRD, tr("With the option")))
         limits = sorted((limit for limit in limits if limit[0].is_limit_known), key=lambda limit: -limit[0].limit)
         taken: list[QRectF] = []
-        for one, role, title in limits:
-            y = self._y(one.limit)
+        for limited, role, title in limits:
+            y = self._y(limited.limit)
             painter.fillRect(QRectF(plot.left(), round(y), plot.width(), 1.5), line_color(role))
             is_below = any(place.bottom() > y - line for place in taken)
-            words = f"{title}: {resource.format(one.limit)}"
-            width, crossing = self.fontMetrics().horizontalAdvance(words) + 6, one.runway.until
-            # Where the trend crosses the limit early, the words would cover it.
-            is_right = crossing is not None and one.has_growth and self._x(crossing) < plot.left() + 1.4 * width
+            label = f"{title}: {resource.format(limited.limit)}"
+            width = self.fontMetrics().horizontalAdvance(label) + 6
+            crossing = limited.runway.until
+            # Where the trend crosses the limit early, the label would cover it.
+            is_right = crossing is not None and limited.has_growth and self._x(crossing) < plot.left() + 1.4 * width
             left = plot.right() - width if is_right else plot.left() + 6
             top = y + 3 if is_below or is_right else y - line - 1
-            taken.append(self._label(painter, left, top, words, line_color(role)))
-        for drawn, role in ((resource, ColorRole.BLACKOUT), (option, ColorRole.THIRD)):
-            until = None if drawn is None or drawn.runway.is_over else drawn.runway.until
-            if drawn is None or until is None or until > self._days[-1]:
+            taken.append(self._label(painter, left, top, label, line_color(role)))
+        self._paint_crossings(painter, resource, taken)
+
+    def _paint_crossings(self, painter: QPainter, resource: CapacityResource, taken: list[QRectF]) -> None:
+        """Mark the days on which the limits are reached. Their labels avoid the `taken` rectangles."""
+        plot = self._plot
+        line = self.fontMetrics().height()
+        for drawn, role in ((resource, ColorRole.BLACKOUT), (self.option, ColorRole.THIRD)):
+            if drawn is None or drawn.runway.is_over:
                 continue
-            point, words = self._points([(until, drawn.limit)])[0], drawn.runway.text
+            until = drawn.runway.until
+            if until is None or until > self._days[-1]:
+                continue
+            point = self._points([(until, drawn.limit)])[0]
+            label = drawn.runway.text
             _dot(painter, point, role, 4.5)
-            width = self.fontMetrics().horizontalAdvance(words)
+            width = self.fontMetrics().horizontalAdvance(label)
             above = QRectF(point.x() - width - 6, point.y() - line - 2, width, line)
             for place in (above, above.translated(width + 12, line + 5)):
                 if place.left() >= plot.left() and not any(_padded(other).intersects(place) for other in taken):
-                    taken.append(self._label(painter, place.left(), place.top(), words, line_color(role)))
+                    taken.append(self._label(painter, place.left(), place.top(), label, line_color(role)))
                     break
 
     def _paint_legend(self, painter: QPainter, resource: CapacityResource) -> None:
-        scheme, plot, line = colors(), self._plot, self.fontMetrics().height()
+        scheme = colors()
+        plot = self._plot
+        line = self.fontMetrics().height()
         if self.hasFocus() and self.current is not None:
             painter.fillRect(self.place_of(self.current), QColor(scheme.accent))
             self._label(painter, plot.left(), 0, self.text_of(self.current), scheme.text)
             return
         growth = tr("Trend") if resource.growth_percent is None else tr("Your assumption")
         left = plot.left()
-        for words, role, style, is_drawn in (
+        for label, role, style, is_drawn in (
             (tr("Measured"), ColorRole.MAIN, _SOLID, self._days[0] < resource.today),
             (growth, ColorRole.MAIN, _DASHED, resource.has_growth),
             (tr("Selected option"), ColorRole.THIRD, _DASHED, self.option is not None),
@@ -252,12 +277,31 @@ class CapacityChart(PaintedChart):
             if is_drawn:
                 painter.setPen(_pen(role, style))
                 painter.drawLine(QPointF(left, line / 2), QPointF(left + 18, line / 2))
-                left = self._label(painter, left + 24, 0, words, scheme.muted).right() + 16
+                left = self._label(painter, left + 24, 0, label, scheme.muted).right() + 16
         if not resource.has_growth:
             painter.setPen(QColor(scheme.muted))
             hint = tr("Too little history for a trend. Change Trend to Growth above, and enter your own.")
             ahead = QRectF(QPointF(self._x(resource.today) + 12, plot.center().y()), plot.bottomRight())
             painter.drawText(ahead, Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, hint)
+
+
+def _days_to_draw(resource: CapacityResource, both: Sequence[CapacityResource], months: int) -> list[date]:
+    """Return the days of the history and of the future. `both`: the resource, and the same after an option."""
+    rise = None
+    if resource.trend and resource.growth_percent is None:
+        rise = resource.trend.rise
+    ahead_days: float = months * MONTH_DAYS
+    behind_days = math.inf
+    # Among years, a sudden rise would be a vertical line.
+    if rise is not None and rise.is_pace and resource.runway.days < _CLOSE_UP_DAYS:
+        ahead_days = _CLOSE_UP_DAYS
+        behind_days = max(_CLOSE_UP_DAYS, 2 * rise.days)
+    # A limit that is reached not much later is still shown.
+    near_limits = [1.1 * curve.runway.days for curve in both if curve.runway.days <= 2.5 * ahead_days]
+    ahead_days = max([ahead_days, *near_limits])
+    past = [day for day, _ in resource.history if 0 < (resource.today - day).days <= behind_days]
+    coming = {resource.today + timedelta(round(ahead_days * step / _STEPS)) for step in range(_STEPS + 1)}
+    return sorted({*past, *coming})
 
 
 def _weekly_peaks(history: Iterable[tuple[date, float]], today: date) -> list[tuple[date, float]]:

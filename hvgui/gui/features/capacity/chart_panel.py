@@ -55,25 +55,27 @@ class ChartPanel(Panel):
     def show_card(self, report: CapacityReport, key: str, option: CapacityOption | None) -> None:
         """Draw a resource of a card, and the same resource after an option."""
         card = next(card for card in report.cards if card.key == key)
-        self._key, self._offered = key, [one for one in report.resources if one.kind in _KINDS[key]]
-        self._offered.sort(key=lambda one: (one.kind == "volume", one.runway.days, -one.share))
-        shown = next((one for one in self._offered if _id(one) == self._chosen.get(key)), card.resource)
-        titles = [_title(one) for one in self._offered]
+        self._key = key
+        self._offered = [resource for resource in report.resources if resource.kind in _KINDS[key]]
+        self._offered.sort(key=lambda resource: (resource.kind == "volume", resource.runway.days, -resource.share))
+        selected = next(
+            (resource for resource in self._offered if _id(resource) == self._chosen.get(key)), card.resource
+        )
+        titles = [_title(resource) for resource in self._offered]
         if titles != [self.resources.itemText(row) for row in range(self.resources.count())]:
             self.resources.clear()
             self.resources.addItems(titles)
-        self.resources.setCurrentIndex(-1 if shown is None else self._offered.index(shown))
+        self.resources.setCurrentIndex(-1 if selected is None else self._offered.index(selected))
         self.resources.setVisible(len(titles) > 1)
         self.title.setVisible(len(titles) <= 1)
-        self.title.setText(card.title if shown is None else shown.title)
-        changed = () if option is None or option.wish is None or shown is None else option.resources
-        after = next((one for one in changed if shown is not None and _id(one) == _id(shown)), None)
-        if after is not None and shown is not None and _looks_same(shown, after):
-            after = None
-        if shown is not None and not shown.is_use_known:
+        self.title.setText(card.title if selected is None else selected.title)
+        after = None
+        if selected is not None:
+            after = _after_option(selected, option)
+        if selected is not None and not selected.is_use_known:
             self.chart.show_resource(None, None, report.question.months, tr("The use wasn't read completely."))
         else:
-            self.chart.show_resource(shown, after, report.question.months, f"{card.detail}.")
+            self.chart.show_resource(selected, after, report.question.months, f"{card.detail}.")
 
     def _choose_resource(self, index: int) -> None:
         self._chosen[self._key] = _id(self._offered[index])
@@ -89,6 +91,16 @@ def _id(resource: CapacityResource) -> tuple[str, str]:
     return resource.kind, resource.name
 
 
+def _after_option(before: CapacityResource, option: CapacityOption | None) -> CapacityResource | None:
+    """Return a resource as an option leaves it, or None if that makes no visible difference."""
+    if option is None or option.wish is None:
+        return None
+    after = next((resource for resource in option.resources if _id(resource) == _id(before)), None)
+    if after is None or _looks_same(before, after):
+        return None
+    return after
+
+
 def _looks_same(before: CapacityResource, after: CapacityResource) -> bool:
     """Return whether an option's line would only cover the trend."""
     pairs = ((before.used, after.used), (before.limit, after.limit))
@@ -98,4 +110,6 @@ def _looks_same(before: CapacityResource, after: CapacityResource) -> bool:
 def _title(resource: CapacityResource) -> str:
     """Return a resource's line in the list, with its date if that is known."""
     title = resource.name if resource.kind == "volume" else resource.title
-    return f"{title}: {resource.runway.text}" if resource.runway.is_known else title
+    if resource.runway.is_known:
+        return f"{title}: {resource.runway.text}"
+    return title

@@ -24,7 +24,9 @@ def _show_more_like(context: CommandContext) -> None:
 
 
 def _not_one_vm(context: CommandContext) -> str:
-    return "" if context.one_vm is not None else tr("Select one virtual machine first.")
+    if context.one_vm is not None:
+        return ""
+    return tr("Select one virtual machine first.")
 
 
 COMMANDS = (

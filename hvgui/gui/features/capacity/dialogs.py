@@ -33,7 +33,9 @@ from hvgui.requests.capacity_options import (
 
 T = TypeVar("T")
 _USUAL_SIZE = NewVmSize(8 * GIB, 2, 100 * GIB)
-_MONTHS_AHEAD, _MAX_DRIVES, _MAX_SOCKETS = 36, 24, 8
+_MONTHS_AHEAD = 36
+_MAX_DRIVES = 24
+_MAX_SOCKETS = 8
 
 
 class ValuePage(AnswerPage, Generic[T]):
@@ -54,7 +56,8 @@ class ValuePage(AnswerPage, Generic[T]):
         super().__init__(title, name, rows)
         self.about = about
         self.cancel_text = tr("Cancel")
-        self._read, self._use = read, use
+        self._read = read
+        self._use = use
         self.next_text = tr("Calculate")
         self.changed.connect(self._show_answer)
         self._show_answer()
@@ -119,15 +122,20 @@ def option_page(cluster: Cluster, report: CapacityReport, use: Callable[[OptionW
 
     vms = number("vms", tr("&Number of VMs"), 10, (1, cluster.profile.limits.vms), shown=only("vms"))
     day = choice("day", tr("&When"), 0, _months_from(report.today), shown=only("vms"))
-    room, models = report.room, {"size": tr("Enter a size")}
-    models = models if room is None else {"room": room.kind[0].upper() + room.kind[1:], **models}
+    room = report.room
+    models = {"size": tr("Enter a size")}
+    if room is not None:
+        models = {"room": room.kind[0].upper() + room.kind[1:], **models}
     like = choice("vms like", tr("&Size"), next(iter(models)), models, shown=only("vms"))
     size_rows, read_size = _size_fields(cluster, report, lambda: kind.value == "vms" and like.value == "size")
     members = [node for node in cluster.nodes.values() if node.is_member] or list(cluster.nodes.values())
-    largest, fewest = max(members, key=lambda node: node.memory_bytes), tr("As many as needed")
+    largest = max(members, key=lambda node: node.memory_bytes)
+    fewest = tr("As many as needed")
     span = (0, cluster.profile.limits.nodes)
     nodes = number("nodes", tr("Nod&es"), 0, span, least=fewest, shown=only("nodes", "model"))
-    node = choice("node like", tr("&Like"), largest.id, {one.id: one.name for one in members}, shown=only("nodes"))
+    node = choice(
+        "node like", tr("&Like"), largest.id, {member.id: member.name for member in members}, shown=only("nodes")
+    )
     titles = processor_titles(cluster.profile)
     newest = _newest_processor(cluster, largest, titles)
     processor = choice("processor", tr("&Processor"), newest, titles, shown=only("model"))
@@ -139,7 +147,8 @@ def option_page(cluster: Cluster, report: CapacityReport, use: Callable[[OptionW
     def read() -> OptionWish:
         if kind.value == "vms":
             model = read_size() if like.value == "size" else report.question.like
-            return NewVmsOption(vms.value, model, _month_after(report.today, day.value) if day.value else None)
+            when = _month_after(report.today, day.value) if day.value else None
+            return NewVmsOption(vms.value, model, when)
         if kind.value == "nodes":
             return NodesOption(nodes.value, node.value)
         if kind.value == "drives":

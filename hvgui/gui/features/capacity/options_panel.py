@@ -17,9 +17,11 @@ from hvgui.lab.capacity.report import months_text
 from hvgui.requests.capacity_options import OPTION_HEADINGS, CapacityOption, OptionWish
 
 _MONTHS = (6, 12, 18, 24, 36, 48, 60, 84, 120)
-_PROGRESS_MS, _PROGRESS_WIDTH = 150, 70
-_FEWEST_ROWS, _MOST_ROWS = 3, 6
-_ROOM = OPTION_HEADINGS.index("Room for VMs")
+_PROGRESS_MS = 150
+_PROGRESS_WIDTH = 70
+_MIN_ROWS = 3
+_MAX_ROWS = 6
+_ROOM_COLUMN = OPTION_HEADINGS.index("Room for VMs")
 _LIMITS = {
     LimitedBy.MEMORY: "memory",
     LimitedBy.CPU: "CPU",
@@ -30,7 +32,7 @@ _LIMITS = {
 
 
 class OptionsPanel(Panel):
-    """Keeps the selection by the wish of a row, so that it outlasts a new calculation."""
+    """The table of options. It remembers the selection by a row's wish, so that it outlasts a new calculation."""
 
     selected = Signal()
     cancel_wanted = Signal()
@@ -71,7 +73,7 @@ class OptionsPanel(Panel):
     def _make_table(self) -> QTreeWidget:
         table = with_name(QTreeWidget(self), "capacity options", tr("Options"))
         table.setHeaderLabels([tr(heading) for heading in OPTION_HEADINGS])
-        table.headerItem().setText(_ROOM, tr("Room for VMs (limit)"))
+        table.headerItem().setText(_ROOM_COLUMN, tr("Room for VMs (limit)"))
         table.setRootIsDecorated(False)
         table.setStyleSheet("QTreeView::item { padding: 0 5px; }")  # The cells begin below their headings.
         table.setAllColumnsShowFocus(True)
@@ -81,30 +83,44 @@ class OptionsPanel(Panel):
         header.setSectionsMovable(False)
         header.setSectionResizeMode(QHeaderView.ResizeMode.ResizeToContents)
         header.setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
-        table.itemSelectionChanged.connect(self._take_selection)
+        table.itemSelectionChanged.connect(self._on_selection_changed)
         return table
 
     @property
     def option(self) -> CapacityOption | None:
         """The selected row."""
         options = self._answers.options
-        return next((option for option in options if option.wish == self.wish), options[0] if options else None)
+        first = options[0] if options else None
+        return next((option for option in options if option.wish == self.wish), first)
 
     def refresh(self, why_unchangeable: str, applying: str) -> None:
         """Show the options. `applying`: the title of one that is being applied to the lab."""
-        answers, option = self._answers, self.option
+        answers = self._answers
+        option = self.option
         self._fill()
-        waiting = tr("Applying '{title}' to the lab...", title=applying) if applying else answers.stopped
-        if not waiting and option is None:
-            waiting = tr("Calculating...") if answers.is_outdated else tr("Trying the options on copies of the lab...")
-        self.note.setText(waiting or ("" if option is None else self._note_of(option)))
+        waiting = self._waiting_text(applying)
+        note = waiting
+        why_not = waiting or why_unchangeable
+        if option is not None:
+            note = note or self._note_of(option)
+            why_not = why_not or _why_not_tried(option)
+        self.note.setText(note)
         self.cancel.setVisible(answers.is_busy or bool(applying))
         self.again.setVisible(bool(answers.stopped) and not applying)
         self.remove.setVisible(option is not None and option.wish in answers.wishes)
-        why_not = waiting or why_unchangeable or ("" if option is None else _why_not_tried(option))
         _offer(self.try_it, why_not, tr("Applies the selected option to the lab. One Undo takes it back."))
         _offer(self.save, waiting, tr("Saves the answers and the options as one page for a budget request."))
         self._show_progress()
+
+    def _waiting_text(self, applying: str) -> str:
+        """Return why there are no options to use now, or an empty string."""
+        if applying:
+            return tr("Applying '{title}' to the lab...", title=applying)
+        if self._answers.stopped or self.option is not None:
+            return self._answers.stopped
+        if self._answers.is_outdated:
+            return tr("Calculating...")
+        return tr("Trying the options on copies of the lab...")
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Spread the figures, so that they stay near their titles in a wide window."""
@@ -112,7 +128,8 @@ class OptionsPanel(Panel):
         self.table.header().setMinimumSectionSize(self.width() // 9)
 
     def _fill(self) -> None:
-        options, table = self._answers.options, self.table
+        options = self._answers.options
+        table = self.table
         height = table.fontMetrics().height() + 6
         table.blockSignals(True)
         if self._shown != (options, colors()):
@@ -124,28 +141,37 @@ class OptionsPanel(Panel):
         table.blockSignals(False)
         # While new options are tried, the table keeps its height, so that the page doesn't jump.
         if options or not table.minimumHeight():
-            rows = min(max(_FEWEST_ROWS, len(options)), _MOST_ROWS)
+            rows = min(max(_MIN_ROWS, len(options)), _MAX_ROWS)
             table.setFixedHeight(table.header().sizeHint().height() + rows * height + 2)
 
     def _row(self, option: CapacityOption, height: int) -> QTreeWidgetItem:
-        item, bold = QTreeWidgetItem(list(option.cells)), QFont(self.table.font())
+        item = QTreeWidgetItem(list(option.cells))
+        bold = QFont(self.table.font())
         bold.setWeight(QFont.Weight.DemiBold)
         item.setSizeHint(0, QSize(0, height))
         item.setFont(1, bold)
         if option.room is not None and option.room.is_known and not option.refused:
-            item.setText(_ROOM, _room_text(option.room))
-            item.setToolTip(_ROOM, "\n".join((*option.room.obstacles, option.room.why)))
+            item.setText(_ROOM_COLUMN, _room_text(option.room))
+            item.setToolTip(_ROOM_COLUMN, "\n".join((*option.room.obstacles, option.room.why)))
         if option.rating.is_trouble:
             item.setForeground(1, QColor(getattr(colors(), option.rating.value)))
         return item
 
     def _note_of(self, option: CapacityOption) -> str:
-        report, span = self._answers.report, option.nearest.explained_range
-        told = () if report is None else [remark.text for remark in report.answer.remarks]
-        is_cut = self.fontMetrics().horizontalAdvance(option.title) + 16 > self.table.columnWidth(0)
-        parts = [f"{option.title}." * is_cut, option.refused, tr("Range: {span}.", span=span) * bool(span)]
-        note = " ".join(filter(None, (*parts, *(note for note in option.notes if note not in told))))
-        return note or (tr("Select an option to see it in the chart.") if option.wish is None else "")
+        report = self._answers.report
+        parts = []
+        is_title_cut = self.fontMetrics().horizontalAdvance(option.title) + 16 > self.table.columnWidth(0)
+        if is_title_cut:
+            parts.append(f"{option.title}.")
+        parts.append(option.refused)
+        if span := option.nearest.explained_range:
+            parts.append(tr("Range: {span}.", span=span))
+        in_answer = [] if report is None else [remark.text for remark in report.answer.remarks]
+        parts += [note for note in option.notes if note not in in_answer]
+        text = " ".join(filter(None, parts))
+        if not text and option.wish is None:
+            return tr("Select an option to see it in the chart.")
+        return text
 
     def _show_progress(self) -> None:
         share = self._answers.fraction
@@ -155,7 +181,7 @@ class OptionsPanel(Panel):
         if self._answers.is_busy:
             self._progress_timer.start()
 
-    def _take_selection(self) -> None:
+    def _on_selection_changed(self) -> None:
         for item in self.table.selectedItems():
             self.wish = self._answers.options[self.table.indexOfTopLevelItem(item)].wish
             self.selected.emit()
@@ -169,7 +195,7 @@ class OptionsPanel(Panel):
 
 
 def _room_text(room: VmRoom) -> str:
-    """Name the limit, because it explains why an option that adds something else gains no room."""
+    """Return the room with its limit, which explains why an option that adds something else gains no room."""
     if room.obstacles and room.vms_once_fixed:
         limit = tr(_LIMITS[room.limit_once_fixed])
         return tr("0, after a fix {count} ({limit})", count=f"{room.vms_once_fixed:,}", limit=limit)
@@ -179,7 +205,9 @@ def _room_text(room: VmRoom) -> str:
 def _why_not_tried(option: CapacityOption) -> str:
     if option.wish is None:
         return tr("Select an option first.")
-    return option.refused or ("" if option.stages else " ".join((tr("It can only be calculated."), *option.notes[:1])))
+    if option.refused or option.stages:
+        return option.refused
+    return " ".join((tr("It can only be calculated."), *option.notes[:1]))
 
 
 def _offer(button: QPushButton, why_not: str, explanation: str) -> None:

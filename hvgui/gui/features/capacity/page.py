@@ -40,8 +40,11 @@ if TYPE_CHECKING:
     from hvgui.lab.messages.frames import Receipt
     from hvgui.requests.capacity_options import OptionWish
 
-_EDGE, _GAP = 16, 8
-_LOW_LINES, _DETAIL_LINES, _REMARK_LINES = 19.7, 3.3, 1.5
+_EDGE = 16
+_GAP = 8
+_LOW_LINES = 19.7
+_DETAIL_LINES = 3.3
+_REMARK_LINES = 1.5
 """In lines of text, what the answer needs with low cards, and what their amounts and each remark add."""
 _CARD_LETTERS = (36, 52)
 """The narrowest and the widest column of cards, in letters, so that it grows with the font."""
@@ -54,7 +57,9 @@ class CapacityPage(QWidget):
     def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:
         """`tab_bar` comes before it in the order of the Tab key."""
         super().__init__(parent)
-        self._context, self._bridge, self._tab_bar = context, cluster_view.bridge, tab_bar
+        self._context = context
+        self._bridge = cluster_view.bridge
+        self._tab_bar = tab_bar
         self._health = cluster_view.health
         self.answers = CapacityAnswers(cluster_view, self)
         self.applying = ""
@@ -89,7 +94,8 @@ class CapacityPage(QWidget):
         self.answer = AnswerView(sheet, "capacity answer", picture)
         self._column = QWidget(picture)
         self.cards = [ResourceCard(key, tr(title), self._column) for key, title in _CARDS.items()]
-        self.room, self.chart_panel = RoomCard(self._column), ChartPanel(picture)
+        self.room = RoomCard(self._column)
+        self.chart_panel = ChartPanel(picture)
         self._column.setLayout(vbox(*((card, 1) for card in (*self.cards, self.room)), margins=0, spacing=6))
         picture.setLayout(hbox(self._column, (self.chart_panel, 1), margins=0, spacing=10))
         self.answer.column.setSpacing(6)
@@ -112,13 +118,16 @@ class CapacityPage(QWidget):
 
     def refresh(self) -> None:
         """Update all parts."""
-        answers, report = self.answers, self.answers.report
+        answers = self.answers
+        report = self.answers.report
         self.options.refresh(reason_of(self._bridge.timeline), self.applying)
         self.options.add.setEnabled(report is not None)
         self.options.add.setToolTip(self.options.note.text() if report is None else "")
         if report is None or answers.is_outdated:
             # The old figures stay, so that the page doesn't jump, but the sentence says that they are old.
-            waiting = answers.stopped or (self.options.note.text() if self.applying else tr("Calculating..."))
+            waiting = answers.stopped
+            if not waiting:
+                waiting = self.options.note.text() if self.applying else tr("Calculating...")
             self.answer.show_brief(replace(self.answer.brief, sentence=waiting, outcome="", rating=Rating.UNKNOWN))
             self.room.forget()
         elif report is not self._shown or self._caveat != self._health.caveat:
@@ -145,24 +154,29 @@ class CapacityPage(QWidget):
             button.show_card(card)
             if card.key == first and not self._is_card_chosen:
                 button.setChecked(True)
-        chart, options = self.chart_panel, self.options
-        for stop, following in pairwise((
-            *(self._tab_bar, *self.cards, self.room.vms, self.room.enter_size),
-            *(chart.resources, chart.basis, chart.percent, chart.chart),
-            *(self.answer.findings.more, *self.answer.details.links, self.add_readings),
-            *(self.spare_for, options.months, options.table),
-            *(options.cancel, options.again, options.try_it, options.add, options.save, options.remove),
-        )):  # fmt: skip
+        self._set_tab_order()
+
+    def _set_tab_order(self) -> None:
+        chart = self.chart_panel
+        options = self.options
+        stops: list[QWidget] = [self._tab_bar, *self.cards, self.room.vms, self.room.enter_size]
+        stops += [chart.resources, chart.basis, chart.percent, chart.chart]
+        stops += [self.answer.findings.more, *self.answer.details.links, self.add_readings]
+        stops += [self.spare_for, options.months, options.table]
+        stops += [options.cancel, options.again, options.try_it, options.add, options.save, options.remove]
+        for stop, following in pairwise(stops):
             QWidget.setTabOrder(stop, following)
 
     def _fit_height(self) -> None:
         """In a low window, leave out a remark, the cards' amounts and another remark, before the answer scrolls."""
-        metrics, brief = self.fontMetrics(), self.answer.brief
+        metrics = self.fontMetrics()
+        brief = self.answer.brief
         wrapped_lines = metrics.horizontalAdvance(brief.sentence) // max(1, self.width() - 6 * _EDGE)
         wrapped_lines += 2 * bool(brief.outcome)
         spare_lines = self.scroll_area.height() / metrics.height() - _LOW_LINES - wrapped_lines
         is_low = spare_lines < _DETAIL_LINES + _REMARK_LINES * min(AT_FIRST - 1, len(brief.remarks))
-        spare_lines -= 0 if is_low else _DETAIL_LINES
+        if not is_low:
+            spare_lines -= _DETAIL_LINES
         self.answer.findings.show_at_first(min(AT_FIRST, max(1, int(spare_lines / _REMARK_LINES))))
         for card in self.cards:
             card.set_low(is_low=is_low)
@@ -223,7 +237,7 @@ class CapacityPage(QWidget):
             self.answers.question = replace(self.answers.question, like=self.answers.report.question.like)
         self.options.table.setFocus()
         self.answers.watch(is_wanted=False)
-        self._bridge.follow(self._bridge.session.submit_stages(option.stages), self._take_receipt)
+        self._bridge.follow(self._bridge.session.submit_stages(option.stages), self._on_receipt)
         self.answers.ask_again()
 
     def _cancel(self) -> None:
@@ -233,16 +247,22 @@ class CapacityPage(QWidget):
         else:
             self.answers.cancel()
 
-    def _take_receipt(self, answer: Future[Receipt]) -> None:
-        title, self.applying, why = self.applying, "", why_refused(answer)
+    def _on_receipt(self, answer: Future[Receipt]) -> None:
+        title = self.applying
+        self.applying = ""
+        why = why_refused(answer)
         if not why:
-            words, self.options.wish = "Applied to the lab: {title}. Undo (Ctrl+Z) takes it back.", None
+            template = "Applied to the lab: {title}. Undo (Ctrl+Z) takes it back."
+            self.options.wish = None
         elif answer.cancelled() or answer.exception() or answer.result().command is None:
-            words = "'{title}' wasn't applied. {why}"
+            template = "'{title}' wasn't applied. {why}"
         else:
-            words = "'{title}' is only partly applied. {why} Undo (Ctrl+Z) takes it back."
-        reason = tr("It was stopped.") if why == (str(REHEARSAL_CANCELED),) else " ".join(why)
-        self._context.window.show_message(tr(words, title=title, why=reason), "warning" if why else "info")
+            template = "'{title}' is only partly applied. {why} Undo (Ctrl+Z) takes it back."
+        reason = " ".join(why)
+        if why == (str(REHEARSAL_CANCELED),):
+            reason = tr("It was stopped.")
+        tone = "warning" if why else "info"
+        self._context.window.show_message(tr(template, title=title, why=reason), tone)
         self.answers.watch(is_wanted=self.isVisible())
         self.refresh()
 
@@ -285,10 +305,12 @@ def _brief_of(report: CapacityReport) -> Brief:
     if (room := report.room) is None:
         return answer
     in_all = tr("As long as nothing fails, the room is {count}.", count=f"{room.in_all:,}")
-    lines = (
-        *sentences_of(report.room_sentence),
-        *((*sentences_of(room.why), in_all) if room.is_known else room.obstacles),
-    )
-    question = tr("Why room for {count}?", count=room.count_text) if room.is_known else tr("Why is the room unknown?")
+    lines = list(sentences_of(report.room_sentence))
+    if room.is_known:
+        question = tr("Why room for {count}?", count=room.count_text)
+        lines += [*sentences_of(room.why), in_all]
+    else:
+        question = tr("Why is the room unknown?")
+        lines += room.obstacles
     why = Detail(question, tuple(dict.fromkeys(lines)))
     return replace(answer, details=(why, *answer.details))

@@ -25,7 +25,9 @@ class CapacityTab(QWidget):
         self.setObjectName("capacity")
         self.setAccessibleName(tr("Capacity"))
         self.bridge = cluster_view.bridge
-        self._context, self._view, self._tab_bar = context, cluster_view, tab_bar
+        self._context = context
+        self._view = cluster_view
+        self._tab_bar = tab_bar
         self._page: CapacityPage | None = None
         # Qt wouldn't activate a layout that is only set while the tab is being shown.
         self._column = vbox(margins=0)
