@@ -78,8 +78,10 @@ class PlacesOverTime:
         for since_ns, layout in reversed(self._undone):
             if since_ns <= time_ns and _vms_by_node(layout.picture) == _vms_by_node(picture):
                 return layout
-        known = self._since_ns
-        return next((one for since_ns, one in reversed(known) if since_ns <= time_ns), known[0][1] if known else None)
+        for since_ns, layout in reversed(self._since_ns):
+            if since_ns <= time_ns:
+                return layout
+        return self._since_ns[0][1] if self._since_ns else None
 
 
 def _vms_by_node(picture: ClusterPicture) -> dict[int, set[int]]:
@@ -119,7 +121,7 @@ class LabCards(CardsView):
         self._places = PlacesOverTime()
         self._shown = cluster_view.cluster, self.lab.only
         """The cluster is another object after each jump in time."""
-        self._question = LiveQuery(
+        self._query = LiveQuery(
             "ask landings",
             cluster_view.bridge,
             self,
@@ -127,8 +129,8 @@ class LabCards(CardsView):
             debounce_ms=_DELAY_MS,
             depends_on=self._node_states,
         )
-        self._question.outdated.connect(self.forget_landings)
-        self._question.answered.connect(self._show_landings)
+        self._query.outdated.connect(self.forget_landings)
+        self._query.answered.connect(self._show_landings)
 
     def refresh(self) -> None:
         """Show the lab as it is now."""
@@ -137,12 +139,19 @@ class LabCards(CardsView):
         landings = {vm: to for vm, (left, to) in self._landings.items() if vm in vms and vms[vm].owner == left}
         if self.drop_target is not None and self.drop_target.kind is Kind.NODE:
             landings |= dict.fromkeys(self.drops.plan(self.drop_target).vms, self.drop_target.node)
-        self.lab.landings, self.lab.offers = landings, self.drops.said()
-        view, (cluster, only), is_whole = self._view, self._shown, self.lab.only is None
+        self.lab.landings = landings
+        self.lab.offers = self.drops.current_offers()
+        view = self._view
+        cluster, only = self._shown
+        is_whole = self.lab.only is None
         has_jumped = cluster is not view.cluster or only != self.lab.only
-        self._shown, timeline = (view.cluster, self.lab.only), view.bridge.timeline
+        self._shown = (view.cluster, self.lab.only)
+        timeline = view.bridge.timeline
         picture = self.lab.picture()
-        self.show_picture(picture, self._places.at(view.time_ns, picture) if has_jumped and is_whole else None)
+        earlier_layout = None
+        if has_jumped and is_whole:
+            earlier_layout = self._places.at(view.time_ns, picture)
+        self.show_picture(picture, earlier_layout)
         if is_whole and (timeline is None or timeline.looking_at_ns is None):
             self._places.note(view.time_ns, self.placed)
 
@@ -164,8 +173,8 @@ class LabCards(CardsView):
 
     def _renew_landings(self) -> None:
         """Forecast again after each request and each node state change, because these change the future."""
-        self._question.look_for_change()
-        self._question.watch(is_wanted=bool(self._losing_nodes()))
+        self._query.look_for_change()
+        self._query.watch(is_wanted=bool(self._losing_nodes()))
 
     def _losing_nodes(self) -> list[NodeId]:
         return [node.id for node in self._view.cluster.nodes.values() if node.is_losing_vms]
@@ -186,13 +195,16 @@ class LabCards(CardsView):
     # Dragging
 
     def _drag(self, vms: tuple[VmId, ...]) -> None:
-        there = tuple(vm for vm in vms if vm in self._view.cluster.vms)
-        if there:
-            many = counted(len(there), "{count} virtual machine", "{count} virtual machines")
-            drag_many(self, vms_as_mime(there), self._view.cluster.vms[there[0]].name if len(there) == 1 else many)
+        existing = tuple(vm for vm in vms if vm in self._view.cluster.vms)
+        if existing:
+            label = counted(len(existing), "{count} virtual machine", "{count} virtual machines")
+            if len(existing) == 1:
+                label = self._view.cluster.vms[existing[0]].name
+            drag_many(self, vms_as_mime(existing), label)
 
     def _target_at(self, point: QPointF) -> Ref | None:
-        card, ref = self.placed.card_at(point), self.placed.ref_at(point)
+        card = self.placed.card_at(point)
+        ref = self.placed.ref_at(point)
         if card is not None:
             return node_ref(card.card.node)
         return ref if ref is not None and ref.kind is Kind.VOLUME else None
@@ -222,16 +234,20 @@ class LabCards(CardsView):
     def dropEvent(self, event: QDropEvent) -> None:
         """Send the requests. If the lab now refuses one, the window says why."""
         target = self._target_at(event.position())
-        requests = () if target is None else self.drops.plan(target).requests
-        vms = () if target is None else self.drops.plan(target).vms
+        if target is None or not self.drops.plan(target).requests:
+            self._end_drag()
+            event.setAccepted(False)
+            return
+        plan = self.drops.plan(target)
         self._end_drag()
-        event.setAccepted(bool(requests))
-        if requests and target is not None and target.kind is Kind.NODE and self._view.bridge.following is not None:
-            self.migration_wanted.emit(vms, target.node)  # The dialog has the forecast, and leads to a lab.
-        elif requests and target is not None and target.kind is Kind.VOLUME and self._view.bridge.following is None:
-            self.dropped_on_volume.emit(vms, target)
+        event.setAccepted(True)
+        is_following = self._view.bridge.following is not None
+        if target.kind is Kind.NODE and is_following:
+            self.migration_wanted.emit(plan.vms, target.node)  # The dialog has the forecast, and leads to a lab.
+        elif target.kind is Kind.VOLUME and not is_following:
+            self.dropped_on_volume.emit(plan.vms, target)
         else:
-            self._view.bridge.submit_all(requests)
+            self._view.bridge.submit_all(plan.requests)
 
     def _end_drag(self) -> None:
         self.drop_target = None
@@ -252,7 +268,7 @@ class DropPlan(msgspec.Struct, frozen=True):
 def plan_drop(cluster: Cluster, vms: tuple[VmId, ...], target: Ref) -> DropPlan:
     """Return the plan for dropping VMs on a node or volume. It leaves out those that can't go there."""
     is_node = target.kind is Kind.NODE
-    moving = [cluster.vms[vm] for vm in vms if vm in cluster.vms and not _is_there(cluster.vms[vm], target)]
+    moving = [cluster.vms[vm] for vm in vms if vm in cluster.vms and not _is_on_target(cluster.vms[vm], target)]
     if not moving:
         return DropPlan((), (), None)
     if len(moving) > _MAX_VMS:
@@ -263,35 +279,46 @@ def plan_drop(cluster: Cluster, vms: tuple[VmId, ...], target: Ref) -> DropPlan:
     else:
         volume = cluster.volumes[VolumeId(target.number)]
         free_bytes = room_bytes(cluster, volume)
-    able: dict[VmId, Request] = {}
+    requests: dict[VmId, Request] = {}
     reason = note = ""
     for vm in moving:
         request = _request(vm, target)
         problems = request.check(cluster)
-        needed = (
-            vm.assigned_bytes if is_node else sum(one.file_bytes for one in vm.disks if one.volume != target.number)
-        )
+        needed = vm.assigned_bytes
+        if not is_node:
+            needed = sum(disk.file_bytes for disk in vm.disks if disk.volume != target.number)
         if blockers(problems):
             reason = reason or blockers(problems)[0].message
-        elif able and needed > free_bytes:
+        elif requests and needed > free_bytes:
             # Each check only knows its own VM.
             short = "{vm} needs {needed}, and the others leave {free}."
             needed_text, free_text = format_compared_bytes(needed, max(0, free_bytes))
             reason = reason or tr(short, vm=vm.name, needed=needed_text, free=free_text)
         else:
-            able[vm.id], free_bytes = request, free_bytes - needed
-            note = note or (problems[0].message if problems else "")
-    what = moving[0].name if len(moving) == 1 else counted(len(moving), "{count} VM", "{count} VMs")
-    if not able:
-        offer = DropOffer("bad", tr("Can't host {what}" if is_node else "Can't store {what}", what=what), reason)
-    else:
-        what = tr("{able} of {what}", able=len(able), what=what) if reason else what
-        headline = tr("Can host {what}" if is_node else "Can store {what}", what=what)
-        offer = DropOffer("warning" if reason or note else "good", headline, reason or note)
-    return DropPlan(tuple(able), tuple(able.values()), offer)
+            requests[vm.id] = request
+            free_bytes -= needed
+            if problems and not note:
+                note = problems[0].message
+    offer = _offer(moving, len(requests), reason, note, is_node=is_node)
+    return DropPlan(tuple(requests), tuple(requests.values()), offer)
 
 
-def _is_there(vm: VirtualMachine, target: Ref) -> bool:
+def _offer(moving: list[VirtualMachine], accepted: int, reason: str, note: str, *, is_node: bool) -> DropOffer:
+    """Word a target's answer. `reason`: why it refuses a VM. `note`: a warning about one that it accepts."""
+    subject = moving[0].name
+    if len(moving) > 1:
+        subject = counted(len(moving), "{count} VM", "{count} VMs")
+    if not accepted:
+        refusal = "Can't host {what}" if is_node else "Can't store {what}"
+        return DropOffer("bad", tr(refusal, what=subject), reason)
+    if reason:
+        subject = tr("{able} of {what}", able=accepted, what=subject)
+    headline = "Can host {what}" if is_node else "Can store {what}"
+    tone = "warning" if reason or note else "good"
+    return DropOffer(tone, tr(headline, what=subject), reason or note)
+
+
+def _is_on_target(vm: VirtualMachine, target: Ref) -> bool:
     if target.kind is Kind.NODE:
         return vm.owner == target.node
     return bool(vm.disks) and all(disk.volume == target.number for disk in vm.disks)
@@ -303,7 +330,9 @@ def _request(vm: VirtualMachine, target: Ref) -> Request:
         return MoveStorage(vm.id, VolumeId(target.number))
     if vm.state is VmState.PAUSED:
         return QuickMigrate(vm=vm.id, to=target.node)
-    return LiveMigrate(vm.id, target.node, queue=True) if vm.state.holds_memory else MoveVm(vm.id, target.node)
+    if vm.state.holds_memory:
+        return LiveMigrate(vm.id, target.node, queue=True)
+    return MoveVm(vm.id, target.node)
 
 
 def with_forecast(offer: DropOffer, forecast: Forecast, *, is_real: bool = False) -> DropOffer:
@@ -311,7 +340,7 @@ def with_forecast(offer: DropOffer, forecast: Forecast, *, is_real: bool = False
     if forecast.result != "succeeded" or forecast.duration_seconds is None:
         return DropOffer("warning", tr("May not succeed"), forecast.message)
     results = [task.result for task in forecast.tasks if task.result is not None]
-    blackout = max((one.blackout_seconds for one in results), default=0.0)
+    blackout = max((result.blackout_seconds for result in results), default=0.0)
     if forecast.blackout_seconds is not None:
         blackout = forecast.blackout_seconds.middle
     takes = format_seconds(forecast.duration_seconds.middle)
@@ -322,17 +351,17 @@ def with_forecast(offer: DropOffer, forecast: Forecast, *, is_real: bool = False
         time=takes,
         blackout=blackout_text(blackout, forecast.time_range, is_real=is_real),
     )
-    lost = max(forecast.connections_lost, sum(one.connections_lost for one in results))
-    lost = lost if is_simulated() else 0
-    harm = counted(lost, "{count} connection will be lost.", "{count} connections will be lost.") if lost else ""
-    if not harm and forecast.streams_stalled:
+    lost = max(forecast.connections_lost, sum(result.connections_lost for result in results))
+    harm = ""
+    if lost and is_simulated():
+        harm = counted(lost, "{count} connection will be lost.", "{count} connections will be lost.")
+    elif forecast.streams_stalled:
         harm = tr("The video stream will stall.")
-    if not harm and is_long_blackout(blackout):
+    elif is_long_blackout(blackout):
         harm = tr("That blackout is long.")
     harm = f"{harm} {forecast.consequences.warning}".strip()
-    return DropOffer(
-        "warning" if harm else offer.tone, offer.headline, " ".join(filter(None, (text, harm, offer.detail)))
-    )
+    tone = "warning" if harm else offer.tone
+    return DropOffer(tone, offer.headline, " ".join(filter(None, (text, harm, offer.detail))))
 
 
 class DropOffers(QObject):
@@ -351,26 +380,25 @@ class DropOffers(QObject):
         self._asked: Ref | None = None
         self._with_forecast: set[Ref] = set()
         self._query = LiveQuery("forecast a drop", self._view.bridge, self)
-        self._query.answered.connect(self._take)
-        self._query.failed.connect(self._go_without)
+        self._query.answered.connect(self._on_forecast)
+        self._query.failed.connect(self._on_failed)
 
-    def said(self) -> dict[Ref, DropOffer]:
+    def current_offers(self) -> dict[Ref, DropOffer]:
         """Return the offers, with a note on those whose forecast is pending."""
         awaited = {*self._waiting, self._asked}
-        return {
-            ref: replace(offer, detail=tr("Calculating the forecast..."))
-            if ref in awaited and not offer.detail
-            else offer
-            for ref, offer in self.offers.items()
-        }
+        offers = dict(self.offers)
+        for ref, offer in self.offers.items():
+            if ref in awaited and not offer.detail:
+                offers[ref] = replace(offer, detail=tr("Calculating the forecast..."))
+        return offers
 
     def begin(self, vms: tuple[VmId, ...], nodes: list[Ref]) -> None:
         """Check the nodes for the VMs that are being dragged."""
         self.end()
         self.vms = vms
         if len(vms) * len(nodes) <= _MAX_CHECKS:
-            able = [node for node in nodes if self.plan(node).requests]
-            self._waiting = able if len(nodes) <= _MAX_FORECASTS else []
+            possible = [node for node in nodes if self.plan(node).requests]
+            self._waiting = possible if len(nodes) <= _MAX_FORECASTS else []
             self._ask_next()
         self.changed.emit()
 
@@ -378,16 +406,17 @@ class DropOffers(QObject):
         """Check a node or volume, and move its forecast to the front of the queue."""
         if self.plan(target).requests and target not in self._with_forecast and target != self._asked:
             is_few = len(self._view.cluster.nodes) <= _MAX_FORECASTS
-            self._waiting = [target, *(one for one in self._waiting if one != target and is_few)]
+            self._waiting = [target, *(other for other in self._waiting if other != target and is_few)]
             if self._asked is None:
                 self._ask_next()
 
     def plan(self, target: Ref) -> DropPlan:
         """Return what a drop would request."""
         if target not in self._plans:
-            past = reason_of(self._view.bridge.timeline)
-            if past or not exists(self._view.cluster, target):
-                plan = DropPlan((), (), DropOffer("bad", tr("The past can't be changed"), past) if past else None)
+            if past := reason_of(self._view.bridge.timeline):
+                plan = DropPlan((), (), DropOffer("bad", tr("The past can't be changed"), past))
+            elif not exists(self._view.cluster, target):
+                plan = DropPlan((), (), None)
             else:
                 plan = plan_drop(self._view.cluster, self.vms, target)
             self._plans[target] = plan
@@ -398,17 +427,21 @@ class DropOffers(QObject):
     def end(self) -> None:
         """Forget the drag."""
         self._query.cancel()
-        self.vms, self.offers, self._plans = (), {}, {}
-        self._waiting, self._asked, self._with_forecast = [], None, set()
+        self.vms = ()
+        self.offers = {}
+        self._plans = {}
+        self._waiting = []
+        self._asked = None
+        self._with_forecast = set()
 
     def _ask_next(self) -> None:
         self._asked = self._waiting.pop(0) if self._waiting else None
         if self._asked is not None:
             requests = self._plans[self._asked].requests
-            asked = requests[0] if len(requests) == 1 else requests
-            self._query.ask_once(partial(self._view.bridge.session.forecast, asked))
+            subject = requests[0] if len(requests) == 1 else requests
+            self._query.ask_once(partial(self._view.bridge.session.forecast, subject))
 
-    def _go_without(self, why: str) -> None:
+    def _on_failed(self, why: str) -> None:
         if self._asked is not None:
             offer = self.offers[self._asked]
             self._show(self._asked, replace(offer, detail=f"{offer.detail} {no_answer(why)}".strip()))
@@ -419,7 +452,7 @@ class DropOffers(QObject):
         self._ask_next()
         self.changed.emit()
 
-    def _take(self, forecast: Forecast) -> None:
+    def _on_forecast(self, forecast: Forecast) -> None:
         if self._asked is not None:
             offer = with_forecast(self.offers[self._asked], forecast, is_real=is_imported(self._view.cluster))
             self._show(self._asked, offer)

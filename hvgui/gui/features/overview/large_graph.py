@@ -18,7 +18,8 @@ class TotalPanel(MetricsPanel):
     def __init__(self, bridge: Bridge, totals: ClusterTotals, total: Total, parent: QWidget) -> None:
         style = STYLES[total]
         super().__init__(bridge, tr(style.title), parent)
-        self._totals, self._total = totals, total
+        self._totals = totals
+        self._total = total
         lines = usual_lines("Cluster")
         self.chart = self.add_chart(ChartStyle(tr(style.title), style.quantity, lines, min_top=style.min_top))
         totals.past_came.connect(self.refresh_if_seen)

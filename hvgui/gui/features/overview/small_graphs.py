@@ -32,7 +32,8 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox
 from hvgui.lab.messages.frames import FigureHistory, Frame
 
-_MIN_SECONDS, _MAX_SECONDS = 10.0, 180.0
+_MIN_SECONDS = 10.0
+_MAX_SECONDS = 180.0
 """A new lab stretches the history that it has across the full width."""
 
 _ROWS = 3600
@@ -116,7 +117,7 @@ class SmallGraphs(QWidget):
         self._view = cluster_view
         self.totals = ClusterTotals(cluster_view.bridge, self)
         self.totals.past_came.connect(self.refresh)
-        self.graphs = [SmallGraph(one, self) for one in (Total.CPU, Total.MEMORY, Total.MIGRATION, Total.STORAGE)]
+        self.graphs = [SmallGraph(total, self) for total in (Total.CPU, Total.MEMORY, Total.MIGRATION, Total.STORAGE)]
         row = hbox(margins=0, spacing=GAP)
         self.setLayout(row)
         following = cluster_view.bridge.following
@@ -133,33 +134,46 @@ class SmallGraphs(QWidget):
 
     def refresh(self) -> None:
         """Show the minutes before the moment that is shown."""
-        now, cut_off = in_seconds(self._view.time_ns), self.totals.clients_cut_off
+        now = in_seconds(self._view.time_ns)
+        cut_off = self.totals.clients_cut_off
         times = self.totals.series(Total.CPU, now - _MAX_SECONDS)[0]
         is_stale = not is_simulated() and bool(len(times)) and now - times[-1] > GAP_SECONDS
         end = float(times[-1]) if len(times) and not is_stale else now
-        span = min(_MAX_SECONDS, max(_MIN_SECONDS, end - (float(times[0]) if len(times) else end)))
+        begin = float(times[0]) if len(times) else end
+        span = min(_MAX_SECONDS, max(_MIN_SECONDS, end - begin))
         # The end of an outage stays in view until it has left the graph, unless VMs are migrating.
         was_cut_off = self.totals.series(Total.CLIENTS, end - span)[1].any()
-        third = Total.CLIENTS if cut_off or (was_cut_off and not self._view.progress) else Total.MIGRATION
+        third = Total.MIGRATION
+        if cut_off or (was_cut_off and not self._view.progress):
+            third = Total.CLIENTS
         up = [node for node in self._view.cluster.nodes.values() if node.is_up]
         answering = [node for node in up if node.unanswered_since_ns is None]
-        covered = tr("{count} of {all}", count=len(answering), all=len(up)) if len(answering) < len(up) else ""
+        covered = ""
+        if len(answering) < len(up):
+            covered = tr("{count} of {all}", count=len(answering), all=len(up))
         memory_bytes = sum(node.memory_bytes for node in answering)
         for graph, total in zip(self.graphs, (Total.CPU, Total.MEMORY, third, Total.STORAGE), strict=True):
             times, values = self.totals.series(total, end - span)
-            times, values = times[times >= end - span], values[times >= end - span]
-            style, highest = STYLES[total], float(values.max(initial=0.0))
-            figure, top = style.quantity.words(float(values[-1])) if len(values) else "–", 1.25 * highest
+            is_in_span = times >= end - span
+            times = times[is_in_span]
+            values = values[is_in_span]
+            style = STYLES[total]
+            highest = float(values.max(initial=0.0))
+            figure = style.quantity.words(float(values[-1])) if len(values) else "–"
+            top = 1.25 * highest
             if total is Total.CPU:
                 top = 1.0
             elif total is Total.MEMORY and len(values):
-                figure = figure if covered else part_of(float(values[-1]), memory_bytes)
+                if not covered:
+                    figure = part_of(float(values[-1]), memory_bytes)
                 top = max(highest, memory_bytes)
             elif total is Total.CLIENTS:
                 figure = style.quantity.words(cut_off)
             if not is_simulated():
                 is_recent = len(times) and now - times[-1] <= 4 * GAP_SECONDS and answering
-                figure, (times, values) = figure if is_recent else "–", with_breaks(times, values, gap_moments(times))
+                if not is_recent:
+                    figure = "–"
+                times, values = with_breaks(times, values, gap_moments(times))
             shares = np.column_stack((1.0 - (end - times) / span, values / max(top, style.min_top)))
             graph.show_line(total, figure, [(x, y) for x, y in shares.tolist()], covered)
 
@@ -173,18 +187,20 @@ class ClusterTotals(QObject):
 
     def __init__(self, bridge: Bridge, parent: QObject) -> None:
         super().__init__(parent)
-        self._bridge, self._timeline = bridge, bridge.timeline
+        self._bridge = bridge
+        self._timeline = bridge.timeline
         self._ring = RowRing(_ROWS, len(Total) + 1)
         self._older: Series = np.empty((0, len(Total) + 1))
         self._valid_seconds = np.inf
         """While the past is shown, the time up to which the recorded rows belong to it."""
         self._seen_sending: set[TaskId] = set()
         self._cut_off: dict[VmId, int] = {}
-        self._sent_bytes, self._sent_since_ns = 0, bridge.time_ns
+        self._sent_bytes = 0
+        self._sent_since_ns = bridge.time_ns
         self._reader = LiveQuery("read totals", bridge, self, self._read, debounce_ms=_DELAY_MS)
-        self._reader.answered.connect(self._take_older)
-        self._begin()
-        bridge.frame_arrived.connect(self._take)
+        self._reader.answered.connect(self._on_history_read)
+        self._restart()
+        bridge.frame_arrived.connect(self._on_frame)
 
     @property
     def clients_cut_off(self) -> int:
@@ -196,7 +212,8 @@ class ClusterTotals(QObject):
         now = in_seconds(self._bridge.time_ns)
         rows = self._ring.view()
         first, last = np.searchsorted(rows[:, 0], (since_seconds - 1.0, min(now, self._valid_seconds) + 1e-6))
-        rows, older = rows[first:last], self._older
+        rows = rows[first:last]
+        older = self._older
         if len(older):
             is_before = older[:, 0] < (rows[0, 0] if len(rows) else np.inf)
             is_after = older[:, 0] > (rows[-1, 0] if len(rows) else np.inf)
@@ -204,28 +221,29 @@ class ClusterTotals(QObject):
         rows = rows[~np.isnan(rows[:, total]) & (rows[:, 0] <= now + 1e-6)]
         return rows[:, 0], rows[:, total]
 
-    def _begin(self) -> None:
-        self._cut_off, self._older = {}, self._older[:0]
-        self._sent_bytes, self._sent_since_ns = 0, self._bridge.time_ns
+    def _restart(self) -> None:
+        self._cut_off = {}
+        self._older = self._older[:0]
+        self._sent_bytes = 0
+        self._sent_since_ns = self._bridge.time_ns
         self._seen_sending.clear()
         self._count_clients(self._bridge.cluster.vms.values())
         now = in_seconds(self._bridge.time_ns)
         times = self.series(Total.CPU, now - _READ_SECONDS)[0]
         self._reader.cancel()
-        if now > 2 and not (len(times) and times[0] <= max(2.0, now - _READ_SECONDS) and times[-1] >= now - 2):
+        has_whole_span = len(times) and times[0] <= max(2.0, now - _READ_SECONDS) and times[-1] >= now - 2
+        if now > 2 and not has_whole_span:
             self._reader.ask_once()
 
-    def _take(self, frame: Frame) -> None:
+    def _on_frame(self, frame: Frame) -> None:
         if frame.opening is not None:
             until_ns, is_past = holds_until(self._timeline, self._bridge.timeline, frame.time_ns)
-            was_past, self._timeline = self._valid_seconds < np.inf, self._bridge.timeline
+            self._timeline = self._bridge.timeline
             self._valid_seconds = in_seconds(until_ns) if is_past else np.inf
             if not is_past:
-                self._ring.forget_after(
-                    in_seconds(frame.time_ns if was_past and until_ns == frame.time_ns else until_ns)
-                )
-            self._begin()
-        self._count_clients(one for one in frame.changes.records if isinstance(one, VirtualMachine))
+                self._ring.forget_after(in_seconds(until_ns))
+            self._restart()
+        self._count_clients(record for record in frame.changes.records if isinstance(record, VirtualMachine))
         for vm in frame.changes.removed_vms:
             self._cut_off.pop(vm, None)
         if self._valid_seconds == np.inf:
@@ -235,7 +253,9 @@ class ClusterTotals(QObject):
             self.past_came.emit()
 
     def _count_clients(self, vms: Iterable[VirtualMachine]) -> None:
-        for vm in vms if self._bridge.following is None else ():
+        if self._bridge.following is not None:
+            return
+        for vm in vms:
             if is_unavailable(self._bridge.cluster, vm):
                 self._cut_off[vm.id] = vm.clients.connections
             elif self._cut_off:
@@ -254,19 +274,25 @@ class ClusterTotals(QObject):
             return
         tasks = self._bridge.cluster.tasks
         rate = self._sent_bytes / max(in_seconds(frame.time_ns - self._sent_since_ns), 1e-3)
-        for one in frame.migrations:
-            if one.link_bytes_per_second and one.task in tasks and tasks[one.task].kind is TaskKind.LIVE_MIGRATION:
-                rate += one.link_bytes_per_second
-                self._seen_sending.add(one.task)
-        self._sent_bytes, self._sent_since_ns = 0, frame.time_ns
-        weights, clients = self._processors(len(frame.samples[-1].node_cpu_share), only_up=True), self.clients_cut_off
+        for progress in frame.migrations:
+            task = tasks.get(progress.task)
+            if progress.link_bytes_per_second and task is not None and task.kind is TaskKind.LIVE_MIGRATION:
+                rate += progress.link_bytes_per_second
+                self._seen_sending.add(progress.task)
+        self._sent_bytes = 0
+        self._sent_since_ns = frame.time_ns
+        weights = self._processors(len(frame.samples[-1].node_cpu_share), only_up=True)
+        clients = self.clients_cut_off
         for sample in frame.samples:
-            seconds, shares = in_seconds(sample.time_ns), sample.node_cpu_share[: len(weights)]
+            seconds = in_seconds(sample.time_ns)
+            shares = sample.node_cpu_share[: len(weights)]
             if not len(self._ring) or seconds > self._ring.view()[-1, 0]:
                 unread = weights[: len(shares)][np.isnan(shares)].sum()
                 cpu = _sum_of_known(shares * weights[: len(shares)]) / max(1.0, weights.sum() - unread)
-                memory_bytes, iops = _sum_of_known(sample.node_memory_bytes), _sum_of_known(sample.vm_iops)
-                self._ring.append((seconds, cpu, memory_bytes, np.nan if np.isnan(cpu) else rate, iops, clients))
+                memory_bytes = _sum_of_known(sample.node_memory_bytes)
+                iops = _sum_of_known(sample.vm_iops)
+                sent = np.nan if np.isnan(cpu) else rate
+                self._ring.append((seconds, cpu, memory_bytes, sent, iops, clients))
 
     def _processors(self, count: int, *, only_up: bool) -> Series:
         weights = np.zeros(count)
@@ -279,14 +305,15 @@ class ClusterTotals(QObject):
         until_ns = self._bridge.time_ns
         return self._bridge.session.figures(max(0, until_ns - nanoseconds(_READ_SECONDS)), until_ns)
 
-    def _take_older(self, figures: FigureHistory) -> None:
+    def _on_history_read(self, figures: FigureHistory) -> None:
         memory = np.nan_to_num(figures.node_memory_bytes)
         # A node that isn't up reports no memory.
         weights = self._processors(memory.shape[1], only_up=False) * (memory > 0)
         older = np.full((len(figures.time_ns), len(Total) + 1), np.nan)
         older[:, 0] = figures.time_ns / NANOSECONDS
         busy = (np.nan_to_num(figures.node_cpu_share) * weights).sum(axis=1)
-        older[:, Total.CPU], older[:, Total.MEMORY] = busy / np.maximum(1.0, weights.sum(axis=1)), memory.sum(axis=1)
+        older[:, Total.CPU] = busy / np.maximum(1.0, weights.sum(axis=1))
+        older[:, Total.MEMORY] = memory.sum(axis=1)
         # A recording has no values of LUNs, but the total of its VMs.
         if (operations := figures.more.get("total_iops", figures.more.get("lun_iops"))) is not None:
             is_saved = ~np.isnan(operations).all(axis=1)
@@ -310,7 +337,9 @@ def _rates_of_passes(times_seconds: Series, tasks: Iterable[Task]) -> Series:
     edges = np.concatenate((times_seconds[:1] - 1.0, times_seconds))
     sent_bytes = np.zeros(len(edges))
     for task in tasks:
-        for done in task.result.memory_passes if task.result is not None else ():
+        if task.result is None:
+            continue
+        for done in task.result.memory_passes:
             span = in_seconds(done.started_ns), in_seconds(max(done.ended_ns, done.started_ns + 1))
             sent_bytes += np.interp(edges, span, (0.0, done.sent_bytes))
     return np.diff(sent_bytes) / np.maximum(np.diff(edges), 1e-3)

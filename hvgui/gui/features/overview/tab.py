@@ -22,12 +22,13 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox
 
 _MANY_VMS = 2_000
-_COLOURING = "overview/color"
+_COLOR_SETTING = "overview/color"
 _EDGE = 16
-_WIDE = 900
+_CAPTION_MIN_WIDTH = 900
 """Minimum width for the caption of the colors."""
 _GAP = 8
-_PLOT_HEIGHT, _ROW_PADDING = 60, 14
+_PLOT_HEIGHT = 60
+_ROW_PADDING = 14
 _ROOMY_LINES = 32
 """With less height than this for the cards, in lines of text, the graphs are one row from the start."""
 
@@ -61,7 +62,7 @@ class OverviewTab(QWidget):
         self.graphs = SmallGraphs(cluster_view, self)
         self.setFocusProxy(self.cards)
         self.setLayout(vbox((self._scroll, 1), self.graphs, margins=(_EDGE, 0, _EDGE, _GAP), spacing=_GAP))
-        self.cards.lab.colouring = TileColoring.__members__.get(remembered_text(_COLOURING), TileColoring.CPU)
+        self.cards.lab.colouring = TileColoring.__members__.get(remembered_text(_COLOR_SETTING), TileColoring.CPU)
         self.colours.show_colouring(self.cards.lab.colouring)
         # Deferred: with 8,000 VMs, updating the tree and the cards together would block the window for too long.
         self._catch_up_soon = soon("fill overview", self, self._refresh)
@@ -126,28 +127,30 @@ class OverviewTab(QWidget):
                 self.graphs.refresh()
 
     def _fit(self) -> None:
-        self.colours.caption.setVisible(self.width() >= _WIDE * text_scale(self))
+        self.colours.caption.setVisible(self.width() >= _CAPTION_MIN_WIDTH * text_scale(self))
         self._needs_room = False
         self._fit_graphs()
 
     def _fit_graphs(self) -> None:
         """Let the graphs give way to the cards: they become one row before a VM loses its name or a volume is cut."""
-        line, placed = self.cards.inks.line, self.cards.placed
+        line = self.cards.inks.line
+        placed = self.cards.placed
         room = self.height() - 2 * _GAP
-        tall_height, row_height = line + _PLOT_HEIGHT, line + _ROW_PADDING
+        tall_height = line + _PLOT_HEIGHT
+        row_height = line + _ROW_PADDING
         # They stay low until the window is resized, so that the cards don't grow and shrink with every job.
         self._needs_room |= room - tall_height < max(placed.named_height, _ROOMY_LINES * line)
         self.graphs.setFixedHeight(row_height if self._needs_room else tall_height)
         self.graphs.setVisible(self.cards.lab.only is None and room - row_height >= placed.min_height)
 
     def _colour_by(self, colouring: TileColoring) -> None:
-        remember(_COLOURING, colouring.name)
+        remember(_COLOR_SETTING, colouring.name)
         self.cards.lab.colouring = colouring
         self.colours.show_colouring(colouring)
         self._refresh()
 
     def _open(self, ref: Ref) -> None:
-        """A tile that is moving leads to its migration, like its arrow."""
+        """Open an object. A VM that is migrating opens its migration, as its arrow does."""
         cluster = self._view.cluster
         if ref.kind is Kind.VM and ref.vm in cluster.vms:
             task_id = cluster.vms[ref.vm].task
@@ -156,9 +159,8 @@ class OverviewTab(QWidget):
         self.opened.emit(ref)
 
     def _enlarge(self, total: Total) -> None:
-        import_named("features.overview.large_graph:open_large_graph")(
-            self._view.bridge, self.graphs.totals, total, self
-        )
+        open_large_graph = import_named("features.overview.large_graph:open_large_graph")
+        open_large_graph(self._view.bridge, self.graphs.totals, total, self)
 
     def _scroll_to(self, rect: QRectF) -> None:
         self._scroll.ensureVisible(0, round(rect.top()) + 8, 0, 32)

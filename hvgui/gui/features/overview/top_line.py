@@ -50,15 +50,17 @@ from hvgui.requests.verdicts import assessment
 from hvgui.requests.verdicts.node_statements import cpu_shares_of
 
 _ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "accent": "tool", "muted": "help"}
-_MAX_SHOWN, _MAX_LISTED = 5, 14
-_SOON_MS, _LATER_MS = 100, 2000
+_MAX_SHOWN = 5
+_MAX_LISTED = 14
+_SOON_MS = 100
+_LATER_MS = 2000
 _WHY_WIDTH = 340
 _SWATCH = 20
 
 _ORDER = (Rating.BAD, Rating.WARNING, Rating.IN_PROGRESS, Rating.UNKNOWN, Rating.GOOD)
 """The end of the line may be collapsed, so good news must never come before bad news."""
-_FIRST_OF_EQUALS = (Aspect.POOL, Aspect.QUORUM, Aspect.POOL_HEALTH, Aspect.UNAVAILABLE, Aspect.N_MINUS_1)
-_FIRST_OF_GOOD = (Aspect.N_MINUS_1, Aspect.QUORUM)
+_ASPECT_ORDER = (Aspect.POOL, Aspect.QUORUM, Aspect.POOL_HEALTH, Aspect.UNAVAILABLE, Aspect.N_MINUS_1)
+_ASPECT_ORDER_OF_GOOD = (Aspect.N_MINUS_1, Aspect.QUORUM)
 _TABS = {Aspect.N_MINUS_1: "what if", Aspect.SITES: "what if", Aspect.POOL_FAILURES: "what if", Aspect.QUORUM: "quorum"}
 _OF_THE_MOMENT = {
     Aspect.QUORUM: "quorum",
@@ -92,8 +94,8 @@ class VerdictLine(QWidget):
         self._more = self._button("more verdicts")
         self._shown = 0
         self._work = BackgroundWork(self, "verdicts")
-        self._work.succeeded.connect(self._take)
-        self._work.raised.connect(self._fail)
+        self._work.succeeded.connect(self._on_assessed)
+        self._work.raised.connect(self._on_error)
         self._timer = QTimer(self)
         self._timer.setObjectName("assess cluster")
         self._timer.setSingleShot(True)
@@ -103,7 +105,8 @@ class VerdictLine(QWidget):
         cluster_view.refreshed.connect(self._on_refresh)
 
     def _on_refresh(self, refresh: Refresh) -> None:
-        states, self._states = self._states, self._view.states.copy()
+        states = self._states
+        self._states = self._view.states.copy()
         if self.isVisible():
             self.renew(is_stale=bool(refresh.nodes or refresh.things) or states != self._states)
 
@@ -135,8 +138,9 @@ class VerdictLine(QWidget):
         self._asked_changes = self._changes
         self._work.begin_work(partial(_assessed, self._view.cluster.fork(), self._view.sample))
 
-    def _take(self, verdicts: tuple[ClusterVerdict, ...]) -> None:
-        self._assessed, self.is_stale = verdicts, self._asked_changes != self._changes
+    def _on_assessed(self, verdicts: tuple[ClusterVerdict, ...]) -> None:
+        self._assessed = verdicts
+        self.is_stale = self._asked_changes != self._changes
         self._add_findings()
 
     def _add_findings(self) -> None:
@@ -146,36 +150,44 @@ class VerdictLine(QWidget):
         if self.isVisible():
             self.redraw()
 
-    def _fail(self, error: BaseException) -> None:
-        self._take(())
+    def _on_error(self, error: BaseException) -> None:
+        self._on_assessed(())
         raise error
 
     def redraw(self) -> None:
         """Show the verdicts that fit, and the number of the others."""
-        left, self._shown = 0, 0
+        left = 0
+        self._shown = 0
         report = self._view.health.report
         for number, button in enumerate(self.buttons):
             fits = self._shown == number < len(self.verdicts)
             if fits:
-                self._dress(button, self.verdicts[number])
+                self._fill_button(button, self.verdicts[number])
                 width = button.sizeHint().width()
                 self._more.setText(more_text(self.verdicts, number + 1, report))
-                behind = self._more.sizeHint().width() if number + 1 < len(self.verdicts) else 0
-                fits = left + width + behind <= self.width()
+                has_more = number + 1 < len(self.verdicts)
+                more_width = self._more.sizeHint().width() if has_more else 0
+                fits = left + width + more_width <= self.width()
             if fits:
                 button.setGeometry(left, 0, width, self.height())
-                left, self._shown = left + width + 6, number + 1
+                left += width + 6
+                self._shown = number + 1
             button.setVisible(fits)
         self._more.setText(more_text(self.verdicts, self._shown, report))
         self._more.setGeometry(left, 0, self._more.sizeHint().width(), self.height())
         self._more.setVisible(self._shown < len(self.verdicts))
 
-    def _dress(self, button: QToolButton, verdict: ClusterVerdict) -> None:
+    def _fill_button(self, button: QToolButton, verdict: ClusterVerdict) -> None:
         button.setText(" " + escape_mnemonic(verdict.text))
         is_stale = self._view.health.is_outdated if verdict.aspect is None else self.is_stale
-        button.setIcon(icon("hourglass", "muted") if is_stale else icon(_ICONS[verdict.tone], verdict.tone))
-        button.setToolTip(tr("Out of date. Recalculating.") if is_stale else verdict.why)
-        button.setAccessibleName(tr("{verdict} (out of date)", verdict=verdict.text) if is_stale else verdict.text)
+        if is_stale:
+            button.setIcon(icon("hourglass", "muted"))
+            button.setToolTip(tr("Out of date. Recalculating."))
+            button.setAccessibleName(tr("{verdict} (out of date)", verdict=verdict.text))
+        else:
+            button.setIcon(icon(_ICONS[verdict.tone], verdict.tone))
+            button.setToolTip(verdict.why)
+            button.setAccessibleName(verdict.text)
 
     def _explain(self) -> None:
         """Go to a finding, or open the reason for another verdict, or the list of those that don't fit."""
@@ -189,30 +201,33 @@ class VerdictLine(QWidget):
         menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
         menu.setToolTipsVisible(True)
         if button is self._more:
-            rest = not_shown(self.verdicts, self._shown, self._view.health.report)
-            for row, verdict in enumerate(rest[:_MAX_LISTED]):
-                if row and rest[row - 1].finding and not verdict.finding:
-                    menu.addSeparator()
-                action = menu.addAction(icon(_ICONS[verdict.tone], verdict.tone), escape_mnemonic(verdict.text))
-                action.setToolTip(verdict.why)
-                action.setData(verdict)
+            self._list_hidden_verdicts(menu)
         else:
-            verdict = self.verdicts[self.buttons.index(button)]
-            label = QLabel(verdict.why, menu)
-            label.setWordWrap(True)
-            label.setContentsMargins(12, 8, 12, 8)
-            label.setFixedSize(_WHY_WIDTH, label.heightForWidth(_WHY_WIDTH))
-            why = QWidgetAction(menu)
-            why.setDefaultWidget(label)
-            menu.addAction(why)
-            menu.addSeparator()
-            show = tr("Show {name}", name=ref_name(self._view.cluster, verdict.ref))
-            title = {"what if": tr("What if..."), "quorum": tr("Show votes"), "health": tr("Show Health")}.get(
-                verdict.tab, show
-            )
-            menu.addAction(escape_mnemonic(title)).setData(verdict)
+            self._show_reason(menu, self.verdicts[self.buttons.index(button)])
         menu.triggered.connect(self._follow)
         menu.popup(button.mapToGlobal(button.rect().bottomLeft()))
+
+    def _list_hidden_verdicts(self, menu: QMenu) -> None:
+        rest = not_shown(self.verdicts, self._shown, self._view.health.report)
+        for row, verdict in enumerate(rest[:_MAX_LISTED]):
+            if row and rest[row - 1].finding and not verdict.finding:
+                menu.addSeparator()
+            action = menu.addAction(icon(_ICONS[verdict.tone], verdict.tone), escape_mnemonic(verdict.text))
+            action.setToolTip(verdict.why)
+            action.setData(verdict)
+
+    def _show_reason(self, menu: QMenu, verdict: ClusterVerdict) -> None:
+        label = QLabel(verdict.why, menu)
+        label.setWordWrap(True)
+        label.setContentsMargins(12, 8, 12, 8)
+        label.setFixedSize(_WHY_WIDTH, label.heightForWidth(_WHY_WIDTH))
+        why = QWidgetAction(menu)
+        why.setDefaultWidget(label)
+        menu.addAction(why)
+        menu.addSeparator()
+        show_object = tr("Show {name}", name=ref_name(self._view.cluster, verdict.ref))
+        titles = {"what if": tr("What if..."), "quorum": tr("Show votes"), "health": tr("Show Health")}
+        menu.addAction(escape_mnemonic(titles.get(verdict.tab, show_object))).setData(verdict)
 
     def _follow(self, action: QAction) -> None:
         if action.data() is not None:
@@ -259,7 +274,9 @@ class ColorLegend(QWidget):
         sized_for = (key, max_width, has_squares, self.font())
         if sized_for == self._sized_for:
             return
-        self._key, self._has_squares, self._sized_for = key, has_squares, sized_for
+        self._key = key
+        self._has_squares = has_squares
+        self._sized_for = sized_for
         font = CardStyle(colors(), self.font()).small
         widths = [text_width(font, name) + 24 for _, name in key]
         while sum(widths) > max_width:
@@ -271,9 +288,12 @@ class ColorLegend(QWidget):
         self.update()
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        inks, painter = CardStyle(colors(), self.font()), QPainter(self)
+        inks = CardStyle(colors(), self.font())
+        painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        edge, top, left = inks.border if inks.is_contrast else None, self.height() // 2 - 5, 0
+        edge = inks.border if inks.is_contrast else None
+        top = self.height() // 2 - 5
+        left = 0
         shades = inks.squares if self._has_squares else inks.shades
         scale = ((None, "0"), *((shade, "") for shade in range(RAMP_SHADES)), (None, "100 %"))
         for shade, name in self._key or scale:
@@ -284,7 +304,8 @@ class ColorLegend(QWidget):
                 box(painter, QRectF(left, top, 10 if name else _SWATCH, 10), 2, shades[shade], edge)
                 left += 14 if name else _SWATCH + 1
             if name:
-                left += 6 if shade is None and left else 0
+                if shade is None and left:
+                    left += 6
                 write(painter, QRectF(left, 0, width + 1, self.height()), name, inks.small, inks.muted, LEFT)
                 left += width + (10 if self._key else 7)
         painter.end()
@@ -373,22 +394,22 @@ def with_findings(
             verdicts.append(replace(verdict, finding=findings.pop(own.key).key))
         elif verdict.aspect in _OF_THE_MOMENT or not Rating(verdict.tone).is_trouble:
             verdicts.append(verdict)
-    found = [
+    serious = [
         _of_finding(finding)
         for finding in findings.values()
         if finding.severity.rating.is_trouble and not finding.is_accepted and not _is_over(finding, assessed)
     ]
-    line = (*_about_real_cluster(report), *verdicts, *found)
+    line = (*_about_real_cluster(report), *verdicts, *serious)
     return tuple(sorted(line, key=_place_in_line))
 
 
 def _is_over(unmatched: HealthFinding, assessed: Sequence[ClusterVerdict]) -> bool:
-    """A node's state changes faster than Health looks. Without a verdict on it, the finding is from before."""
+    """Return whether a finding on a node's state is obsolete. That state changes faster than Health checks it."""
     return bool(assessed) and unmatched.kind == _OF_THE_MOMENT[Aspect.NODE_STATE]
 
 
 def _place_in_line(verdict: ClusterVerdict) -> int:
-    """Not knowing whether a node can fail matters as much as a warning, and must not be pushed out of sight."""
+    """Return a verdict's rank. Not knowing whether a node can fail matters as much as a warning."""
     is_doubt = verdict.aspect is Aspect.N_MINUS_1 and verdict.tone == Rating.UNKNOWN.value
     return _ORDER.index(Rating.WARNING if is_doubt else Rating(verdict.tone))
 
@@ -415,19 +436,19 @@ def _of_finding(finding: HealthFinding) -> ClusterVerdict:
     return ClusterVerdict(finding.severity.rating.value, finding.title, finding.consequence, finding=finding.key)
 
 
-def not_shown(verdicts: Sequence[ClusterVerdict], shown: int, report: HealthReport | None) -> list[ClusterVerdict]:
+def not_shown(
+    verdicts: Sequence[ClusterVerdict], shown_count: int, report: HealthReport | None
+) -> list[ClusterVerdict]:
     """Return what the line leaves out: first the findings of Health, also the smaller ones, then the other verdicts."""
     known = {verdict.finding for verdict in verdicts}
     smaller = [_of_finding(finding) for finding in (report.open_findings if report else ()) if finding.key not in known]
-    return sorted((*verdicts[shown:], *smaller), key=lambda verdict: not verdict.finding)
+    return sorted((*verdicts[shown_count:], *smaller), key=lambda verdict: not verdict.finding)
 
 
-def more_text(verdicts: Sequence[ClusterVerdict], shown: int, report: HealthReport | None) -> str:
+def more_text(verdicts: Sequence[ClusterVerdict], shown_count: int, report: HealthReport | None) -> str:
     """Return how much the line leaves out. Good news isn't counted with findings, so that they add up to Health's."""
-    rest, keys = (
-        not_shown(verdicts, shown, report),
-        {finding.key for finding in (report.open_findings if report else ())},
-    )
+    rest = not_shown(verdicts, shown_count, report)
+    keys = {finding.key for finding in (report.open_findings if report else ())}
     if findings := sum(verdict.finding in keys for verdict in rest):
         if findings == len(keys):
             return counted(findings, "{count} finding", "{count} findings")
@@ -440,36 +461,43 @@ def _stands_for(verdict: ClusterVerdict, finding: HealthFinding) -> bool:
         return False
     if verdict.aspect is Aspect.N_MINUS_1:
         return verdict.tone == finding.severity.rating.value
-    return verdict.ref.kind is not Kind.NODE or any(one.id == verdict.ref.node for one in finding.objects[:1])
+    return verdict.ref.kind is not Kind.NODE or any(subject.id == verdict.ref.node for subject in finding.objects[:1])
 
 
 def assess(cluster: Cluster, sample: MetricsSample | None) -> tuple[ClusterVerdict, ...]:
     """Return the verdicts, the most serious first. Any thread may call it with a copy."""
-    found = assessment.assess(cluster, cpu_shares_of(cluster, sample))
-    return tuple(_verdict(cluster, one, found) for one in sorted(found.statements, key=_place))
+    result = assessment.assess(cluster, cpu_shares_of(cluster, sample))
+    return tuple(_verdict(cluster, statement, result) for statement in sorted(result.statements, key=_sort_key))
 
 
-def _place(one: Statement) -> tuple[int, int]:
-    first = _FIRST_OF_GOOD if one.rating is Rating.GOOD else _FIRST_OF_EQUALS
-    return _ORDER.index(one.rating), first.index(one.aspect) if one.aspect in first else len(first)
+def _sort_key(statement: Statement) -> tuple[int, int]:
+    aspects = _ASPECT_ORDER_OF_GOOD if statement.rating is Rating.GOOD else _ASPECT_ORDER
+    aspect_rank = aspects.index(statement.aspect) if statement.aspect in aspects else len(aspects)
+    return _ORDER.index(statement.rating), aspect_rank
 
 
-def _verdict(cluster: Cluster, one: Statement, whole: Assessment) -> ClusterVerdict:
-    text, why, ref = one.title, one.sentence, Ref(Kind.CLUSTER)
-    if one.node is not None and one.aspect is not Aspect.QUORUM:
-        ref, node = node_ref(one.node), as_shown(cluster, cluster.nodes[one.node])
-        if one.aspect is Aspect.NODE_STATE and one.rating.is_trouble:
+def _verdict(cluster: Cluster, statement: Statement, result: Assessment) -> ClusterVerdict:
+    text = statement.title
+    why = statement.sentence
+    ref = Ref(Kind.CLUSTER)
+    if statement.node is not None and statement.aspect is not Aspect.QUORUM:
+        ref = node_ref(statement.node)
+        node = as_shown(cluster, cluster.nodes[statement.node])
+        if statement.aspect is Aspect.NODE_STATE and statement.rating.is_trouble:
             # The label is that of its card, and the tooltip has the finding.
             text = tr("{name}: {state}", name=node.name, state=short_node_state(node))
-    elif one.volume is not None:
-        ref = Ref(Kind.VOLUME, one.volume)
-    elif one.aspect in (Aspect.POOL_HEALTH, Aspect.POOL_DRIVES, Aspect.POOL_RESERVE, Aspect.POOL_SPACE):
+    elif statement.volume is not None:
+        ref = Ref(Kind.VOLUME, statement.volume)
+    elif statement.aspect in (Aspect.POOL_HEALTH, Aspect.POOL_DRIVES, Aspect.POOL_RESERVE, Aspect.POOL_SPACE):
         ref = Ref(Kind.POOL, cluster.pool.san)
-    elif one.aspect is Aspect.UNAVAILABLE:
+    elif statement.aspect is Aspect.UNAVAILABLE:
         ref = Ref(Kind.SERVICES)
-    elif one.aspect is Aspect.N_MINUS_1:
-        why = f"{why} {whole.basis}"
-    reasons = whole.node_failure.reasons if whole.node_failure and one.aspect is Aspect.N_MINUS_1 else ()
-    is_open = bool(reasons) and ReasonCode(reasons[0].code) in OF_RULE_ALONE
-    tab = _TABS.get(one.aspect, "")
-    return ClusterVerdict(one.rating.value, text, why, ref, tab, aspect=one.aspect, needs_simulation=is_open)
+    elif statement.aspect is Aspect.N_MINUS_1:
+        why = f"{why} {result.basis}"
+    is_open = False
+    if statement.aspect is Aspect.N_MINUS_1 and result.node_failure and result.node_failure.reasons:
+        is_open = ReasonCode(result.node_failure.reasons[0].code) in OF_RULE_ALONE
+    tab = _TABS.get(statement.aspect, "")
+    return ClusterVerdict(
+        statement.rating.value, text, why, ref, tab, aspect=statement.aspect, needs_simulation=is_open
+    )
