@@ -1,1 +1,1 @@
-"""Networks: the network map, links, partitions, heartbeat loss and virtual switches."""
+"""The network map (`map_tab.py`, painted by `map_painting.py`) and virtual switches (`switch_commands.py`)."""

@@ -25,7 +25,7 @@ from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 
-_ROUND = 5.0
+_RADIUS = 5.0
 _MACHINES = {
     "storage": ("database", "Storage (iSCSI)"),
     "client": ("device-desktop", "Client"),
@@ -44,7 +44,7 @@ MIN_MACHINE = 138.0
 _GAP = 18.0
 _BELOW_NODES = 66.0
 _BETWEEN_RAILS = 62.0
-_NEAR = 7.0
+_CLICK_DISTANCE = 7.0
 """A click within this distance of a line selects it."""
 
 PIECE_GAP = 14.0
@@ -64,7 +64,7 @@ class Traffic:
         return min(1.0, busiest / carries) if carries > 0.0 else 0.0
 
 
-_NOT_KNOWN = Traffic(-1.0, -1.0)
+_UNKNOWN_TRAFFIC = Traffic(-1.0, -1.0)
 
 
 class MapPainter:
@@ -73,15 +73,18 @@ class MapPainter:
     def __init__(
         self, painter: QPainter, cluster_view: ClusterView, places: MapLayout, traffic: dict[LinkKey, Traffic]
     ) -> None:
-        self._painter, self._cluster_view, self._places, self._traffic = painter, cluster_view, places, traffic
-        self._deaf: frozenset[NodeId] = frozenset()
+        self._painter = painter
+        self._cluster_view = cluster_view
+        self._places = places
+        self._traffic = traffic
+        self._not_receiving: frozenset[NodeId] = frozenset()
         self._ports = ports(cluster_view.cluster) if cluster_view.cluster.surroundings.switch else {}
         self._scheme = colors()
         self._metrics = QFontMetrics(painter.font())
 
     def paint(self, area: QRectF, chosen: Ref | None) -> None:
         """Paint everything in the area: first the rails, then the lines, and the nodes on top."""
-        self._deaf = nodes_not_receiving(self._cluster_view.cluster, chosen)
+        self._not_receiving = nodes_not_receiving(self._cluster_view.cluster, chosen)
         for network, rail in self._places.rails.items():
             self._paint_rail(network, rail, chosen == Ref(Kind.NETWORK, network))
         for key, line in self._places.lines.items():
@@ -95,20 +98,24 @@ class MapPainter:
                 self._paint_node(node, box, chosen is not None and chosen.kind is Kind.NODE and chosen.node == node)
 
     def _paint_machine(self, name: str, machine: Machine) -> None:
-        scheme, painter, box = self._scheme, self._painter, machine.box
+        scheme = self._scheme
+        painter = self._painter
+        box = machine.box
         if machine.line is not None:
             painter.setPen(QPen(QColor(scheme.muted), 1.5))
             painter.drawLine(machine.line.start, machine.line.end)
         painter.setPen(QPen(QColor(scheme.border), 1, Qt.PenStyle.DashLine))
         painter.setBrush(QColor(scheme.base))
-        painter.drawRoundedRect(box, _ROUND, _ROUND)
-        drawing, words = _MACHINES[machine.role]
+        painter.drawRoundedRect(box, _RADIUS, _RADIUS)
+        drawing, role = _MACHINES[machine.role]
         if machine.line is None:
-            words = "Dedicated network"
+            role = "Dedicated network"
         painter.drawPixmap(QPointF(box.left() + 7, box.top() + 6), pixmap(drawing, "muted", 16))
-        height, left, room = self._metrics.height(), box.left() + 27, box.width() - 28
+        height = self._metrics.height()
+        left = box.left() + 27
+        room = box.width() - 28
         write(painter, QRectF(left, box.top() + 4, room, height), name, scheme.text, bold=True)
-        write(painter, QRectF(left, box.top() + 4 + height, room, height), tr(words), scheme.muted)
+        write(painter, QRectF(left, box.top() + 4 + height, room, height), tr(role), scheme.muted)
 
     def _paint_rail(self, network: NetworkId, rail: QRectF, is_chosen: bool) -> None:
         scheme, painter = self._scheme, self._painter
@@ -117,7 +124,7 @@ class MapPainter:
         else:
             painter.setPen(QPen(QColor(scheme.accent if is_chosen else scheme.border), 2 if is_chosen else 1))
             painter.setBrush(QColor(scheme.selected if is_chosen else scheme.raised))
-            painter.drawRoundedRect(rail, _ROUND, _ROUND)
+            painter.drawRoundedRect(rail, _RADIUS, _RADIUS)
             painter.drawPixmap(QPointF(rail.left() + 6, rail.top() + 3), pixmap("network", "muted", 16))
         name, more = network_text(self._cluster_view, network)
         height = self._metrics.height()
@@ -131,12 +138,12 @@ class MapPainter:
         for piece in rail_segments(self._cluster_view.cluster.networks[network], self._places, rail):
             painter.setPen(QPen(QColor(scheme.accent if is_chosen else scheme.bad), 2 if is_chosen else 1))
             painter.setBrush(QColor(scheme.selected if is_chosen else scheme.raised))
-            painter.drawRoundedRect(piece.place, _ROUND, _ROUND)
-            words = tr("Side {letter}", letter=piece.letter)
+            painter.drawRoundedRect(piece.place, _RADIUS, _RADIUS)
+            side = tr("Side {letter}", letter=piece.letter)
             write(
                 self._painter,
                 piece.place.adjusted(8, 0, -4, 0),
-                words,
+                side,
                 scheme.on_selected if is_chosen else scheme.text,
             )
             if not piece.is_first:
@@ -144,13 +151,14 @@ class MapPainter:
 
     def _paint_line(self, key: LinkKey, start: QPointF, end: QPointF, is_chosen: bool) -> None:
         link = self._cluster_view.cluster.links[key]
-        share = self._traffic.get(key, _NOT_KNOWN).share_of(link)
+        share = self._traffic.get(key, _UNKNOWN_TRAFFIC).share_of(link)
         tone = tone_of(link)
         is_unknown = link.up and is_link_unread(self._cluster_view.cluster, link)
         if is_unknown:
             tone = "warning"
             share = 0.0
-        colour = QColor(getattr(self._scheme, tone) if share > 0.005 or tone != "accent" else self._scheme.muted)
+        is_idle = share <= 0.005 and tone == "accent"
+        colour = QColor(self._scheme.muted if is_idle else getattr(self._scheme, tone))
         pen = QPen(colour, 1.5 + 5.0 * share)
         if not link.up:
             pen.setStyle(Qt.PenStyle.DashLine)
@@ -166,9 +174,9 @@ class MapPainter:
         painter.setBrush(colour)
         painter.drawEllipse(end, 4.0, 4.0)
         if self._ports:
-            words = tr("port {port}", port=self._ports[key])
+            port = tr("port {port}", port=self._ports[key])
             place = QRectF(end.x() + 6, end.y() - self._metrics.height() - 1, 60, self._metrics.height())
-            write(painter, place, words, self._scheme.muted)
+            write(painter, place, port, self._scheme.muted)
         if not link.up:
             self._cross(QPointF(start.x(), start.y() + 18), colour)
         elif is_unknown:
@@ -181,38 +189,44 @@ class MapPainter:
 
     def _cross(self, place: QPointF, colour: QColor) -> None:
         self._painter.setPen(QPen(colour, 2.5))
-        for way in (1, -1):
-            self._painter.drawLine(place + QPointF(-6, -6 * way), place + QPointF(6, 6 * way))
+        for slope in (1, -1):
+            self._painter.drawLine(place + QPointF(-6, -6 * slope), place + QPointF(6, 6 * slope))
 
-    def _label(self, start: QPointF, words: str, colour: QColor) -> None:
+    def _label(self, start: QPointF, text: str, colour: QColor) -> None:
         """Paint a link's load on its own background, so that the lines behind don't obscure it."""
-        width = self._metrics.horizontalAdvance(words) + 8
+        width = self._metrics.horizontalAdvance(text) + 8
         place = QRectF(start.x() - width / 2, start.y() + 12, width, self._metrics.height())
         self._painter.setPen(Qt.PenStyle.NoPen)
         self._painter.setBrush(QColor(self._scheme.base))
         self._painter.drawRoundedRect(place, 3, 3)
         self._painter.setPen(colour)
-        self._painter.drawText(place, Qt.AlignmentFlag.AlignCenter, words)
+        self._painter.drawText(place, Qt.AlignmentFlag.AlignCenter, text)
 
     def _paint_node(self, node: NodeId, box: QRectF, is_chosen: bool) -> None:
         scheme, painter = self._scheme, self._painter
         record = self._cluster_view.cluster.nodes[node]
         name, tint = node_look(record)
-        edge = scheme.accent if is_chosen else getattr(scheme, tint) if tint != "good" else scheme.border
+        if is_chosen:
+            edge = scheme.accent
+        elif tint == "good":
+            edge = scheme.border
+        else:
+            edge = getattr(scheme, tint)
         painter.setPen(QPen(QColor(edge), 2 if is_chosen else 1))
         painter.setBrush(QColor(scheme.selected if is_chosen else scheme.base))
-        painter.drawRoundedRect(box, _ROUND, _ROUND)
+        painter.drawRoundedRect(box, _RADIUS, _RADIUS)
         painter.drawPixmap(QPointF(box.left() + 7, box.top() + 6), pixmap(name, tint, 16))
-        height, left = self._metrics.height(), box.left() + 28
+        height = self._metrics.height()
+        left = box.left() + 28
         room = box.width() - 34
         write(self._painter, QRectF(left, box.top() + 4, room, height), record.name, scheme.text, bold=True)
-        is_apart = is_cut_off(self._cluster_view, node)
         state = fitting(painter, room, node_state(record), short_node_state(record))
-        shown = tr("Lost communication") if is_apart else state
-        tint = "bad" if is_apart else tint
+        if is_cut_off(self._cluster_view, node):
+            state = tr("Lost communication")
+            tint = "bad"
         tone = scheme.muted if tint == "good" else getattr(scheme, tint)
-        write(self._painter, QRectF(left, box.top() + 4 + height, room, height), shown, tone)
-        if node in self._deaf:
+        write(self._painter, QRectF(left, box.top() + 4 + height, room, height), state, tone)
+        if node in self._not_receiving:
             painter.drawPixmap(QPointF(box.right() - 24, box.top() + 5), pixmap("heartbeat", "bad", 16))
             self._cross(QPointF(box.right() - 16, box.top() + 13), QColor(scheme.bad))
 
@@ -253,10 +267,10 @@ class MapLayout:
         near = [
             (abs(place.x() - line.start.x()), key)
             for key, line in self.lines.items()
-            if line.start.y() - 2 <= place.y() <= line.end.y() + _NEAR
+            if line.start.y() - 2 <= place.y() <= line.end.y() + _CLICK_DISTANCE
         ]
-        distance, key = min(near, default=(_NEAR + 1, None))
-        return key if distance <= _NEAR else None
+        distance, key = min(near, default=(_CLICK_DISTANCE + 1, None))
+        return key if distance <= _CLICK_DISTANCE else None
 
 
 @dataclass(frozen=True)
@@ -274,30 +288,35 @@ class Machine:
 def _machines(cluster: Cluster, rails: dict[NetworkId, QRectF], room: float, top: float) -> dict[str, Machine]:
     """Place the storage systems and then the other devices side by side."""
     sans = [san for san in cluster.sans.values() if san.network is not None or cluster.surroundings.switch]
-    found: list[tuple[str, str, NetworkId | None, str]] = [(san.name, "storage", san.network, "") for san in sans]
-    found += [(one.name, one.role.value, one.network, one.address) for one in cluster.surroundings.machines]
+    devices: list[tuple[str, str, NetworkId | None, str]] = [(san.name, "storage", san.network, "") for san in sans]
+    devices += [
+        (machine.name, machine.role.value, machine.network, machine.address)
+        for machine in cluster.surroundings.machines
+    ]
     placed: dict[str, Machine] = {}
-    each = min(MAX_NODE, max(MIN_MACHINE, room / max(1, len(found)) - _GAP))
-    for number, (name, role, network, address) in enumerate(found):
-        box = QRectF(GUTTER + MARGIN + number * (each + _GAP), top, each, NODE_HEIGHT)
+    box_width = min(MAX_NODE, max(MIN_MACHINE, room / max(1, len(devices)) - _GAP))
+    for number, (name, role, network, address) in enumerate(devices):
+        box = QRectF(GUTTER + MARGIN + number * (box_width + _GAP), top, box_width, NODE_HEIGHT)
         # Off center, so that it doesn't cover a node's line.
         across = box.left() + 12
-        rail = rails.get(network) if network is not None else None
-        line = None if rail is None else Line(QPointF(across, rail.bottom()), QPointF(across, box.top()))
+        line = None
+        if network is not None and network in rails:
+            line = Line(QPointF(across, rails[network].bottom()), QPointF(across, box.top()))
         placed[name] = Machine(box, line, role, address)
     return placed
 
 
 def lay_out(cluster: Cluster, width: float) -> MapLayout:
     """Lay out a cluster at this width, or wider if the nodes need it."""
-    nodes, networks = sorted(cluster.nodes), sorted(cluster.networks)
+    nodes = sorted(cluster.nodes)
+    networks = sorted(cluster.networks)
     room = width - GUTTER - 2 * MARGIN
-    each = min(MAX_NODE, max(MIN_NODE, room / max(1, len(nodes)) - _GAP))
+    box_width = min(MAX_NODE, max(MIN_NODE, room / max(1, len(nodes)) - _GAP))
     boxes = {
-        node: QRectF(GUTTER + MARGIN + number * (each + _GAP), MARGIN, each, NODE_HEIGHT)
+        node: QRectF(GUTTER + MARGIN + number * (box_width + _GAP), MARGIN, box_width, NODE_HEIGHT)
         for number, node in enumerate(nodes)
     }
-    end = GUTTER + MARGIN + max(1, len(nodes)) * (each + _GAP)
+    end = GUTTER + MARGIN + max(1, len(nodes)) * (box_width + _GAP)
     first = MARGIN + NODE_HEIGHT + _BELOW_NODES
     rails = {
         network: QRectF(GUTTER, first + number * _BETWEEN_RAILS, end - GUTTER, RAIL_HEIGHT)
@@ -316,9 +335,9 @@ def lay_out(cluster: Cluster, width: float) -> MapLayout:
     return MapLayout(boxes, rails, lines, machines, max(width, end + MARGIN), height)
 
 
-def _line(box: QRectF, rail: QRectF, number: int, of: int) -> Line:
+def _line(box: QRectF, rail: QRectF, number: int, count: int) -> Line:
     """Return a link's line. A node's lines are side by side, so that those to lower rails pass the upper ones."""
-    across = box.left() + (number + 1) * box.width() / (of + 1)
+    across = box.left() + (number + 1) * box.width() / (count + 1)
     return Line(QPointF(across, box.bottom()), QPointF(across, rail.top()))
 
 
@@ -334,18 +353,18 @@ class RailSegment:
 def rail_segments(network: Network, places: MapLayout, rail: QRectF) -> tuple[RailSegment, ...]:
     """Return the rail's segments from left to right, split wherever adjacent nodes are on different sides."""
     runs: list[tuple[int, float, float]] = []
-    for node in sorted(places.nodes, key=lambda one: places.nodes[one].left()):
-        side, box = network.group_of(node), places.nodes[node]
+    for node in sorted(places.nodes, key=lambda node: places.nodes[node].left()):
+        side = network.group_of(node)
+        box = places.nodes[node]
         if runs and runs[-1][0] == side:
             runs[-1] = (side, runs[-1][1], box.right())
         else:
             runs.append((side, box.left() if runs else rail.left(), box.right()))
-    return tuple(
-        RailSegment(
-            QRectF(left, rail.top(), right - left, rail.height()), _letter(side, len(network.partition)), not number
-        )
-        for number, (side, left, right) in enumerate(runs)
-    )
+    segments = []
+    for number, (side, left, right) in enumerate(runs):
+        area = QRectF(left, rail.top(), right - left, rail.height())
+        segments.append(RailSegment(area, _letter(side, len(network.partition)), is_first=number == 0))
+    return tuple(segments)
 
 
 def _letter(side: int, groups: int) -> str:
@@ -377,7 +396,8 @@ def tone_of(link: Link) -> str:
 def link_text(cluster_view: ClusterView, key: LinkKey, traffic: Traffic) -> str:
     """Describe a link in a few lines."""
     link = cluster_view.cluster.links[key]
-    node, network = cluster_view.cluster.nodes[key[0]].name, cluster_view.cluster.networks[key[1]].name
+    node = cluster_view.cluster.nodes[key[0]].name
+    network = cluster_view.cluster.networks[key[1]].name
     lines = [
         tr("{node} to {network}: {speed}", node=node, network=network, speed=format_link_speed(link.bytes_per_second))
     ]
@@ -407,12 +427,12 @@ def link_text(cluster_view: ClusterView, key: LinkKey, traffic: Traffic) -> str:
 def network_text(cluster_view: ClusterView, network: NetworkId) -> tuple[str, str]:
     """Return a network's name, followed by its problem or else its role and subnet."""
     record = cluster_view.cluster.networks[network]
-    wrong = partition_text(cluster_view.cluster, record)
-    if not wrong and record.is_reported_partitioned:
-        wrong = tr("Partitioned")
-    if not wrong and record.heartbeat_loss:
-        wrong = tr("Loses {share} of heartbeats", share=f"{record.heartbeat_loss:.0%}")
-    return record.name, wrong or " · ".join(part for part in (role_of(record), record.address) if part)
+    problem = partition_text(cluster_view.cluster, record)
+    if not problem and record.is_reported_partitioned:
+        problem = tr("Partitioned")
+    if not problem and record.heartbeat_loss:
+        problem = tr("Loses {share} of heartbeats", share=f"{record.heartbeat_loss:.0%}")
+    return record.name, problem or " · ".join(part for part in (role_of(record), record.address) if part)
 
 
 def node_text(cluster_view: ClusterView, node: NodeId) -> str:
@@ -420,7 +440,7 @@ def node_text(cluster_view: ClusterView, node: NodeId) -> str:
     record = cluster_view.cluster.nodes[node]
     state = tr("Lost communication") if is_cut_off(cluster_view, node) else node_state(record)
     if not is_simulated():
-        return f"{record.name}: {state}"  # No reading has the heartbeats.
+        return f"{record.name}: {state}"  # No poll has the heartbeats.
     hearing = "\n".join(f"{caption}: {value}" for caption, value in heartbeat_rows(cluster_view, node)[:-1])
     return f"{record.name}: {state}\n{hearing}"
 

@@ -29,7 +29,7 @@ from hvgui.gui.widgets.forms.lists import listing
 
 _TABLE_WIDTH = 236
 
-_NOT_KNOWN = Traffic(-1.0, -1.0)
+_UNKNOWN_TRAFFIC = Traffic(-1.0, -1.0)
 
 
 class NetworkMapTab(QWidget):
@@ -61,18 +61,18 @@ class NetworkMapTab(QWidget):
         self.aside.setFixedWidth(_TABLE_WIDTH)
         self.aside.setLayout(vbox(self.table_title, (self.table, 1), margins=0, spacing=0))
         self._shown: tuple[SwitchRow, ...] | None = None
-        self._of: Ref | None = None
+        self._ref: Ref | None = None
         picture = vbox((self._scroll, 1), self.words, margins=0, spacing=0)
         self.setLayout(hbox((picture, 1), self.aside, spacing=0))
-        self.map.chosen.connect(self._choose)
+        self.map.chosen.connect(self._on_chosen)
         self.map.opened.connect(self.opened)
         self.map.menu_wanted.connect(self.menu_wanted)
 
     def show_ref(self, ref: Ref) -> None:
         """Update the map. If the object is a network, select it."""
-        if ref.kind is Kind.NETWORK and ref != self._of:
+        if ref.kind is Kind.NETWORK and ref != self._ref:
             self.map.show_chosen(ref)
-        self._of = ref
+        self._ref = ref
         self.refresh()
 
     def refresh(self) -> None:
@@ -84,11 +84,13 @@ class NetworkMapTab(QWidget):
     def _show_switch(self) -> None:
         """Show what the physical switch has learned, or nothing if the lab has none."""
         cluster = self._cluster_view.cluster
-        switch, rows = cluster.surroundings.switch, switch_table(cluster)
+        switch = cluster.surroundings.switch
+        rows = switch_table(cluster)
         self.aside.setVisible(bool(switch))
         if rows == self._shown:
             return
-        before, self._shown = {(row.mac, row.port) for row in self._shown or rows}, rows
+        before = {(row.mac, row.port) for row in self._shown or rows}
+        self._shown = rows
         self.table_title.setText(tr("{switch}: MAC addresses", switch=switch))
         self.table.clear()
         for row in rows:
@@ -103,14 +105,14 @@ class NetworkMapTab(QWidget):
         super().resizeEvent(event)
         self.map.refresh()
 
-    def _choose(self, refs: tuple[Ref, ...]) -> None:
+    def _on_chosen(self, refs: tuple[Ref, ...]) -> None:
         self._update_status()
         self.chosen.emit(refs)
 
     def _update_status(self) -> None:
         hint = tr("Select a link, a node or a network. Right-click to change it.")
-        words = self.map.text_of(self.map.current) if self.map.current is not None else ""
-        self.words.setText(" · ".join(words.splitlines()) or hint)
+        text = self.map.text_of(self.map.current) if self.map.current is not None else ""
+        self.words.setText(" · ".join(text.splitlines()) or hint)
 
 
 class NetworkMap(PaintedChart):
@@ -135,9 +137,10 @@ class NetworkMap(PaintedChart):
 
     def text_of(self, item: Ref) -> str:
         """Describe an object, or return an empty string if it isn't on the map."""
-        cluster, ref = self._cluster_view.cluster, item
+        cluster = self._cluster_view.cluster
+        ref = item
         if ref.kind is Kind.LINK and ref.link in cluster.links:
-            return link_text(self._cluster_view, ref.link, self.traffic.get(ref.link, _NOT_KNOWN))
+            return link_text(self._cluster_view, ref.link, self.traffic.get(ref.link, _UNKNOWN_TRAFFIC))
         if ref.kind is Kind.NODE and ref.node in cluster.nodes:
             return node_text(self._cluster_view, ref.node)
         if ref.kind is Kind.NETWORK and ref.network in cluster.networks:
@@ -168,36 +171,42 @@ class NetworkMap(PaintedChart):
 
     def next_item(self, across: int, down: int) -> Ref | None:
         """Return the next item. Row 0 has the nodes, and the others each network's links. Gaps are skipped."""
-        nodes, networks = sorted(self.places.nodes), sorted(self.places.rails)
+        nodes = sorted(self.places.nodes)
+        networks = sorted(self.places.rails)
         if not nodes:
             return None
-        column, row, at = 0, 0, self.current
-        if at is not None and at.kind in (Kind.NODE, Kind.LINK) and at.node in nodes:
-            column = nodes.index(at.node) + across
-            row = (networks.index(at.network) + 1 if at.kind is Kind.LINK else 0) + down
-        node, row = nodes[min(len(nodes) - 1, max(0, column))], min(len(networks), max(0, row))
+        column = 0
+        row = 0
+        current = self.current
+        if current is not None and current.kind in (Kind.NODE, Kind.LINK) and current.node in nodes:
+            column = nodes.index(current.node) + across
+            if current.kind is Kind.LINK:
+                row = networks.index(current.network) + 1
+            row += down
+        node = nodes[min(len(nodes) - 1, max(0, column))]
+        row = min(len(networks), max(0, row))
         if not row:
             return node_ref(node)
-        return link_ref(node, networks[row - 1]) if (node, networks[row - 1]) in self.places.lines else None
+        if (node, networks[row - 1]) in self.places.lines:
+            return link_ref(node, networks[row - 1])
+        return None
 
     def summary(self) -> str:
         """Describe how many links there are, and what is wrong with them."""
-        cut = sum(not link.up for link in self._cluster_view.cluster.links.values())
-        whole = tr("{count} links, {cut} of them down", count=len(self._cluster_view.cluster.links), cut=cut)
         cluster = self._cluster_view.cluster
+        cut = sum(not link.up for link in cluster.links.values())
+        text = tr("{count} links, {cut} of them down", count=len(cluster.links), cut=cut)
         if unknown := sum(link.up and is_link_unread(cluster, link) for link in cluster.links.values()):
-            whole += ", " + tr("{count} unknown", count=unknown)
-        parted = sum(bool(one.partition) for one in self._cluster_view.cluster.networks.values())
+            text += ", " + tr("{count} unknown", count=unknown)
         if self.places.machines:
-            whole += ". " + tr("Other computers: {machines}", machines=", ".join(self.places.machines))
-        if parted:
-            whole += ", " + counted(parted, "{count} network partitioned", "{count} networks partitioned")
-        return whole
+            text += ". " + tr("Other computers: {machines}", machines=", ".join(self.places.machines))
+        if partitioned := sum(bool(network.partition) for network in cluster.networks.values()):
+            text += ", " + counted(partitioned, "{count} network partitioned", "{count} networks partitioned")
+        return text
 
     def paint(self, painter: QPainter, sight: QRegion) -> None:
-        MapPainter(painter, self._cluster_view, self.places, self.traffic).paint(
-            QRectF(sight.boundingRect()), self.current
-        )
+        map_painter = MapPainter(painter, self._cluster_view, self.places, self.traffic)
+        map_painter.paint(QRectF(sight.boundingRect()), self.current)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Resize the map to the available space."""
@@ -208,7 +217,7 @@ class NetworkMap(PaintedChart):
         parent = self.parentWidget()
         width = parent.width() if parent is not None else self.width()
         places = lay_out(self._cluster_view.cluster, float(width))
-        least = QSize(round(places.width) if places.width > width else 0, round(places.height))
-        if least != self.minimumSize():
-            self.setMinimumSize(least)
+        minimum = QSize(round(places.width) if places.width > width else 0, round(places.height))
+        if minimum != self.minimumSize():
+            self.setMinimumSize(minimum)
         self.places = places

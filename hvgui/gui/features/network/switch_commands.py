@@ -23,12 +23,16 @@ def _the_switch(context: CommandContext) -> VirtualSwitch | None:
 def _not_one_switch(context: CommandContext) -> str:
     if not context.has_lab or not context.chosen(SWITCH):
         return ""
-    return "" if _the_switch(context) is not None else tr("Select one virtual switch.")
+    if _the_switch(context) is not None:
+        return ""
+    return tr("Select one virtual switch.")
 
 
 def _delete(cluster: Cluster, ref: Ref) -> Request | None:
     switch = record_of(cluster, ref)
-    return RemoveSwitch(switch.name) if isinstance(switch, VirtualSwitch) else None
+    if isinstance(switch, VirtualSwitch):
+        return RemoveSwitch(switch.name)
+    return None
 
 
 COMMANDS = (

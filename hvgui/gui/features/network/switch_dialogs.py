@@ -23,7 +23,8 @@ from hvgui.requests.network.adapters import HIGHEST_VLAN, SetAdapter
 from hvgui.requests.network.switches import LONGEST_SWITCH_NAME, AddSwitch
 
 _LIST_HEIGHT = 110
-_FORM_WIDTH, _NARROW_FORM_WIDTH = 480, 280
+_FORM_WIDTH = 480
+_NARROW_FORM_WIDTH = 280
 _MEANINGS = {
     SwitchKind.EXTERNAL: "Connects virtual machines, the host and a physical network",
     SwitchKind.INTERNAL: "Connects virtual machines on the same node, and the node itself",
@@ -41,7 +42,7 @@ class SwitchFields:
         self.name = text(
             "switch name", tr("&Name"), switch.name, most=LONGEST_SWITCH_NAME, codes=("name", "name-taken")
         )
-        kinds = [Choice(kind, tr(KIND_TEXTS[kind]), tr(words)) for kind, words in _MEANINGS.items()]
+        kinds = [Choice(kind, tr(KIND_TEXTS[kind]), tr(meaning)) for kind, meaning in _MEANINGS.items()]
         self.kind = options("switch type", "", switch.kind, kinds)
         networks: dict[NetworkId | None, str] = {network.id: network.name for network in cluster.networks.values()}
         networks = networks or {None: tr("No network")}
@@ -105,7 +106,8 @@ class SwitchFields:
 
 def new_switch(context: CommandContext) -> RequestForm:
     """Return the dialog for a new switch on the selected node, or on all nodes."""
-    cluster, node = context.cluster, context.one_node
+    cluster = context.cluster
+    node = context.one_node
     taken = {switch.network for switch in every_switch(cluster)}
     free = next((network for network in cluster.networks.values() if network.id not in taken), None)
     is_for_clients = free is not None and free.role is NetworkRole.CLUSTER_AND_CLIENT
@@ -128,9 +130,9 @@ def new_switch(context: CommandContext) -> RequestForm:
         )
 
     def summary() -> str:
-        words = "{switch} will be created on {count} node."
-        many = "{switch} will be created on {count} nodes."
-        return counted(len(fields.nodes.value), words, many, switch=fields.name.value)
+        singular = "{switch} will be created on {count} node."
+        plural = "{switch} will be created on {count} nodes."
+        return counted(len(fields.nodes.value), singular, plural, switch=fields.name.value)
 
     page = FormPage(tr("New virtual switch"), "", "new switch", fields.rows)
     picture = titled(tr("Nodes with this switch"), fields.nodes)
@@ -151,7 +153,7 @@ def connect_vms(switch: VirtualSwitch, context: CommandContext) -> RequestForm:
     """Return the dialog with all adapters that aren't connected to this switch. Those on nodes without the switch come
     last."""
     unsorted: dict[_Key, ListedRow] = {}
-    for vm in sorted(context.cluster.vms.values(), key=lambda one: name_key(one.name)):
+    for vm in sorted(context.cluster.vms.values(), key=lambda vm: name_key(vm.name)):
         unsorted |= _rows(context.cluster, vm, switch)
     rows = dict(sorted(unsorted.items(), key=lambda pair: bool(pair[1].reason)))
     titles = (tr("Virtual machine"), tr("Network adapter"), tr("Connected to"), tr("Owner node"))
@@ -166,9 +168,9 @@ def connect_vms(switch: VirtualSwitch, context: CommandContext) -> RequestForm:
         return tuple(SetAdapter(vm, adapter, switch.name, vlan.value) for vm, adapter in adapters.value)
 
     def summary() -> str:
-        words = "{count} network adapter will be connected to {switch}."
-        many = "{count} network adapters will be connected to {switch}."
-        return counted(len(adapters.value), words, many, switch=switch.name)
+        singular = "{count} network adapter will be connected to {switch}."
+        plural = "{count} network adapters will be connected to {switch}."
+        return counted(len(adapters.value), singular, plural, switch=switch.name)
 
     page = FormPage(tr("Connect VMs to {switch}", switch=switch.name), "", "connect vms", (vlan,))
     picture = titled(tr("Network adapters"), adapters)
@@ -183,7 +185,7 @@ def _rows(cluster: Cluster, vm: VirtualMachine, switch: VirtualSwitch) -> dict[_
     if not switch.is_on(vm.owner):
         reason = tr("{node} has no virtual switch named {switch}.", node=node, switch=switch.name)
     return {
-        (vm.id, place): ListedRow((vm.name, adapter.name, connection_text(cluster, adapter), node), reason)
-        for place, adapter in enumerate(vm.adapters)
+        (vm.id, index): ListedRow((vm.name, adapter.name, connection_text(cluster, adapter), node), reason)
+        for index, adapter in enumerate(vm.adapters)
         if switch_name(cluster, adapter) != switch.name
     }
