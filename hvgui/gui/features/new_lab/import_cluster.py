@@ -73,12 +73,12 @@ class ReadBy(enum.Enum):
 
 
 def _source_field() -> Field[ReadBy]:
-    here = find_powershell() is not None
-    lacking = "" if here else tr("Windows PowerShell isn't available on this computer.")
+    has_powershell = find_powershell() is not None
+    lacking = "" if has_powershell else tr("Windows PowerShell isn't available on this computer.")
     return options(
         "source",
         "",
-        ReadBy.POWERSHELL if here else ReadBy.FILE,
+        ReadBy.POWERSHELL if has_powershell else ReadBy.FILE,
         (
             Choice(ReadBy.POWERSHELL, tr("Read from this computer"), tr("Uses your Windows account"), lacking),
             Choice(ReadBy.FILE, tr("Open a file from the collector"), tr("Run the collector on a node first")),
@@ -96,7 +96,9 @@ class ReadClusterPage(FilePage):
     opening_size = QSize(1000, 600)
 
     def __init__(self, lab: ClusterRecord | None = None, lab_path: Path | None = None) -> None:
-        self._lab, self._lab_path, self._reading = lab, lab_path, ClusterReading(Path())
+        self._lab = lab
+        self._lab_path = lab_path
+        self._reading = ClusterReading(Path())
         self.source = _source_field()
         self.cluster = text(
             "cluster",
@@ -135,8 +137,8 @@ class ReadClusterPage(FilePage):
         )
         self._proposed = ""
         about = tr("hvgui only reads the cluster and doesn't change it.")
-        asked = (self.source, self.cluster, self.sample, self.history)
-        rows = (*asked, self._save_row(), self.file, self.kept, self.replaces)
+        source_rows = (self.source, self.cluster, self.sample, self.history)
+        rows = (*source_rows, self._save_row(), self.file, self.kept, self.replaces)
         title = tr("Read a cluster") if lab is None else tr("Read {cluster} again", cluster=lab.name)
         verb = tr("Read cluster") if lab is None else tr("Read and compare")
         super().__init__(title, "read cluster", rows, verb=verb, about=about, picture=picture)
@@ -159,7 +161,7 @@ class ReadClusterPage(FilePage):
         )
 
     def warning(self) -> str:
-        """Nothing is replaced: a key that exists is extended."""
+        """Return no warning, because nothing is replaced: a key that exists is extended."""
         return ""
 
     def _listed_steps(self) -> tuple[ListedStep, ...]:
@@ -208,7 +210,9 @@ class ReadClusterPage(FilePage):
     def _free_path(self) -> Path:
         """Return an unused file name that includes the date, because inventories of a cluster get compared."""
         source = self.file.value if self._is_file() else None
-        stem = source.stem if source is not None else self.cluster.value.partition(".")[0] or tr("cluster")
+        stem = self.cluster.value.partition(".")[0] or tr("cluster")
+        if source is not None:
+            stem = source.stem
         stem = "".join(letter if letter.isalnum() or letter in "-_ " else "_" for letter in stem)[:80]
         folder = Path(remembered_text("folder") or Path.home())
         dated = f"{stem} {datetime.now().astimezone():%Y-%m-%d}"
@@ -233,14 +237,15 @@ class ReadClusterPage(FilePage):
 
     def _wanted_reading(self) -> ClusterReading:
         """Return what to read. Raises ValueError with a message if something is missing."""
-        source, kept = self.file.value, self.kept.value
+        source = self.file.value
+        target = self.kept.value
         if self._keeps_a_file():
-            if kept is None:
+            if target is None:
                 raise IncompleteError(tr("enter a file name for the inventory"))
-            if kept.exists():
-                raise ValueError(tr("{file} already exists. Enter another name", file=kept.name))
-            if not kept.parent.is_dir():
-                raise ValueError(tr("the folder {folder} doesn't exist", folder=kept.parent))
+            if target.exists():
+                raise ValueError(tr("{file} already exists. Enter another name", file=target.name))
+            if not target.parent.is_dir():
+                raise ValueError(tr("the folder {folder} doesn't exist", folder=target.parent))
         if not self._is_file():
             if not self.cluster.value:
                 raise IncompleteError(tr("enter the name of the cluster"))
@@ -248,14 +253,13 @@ class ReadClusterPage(FilePage):
                 name = checked_name(self.cluster.value)
             except InventoryError as error:
                 raise ValueError(str(error).rstrip(".")) from None
-            return ClusterReading(kept or Path(), name, None, self.replaces.value, self._lab, options=self._options())
+            return ClusterReading(target or Path(), name, None, self.replaces.value, self._lab, options=self._options())
         if source is None:
             raise IncompleteError(tr("select the file that the collector wrote"))
         if not source.is_file():
             raise ValueError(tr("{file} wasn't found", file=source))
-        return ClusterReading(
-            kept if self.replaces.value and kept else source, "", source, self.replaces.value, self._lab
-        )
+        path = target if self.replaces.value and target else source
+        return ClusterReading(path, "", source, self.replaces.value, self._lab)
 
     def _save_collector(self) -> None:
         """Save the collector script, so that it can be copied to a node."""
@@ -273,8 +277,8 @@ class ReadClusterPage(FilePage):
             self.answer.show_sentence(str(error), Rating.BAD)
             return
         self.file.value = older if self._lab is None else newer
-        words = "{older} and {newer} were saved in {folder}, and {night} with a night of incidents."
-        sentence = tr(words, older=older.name, newer=newer.name, night=night.name, folder=folder)
+        template = "{older} and {newer} were saved in {folder}, and {night} with a night of incidents."
+        sentence = tr(template, older=older.name, newer=newer.name, night=night.name, folder=folder)
         self.answer.show_sentence(sentence, Rating.GOOD)
 
     def _copy_collector(self, path: str) -> None:
@@ -296,18 +300,19 @@ def open_read_cluster(context: CommandContext) -> FormDialog:
     page = ReadClusterPage()
     dialog = FormDialog(page, context.parent)
 
-    def take(reading: ClusterReading) -> None:
+    def open_as_lab(reading: ClusterReading) -> None:
         dialog.done(0)
         context.window.open_path(str(reading.path))
 
-    page.was_read.connect(take)
+    page.was_read.connect(open_as_lab)
     dialog.open()
     return dialog
 
 
 def open_read_again(context: CommandContext) -> FormDialog:
     """Open the dialog that shows what has changed since the cluster was last read, and offers a new lab."""
-    page = ReadClusterPage(context.cluster.record(), None if context.bridge is None else context.bridge.session.path)
+    lab_path = None if context.bridge is None else context.bridge.session.path
+    page = ReadClusterPage(context.cluster.record(), lab_path)
     dialog = FormDialog(page, context.parent)
 
     def compare(reading: ClusterReading) -> None:
@@ -351,7 +356,8 @@ class ChangesPage(AnswerPage):
 
 def open_changes(compared: ComparedLab, path: Path, context: CommandContext) -> FormDialog:
     """Open the dialog over the window."""
-    lab, bridge = compared.lab, context.bridge
+    lab = compared.lab
+    bridge = context.bridge
 
     def keep() -> None:
         # The dialog is also closed when its lab is.
@@ -384,16 +390,16 @@ class ClusterReading:
 
     def work(self, watch: Watch) -> str:
         """Run on the worker thread. Return a sentence, or raise an error with one. `watch` raises StoppedError."""
-        found = self.collected
-        if found is None:
+        inventory = self.collected
+        if inventory is None:
             collect(self.cluster, self.path, lambda step: self._follow(step, watch), self.options)
-            found = self.path
+            inventory = self.path
         if self.replaces_names:
             self.step = tr("Replacing names...")
             watch(0, 0)
-            self._replace_names(found)
-        elif found != self.path:
-            shutil.copyfile(found, self.path)
+            self._replace_names(inventory)
+        elif inventory != self.path:
+            shutil.copyfile(inventory, self.path)
         if self.lab is not None:
             self.step = tr("Comparing with the lab...")
             watch(0, 0)
@@ -410,8 +416,8 @@ class ClusterReading:
         self.step = step.text or tr("Starting PowerShell...")
         watch(step.done, step.whole)
 
-    def _replace_names(self, found: Path) -> None:
+    def _replace_names(self, inventory: Path) -> None:
         """Anonymize the names. The key is written before the inventory that needs it."""
-        place = default_key_path(self.path)
-        content, key = anonymize_inventory(found, read_key(place) if place.exists() else None)
-        write_files_atomically({place: key_bytes(key), self.path: content})
+        key_path = default_key_path(self.path)
+        content, key = anonymize_inventory(inventory, read_key(key_path) if key_path.exists() else None)
+        write_files_atomically({key_path: key_bytes(key), self.path: content})

@@ -43,9 +43,10 @@ from hvgui.gui.widgets.server_hardware import processor_titles
 from hvgui.gui.widgets.step_list import ListedStep, StepList, StepState
 from hvgui.requests.nodes.servers import MAX_SOCKETS
 
-_CHECKED, _UNCHECKED = Qt.CheckState.Checked, Qt.CheckState.Unchecked
-_PLACE = Qt.ItemDataRole.UserRole
-_ROW = QSize(0, 20)
+_CHECKED = Qt.CheckState.Checked
+_UNCHECKED = Qt.CheckState.Unchecked
+_INDEX_ROLE = Qt.ItemDataRole.UserRole
+_ROW_SIZE = QSize(0, 20)
 """All rows are as tall as the first one. Without icons, their check boxes would touch."""
 _SOLD_TB = 10**12
 
@@ -131,8 +132,8 @@ class VmSelectionPage(AnswerPage):
         self.next_text = tr("&Next")
         self.cancel_text = tr("Cancel")
         self.changed.connect(self._show_answer)
-        self._told = soon("listed vms", self, self.recheck)
-        self.tree.itemChanged.connect(lambda *_: self._told.start())
+        self._recheck_soon = soon("listed vms", self, self.recheck)
+        self.tree.itemChanged.connect(lambda *_: self._recheck_soon.start())
         for field in (self.with_off, self.with_templates):
             field.changed.connect(self._hide_others)
 
@@ -157,12 +158,12 @@ class VmSelectionPage(AnswerPage):
         groups: dict[str, QTreeWidgetItem] = {}
         for name in listed.clusters:
             group = groups[name] = QTreeWidgetItem([name or tr("Not in a cluster")])
-            group.setSizeHint(0, _ROW)
+            group.setSizeHint(0, _ROW_SIZE)
             group.setFlags(group.flags() | Qt.ItemFlag.ItemIsAutoTristate | Qt.ItemFlag.ItemIsUserCheckable)
         rows: dict[str, list[QTreeWidgetItem]] = {name: [] for name in groups}
-        for place, vm in enumerate(listed.vms):
+        for index, vm in enumerate(listed.vms):
             row = QTreeWidgetItem(_texts(vm))
-            row.setData(0, _PLACE, place)
+            row.setData(0, _INDEX_ROLE, index)
             row.setCheckState(0, _CHECKED)
             rows[vm.cluster].append(row)
         for name, group in groups.items():
@@ -178,10 +179,12 @@ class VmSelectionPage(AnswerPage):
         if self._shown is None:
             return
         for row in self._rows():
-            vm = self._shown.vms[row.data(0, _PLACE)]
-            is_apart = self.with_templates.value if vm.is_template else vm.is_on or self.with_off.value
-            if row.isHidden() == is_apart:
-                row.setHidden(not is_apart)
+            vm = self._shown.vms[row.data(0, _INDEX_ROLE)]
+            is_offered = vm.is_on or self.with_off.value
+            if vm.is_template:
+                is_offered = self.with_templates.value
+            if row.isHidden() == is_offered:
+                row.setHidden(not is_offered)
 
     def _rows(self) -> list[QTreeWidgetItem]:
         groups = (self.tree.topLevelItem(number) for number in range(self.tree.topLevelItemCount()))
@@ -191,7 +194,7 @@ class VmSelectionPage(AnswerPage):
     @property
     def left_out(self) -> frozenset[int]:
         """Return the positions of VMs that were cleared in the list."""
-        return frozenset(row.data(0, _PLACE) for row in self._rows() if row.checkState(0) is _UNCHECKED)
+        return frozenset(row.data(0, _INDEX_ROLE) for row in self._rows() if row.checkState(0) is _UNCHECKED)
 
     @property
     def clusters(self) -> tuple[str, ...] | None:
@@ -216,11 +219,13 @@ class VmSelectionPage(AnswerPage):
 
 
 def _texts(vm: ListedVm) -> list[str]:
-    state = tr("{name} (template)", name=vm.name) if vm.is_template else vm.name
-    if not vm.is_on and not vm.is_template:
-        state = tr("{name} (off)", name=vm.name)
+    name = vm.name
+    if vm.is_template:
+        name = tr("{name} (template)", name=vm.name)
+    elif not vm.is_on:
+        name = tr("{name} (off)", name=vm.name)
     disks = format_bytes(vm.disk_bytes) if vm.disks else tr("None")
-    return [state, f"{vm.vcpus:,}", format_bytes(vm.memory_bytes), disks, vm.system]
+    return [name, f"{vm.vcpus:,}", format_bytes(vm.memory_bytes), disks, vm.system]
 
 
 class TargetPage(AnswerPage):
@@ -229,7 +234,8 @@ class TargetPage(AnswerPage):
     def __init__(self, listed: Callable[[], ListedInventory | None], machines: VmSelectionPage) -> None:
         self._listed, self._machines = listed, machines
         self.panel = SizingPanel()
-        usual, new = SizingPlan(), NewNodes()
+        usual = SizingPlan()
+        new = NewNodes()
         self._make_node_fields(new)
         self._make_storage_fields()
         self.release = choice("platform", tr("&Release"), usual.profile, {name: name for name in PROFILES})
@@ -262,12 +268,12 @@ class TargetPage(AnswerPage):
         )
         self.cancel_text = tr("Cancel")
         self.next_text = tr("&Create")
-        self._work_out = soon("sizing", self, self._answer)
-        self.changed.connect(self._work_out.start)
+        self._calculate_soon = soon("sizing", self, self._answer)
+        self.changed.connect(self._calculate_soon.start)
         self._proposal: Proposal | None = None
         self._proposed_count = new.count
         """The number of nodes follows the proposal until the user enters another one."""
-        self.panel.proposal_taken.connect(self._take_proposal)
+        self.panel.proposal_taken.connect(self._apply_proposal)
 
     def _make_node_fields(self, new: NewNodes) -> None:
         listed_now = self._listed()
@@ -292,7 +298,8 @@ class TargetPage(AnswerPage):
     def _make_storage_fields(self) -> None:
         kinds = {"san": tr("Shared storage (SAN)"), "direct": tr("Storage Spaces Direct")}
         self.kind = choice("storage kind", tr("S&torage"), "san", kinds)
-        as_listed, pool = tr("as in the table, or as needed"), NewPool()
+        as_listed = tr("as in the table, or as needed")
+        pool = NewPool()
         self.storage = quantity("storage", tr("Sh&ared storage"), 0, SIZE, empty=as_listed, shown=self._is_san)
         self.drives = number("drives", tr("&Drives per node"), pool.drives, (2, MAX_DRIVES), shown=self._is_direct)
         self.drive_size = decimal(
@@ -366,7 +373,7 @@ class TargetPage(AnswerPage):
             # Only for another number, because `recheck` leads here again.
             if follows_proposal and self._proposal.count not in (None, self.count.value):
                 with self.filling():
-                    self._take_proposal()
+                    self._apply_proposal()
                 self.recheck()
             if not plan_problem(listed, self._unnamed_plan()):
                 sizing = calculate_sizing(listed, self._unnamed_plan())
@@ -381,7 +388,7 @@ class TargetPage(AnswerPage):
         """Return the plan without its name, so that a half-typed name doesn't affect the answer."""
         return replace(self.plan, cluster=SizingPlan().cluster)
 
-    def _take_proposal(self) -> None:
+    def _apply_proposal(self) -> None:
         if self._proposal is not None and self._proposal.count is not None:
             self.count.value = self._proposed_count = self._proposal.count
 
@@ -389,10 +396,8 @@ class TargetPage(AnswerPage):
 def _sources(hosts: int) -> tuple[Choice[str], ...]:
     """Return the choices of nodes. If the table has no hosts, only new nodes can be planned."""
     reason = "" if hosts else tr("The table lists no hosts.")
-    today = (
-        counted(hosts, "The &host in the table", "The &hosts in the table") if hosts else tr("The &hosts in the table")
-    )
-    return Choice("hosts", today, reason=reason), Choice("new", tr("N&ew nodes"))
+    title = tr("The &host in the table" if hosts == 1 else "The &hosts in the table")
+    return Choice("hosts", title, reason=reason), Choice("new", tr("N&ew nodes"))
 
 
 class SizingPanel(QWidget):
@@ -431,9 +436,10 @@ class SizingPanel(QWidget):
             return
         self.figures.setText("\n".join(_figures(sizing)))
         self.n_minus_1.setText(_answer(sizing))
-        self.n_minus_1.setIcon(
-            icon("circle-check", "good") if sizing.survives_one else icon("alert-triangle", "warning")
-        )
+        if sizing.survives_one:
+            self.n_minus_1.setIcon(icon("circle-check", "good"))
+        else:
+            self.n_minus_1.setIcon(icon("alert-triangle", "warning"))
         if not self.losses.isHidden():
             self._fill()
 
@@ -455,34 +461,33 @@ class SizingPanel(QWidget):
         self.losses.clear()
         if self._sizing is None:
             return
-        sizing, rows = self._sizing, []
+        sizing = self._sizing
+        rows = []
         if sizing.homeless:
             rows.append(_row(tr("None (VMs never fit)"), sizing, sizing.homeless))
         rows += [_row(sizing.nodes[loss.node].name, sizing, loss.vms) for loss in sizing.losses]
         if sizing.unknown:
             rows.append(_row(tr("Memory isn't known"), sizing, sizing.unknown))
         if not rows:
-            said = (
-                tr("None, with the assumed answers") if sizing.n_minus_1 == "unknown" else tr("None. All VMs restart")
-            )
-            rows.append(QTreeWidgetItem([tr("Any node"), said]))
+            text = "None, with the assumed answers" if sizing.n_minus_1 == "unknown" else "None. All VMs restart"
+            rows.append(QTreeWidgetItem([tr("Any node"), tr(text)]))
         self.losses.addTopLevelItems(rows)
 
 
 def _row(name: str, sizing: Sizing, vms: Sequence[int]) -> QTreeWidgetItem:
     row = QTreeWidgetItem([name, counted(len(vms), "{count} VM", "{count} VMs")])
-    for place in vms:
-        vm = sizing.vms[place]
+    for index in vms:
+        vm = sizing.vms[index]
         about = tr("{count} processors, {size}", count=vm.vcpus, size=format_bytes(vm.memory_bytes))
         row.addChild(QTreeWidgetItem([vm.name, about]))
     return row
 
 
 def _storage_doubt(sizing: Sizing) -> str:
-    said = tr("The storage wasn't checked, because {why}.", why=sizing.storage_doubt)
+    sentence = tr("The storage wasn't checked, because {why}.", why=sizing.storage_doubt)
     if sizing.is_storage_assumed and sizing.without_disks < len(sizing.vms):
-        return f"{said} {tr('Enter it under Shared storage.')}"
-    return said
+        return f"{sentence} {tr('Enter it under Shared storage.')}"
+    return sentence
 
 
 def _rating(sizing: Sizing) -> Rating:
@@ -495,8 +500,8 @@ def _rating(sizing: Sizing) -> Rating:
 
 def _verdict(sizing: Sizing) -> str:
     if sizing.homeless:
-        said = counted(len(sizing.homeless), "{count} VM doesn't fit.", "{count} VMs don't fit.")
-        return f"{said} {_reason(sizing)}"
+        sentence = counted(len(sizing.homeless), "{count} VM doesn't fit.", "{count} VMs don't fit.")
+        return f"{sentence} {_reason(sizing)}"
     if not sizing.fits_storage:
         return tr("All VMs fit on the nodes, but the storage is too small.")
     if sizing.is_too_busy and not sizing.losses:
@@ -541,7 +546,9 @@ def _answer(sizing: Sizing) -> str:
         return tr("N-1 capacity: Unknown. See which VMs lack values" if sizing.unknown else "N-1 capacity: Unknown")
     if sizing.is_too_busy and not sizing.losses and not sizing.homeless:
         return tr("N-1 capacity: No. The processors are overloaded")
-    return tr("N-1 capacity: Yes") if sizing.survives_one else tr("N-1 capacity: No. See which VMs don't fit")
+    if sizing.survives_one:
+        return tr("N-1 capacity: Yes")
+    return tr("N-1 capacity: No. See which VMs don't fit")
 
 
 def _proposal(proposal: Proposal) -> str:
@@ -552,8 +559,8 @@ def _proposal(proposal: Proposal) -> str:
     if proposal.lacks_storage:
         return tr("No pool with these drives holds the disks. Select more or larger drives, or another resiliency.")
     if proposal.pool is not None:
-        words = "Proposal: {count} nodes with {kind} each are the fewest with N-1 capacity and room for the disks."
-        return tr(words, count=proposal.count, kind=kind)
+        template = "Proposal: {count} nodes with {kind} each are the fewest with N-1 capacity and room for the disks."
+        return tr(template, count=proposal.count, kind=kind)
     if proposal.count is None:
         return tr("No number of nodes with {kind} is enough. Select larger nodes, or fewer VMs.", kind=kind)
     return tr(
@@ -583,7 +590,7 @@ def _assumptions(sizing: Sizing, *, is_new: bool) -> Iterator[str]:
 
 
 def _figures(sizing: Sizing) -> list[str]:
-    return [
+    lines = [
         tr(
             "{vms} on {nodes}",
             vms=counted(len(sizing.vms), "{count} VM", "{count} VMs"),
@@ -600,21 +607,23 @@ def _figures(sizing: Sizing) -> list[str]:
             cores=f"{sizing.cores:,}",
             ratio=f"{sizing.vcpus / max(1, sizing.cores):.1f}",
         ),
-        *(() if sizing.processor_load is None else (sizing.processor_load.sentence,)),
-        _storage_figures(sizing),
-        *(() if sizing.pool is None else (tr("Pool: {figures}", figures=sizing.pool.description),)),
     ]
+    if sizing.processor_load is not None:
+        lines.append(sizing.processor_load.sentence)
+    lines.append(_storage_figures(sizing))
+    if sizing.pool is not None:
+        lines.append(tr("Pool: {figures}", figures=sizing.pool.description))
+    return lines
 
 
 def _storage_figures(sizing: Sizing) -> str:
     if sizing.without_disks == len(sizing.vms):
         return tr("Storage: disk sizes aren't known")
     used = format_bytes(sizing.used_storage_bytes)
-    return tr(
-        "Storage: disks of up to {needed}, {used} used"
-        if sizing.is_storage_assumed
-        else "Storage: disks of up to {needed} on {all}, {used} used",
-        needed=format_bytes(sizing.needed_storage_bytes),
-        all=format_bytes(sizing.storage_bytes),
-        used=tr("an estimated {size}", size=used) if sizing.is_use_estimated else used,
-    )
+    if sizing.is_use_estimated:
+        used = tr("an estimated {size}", size=used)
+    needed = format_bytes(sizing.needed_storage_bytes)
+    if sizing.is_storage_assumed:
+        return tr("Storage: disks of up to {needed}, {used} used", needed=needed, used=used)
+    total = format_bytes(sizing.storage_bytes)
+    return tr("Storage: disks of up to {needed} on {all}, {used} used", needed=needed, all=total, used=used)

@@ -34,12 +34,14 @@ from hvgui.requests.core.problems import capitalized
 
 _MAX_DOUBTS = 6
 _ANSWER_WIDTH = 190
-_MAX_SHEET_ROWS, _ROW_HEIGHT = 4, 22
-_CHECKED, _UNCHECKED = Qt.CheckState.Checked, Qt.CheckState.Unchecked
+_MAX_SHEET_ROWS = 4
+_ROW_HEIGHT = 22
+_CHECKED = Qt.CheckState.Checked
+_UNCHECKED = Qt.CheckState.Unchecked
 
-_KEY = "tables/columns"
-_MOST = 20
-_Kept = dict[str, dict[str, str]]
+_SETTING = "tables/columns"
+_MAX_REMEMBERED = 20
+_RememberedColumns = dict[str, dict[str, str]]
 
 
 class ColumnsPage(AnswerPage):
@@ -60,10 +62,10 @@ class ColumnsPage(AnswerPage):
         self._questions: tuple[TableQuestion, ...] = ()
         chosen = columns_for(self._headings, opened.columns)
         offered = {"": tr("(none)")} | {heading: heading for heading in self._headings if heading}
-        self.meanings: dict[ColumnMeaning, Field[str]] = {
-            one: choice(f"column {one.value}", title, chosen.get(one, ""), offered)
-            for one, title in (_titles() if opened.machines is None else {}).items()
-        }
+        self.meanings: dict[ColumnMeaning, Field[str]] = {}
+        if opened.machines is None:
+            for meaning, title in _titles().items():
+                self.meanings[meaning] = choice(f"column {meaning.value}", title, chosen.get(meaning, ""), offered)
         about = tr(
             "Select the column for each value. hvgui remembers your selection for tables with the same headings."
         )
@@ -83,21 +85,23 @@ class ColumnsPage(AnswerPage):
         listed = self.listed
         if self.meanings or listed is None or len(listed.sheets) > 1:
             return True
-        return any(one.is_in_the_way for one in listed.questions) or any(
-            one.severity >= Level.WARNING for one in listed.findings
-        )
+        if any(question.is_in_the_way for question in listed.questions):
+            return True
+        return any(finding.severity >= Level.WARNING for finding in listed.findings)
 
     @property
     def columns(self) -> dict[ColumnMeaning, str]:
         """Return the selected columns."""
-        return {one: field.value for one, field in self.meanings.items() if field.value}
+        return {meaning: field.value for meaning, field in self.meanings.items() if field.value}
 
     @property
     def listed(self) -> ListedInventory | None:
         """Return the VMs for the selected columns and answers, or None if `why_not` has a reason."""
         chosen = self.columns, dict(self.reading.answers)
         if self._read_with != chosen:
-            self._read_with, self._listed, self._problem = chosen, None, ""
+            self._read_with = chosen
+            self._listed = None
+            self._problem = ""
             try:
                 self._listed = self._opened.read(*chosen)
                 self._questions = self._listed.questions
@@ -106,7 +110,8 @@ class ColumnsPage(AnswerPage):
                 self.reading.forget(error.subject)
                 return self.listed
             except OpenQuestionError as error:
-                self._problem, self._questions = tr("Answer the question about the numbers."), (error.question,)
+                self._problem = tr("Answer the question about the numbers.")
+                self._questions = (error.question,)
             except TableError as error:
                 # The questions stay, so that the answer that led here can be taken back.
                 self._problem = str(error)
@@ -168,7 +173,7 @@ class ReadingPanel(QScrollArea):
         self.sheets = listing("table sheets", tr("Sheets that list VMs"), (tr("Sheet"), tr("VMs")), widths=(260, 60))
         self.sheets.setMinimumWidth(0)
         self.sheets.hide()
-        self.sheets.itemChanged.connect(self._take_sheet)
+        self.sheets.itemChanged.connect(self._on_sheet_toggled)
         self.waiting = WrappedLabel(name="open questions")
         set_tone(self.waiting, "warning")
         self.doubts = WrappedLabel(name="doubts")
@@ -194,9 +199,9 @@ class ReadingPanel(QScrollArea):
             self._list_sheets(listed.sheets)
         # A sheet that clearly lists VMs has only its check box.
         boxes = set(map(sheet_subject, self._sheet_rows))
-        questions = [one for one in questions if one.decides or one.subject not in boxes]
-        self._ask(questions)
-        count = 0 if listed is None else sum(one.is_in_the_way for one in questions)
+        questions = [question for question in questions if question.decides or question.subject not in boxes]
+        self._show_questions(questions)
+        count = 0 if listed is None else sum(question.is_in_the_way for question in questions)
         self.waiting.setVisible(bool(count))
         self.waiting.setText(
             counted(
@@ -207,12 +212,10 @@ class ReadingPanel(QScrollArea):
         )
         self.uses.clear()
         self.understood.setText("" if listed is None else largest_text(listed))
-        asked = {one.subject for one in questions}
-        doubts = [
-            str(one)
-            for one in (listed.findings if listed else ())
-            if one.severity >= Level.WARNING and one.where not in asked
-        ]
+        subjects = {question.subject for question in questions}
+        findings = listed.findings if listed else ()
+        warnings = (finding for finding in findings if finding.severity >= Level.WARNING)
+        doubts = [str(finding) for finding in warnings if finding.where not in subjects]
         if len(doubts) > _MAX_DOUBTS:
             doubts[_MAX_DOUBTS:] = [tr("The new lab lists {count} more.", count=len(doubts) - _MAX_DOUBTS)]
         self.doubts.setText("\n".join(doubts))
@@ -220,32 +223,38 @@ class ReadingPanel(QScrollArea):
         if listed is not None:
             self._list_columns(listed.columns)
 
-    def _ask(self, questions: Sequence[TableQuestion]) -> None:
+    def _show_questions(self, questions: Sequence[TableQuestion]) -> None:
         """Show the questions. One that remains keeps its field, which may have the focus."""
-        asked = {one.subject: (one.sentence, one.options) for one in questions}
+        asked = {question.subject: (question.sentence, question.options) for question in questions}
         for subject in [subject for subject in self._rows if self._asked[subject] != asked.get(subject)]:
             del self.questions[subject]
             row = self._rows.pop(subject)
             row.hide()
             row.deleteLater()
-        for one in (one for one in questions if one.subject not in self._rows):
-            # What is only assumed isn't preselected, so that selecting it confirms it.
-            unanswered = tr("{answer} (assumed)", answer=_option_title(one.answer)) if one.answer else tr("(select)")
-            options = {"": unanswered} | {word: _option_title(word) for word in one.options}
-            given = one.answer if one.is_answered else ""
-            field = self.questions[one.subject] = choice(f"answer {one.subject}", "", given, options)
-            field.control.setAccessibleName(one.sentence)
-            field.control.setFixedWidth(_ANSWER_WIDTH)
-            field.setFixedWidth(_ANSWER_WIDTH)
-            field.changed.connect(partial(self._take, one.subject))
-            row = self._rows[one.subject] = QWidget()
-            row.setLayout(hbox((WrappedLabel(one.sentence), 1), field, margins=0, spacing=12))
-            self._asking.addWidget(row)
+        for question in questions:
+            if question.subject not in self._rows:
+                self._add_question(question)
         self._asked = asked
-        for one in questions:
-            field = self.questions[one.subject]
-            if field.value != (given := self.answers.get(one.subject, "")):
+        for question in questions:
+            field = self.questions[question.subject]
+            if field.value != (given := self.answers.get(question.subject, "")):
                 field.value = given  # its sheet was selected with the check box
+
+    def _add_question(self, question: TableQuestion) -> None:
+        # What is only assumed isn't preselected, so that selecting it confirms it.
+        unanswered = tr("(select)")
+        if question.answer:
+            unanswered = tr("{answer} (assumed)", answer=_option_title(question.answer))
+        options = {"": unanswered} | {word: _option_title(word) for word in question.options}
+        given = question.answer if question.is_answered else ""
+        field = self.questions[question.subject] = choice(f"answer {question.subject}", "", given, options)
+        field.control.setAccessibleName(question.sentence)
+        field.control.setFixedWidth(_ANSWER_WIDTH)
+        field.setFixedWidth(_ANSWER_WIDTH)
+        field.changed.connect(partial(self._on_answer_chosen, question.subject))
+        row = self._rows[question.subject] = QWidget()
+        row.setLayout(hbox((WrappedLabel(question.sentence), 1), field, margins=0, spacing=12))
+        self._asking.addWidget(row)
 
     def focus_open_question(self) -> None:
         """Put the focus on the first question without an answer."""
@@ -256,7 +265,9 @@ class ReadingPanel(QScrollArea):
 
     def forget(self, subject: str) -> None:
         """Drop the answer about a subject, however it is capitalized."""
-        self.answers = {one: answer for one, answer in self.answers.items() if one.casefold() != subject.casefold()}
+        self.answers = {
+            other: answer for other, answer in self.answers.items() if other.casefold() != subject.casefold()
+        }
 
     def _list_sheets(self, sheets: Sequence[SheetUse]) -> None:
         """Show a check box for each sheet. Rows are kept, because this runs while one of them reports a click."""
@@ -275,29 +286,30 @@ class ReadingPanel(QScrollArea):
         self.sheets.setFixedHeight(self.sheets.header().sizeHint().height() + rows + _ROW_HEIGHT // 2)
         self.sheets.setVisible(len(sheets) > 1)
 
-    def _take_sheet(self, row: QTreeWidgetItem) -> None:
+    def _on_sheet_toggled(self, row: QTreeWidgetItem) -> None:
         self.answers[sheet_subject(row.text(0))] = READ if row.checkState(0) is _CHECKED else UNUSED
         self.answered.emit()
 
-    def _take(self, subject: str) -> None:
+    def _on_answer_chosen(self, subject: str) -> None:
         self.answers[subject] = self.questions[subject].value
         if not self.answers[subject]:
             del self.answers[subject]
         self.answered.emit()
 
     def _list_columns(self, columns: Sequence[ColumnUse]) -> None:
-        has_sheets = len({one.sheet for one in columns}) > 1
-        for is_used in (False, True):
-            own = [one for one in columns if bool(one.used_as) == is_used]
-            group = QTreeWidgetItem(
-                [tr("Used ({count})", count=len(own)) if is_used else tr("Not used ({count})", count=len(own))]
-            )
-            for one in own:
-                name = f"{one.sheet}: {one.heading or tr('all columns')}" if has_sheets else one.heading
-                group.addChild(QTreeWidgetItem([name, "" if one.used_as == "used" else capitalized(tr(one.used_as))]))
+        has_sheets = len({column.sheet for column in columns}) > 1
+        for is_used, title in ((False, "Not used ({count})"), (True, "Used ({count})")):
+            members = [column for column in columns if bool(column.used_as) == is_used]
+            group = QTreeWidgetItem([tr(title, count=len(members))])
+            for column in members:
+                name = column.heading
+                if has_sheets:
+                    name = f"{column.sheet}: {column.heading or tr('all columns')}"
+                use = "" if column.used_as == "used" else capitalized(tr(column.used_as))
+                group.addChild(QTreeWidgetItem([name, use]))
             self.uses.addTopLevelItem(group)
-            group.setExpanded(is_used or len(own) <= 12)
-        self.uses.setColumnHidden(1, all(one.used_as in ("", "used") for one in columns))
+            group.setExpanded(is_used or len(members) <= 12)
+        self.uses.setColumnHidden(1, all(column.used_as in ("", "used") for column in columns))
 
 
 def _option_title(word: str) -> str:
@@ -319,29 +331,29 @@ def largest_text(listed: ListedInventory) -> str:
 
 def columns_for(headings: Sequence[str], guessed: Mapping[ColumnMeaning, str]) -> dict[ColumnMeaning, str]:
     """Return the columns last selected for these headings, or else the guessed ones."""
-    kept = _kept().get(_mark(headings))
-    if kept is None:
+    remembered = _remembered().get(_key_of(headings))
+    if remembered is None:
         return dict(guessed)
     # Meanings that weren't offered last time are guessed.
-    chosen = {one: kept.get(one.value, guessed.get(one, "")) for one in ColumnMeaning}
-    return {one: heading for one, heading in chosen.items() if heading and heading in headings}
+    chosen = {meaning: remembered.get(meaning.value, guessed.get(meaning, "")) for meaning in ColumnMeaning}
+    return {meaning: heading for meaning, heading in chosen.items() if heading and heading in headings}
 
 
 def remember_columns(headings: Sequence[str], columns: Mapping[ColumnMeaning, str]) -> None:
     """Store the selected columns. The oldest choices are discarded."""
-    kept = _kept()
-    kept.pop(_mark(headings), None)
-    kept[_mark(headings)] = {one.value: columns.get(one, "") for one in ColumnMeaning}
-    newest = dict(list(kept.items())[-_MOST:])
-    remember(_KEY, msgspec.json.encode(newest).decode())
+    remembered = _remembered()
+    remembered.pop(_key_of(headings), None)
+    remembered[_key_of(headings)] = {meaning.value: columns.get(meaning, "") for meaning in ColumnMeaning}
+    newest = dict(list(remembered.items())[-_MAX_REMEMBERED:])
+    remember(_SETTING, msgspec.json.encode(newest).decode())
 
 
-def _mark(headings: Sequence[str]) -> str:
+def _key_of(headings: Sequence[str]) -> str:
     return "|".join(heading_key(heading) for heading in headings)
 
 
-def _kept() -> _Kept:
+def _remembered() -> _RememberedColumns:
     try:
-        return msgspec.json.decode(remembered_text(_KEY) or "{}", type=_Kept)
+        return msgspec.json.decode(remembered_text(_SETTING) or "{}", type=_RememberedColumns)
     except msgspec.MsgspecError:
         return {}

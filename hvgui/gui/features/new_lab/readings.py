@@ -1,4 +1,4 @@
-"""The readings of a lab's real cluster: their totals, the changes between them, and adding more."""
+"""The dialog with the readings of a lab's real cluster: their totals, the changes between them, and adding more."""
 
 from __future__ import annotations
 
@@ -50,9 +50,10 @@ _KINDS = {
     ChangeKind.CHANGED: ("Changed", "adjustments", "accent"),
 }
 _WIDTHS = (110, 190, 200, 200)
-_BEFORE, _NOW = 2, 3
-_APART = 14
-_MAX_TOLD = 4
+_BEFORE_COLUMN = 2
+_NOW_COLUMN = 3
+_CELL_PADDING = 14
+_MAX_NOTES = 4
 """Further sentences about files are only counted."""
 
 
@@ -78,12 +79,12 @@ class ChangesList(QTreeWidget):
 
     def _fit_columns(self) -> None:
         """Give the old values the width that the new ones don't need, and at least half if both are too long."""
-        for column in range(_BEFORE):
-            needed = max(self.header().sectionSizeHint(column), self.sizeHintForColumn(column) + _APART)
+        for column in range(_BEFORE_COLUMN):
+            needed = max(self.header().sectionSizeHint(column), self.sizeHintForColumn(column) + _CELL_PADDING)
             self.setColumnWidth(column, min(needed, _WIDTHS[column]))
         room = self.viewport().width() - self.columnWidth(0) - self.columnWidth(1)
-        before, now = (self.sizeHintForColumn(column) + _APART for column in (_BEFORE, _NOW))
-        self.setColumnWidth(_BEFORE, max(_WIDTHS[_BEFORE], min(before, max(room - now, room // 2))))
+        before, now = (self.sizeHintForColumn(column) + _CELL_PADDING for column in (_BEFORE_COLUMN, _NOW_COLUMN))
+        self.setColumnWidth(_BEFORE_COLUMN, max(_WIDTHS[_BEFORE_COLUMN], min(before, max(room - now, room // 2))))
 
 
 def _change_row(change: InventoryChange) -> QTreeWidgetItem:
@@ -114,7 +115,9 @@ class ReadingsPage(AnswerPage):
         about = tr("The real cluster each time it was read. What you do in the lab doesn't change its readings.")
         title = tr("Readings of {cluster}", cluster=bridge.cluster.name)
         super().__init__(title, "readings", (Explanation(about),), picture)
-        self._context, self._bridge, self._readings = context, bridge, Readings()
+        self._context = context
+        self._bridge = bridge
+        self._readings = Readings()
         self._adding: FoundReadings | None = None
         self.list = set_up_listing(QTreeWidget(self), "readings list", tr("Readings"), [*map(tr, TOTALS_COLUMNS)])
         self.list.header().setSectionResizeMode(QHeaderView.ResizeMode.Interactive)
@@ -130,17 +133,19 @@ class ReadingsPage(AnswerPage):
         self.answer.show_sentence(tr("Loading the readings..."))
         self.work = BackgroundWork(self, "readings", max_news=1)
         self.work.heard.connect(self._show_progress)
-        self.work.succeeded.connect(self._take)
-        self.work.raised.connect(self._fail)
-        stored, path = bridge.cluster.readings, bridge.session.path
+        self.work.succeeded.connect(self._on_loaded)
+        self.work.raised.connect(self._on_error)
+        stored = bridge.cluster.readings
+        path = bridge.session.path
         if stored.own is None:
             self._begin(lambda _: readings_of_lab(stored, path), files=0)
         else:
-            self._take(stored)
+            self._on_loaded(stored)
 
     def add_files(self, paths: Sequence[str]) -> None:
         """Read inventories in the background, and add them to the lab as one step."""
-        lab, files = self._readings, [Path(path) for path in paths]
+        lab = self._readings
+        files = [Path(path) for path in paths]
         record = self._bridge.cluster.record()
 
         def read(channel: Channel) -> FoundReadings:
@@ -155,7 +160,7 @@ class ReadingsPage(AnswerPage):
         ask_files(self, tr("Add readings"), (tr("Inventories (*.json)"),), self.add_files)
 
     def _begin(self, work: Callable[[Channel], object], *, files: int) -> None:
-        self._tell("")
+        self._show_note("")
         self.bar.setRange(0, files if files > 1 else 0)
         self.bar.setValue(0)
         self.work.begin_work(work)
@@ -163,16 +168,16 @@ class ReadingsPage(AnswerPage):
 
     def _show_progress(self, news: tuple[int, str]) -> None:
         self.bar.setValue(news[0])
-        self._tell(tr("Reading {file}...", file=news[1]))
+        self._show_note(tr("Reading {file}...", file=news[1]))
 
-    def _take(self, result: Readings | FoundReadings) -> None:
+    def _on_loaded(self, result: Readings | FoundReadings) -> None:
         if isinstance(result, Readings):
             self._show(result)
             return
         notes = [*result.refused, *result.repeated]
-        if len(notes) > _MAX_TOLD + 1:
-            notes[_MAX_TOLD:] = [tr("{count} more files weren't added.", count=len(notes) - _MAX_TOLD)]
-        self._tell("\n".join(notes), "bad" if result.refused else "")
+        if len(notes) > _MAX_NOTES + 1:
+            notes[_MAX_NOTES:] = [tr("{count} more files weren't added.", count=len(notes) - _MAX_NOTES)]
+        self._show_note("\n".join(notes), "bad" if result.refused else "")
         self._refresh()
         if result.request is not None:
             self._adding = result
@@ -180,7 +185,7 @@ class ReadingsPage(AnswerPage):
 
     def _show_added(self, answer: Future[Receipt]) -> None:
         if why := why_refused(answer):
-            self._tell(" ".join(why), "bad")
+            self._show_note(" ".join(why), "bad")
         elif self._adding is not None and self._adding.request is not None:
             added = counted(self._adding.added, "{count} reading was added.", "{count} readings were added.")
             self.result.setText(f"{added}\n{self.result.text()}".strip())
@@ -188,30 +193,35 @@ class ReadingsPage(AnswerPage):
             listed = replace(self._readings, packed_logs=b"")
             self._show(listed.plus(replace(self._adding.request.readings, packed_logs=b"")))
 
-    def _fail(self, error: BaseException) -> None:
-        self._tell(str(error) if isinstance(error, LabError) else error_sentence(error), "bad")
+    def _on_error(self, error: BaseException) -> None:
+        self._show_note(str(error) if isinstance(error, LabError) else error_sentence(error), "bad")
         self._refresh()
 
-    def _tell(self, text: str, tone: str = "") -> None:
+    def _show_note(self, text: str, tone: str = "") -> None:
         self.result.setText(text)
         set_tone(self.result, tone)
 
     def _show(self, readings: Readings) -> None:
         """List the readings, and select the newest of those that weren't listed before."""
-        known, self._readings = self._readings, readings
+        known = self._readings
+        self._readings = readings
         self.list.clear()
         newest_first = readings.by_date[::-1]
         for reading in newest_first:
-            row = QTreeWidgetItem([words(reading) for words in TOTALS_COLUMNS.values()])
-            is_own = reading.collected == readings.origin
-            row.setIcon(0, icon("sitemap", "accent") if is_own else icon("calendar-event", "muted"))
-            if is_own:
-                row.setText(0, tr("{date} (this lab)", date=reading.name) if reading.collected else tr("This lab"))
+            row = QTreeWidgetItem([text_of(reading) for text_of in TOTALS_COLUMNS.values()])
+            if reading.collected == readings.origin:
+                title = tr("{date} (this lab)", date=reading.name) if reading.collected else tr("This lab")
+                row.setIcon(0, icon("sitemap", "accent"))
+                row.setText(0, title)
                 row.setToolTip(0, tr("The lab was created from this reading."))
+            else:
+                row.setIcon(0, icon("calendar-event", "muted"))
             self.list.addTopLevelItem(row)
-        for column, words in enumerate(TOTALS_COLUMNS.values()):
-            self.list.setColumnHidden(column, not any(map(words, newest_first)))
-            widest = max(self.list.header().sectionSizeHint(column), self.list.sizeHintForColumn(column) + _APART)
+        for column, text_of in enumerate(TOTALS_COLUMNS.values()):
+            self.list.setColumnHidden(column, not any(map(text_of, newest_first)))
+            widest = max(
+                self.list.header().sectionSizeHint(column), self.list.sizeHintForColumn(column) + _CELL_PADDING
+            )
             self.list.setColumnWidth(column, widest)
         new = next((row for row, reading in enumerate(newest_first) if not known.has(reading)), 0)
         if item := self.list.topLevelItem(new):
@@ -221,10 +231,13 @@ class ReadingsPage(AnswerPage):
     def _selected(self) -> int | None:
         """The position of the selected reading by date."""
         row = self.list.currentIndex().row()
-        return len(self._readings.by_date) - 1 - row if 0 <= row < len(self._readings.by_date) else None
+        if 0 <= row < len(self._readings.by_date):
+            return len(self._readings.by_date) - 1 - row
+        return None
 
     def _show_changes(self) -> None:
-        by_date, selected = self._readings.by_date, self._selected
+        by_date = self._readings.by_date
+        selected = self._selected
         changes: tuple[InventoryChange, ...] = ()
         heading = tr("This is the first reading. Read again or add files to see what has changed.")
         if len(by_date) > 1:
@@ -243,7 +256,9 @@ class ReadingsPage(AnswerPage):
 
     def _selected_findings(self) -> tuple[Finding, ...]:
         try:
-            return () if self._selected is None else findings_of(self._readings.by_date[self._selected])
+            if self._selected is None:
+                return ()
+            return findings_of(self._readings.by_date[self._selected])
         except ValueError:  # the heading says that it's damaged
             return ()
 
@@ -254,9 +269,11 @@ class ReadingsPage(AnswerPage):
             self._context.window.show_findings(name, self._selected_findings(), self.window())
 
     def _refresh(self) -> None:
-        is_busy, has_findings = self.work.is_busy, bool(self._selected_findings())
+        is_busy = self.work.is_busy
+        has_findings = bool(self._selected_findings())
         why_not = tr("Files are being read.") if is_busy else self._context.past_reason
-        why_not = why_not or ("" if self._readings.by_date else tr("The lab's own reading can't be read."))
+        if not why_not and not self._readings.by_date:
+            why_not = tr("The lab's own reading can't be read.")
         self.add.setEnabled(not why_not)
         self.add.setToolTip(why_not or tr("Adds other inventories of this cluster, such as older ones."))
         self.findings.setEnabled(has_findings)

@@ -72,13 +72,13 @@ class LabForm(QWidget):
             yield
         self.setLayout(vbox(self.basics, Gap(12), *self.folds, spring(), margins=0, spacing=4))
         self._show_plan(FIRST_PLAN)
-        self._take_change()
+        self._on_changed()
         for section in folded:
-            section.changed.connect(self._take_change)
+            section.changed.connect(self._on_changed)
         for field in self.basics.fields:
-            field.changed.connect(self._take_change)
+            field.changed.connect(self._on_changed)
 
-    def _take_change(self) -> None:
+    def _on_changed(self) -> None:
         if self._is_filling:
             return
         self._is_filling = True

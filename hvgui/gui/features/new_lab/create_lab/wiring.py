@@ -19,9 +19,9 @@ from hvgui.gui.style.translate import counted, tr
 MAX_DRAWN = 6
 """Maximum number of nodes drawn. Beyond that, only the first ones and the total are shown."""
 _LINE = 30.0
-_LEAST_BELOW_NETWORKS = 170.0
-_MOST_BELOW_NETWORKS = 260.0
-_DOTS_A_ROW = 5
+_MIN_BELOW_NETWORKS = 170.0
+_MAX_BELOW_NETWORKS = 260.0
+_DOTS_PER_ROW = 5
 _MAX_DOTS = 15
 
 
@@ -37,8 +37,9 @@ class WiringPicture(QWidget):
 
     def follow(self, plan: LabPlan) -> None:
         """Draw a valid plan."""
-        self._plan, self._layout = plan, layout_of(plan)
-        self.setMinimumHeight(round(_LINE * len(plan.networks) + _LEAST_BELOW_NETWORKS))
+        self._plan = plan
+        self._layout = layout_of(plan)
+        self.setMinimumHeight(round(_LINE * len(plan.networks) + _MIN_BELOW_NETWORKS))
         set_accessible_role(self, QAccessible.Role.Graphic)
         self.setAccessibleName(tr("Lab diagram"))
         self.setAccessibleDescription("; ".join(_description(plan)))
@@ -50,7 +51,8 @@ class WiringPicture(QWidget):
 
     def paintEvent(self, event: QPaintEvent) -> None:
         """Paint the networks, nodes and storage."""
-        plan, layout = self._plan, self._layout
+        plan = self._plan
+        layout = self._layout
         if plan is None or layout is None:
             return
         painter = QPainter(self)
@@ -58,7 +60,7 @@ class WiringPicture(QWidget):
         look = colors()
         networks_end = _LINE * len(plan.networks)
         width = float(self.width())
-        height = min(self.height(), networks_end + _MOST_BELOW_NETWORKS)
+        height = min(self.height(), networks_end + _MAX_BELOW_NETWORKS)
         painter.translate(0, (self.height() - height) // 2)
         boxes = _boxes(plan.nodes, width, networks_end + 16.0, height - 74.0)
         self._draw_networks(painter, look, plan, boxes)
@@ -71,9 +73,10 @@ class WiringPicture(QWidget):
     def _draw_networks(self, painter: QPainter, look: Colors, plan: LabPlan, boxes: list[QRectF]) -> None:
         for number, network in enumerate(plan.networks):
             y = _LINE * number + 22.0
-            slow = network.bytes_per_second < SLOW_LINK
             unused = network.role is NetworkRole.NONE
-            tint = QColor(look.warning if slow else look.muted if unused else look.accent)
+            tint = QColor(look.muted if unused else look.accent)
+            if network.bytes_per_second < SLOW_LINK:
+                tint = QColor(look.warning)
             painter.setPen(QPen(tint, 2.0, Qt.PenStyle.DashLine if unused else Qt.PenStyle.SolidLine))
             painter.drawLine(QPointF(4.0, y), QPointF(self.width() - 4.0, y))
             painter.setPen(QPen(tint, 1.0))
@@ -81,13 +84,13 @@ class WiringPicture(QWidget):
                 x = box.left() + box.width() * (number + 1) / (len(plan.networks) + 1)
                 painter.drawLine(QPointF(x, y), QPointF(x, box.top()))
         for number, network in enumerate(plan.networks):
-            words = f"{network.name}  {format_link_speed(network.bytes_per_second)}"
+            label = f"{network.name}  {format_link_speed(network.bytes_per_second)}"
             place = QRectF(4.0, _LINE * number + 3.0, self.width() - 8.0, 17.0)
-            room = min(place.width(), painter.fontMetrics().horizontalAdvance(words) + 4.0)
+            room = min(place.width(), painter.fontMetrics().horizontalAdvance(label) + 4.0)
             # Cables of the networks above would run through the letters.
             painter.fillRect(QRectF(place.left(), place.top(), room, place.height()), QColor(look.base))
             painter.setPen(QColor(look.text))
-            self._write(painter, place, words, Qt.AlignmentFlag.AlignLeft)
+            self._write(painter, place, label, Qt.AlignmentFlag.AlignLeft)
 
     def _draw_storage(self, painter: QPainter, look: Colors, plan: LabPlan, boxes: list[QRectF], place: QRectF) -> None:
         count = plan.storage_systems
@@ -103,19 +106,25 @@ class WiringPicture(QWidget):
             painter.drawRoundedRect(part, 6.0, 6.0)
             painter.setPen(QColor(look.text))
             speed = format_rate(plan.san_bytes_per_second)
-            upper, lower = (f"{plan.san}  {speed}", _disks(plan)) if count == 1 else (plan.site_names[number], speed)
             if plan.is_direct:
-                upper, lower = tr("Pool"), _drives(plan)
+                upper = tr("Pool")
+                lower = _drives(plan)
+            elif count == 1:
+                upper = f"{plan.san}  {speed}"
+                lower = _disks(plan)
+            else:
+                upper = plan.site_names[number]
+                lower = speed
             self._write(painter, part.adjusted(4, 3, -4, -20), upper)
             painter.setPen(QColor(look.muted))
             self._write(painter, part.adjusted(4, 20, -4, -3), lower)
 
     def _draw_machines(self, painter: QPainter, look: Colors, plan: LabPlan, top: float) -> None:
         """Draw the domain controller and the client beside the storage system, connected to the first network."""
-        each = self.width() * 0.24
-        left = QRectF(2.0, top, each, 42.0)
-        right = QRectF(self.width() - each - 2.0, top, each, 42.0)
-        for place, is_there, words in (
+        box_width = self.width() * 0.24
+        left = QRectF(2.0, top, box_width, 42.0)
+        right = QRectF(self.width() - box_width - 2.0, top, box_width, 42.0)
+        for place, is_there, label in (
             (left, plan.domain_controller and not plan.controller_is_vm, tr("Domain controller")),
             (right, plan.video, tr("Client with video")),
         ):
@@ -128,18 +137,18 @@ class WiringPicture(QWidget):
             painter.setBrush(QColor(look.base))
             painter.drawRoundedRect(place, 5.0, 5.0)
             painter.setPen(QColor(look.text))
-            painter.drawText(place, Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, words)
+            painter.drawText(place, Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, label)
 
     def _draw_node(
         self, painter: QPainter, look: Colors, plan: LabPlan, layout: LabLayout, row: int, box: QRectF
     ) -> None:
-        more = plan.nodes > MAX_DRAWN and row == MAX_DRAWN - 1
+        is_summary = plan.nodes > MAX_DRAWN and row == MAX_DRAWN - 1
         painter.setBrush(QColor(look.base))
-        pen = QPen(QColor(look.border), 1.2, Qt.PenStyle.DashLine if more else Qt.PenStyle.SolidLine)
+        pen = QPen(QColor(look.border), 1.2, Qt.PenStyle.DashLine if is_summary else Qt.PenStyle.SolidLine)
         painter.setPen(pen)
         painter.drawRoundedRect(box, 5.0, 5.0)
         painter.setPen(QColor(look.text))
-        if more:
+        if is_summary:
             self._write(painter, box, tr("{count} more", count=plan.nodes - MAX_DRAWN + 1))
             return
         self._write(painter, QRectF(box.left(), box.top() + 3.0, box.width(), 17.0), f"{plan.node_prefix}{row + 1}")
@@ -147,13 +156,14 @@ class WiringPicture(QWidget):
         vms = [vm for vm in layout.placed if vm.node == row]
         for number, vm in enumerate(vms[:_MAX_DOTS]):
             painter.setBrush(QColor(look.warning if vm.is_controller else look.good))
-            across, down = number % _DOTS_A_ROW, number // _DOTS_A_ROW
+            across = number % _DOTS_PER_ROW
+            down = number // _DOTS_PER_ROW
             painter.drawRoundedRect(
                 QRectF(box.left() + 7.0 + across * 9.5, box.top() + 24.0 + down * 9.5, 7.0, 7.0), 1.5, 1.5
             )
         painter.setPen(QColor(look.muted))
-        words = counted(len(vms), "{count} VM", "{count} VMs")
-        self._write(painter, QRectF(box.left(), box.bottom() - 19.0, box.width(), 17.0), words)
+        label = counted(len(vms), "{count} VM", "{count} VMs")
+        self._write(painter, QRectF(box.left(), box.bottom() - 19.0, box.width(), 17.0), label)
 
     @staticmethod
     def _write(
@@ -167,10 +177,10 @@ def _boxes(nodes: int, width: float, top: float, bottom: float) -> list[QRectF]:
     """Return the rectangles of the nodes that are drawn, side by side."""
     drawn = min(nodes, MAX_DRAWN)
     gap = 8.0
-    each = min(150.0, (width - gap * (drawn + 1)) / drawn)
-    left = (width - drawn * each - (drawn - 1) * gap) / 2
+    box_width = min(150.0, (width - gap * (drawn + 1)) / drawn)
+    left = (width - drawn * box_width - (drawn - 1) * gap) / 2
     height = max(60.0, min(110.0, bottom - top))
-    return [QRectF(left + row * (each + gap), top, each, height) for row in range(drawn)]
+    return [QRectF(left + row * (box_width + gap), top, box_width, height) for row in range(drawn)]
 
 
 def _disks(plan: LabPlan) -> str:
@@ -186,11 +196,11 @@ def _drives(plan: LabPlan) -> str:
 def _storage(plan: LabPlan) -> str:
     if not plan.is_direct:
         return tr("{san}: {disks}", san=plan.san, disks=_disks(plan))
-    words = "Storage Spaces Direct on {drives}: {disks} as {resiliency}"
+    template = "Storage Spaces Direct on {drives}: {disks} as {resiliency}"
     if plan.cache_drives:
-        words = "Storage Spaces Direct on {drives} with NVMe cache: {disks} as {resiliency}"
+        template = "Storage Spaces Direct on {drives} with NVMe cache: {disks} as {resiliency}"
     resiliency = tr((plan.resiliency or usual_resiliency(plan.nodes)).title).lower()
-    return tr(words, drives=_drives(plan), disks=_disks(plan), resiliency=resiliency)
+    return tr(template, drives=_drives(plan), disks=_disks(plan), resiliency=resiliency)
 
 
 def _sites(plan: LabPlan) -> str:
@@ -205,7 +215,7 @@ def _sites(plan: LabPlan) -> str:
 def _description(plan: LabPlan) -> tuple[str, ...]:
     """Describe the plan with one sentence per line."""
     machines = ", ".join(f"{group.count} × {tr(group.kind)}" for group in plan.machines)
-    networks = ", ".join(f"{one.name} ({format_link_speed(one.bytes_per_second)})" for one in plan.networks)
+    networks = ", ".join(f"{network.name} ({format_link_speed(network.bytes_per_second)})" for network in plan.networks)
     lines = [
         tr("Cluster {cluster} on {platform}", cluster=plan.cluster, platform=plan.platform),
         tr("Domain {domain}", domain=plan.domain or "–"),
@@ -214,7 +224,10 @@ def _description(plan: LabPlan) -> tuple[str, ...]:
             nodes=counted(plan.nodes, "{count} node", "{count} nodes"),
             memory=format_bytes(plan.memory_bytes),
         ),
-        *((tr("Sites: {names}", names=_sites(plan)),) if plan.site_names else ()),
+    ]
+    if plan.site_names:
+        lines.append(tr("Sites: {names}", names=_sites(plan)))
+    lines += [
         tr("Networks: {networks}", networks=networks),
         _storage(plan),
         tr("Virtual machines: {machines}", machines=machines or tr("none")),
