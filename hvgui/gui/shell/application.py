@@ -138,7 +138,8 @@ _PRELOADED_TABS = (
 _AFTER_PAINT_MS = 50
 """A sample warms up this much later, so that the engine doesn't compete with its first paint."""
 _AFTER_START_MS = 1_000
-_QT_NAMES_PER_STEP, _ICONS_PER_STEP = 30, 8
+_QT_NAMES_PER_STEP = 30
+_ICONS_PER_STEP = 8
 _PRELOAD_DELAY_MS = 5
 
 
@@ -165,7 +166,7 @@ def run_window(argument: str | None) -> int:
     app = Application(application, log)
     app.open_first(argument)
     app.window.show()
-    before = {number: signal.signal(number, app.end) for number in (signal.SIGINT, signal.SIGTERM)}
+    previous_handlers = {number: signal.signal(number, app.end) for number in (signal.SIGINT, signal.SIGTERM)}
     with contextlib.ExitStack() as running:
         # The window comes first. A signal before then is handled when this timer fires.
         later = QTimer(app)
@@ -177,7 +178,7 @@ def run_window(argument: str | None) -> int:
         code = application.exec()
     app.close()
     log.close()
-    for number, handler in before.items():
+    for number, handler in previous_handlers.items():
         signal.signal(number, handler)
     return code
 
@@ -236,26 +237,26 @@ class Application(QObject):
         self._opener.failed.connect(self._show_failure)
         self._opener_beside.opened.connect(self._hand_to_new_window)
         self._opener_beside.failed.connect(self._show_failure_beside)
-        self.window.equipped.connect(self._follow_services)
+        self.window.equipped.connect(self._connect_services)
         self.window.opening_page.cancelled.connect(self._cancel)
-        self.window.opening_page.start_page_created.connect(self._follow_first_page)
-        self.window.closed.connect(self._window_closed)
+        self.window.opening_page.start_page_created.connect(self._connect_start_page)
+        self.window.closed.connect(self._on_window_closed)
         self.window.engine_crashed.connect(self._note_engine_crash)
-        self.faults.told.connect(self._show_error)
+        self.faults.reported.connect(self._show_error)
         self.faults.raised.connect(self._stop_source)
         application.screenAdded.connect(forget_icons)
         application.aboutToQuit.connect(forget_icons)
         if isinstance(application, QtApplication):
             application.file_wanted.connect(self._open_path)
 
-    def _follow_services(self) -> None:
+    def _connect_services(self) -> None:
         services = self.window.services
         services.open_requested.connect(self.open)
         services.close_requested.connect(self.close_lab)
         services.save_requested.connect(self._save_as)
         services.report_requested.connect(self.show_report)
 
-    def _follow_first_page(self, page: StartPage) -> None:
+    def _connect_start_page(self, page: StartPage) -> None:
         page.sample_wanted.connect(self._open_sample)
         page.recent_wanted.connect(self._open_path)
         # The services don't exist before the first paint, so they are looked up at the click.
@@ -342,7 +343,7 @@ class Application(QObject):
         if self._closing.asks_first(partial(self._open_here, wanted)):
             return
         if wanted.is_followed and self.bridge is not None and self.bridge.following is not None:
-            self._leave()  # It may be the same cluster, and only one session can write its recording.
+            self._close_session()  # It may be the same cluster, and only one session can write its recording.
         self._wanted = wanted
         self.window.show_opening(wanted.title, is_connection=wanted.is_followed)
         self._opener.open(wanted)
@@ -351,7 +352,7 @@ class Application(QObject):
         """Close the lab, which stays in its file, and show the start page."""
         if not self._closing.asks_first(self.close_lab):
             self._opener.cancel()
-            self._leave()
+            self._close_session()
             self.window.show_welcome()
 
     def end(self, _signal: int, _frame: FrameType | None) -> None:
@@ -371,7 +372,7 @@ class Application(QObject):
         self._opener.close()
         self._opener_beside.close()
         self._preloader.stop()
-        self._leave()
+        self._close_session()
         self._collector.stop()
         self.faults.stop()
 
@@ -384,7 +385,7 @@ class Application(QObject):
         from hvgui.gui.graphs.history import history_of  # noqa: PLC0415
         from hvgui.gui.model.bridge import Bridge  # noqa: PLC0415
 
-        self._leave()
+        self._close_session()
         self.faults.forget()
         session = self.session = opened.session
         if session.following is not None:
@@ -404,7 +405,8 @@ class Application(QObject):
                 self._remember_followed(session.following.recording)
         self._collector.settle()
         if (panes := self.window.panes) is not None:
-            vm_tabs, capacity = panes.details.building_vm_tabs(), panes.details.building_capacity()
+            vm_tabs = panes.details.building_vm_tabs()
+            capacity = panes.details.building_capacity()
             self._preloader.start(self._while_lab_is_open(vm_tabs), self._while_lab_is_open(capacity))
 
     def _remember_followed(self, recording: Path | None) -> None:
@@ -417,7 +419,8 @@ class Application(QObject):
     def _begin_lab(self, opened: Opened, bridge: Bridge) -> None:
         from hvgui.gui.model.objects import Kind, Ref  # noqa: PLC0415  not before the first paint
 
-        session, path = opened.session, self._wanted.path
+        session = opened.session
+        path = self._wanted.path
         with contextlib.suppress(KeyError, ValueError):
             session.set_speed(float(os.environ.pop(SPEED_VARIABLE)))
             session.play()
@@ -468,12 +471,12 @@ class Application(QObject):
         return guarded()
 
     def _plan_for_table(self, table: OpenedTable) -> None:
-        """Open the planning wizard, because a table of VMs isn't a lab yet."""
-        self._back()
+        """Open the dialog that plans a cluster, because a table of VMs isn't a lab yet."""
+        self._show_lab_or_start_page()
         self.window.services.plan_for_table(table)
 
     def _show_failure(self, failure: OpeningFailure) -> None:
-        self._back()
+        self._show_lab_or_start_page()
         if self._wanted.cluster:
             self.window.services.connect_dialog(self._wanted.cluster, failure.sentence)
         elif self._wanted.path is not None and failure.is_damaged:
@@ -493,8 +496,8 @@ class Application(QObject):
         """Show what went wrong, the versions, and the last events. One dialog collects all problems."""
         from hvgui.gui.shell.help.problem_report import ProblemReportDialog, report_text  # noqa: PLC0415  not before it is wanted  # noqa: PLC0415
 
-        lately = self._log.lately if self._log is not None else ()
-        report = report_text(tuple(self.faults.traces), self._last_events(), lately)
+        log_lines = self._log.lately if self._log is not None else ()
+        report = report_text(tuple(self.faults.traces), self._last_events(), log_lines)
         dialog = self.window.findChild(ProblemReportDialog)
         if dialog is None:
             heading = tr(
@@ -519,9 +522,9 @@ class Application(QObject):
 
     def _cancel(self) -> None:
         self._opener.cancel()
-        self._back()
+        self._show_lab_or_start_page()
 
-    def _back(self) -> None:
+    def _show_lab_or_start_page(self) -> None:
         """Return to the lab that is still open, if any."""
         if self.bridge is not None and self.window.panes is not None:
             self.window.show_panes()
@@ -533,9 +536,9 @@ class Application(QObject):
 
         if self.session is not None and self.bridge is not None:
             self._path_before_saving = self.session.path
-            self.bridge.follow(self.session.save_as(with_extension(path, LAB_SUFFIX)), self._saved)
+            self.bridge.follow(self.session.save_as(with_extension(path, LAB_SUFFIX)), self._on_saved)
 
-    def _saved(self, future: Future[Path]) -> None:
+    def _on_saved(self, future: Future[Path]) -> None:
         from hvgui.gui.shell.sample_copies import forget_copy  # noqa: PLC0415  not before the first paint
 
         error = future.exception()
@@ -554,10 +557,10 @@ class Application(QObject):
         if self.session is not None and self.bridge is not None:
             remember_size(str(self.session.path), len(self.bridge.cluster.nodes), len(self.bridge.cluster.vms))
 
-    def _window_closed(self) -> None:
+    def _on_window_closed(self) -> None:
         self.close()
 
-    def _leave(self) -> None:
+    def _close_session(self) -> None:
         """Close the open lab."""
         self._remember_size()
         self.window.drop_lab()
@@ -645,14 +648,15 @@ class ClosingGuard(QObject):
 
     def asks_first(self, go_on: Callable[[], object]) -> bool:
         """Ask the user if necessary. `go_on` is called if the changes may be lost."""
-        session, bridge = self._app.session, self._app.bridge
+        session = self._app.session
+        bridge = self._app.bridge
         if session is None or bridge is None or self._may_be_lost:
             return False
         if steps := [step for step in bridge.steps if step.is_open]:
             from hvgui.gui.shell.following.allowing import ask_before_leaving  # noqa: PLC0415  a lab doesn't need it
 
             if self._app.window.findChild(QDialog, "leaving steps") is None:
-                ask_before_leaving(self._app.window, bridge, steps, partial(self._lose, go_on))
+                ask_before_leaving(self._app.window, bridge, steps, partial(self._close_without_asking, go_on))
             return True
         if not session.why_lost:
             return False
@@ -680,10 +684,10 @@ class ClosingGuard(QObject):
         )
         question.buttons.main.setObjectName("save unsaved")
         question.accepted.connect(self._app.window.services.save_as_dialog)
-        question.add_alternative(tr("Close without saving"), "lose unsaved", partial(self._lose, go_on))
+        question.add_alternative(tr("Close without saving"), "lose unsaved", partial(self._close_without_asking, go_on))
         question.open()
 
-    def _lose(self, go_on: Callable[[], object]) -> None:
+    def _close_without_asking(self, go_on: Callable[[], object]) -> None:
         self._may_be_lost = True
         go_on()
         self._may_be_lost = False

@@ -24,14 +24,16 @@ class BandRow(QFrame):
         self.setObjectName(name)
         self.setProperty("role", "status line")
         self.setProperty("tone", tone)
-        self._sign, self._drawing, self._tone = QLabel(self), drawing, tone
+        self._icon = QLabel(self)
+        self._drawing = drawing
+        self._tone = tone
         self._text = ""
         self.buttons = tuple(
-            link_button(words, f"band {action.objectName()}", action.trigger) for words, action in buttons.items()
+            link_button(label, f"band {action.objectName()}", action.trigger) for label, action in buttons.items()
         )
         keep_space(*self.buttons)
-        words = Label(title, self, name=f"{name} text")
-        self.setLayout(hbox(self._sign, words, *self.buttons, margins=(8, 1, 8, 1), spacing=8))
+        title_label = Label(title, self, name=f"{name} text")
+        self.setLayout(hbox(self._icon, title_label, *self.buttons, margins=(8, 1, 8, 1), spacing=8))
         self.hide()
 
     @property
@@ -50,7 +52,7 @@ class BandRow(QFrame):
 
     def dress(self) -> None:
         """Draw the icon in the colors of the scheme."""
-        self._sign.setPixmap(pixmap(self._drawing, self._tone, 16))
+        self._icon.setPixmap(pixmap(self._drawing, self._tone, 16))
 
 
 class WindowBand(QWidget):
@@ -70,11 +72,11 @@ class WindowBand(QWidget):
 
     def show_read_only(self, is_read_only: bool) -> None:
         """Show whether the lab is read-only."""
-        words = tr(
+        sentence = tr(
             "This lab is read-only, because it is open in another window, or its disk is full or can't be written. "
             "Your changes won't be saved."
         )
-        self.reading.show_message(words if is_read_only else "")
+        self.reading.show_message(sentence if is_read_only else "")
         self._show()
 
     def show_save_error(self, sentence: str) -> None:

@@ -34,7 +34,8 @@ if TYPE_CHECKING:
 _SIZE = QSize(1280, 680)
 _FORM_WIDTH = 340
 _AROUND_ROWS = 12
-_VM, _NODE = "&Virtual machine", "&Node"
+_VM_CAPTION = "&Virtual machine"
+_NODE_CAPTION = "&Node"
 
 
 class _ListedComparison(NamedTuple):
@@ -45,12 +46,12 @@ class _ListedComparison(NamedTuple):
 
 
 _ROWS = {
-    "migration": _ListedComparison("transfer", "What clients notice", _VM),
-    "releases": _ListedComparison("history", "One failure on each release", _NODE),
+    "migration": _ListedComparison("transfer", "What clients notice", _VM_CAPTION),
+    "releases": _ListedComparison("history", "One failure on each release", _NODE_CAPTION),
     "patch-night": _ListedComparison("tool", "The real night and its forecast", ""),
-    "csv": _ListedComparison("database", "Downtime of a migration", _VM),
-    "slat": _ListedComparison("cpu", "Processor time and memory", _NODE),
-    "enlightenment": _ListedComparison("plug-connected", "Speed of disks and network", _VM),
+    "csv": _ListedComparison("database", "Downtime of a migration", _VM_CAPTION),
+    "slat": _ListedComparison("cpu", "Processor time and memory", _NODE_CAPTION),
+    "enlightenment": _ListedComparison("plug-connected", "Speed of disks and network", _VM_CAPTION),
 }
 
 
@@ -63,7 +64,8 @@ class CompareWindow(FormDialog):
         page.form_width = _FORM_WIDTH
         super().__init__(page, parent, header)
         self.setObjectName("compare")
-        self._bridge, self._shown = bridge, ""
+        self._bridge = bridge
+        self._shown = ""
         self._vm: VmId | None = None
         self._node: NodeId | None = None
         self._target: NodeId | None = None
@@ -85,9 +87,9 @@ class CompareWindow(FormDialog):
         subject = hbox(self._caption, (self.subject, 1), margins=(24, 14, 24, 0), spacing=12)
         header.setLayout(vbox(self.rows, subject, margins=0, spacing=0))
         self.buttons.add(tr("&Refresh forecast"), "forecast again", self._build_page, left=True)
-        self.rows.chosen.connect(self._turn_to)
-        self.subject.currentIndexChanged.connect(self._take_subject)
-        bridge.world_replaced.connect(self._take_world)
+        self.rows.chosen.connect(self._on_page_chosen)
+        self.subject.currentIndexChanged.connect(self._on_subject_chosen)
+        bridge.world_replaced.connect(self._on_world_replaced)
         bridge.destroyed.connect(self.reject)
         self.rows.setFocus()
 
@@ -100,24 +102,29 @@ class CompareWindow(FormDialog):
         self, page: str, vm: VmId | None, node: NodeId | None, target: NodeId | None = None, ended: Task | None = None
     ) -> None:
         """Show a comparison. `target`: where the VM would migrate; `ended`: a migration to show as it was recorded."""
-        self._vm, self._node, self._target, self._ended = vm, node, target, ended
+        self._vm = vm
+        self._node = node
+        self._target = target
+        self._ended = ended
         page = page if page in self._titles else "migration"
         if page == self._shown:
             self._build_page()
         self.rows.choose(page)
 
-    def _turn_to(self, page: str) -> None:
+    def _on_page_chosen(self, page: str) -> None:
         self._shown = page
         self._build_page()
 
-    def _take_subject(self) -> None:
-        if _ROWS[self._shown].subject == _VM:
-            self._vm, self._target, self._ended = VmId(self.subject.chosen), None, None
+    def _on_subject_chosen(self) -> None:
+        if _ROWS[self._shown].subject == _VM_CAPTION:
+            self._vm = VmId(self.subject.chosen)
+            self._target = None
+            self._ended = None
         else:
             self._node = NodeId(self.subject.chosen)
         self._build_page()
 
-    def _take_world(self, _opening: object) -> None:
+    def _on_world_replaced(self, _opening: object) -> None:
         self._ended = None
         # The window is built in steps, so another moment can arrive before its first page.
         if self._shown:
@@ -138,52 +145,60 @@ class CompareWindow(FormDialog):
 
     def _offer_subjects(self) -> None:
         """List the VMs or the nodes. Without a selection, take one that runs."""
-        cluster, caption = self._bridge.cluster, _ROWS[self._shown].subject
+        cluster = self._bridge.cluster
+        caption = _ROWS[self._shown].subject
         if self._vm not in cluster.vms:
             vms = cluster.vms.values()
             best = min(vms, key=lambda vm: (not vm.is_running, vm.owner != self._node), default=None)
             self._vm = None if best is None else best.id
         if self._node not in cluster.nodes:
-            self._node = next(iter(cluster.nodes), None) if self._vm is None else cluster.vms[self._vm].owner
+            self._node = next(iter(cluster.nodes), None)
+            if self._vm is not None:
+                self._node = cluster.vms[self._vm].owner
         self._caption.setText(tr(caption))
         self.subject.setVisible(bool(caption))
         self.subject.blockSignals(True)
         self.subject.offer(self._choices(caption))
-        self.subject.choose((self._vm if caption == _VM else self._node) or 0)
+        self.subject.choose((self._vm if caption == _VM_CAPTION else self._node) or 0)
         self.subject.blockSignals(False)
 
     def _choices(self, caption: str) -> tuple[Choice[int], ...]:
         cluster = self._bridge.cluster
-        table = cluster.vms if caption == _VM else cluster.nodes
+        table = cluster.vms if caption == _VM_CAPTION else cluster.nodes
         names = {int(record.id): record.name for record in table.values()}
         if caption not in self._listed or self._listed[caption][0] != names:
-            self._listed[caption] = names, choices_of(dict(sorted(names.items(), key=lambda item: name_key(item[1]))))
+            sorted_names = dict(sorted(names.items(), key=lambda item: name_key(item[1])))
+            self._listed[caption] = names, choices_of(sorted_names)
         return self._listed[caption][1]
 
     def list_vms(self) -> Iterator[None]:
         """Fill the list of VMs in steps, before the first comparison needs it."""
-        choices = self._choices(_VM)
+        choices = self._choices(_VM_CAPTION)
         yield
         self.subject.offer(choices)
         yield
 
     def _why_not(self) -> str:
-        cluster, subject = self._bridge.cluster, _ROWS[self._shown].subject
+        cluster = self._bridge.cluster
+        subject = _ROWS[self._shown].subject
         if not subject:
             return ""
         if self._vm is None or self._node is None:
             return tr("There is nothing to compare, because this cluster has no virtual machines.")
-        vm, node = cluster.vms[self._vm], cluster.nodes[self._node]
+        vm = cluster.vms[self._vm]
+        node = cluster.nodes[self._node]
         if self._shown == "enlightenment" and not vm.is_running:
             return tr("{vm} isn't running. Select another virtual machine.", vm=vm.name)
-        if subject == _NODE and not node.is_up:
+        if subject == _NODE_CAPTION and not node.is_up:
             return tr("{node} isn't up. Select another node.", node=node.name)
         if self._shown == "slat" and not any(cluster.vms[guest].is_running for guest in cluster.vms_on(node.id)):
             return tr("No VMs are running on {node}. Select another node.", node=node.name)
         return ""
 
     def _comparison(self) -> AnswerPage:
-        bridge, vm, node = self._bridge, self._vm, self._node
+        bridge = self._bridge
+        vm = self._vm
+        node = self._node
         if self._shown == "patch-night" or vm is None or node is None:
             return LastNightComparison(bridge)
         if self._shown == "migration":
@@ -217,7 +232,9 @@ def compare_selected(context: CommandContext) -> Steps:
     """
     if context.bridge is None:
         return None
-    bridge, vm, node = context.bridge, context.one_vm, context.one_node
+    bridge = context.bridge
+    vm = context.one_vm
+    node = context.one_node
     ended = None if vm is None else last_migration(bridge, vm)
     page = context.page or ("migration" if node is None else "releases")
     window = _open_window(context.parent)

@@ -31,14 +31,14 @@ _FULL_EVERY = 120
 _FEW_OBJECTS = 700
 """Fewer new objects than this aren't worth a collection. Python's own collector waits for at least as many."""
 _REPORT_MS = 250
-_TRACES = 8
+_MAX_TRACES = 8
 _MAX_PENDING = 100
 
 FILE_BYTES = 1_000_000
 """Maximum size of a log file before a new one is started."""
 OLD_FILES = 3
-_LATELY = 40
-_FORM = "%(asctime)s %(levelname)s %(name)s: %(message)s"
+_MAX_RECENT_LINES = 40
+_LOG_FORMAT = "%(asctime)s %(levelname)s %(name)s: %(message)s"
 _root_log = logging.getLogger("hvgui")
 
 
@@ -62,11 +62,13 @@ class GarbageCollector(QObject):
 
     def _collect_or_sleep(self) -> None:
         self._timer.setInterval(_COLLECT_MS)
-        if gc.get_count()[0] >= _FEW_OBJECTS:
-            (self._collect_soon.start if Pacing.is_on else self.collect)()
-        else:
+        if gc.get_count()[0] < _FEW_OBJECTS:
             self._timer.stop()
             self._set_asleep(True)
+        elif Pacing.is_on:
+            self._collect_soon.start()
+        else:
+            self.collect()
 
     def _wake_if_needed(self) -> None:
         if gc.get_count()[0] >= _FEW_OBJECTS:
@@ -78,13 +80,20 @@ class GarbageCollector(QObject):
         if is_asleep != self._is_asleep:
             self._is_asleep = is_asleep
             turn_ended = QAbstractEventDispatcher.instance().aboutToBlock
-            (turn_ended.connect if is_asleep else turn_ended.disconnect)(self._wake_if_needed)
+            if is_asleep:
+                turn_ended.connect(self._wake_if_needed)
+            else:
+                turn_ended.disconnect(self._wake_if_needed)
 
     def collect(self) -> None:
         """Collect young objects every second, and old ones less often, because they are many and rarely garbage."""
         self._turns += 1
-        generation = 2 if self._turns % _FULL_EVERY == 0 else 1 if self._turns % _MIDDLE_EVERY == 0 else 0
-        gc.collect(generation)
+        if self._turns % _FULL_EVERY == 0:
+            gc.collect(2)
+        elif self._turns % _MIDDLE_EVERY == 0:
+            gc.collect(1)
+        else:
+            gc.collect(0)
 
     def settle(self) -> None:
         """Exclude the objects of a newly opened lab from collection."""
@@ -117,34 +126,34 @@ class UncaughtError(NamedTuple):
 class ErrorReporter(QObject):
     """Logs and reports each uncaught error of any thread once, however often it is raised."""
 
-    told = Signal(str)
+    reported = Signal(str)
     """Emitted with a sentence."""
     raised = Signal(object)
-    """Emitted with an `UncaughtError`, also for those that aren't told again."""
+    """Emitted with an `UncaughtError`, also for repeated ones, which aren't reported again."""
 
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)
         self._sentences: deque[str] = deque()
         self._errors: deque[UncaughtError] = deque(maxlen=_MAX_PENDING)
         self._known: set[tuple[type[BaseException], str, int]] = set()
-        self.traces: deque[str] = deque(maxlen=_TRACES)
+        self.traces: deque[str] = deque(maxlen=_MAX_TRACES)
         """The traces, the newest last."""
         self._timer = SleepingTimer("faults", _REPORT_MS, self, self.report)
         self._timer.start()
         self._hooks = (sys.excepthook, threading.excepthook)
-        sys.excepthook = self._hear
-        threading.excepthook = self._hear_thread
+        sys.excepthook = self._on_error
+        threading.excepthook = self._on_thread_error
 
     def report(self) -> None:
         """Report the collected errors."""
         while self._sentences:
-            self.told.emit(self._sentences.popleft())
+            self.reported.emit(self._sentences.popleft())
         # Only those so far, because stopping a page may raise another.
         for _ in range(len(self._errors)):
             self.raised.emit(self._errors.popleft())
 
     def forget(self) -> None:
-        """Tell the errors again if they recur, as they should be in another lab."""
+        """Report the errors again if they recur, as they should be in another lab."""
         self._known.clear()
 
     def stop(self) -> None:
@@ -153,9 +162,9 @@ class ErrorReporter(QObject):
         self._errors.clear()
         sys.excepthook, threading.excepthook = self._hooks
 
-    def _hear(self, kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
+    def _on_error(self, kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
         # The text is no part of the key, because it may name another VM each time.
-        key = (kind, *_place_of(trace))
+        key = (kind, *_raised_at(trace))
         is_repeated = key in self._known
         if not is_repeated:
             self._known.add(key)
@@ -177,12 +186,12 @@ class ErrorReporter(QObject):
             )
         )
 
-    def _hear_thread(self, heard: threading.ExceptHookArgs) -> None:
-        if heard.exc_value is not None and heard.exc_type is not SystemExit:
-            self._hear(heard.exc_type, heard.exc_value, heard.exc_traceback)
+    def _on_thread_error(self, args: threading.ExceptHookArgs) -> None:
+        if args.exc_value is not None and args.exc_type is not SystemExit:
+            self._on_error(args.exc_type, args.exc_value, args.exc_traceback)
 
 
-def _place_of(trace: TracebackType | None) -> tuple[str, int]:
+def _raised_at(trace: TracebackType | None) -> tuple[str, int]:
     """Return the file and the line that have raised an error."""
     place = ("", 0)
     for frame, line in traceback.walk_tb(trace):
@@ -212,17 +221,18 @@ def log_folder() -> Path:
 
 
 class Log:
-    """Open from the start of the program to its end."""
+    """The program's log, in a file and in memory. It's open from the start of the program to its end."""
 
     def __init__(self, folder: Path | None = None, *, waits: bool = False) -> None:
         """`waits`: keep the lines in memory until `open_file` or the first warning, so that the window comes first."""
         self._folder = folder
-        self._lately, self._file = _Lately(), _File(lambda: self.path)
-        self._handlers = (self._lately, self._file)
+        self._recent = _RecentLines()
+        self._file = _LazyLogFile(lambda: self.path)
+        self._handlers = (self._recent, self._file)
         self._level = _root_log.level
         _root_log.setLevel(logging.INFO)
         for handler in self._handlers:
-            handler.setFormatter(logging.Formatter(_FORM))
+            handler.setFormatter(logging.Formatter(_LOG_FORMAT))
             _root_log.addHandler(handler)
         _root_log.info("hvgui %s started", __version__)
         if not waits:
@@ -245,7 +255,7 @@ class Log:
     @property
     def lately(self) -> tuple[str, ...]:
         """Return the last lines, the newest last."""
-        return tuple(self._lately.lines)
+        return tuple(self._recent.lines)
 
     def close(self) -> None:
         """Stop writing."""
@@ -255,18 +265,18 @@ class Log:
             handler.close()
 
 
-class _Lately(logging.Handler):
+class _RecentLines(logging.Handler):
     """Keeps the last lines in memory."""
 
     def __init__(self) -> None:
         super().__init__()
-        self.lines: deque[str] = deque(maxlen=_LATELY)
+        self.lines: deque[str] = deque(maxlen=_MAX_RECENT_LINES)
 
     def emit(self, record: logging.LogRecord) -> None:
         self.lines.append(self.format(record))
 
 
-class _File(logging.Handler):
+class _LazyLogFile(logging.Handler):
     """A log file that is opened when it is needed, and replaced when it is too large."""
 
     def __init__(self, path: Callable[[], Path]) -> None:
@@ -280,9 +290,10 @@ class _File(logging.Handler):
         """Return what writes the file, or None if it can't be written."""
         self.acquire()
         try:
-            waiting, self._waiting = self._waiting, None
+            waiting = self._waiting
+            self._waiting = None
             if waiting is not None:
-                self._file = _opened(self._path())
+                self._file = _open_log_file(self._path())
                 for record in waiting:
                     self.emit(record)
         finally:
@@ -303,7 +314,7 @@ class _File(logging.Handler):
         super().close()
 
 
-def _opened(path: Path) -> logging.Handler | None:
+def _open_log_file(path: Path) -> logging.Handler | None:
     from logging.handlers import RotatingFileHandler  # noqa: PLC0415  not before the first paint
 
     class Quiet(RotatingFileHandler):
@@ -315,5 +326,5 @@ def _opened(path: Path) -> logging.Handler | None:
         file = Quiet(path, maxBytes=FILE_BYTES, backupCount=OLD_FILES, encoding="utf-8")
     except OSError:
         return None
-    file.setFormatter(logging.Formatter(_FORM))
+    file.setFormatter(logging.Formatter(_LOG_FORMAT))
     return file

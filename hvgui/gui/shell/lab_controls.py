@@ -40,8 +40,8 @@ if TYPE_CHECKING:
     from hvgui.gui.shell.tour.strip import TourStrip
     from hvgui.lab.messages.frames import Frame, Pace
 
-_CLOSED = ("branches dialog", "import dialog")
-_ENDED = ("add node dialog",)
+_DIALOGS_TO_CLOSE = ("branches dialog", "import dialog")
+_DIALOGS_TO_REJECT = ("add node dialog",)
 """These windows ask or report something when the user closes them, but not when their lab is closed."""
 
 
@@ -51,14 +51,16 @@ class LabControls(QObject):
     def __init__(self, window: MainWindow, centre: QWidget, theme: Theme) -> None:
         """`centre` is the widget that will hold the banners and the time row."""
         super().__init__(window)
-        self._window, self._centre, self._theme = window, centre, theme
+        self._window = window
+        self._centre = centre
+        self._theme = theme
         self.services = WindowServices(window, theme)
         self.context = CommandContext(self.services, window)
         self.registry = CommandRegistry(self.context, window)
         actions = self.registry.actions
         self.band = WindowBand(actions["file.save-as"], actions["cluster.chaos-stop"], centre)
         self.things_to_try = TryStrip(self.context, centre)
-        self.things_to_try.command_wanted.connect(self._give_on)
+        self.things_to_try.command_wanted.connect(self._run_on)
         self._tour: TourStrip | None = None
         self.following: FollowingControls | None = None
         self.time_row = TimeRow(self.registry, centre)
@@ -75,14 +77,14 @@ class LabControls(QObject):
 
         if self._tour is None:
             self._tour = TourStrip(self.context, self._centre)
-            self._tour.command_wanted.connect(self._give_on)
+            self._tour.command_wanted.connect(self._run_on)
             self._window.add_strip(self._tour)
         return self._tour
 
     def start(self) -> None:
         """Give the commands their icons and states, for which they ask the window."""
-        self._theme.changed.connect(self._redress)
-        self._redress(self._theme.colours)
+        self._theme.changed.connect(self._on_theme_changed)
+        self._on_theme_changed(self._theme.colours)
 
     def stop(self) -> None:
         """Cancel pending updates, because the window closes."""
@@ -102,7 +104,8 @@ class LabControls(QObject):
 
         self.drop_lab()
         context = self.context
-        context.bridge, context.cluster_view = bridge, ClusterView(bridge, self._window)
+        context.bridge = bridge
+        context.cluster_view = ClusterView(bridge, self._window)
         past = context.past = UndoController(bridge, self._window)
         self.registry.rename()
         context.sent_powershell.clear()
@@ -119,7 +122,7 @@ class LabControls(QObject):
         self._window.stack.addWidget(panes.area)
         self._window.tools.hold(panes.badge)
         self._window.show_panes()
-        panes.chosen.connect(self._take_chosen)
+        panes.chosen.connect(self._on_selection_changed)
         panes.menu_wanted.connect(self._show_menu)
         panes.snapshot_wanted.connect(self._ask_snapshot)
         panes.dropped.connect(self._ask_dropped)
@@ -127,16 +130,16 @@ class LabControls(QObject):
         panes.cancel_wanted.connect(self._cancel)
         panes.time_wanted.connect(self._go_to)
         panes.command_wanted.connect(self.registry.give)
-        panes.action_chosen.connect(self._take_way)
+        panes.action_chosen.connect(self._on_status_action)
         panes.message_wanted.connect(self._window.show_message)
-        panes.cluster_view.refreshed.connect(self._follow)
+        panes.cluster_view.refreshed.connect(self._on_refresh)
         panes.cluster_view.incidents.changed.connect(self._update_commands_soon.start)
         bridge.frame_arrived.connect(self._show_frame)
         bridge.pace_changed.connect(self._show_pace)
         bridge.request_refused.connect(self._show_refusal)
         bridge.request_accepted.connect(self._note_sent)
         bridge.events_arrived.connect(self._look_for_crash)
-        bridge.cluster_changed.connect(self._forget_gone)
+        bridge.cluster_changed.connect(self._on_cluster_changed)
         panes.start()
         panes.inventory.tree.setFocus()
         self._show_past()
@@ -145,7 +148,7 @@ class LabControls(QObject):
         has_logs = bridge.following is None and bridge.account.has_windows_logs()
         self.time_row.set_calendar(bridge.cluster.calendar, has_logs=has_logs)
         self.time_row.show_clock(bridge.time_ns)
-        self._follow(Refresh(nodes=set(bridge.cluster.nodes), things=True))
+        self._on_refresh(Refresh(nodes=set(bridge.cluster.nodes), things=True))
 
     def _begin_following(self, panes: LabPanes, past: UndoController) -> None:
         from hvgui.gui.shell.following.controls import FollowingControls  # noqa: PLC0415  a lab doesn't need it
@@ -158,7 +161,8 @@ class LabControls(QObject):
     def drop_lab(self) -> None:
         """Stop showing the lab."""
         discard_assemblies()
-        panes, self._window.panes = self._window.panes, None
+        panes = self._window.panes
+        self._window.panes = None
         if panes is None:
             return
         self._window.notice.stay_above(None)
@@ -204,48 +208,51 @@ class LabControls(QObject):
         """Focus the next or previous visible pane."""
         if self._window.panes is None:
             return
-        stops = [
-            *self._window.panes.stops(),
-            *([] if self.time_row.strip is None else [(self.time_row, self.time_row.strip)]),
-        ]
-        shown = [(pane, target) for pane, target in stops if pane.isVisible() and target is not None]
+        stops = self._window.panes.stops()
+        if self.time_row.strip is not None:
+            stops.append((self.time_row, self.time_row.strip))
+        visible = [(pane, target) for pane, target in stops if pane.isVisible() and target is not None]
+        if not visible:
+            return
         focus = self._window.focusWidget()
-        here = [number for number, (pane, _) in enumerate(shown) if pane is focus or pane.isAncestorOf(focus)]
-        if shown:
-            shown[(here[0] + step) % len(shown) if here else 0][1].setFocus(Qt.FocusReason.TabFocusReason)
+        focused = [index for index, (pane, _) in enumerate(visible) if pane is focus or pane.isAncestorOf(focus)]
+        index = (focused[0] + step) % len(visible) if focused else 0
+        _, target = visible[index]
+        target.setFocus(Qt.FocusReason.TabFocusReason)
 
     def _warn(self, text: str) -> None:
         self._window.show_message(text, "warning")
 
     # Updates
 
-    def _take_chosen(self, refs: tuple[Ref, ...]) -> None:
+    def _on_selection_changed(self, refs: tuple[Ref, ...]) -> None:
         self.context.refs = refs
         self.registry.follow_selection()
         if self._window.panes is not None:
             self._window.panes.details.update_buttons()
 
-    def _follow(self, refresh: Refresh) -> None:
-        bridge, panes = self.context.bridge, self._window.panes
+    def _on_refresh(self, refresh: Refresh) -> None:
+        bridge = self.context.bridge
+        panes = self._window.panes
         if bridge is None or panes is None:
             return
-        self._choose_what_is_there()
+        self._drop_deleted_selection()
         if refresh.vms or refresh.nodes or refresh.things or refresh.ended_tasks:
             self.registry.checker.look_at(refresh.vms)
             self._update_commands_soon.start()
         if refresh.things or refresh.replaced:
             self.band.show_random_failures(band_text(bridge.cluster))
 
-    def _forget_gone(self, changes: Changes) -> None:
+    def _on_cluster_changed(self, changes: Changes) -> None:
         """Forget deleted VMs and disks immediately, so that no command is checked for them."""
         if changes.removed_vms or changes.removed_disks or changes.removed_volumes or changes.removed_nodes:
-            self._choose_what_is_there()
+            self._drop_deleted_selection()
 
-    def _choose_what_is_there(self) -> None:
+    def _drop_deleted_selection(self) -> None:
         context = self.context
-        there = existing_refs(context.cluster, context.refs)
-        if len(there) != len(context.refs):
-            context.refs = there
+        existing = existing_refs(context.cluster, context.refs)
+        if len(existing) != len(context.refs):
+            context.refs = existing
             self._update_commands_soon.start()
 
     def _update_commands(self) -> None:
@@ -294,7 +301,8 @@ class LabControls(QObject):
 
     def _show_past(self) -> None:
         """Show in the title and the time row whether the past is shown."""
-        bridge, past = self.context.bridge, self.context.past
+        bridge = self.context.bridge
+        past = self.context.past
         if bridge is None or past is None:
             return
         timeline = past.timeline
@@ -314,10 +322,10 @@ class LabControls(QObject):
 
         open_snapshot_dialog(*asked, self.context)
 
-    def _show_menu(self, place: QPoint) -> None:
+    def _show_menu(self, position: QPoint) -> None:
         menu = self.registry.context_menu(self._window)
         if menu is not None:
-            menu.popup(place)
+            menu.popup(position)
 
     def _ask_dropped(self, vms: tuple[VmId, ...], node: NodeId) -> None:
         if self.context.past_reason:
@@ -326,36 +334,37 @@ class LabControls(QObject):
         self.services.ask_migration(vms, TaskKind.LIVE_MIGRATION, node)
 
     def _ask_storage_migration(self, vms: tuple[VmId, ...], volume: Ref) -> None:
-        self._give_on("vm.move-storage", (*map(vm_ref, vms), volume))
+        self._run_on("vm.move-storage", (*map(vm_ref, vms), volume))
 
     def _cancel(self, ref: Ref) -> None:
-        self._give_on("task.cancel", (ref,))
+        self._run_on("task.cancel", (ref,))
 
     def _go_to(self, time_ns: int) -> None:
         if self.time_row.strip is not None:
             self.time_row.strip.go_to(time_ns)
 
-    def _take_way(self, way: StatusAction) -> None:
-        if way.requests:
-            self.context.submit(way.requests)
+    def _on_status_action(self, action: StatusAction) -> None:
+        if action.requests:
+            self.context.submit(action.requests)
         else:
-            self._give_on(way.command, way.refs)
+            self._run_on(action.command, action.refs)
 
-    def _give_on(self, name: str, refs: tuple[Ref, ...]) -> None:
+    def _run_on(self, name: str, refs: tuple[Ref, ...]) -> None:
         """Run a command, or `command#page`, on objects that aren't selected."""
         command_id, _, page = name.partition("#")
         command = BY_ID[command_id]
-        before, self.context.refs = self.context.refs, refs
+        before = self.context.refs
+        self.context.refs = refs
         self.registry.checker.renew()
-        said = self.registry.checker.verdict(command)
-        if said.enabled:
+        availability = self.registry.checker.verdict(command)
+        if availability.enabled:
             self.registry.give(command, page)
         else:
-            self._refusals.show_unavailable_command(command, self.context.about(refs), said.reason)
+            self._refusals.show_unavailable_command(command, self.context.about(refs), availability.reason)
         self.context.refs = before
         self._update_commands_soon.start()
 
-    def _redress(self, _colours: Colors) -> None:
+    def _on_theme_changed(self, _colours: Colors) -> None:
         self.registry.dress()
         self.time_row.redraw()
         self.band.redraw()
@@ -368,9 +377,9 @@ class LabControls(QObject):
 
 def close_lab_windows(parent: QWidget) -> None:
     """Close the windows that belong to the lab."""
-    for name in _CLOSED:
+    for name in _DIALOGS_TO_CLOSE:
         for dialog in parent.findChildren(QDialog, name):
             dialog.close()
-    for name in _ENDED:
+    for name in _DIALOGS_TO_REJECT:
         for dialog in parent.findChildren(QDialog, name):
             dialog.done(QDialog.DialogCode.Rejected)

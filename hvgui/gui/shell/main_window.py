@@ -46,7 +46,9 @@ if TYPE_CHECKING:
     from hvgui.gui.shell.try_strip import TryStrip
     from hvgui.gui.shell.window_services import WindowServices
 
-_FIRST_SIZE, _LARGEST, _SMALLEST = QSize(1240, 760), QSize(1800, 1100), QSize(1024, 640)
+_FIRST_SIZE = QSize(1240, 760)
+_MAX_FIRST_SIZE = QSize(1800, 1100)
+_MIN_SIZE = QSize(1024, 640)
 
 _MENU_TITLES = (
     "&File",
@@ -77,10 +79,12 @@ _COMMAND_MODULES = (
     "hvgui.gui.shell.try_strip",
     "hvgui.gui.shell.lab_controls",
 )
-_INPUT = (QEvent.Type.ShortcutOverride, QEvent.Type.MouseButtonPress)
+_INPUT_EVENTS = (QEvent.Type.ShortcutOverride, QEvent.Type.MouseButtonPress)
 
-_FIND_WIDTH, _NARROW_FIND_WIDTH, _NARROW_WINDOW = 280, 120, 1000
-_AROUND = 32
+_FIND_WIDTH = 280
+_NARROW_FIND_WIDTH = 120
+_NARROW_WINDOW = 1000
+_FIND_PADDING = 32
 """Margins, and the space between text and shortcut."""
 
 _ICONS = {
@@ -90,7 +94,8 @@ _ICONS = {
 }
 _MAX_LINES = 4
 _INFO_MS = 6000
-_WIDEST, _AIR = 720, 12
+_MAX_NOTICE_WIDTH = 720
+_NOTICE_MARGIN = 12
 
 
 class MainWindow(QMainWindow):
@@ -137,7 +142,7 @@ class MainWindow(QMainWindow):
     @property
     def controls(self) -> LabControls:
         """The commands, the banners and the time row. They are created now if they don't exist yet."""
-        return self._controls or self._equip()
+        return self._controls or self._create_controls()
 
     @property
     def services(self) -> WindowServices:
@@ -173,15 +178,15 @@ class MainWindow(QMainWindow):
         """Start loading the commands at the first paint. Finish before Qt looks up a shortcut or opens a menu."""
         if event.type() is QEvent.Type.Paint and not self._loading.is_busy:
             self._loading.begin(self._load(), at_once=False)
-        elif event.type() in _INPUT:
-            self._equip()
+        elif event.type() in _INPUT_EVENTS:
+            self._create_controls()
         return super().eventFilter(watched, event)
 
     def _load(self) -> Iterator[None]:
         yield from importing(*RECORD_MODULES, *_COMMAND_MODULES)
-        self._equip()
+        self._create_controls()
 
-    def _equip(self) -> LabControls:
+    def _create_controls(self) -> LabControls:
         from hvgui.gui.shell.lab_controls import LabControls  # noqa: PLC0415  not before the first paint
 
         bar = self.menuBar()
@@ -211,9 +216,9 @@ class MainWindow(QMainWindow):
 
     # The lab
 
-    def show_opening(self, what: str, *, is_connection: bool = False) -> None:
+    def show_opening(self, title: str, *, is_connection: bool = False) -> None:
         """Show that something is being opened."""
-        self.opening_page.begin(what, is_connection=is_connection)
+        self.opening_page.begin(title, is_connection=is_connection)
         self._show_in_centre(self.opening_page)
 
     def show_welcome(self) -> None:
@@ -260,7 +265,7 @@ class MainWindow(QMainWindow):
         path = dropped_file(event)
         if path:
             event.acceptProposedAction()
-            self.services.take_dropped(path)
+            self.services.open_dropped(path)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """On a small screen, the search box makes room for the menus."""
@@ -293,26 +298,26 @@ class MainWindow(QMainWindow):
             self.addToolBar(bar)
         else:
             self.menuBar().setCornerWidget(self.tools)
-        self.setMinimumSize(_SMALLEST)
+        self.setMinimumSize(_MIN_SIZE)
         self.resize(self._first_size())
         geometry = remembered_bytes("window/geometry")
         if not geometry.isEmpty():
             self.restoreGeometry(geometry)
             fit_on_screen(self)
 
-    def _show_in_centre(self, shown: QWidget) -> None:
+    def _show_in_centre(self, page: QWidget) -> None:
         """Show a page. The time row is hidden without a lab."""
-        self.stack.setCurrentWidget(shown)
-        self.notice.stay_above(None if shown is self.opening_page or self.panes is None else self.panes.activity)
+        self.stack.setCurrentWidget(page)
+        has_lab = page is not self.opening_page
+        self.notice.stay_above(self.panes.activity if has_lab and self.panes is not None else None)
         if self._controls is not None:
-            self._controls.time_row.setVisible(shown is not self.opening_page)
+            self._controls.time_row.setVisible(has_lab)
 
     def _first_size(self) -> QSize:
         """Return the initial size: 90 % of the screen, within limits."""
-        there = self.screen().availableSize()
-        return (
-            QSize(round(there.width() * 0.9), round(there.height() * 0.9)).expandedTo(_FIRST_SIZE).boundedTo(_LARGEST)
-        )
+        screen = self.screen().availableSize()
+        size = QSize(round(screen.width() * 0.9), round(screen.height() * 0.9))
+        return size.expandedTo(_FIRST_SIZE).boundedTo(_MAX_FIRST_SIZE)
 
 
 class NoticeBar(QFrame):
@@ -327,7 +332,7 @@ class NoticeBar(QFrame):
         self.setObjectName("notice")
         self.setProperty("role", "notice")
         self._lines: list[str] = []
-        self._sign = QLabel(self)
+        self._icon = QLabel(self)
         self._text = QLabel(self)
         self._text.setObjectName("notice text")
         self._text.setWordWrap(True)
@@ -346,7 +351,7 @@ class NoticeBar(QFrame):
         self._timer.timeout.connect(self.dismiss)
         side = vbox(self._close, spring(0))
         self.setLayout(
-            hbox((self._sign, 0, Qt.AlignmentFlag.AlignTop), (self._text, 1), side, margins=(12, 8, 8, 8), spacing=10)
+            hbox((self._icon, 0, Qt.AlignmentFlag.AlignTop), (self._text, 1), side, margins=(12, 8, 8, 8), spacing=10)
         )
         self.hide()
 
@@ -362,7 +367,7 @@ class NoticeBar(QFrame):
         if text not in self._lines:
             self._lines.append(text)
         self._write_lines()
-        self._dress(tone)
+        self._show_tone(tone)
         self._place()
         self.show()
         self.raise_()
@@ -384,11 +389,11 @@ class NoticeBar(QFrame):
         return True
 
     def _write_lines(self) -> None:
-        shown = self._lines[:_MAX_LINES]
-        more = len(self._lines) - len(shown)
+        lines = self._lines[:_MAX_LINES]
+        more = len(self._lines) - len(lines)
         if more:
-            shown = [*shown, counted(more, "and {count} similar message", "and {count} similar messages")]
-        self._text.setText("\n".join(shown))
+            lines = [*lines, counted(more, "and {count} similar message", "and {count} similar messages")]
+        self._text.setText("\n".join(lines))
 
     def stay_above(self, widget: QWidget | None) -> None:
         """Keep clear of the tasks and events, which a notice is often about."""
@@ -405,12 +410,17 @@ class NoticeBar(QFrame):
 
     def _place(self) -> None:
         room = self._over.size()
-        width = min(_WIDEST, room.width() - 2 * _AIR)
+        width = min(_MAX_NOTICE_WIDTH, room.width() - 2 * _NOTICE_MARGIN)
         size = QSize(width, self.heightForWidth(width))
         below = room.height()
         if self._above is not None and self._above.isVisibleTo(self._over):
             below = self._above.mapTo(self._over, QPoint()).y()
-        self.setGeometry(room.width() - width - _AIR, max(_AIR, below - size.height() - _AIR), width, size.height())
+        self.setGeometry(
+            room.width() - width - _NOTICE_MARGIN,
+            max(_NOTICE_MARGIN, below - size.height() - _NOTICE_MARGIN),
+            width,
+            size.height(),
+        )
 
     def dismiss(self) -> None:
         """Close the notice."""
@@ -418,8 +428,8 @@ class NoticeBar(QFrame):
         self._lines = []
         self.hide()
 
-    def _dress(self, tone: str) -> None:
-        self._sign.setPixmap(pixmap(*_ICONS[tone], 20))
+    def _show_tone(self, tone: str) -> None:
+        self._icon.setPixmap(pixmap(*_ICONS[tone], 20))
         self._close.setIcon(icon("x", "muted"))
         self.setProperty("tone", tone)
         self.style().unpolish(self)
@@ -457,11 +467,11 @@ class FindBox(QPushButton):
 
     def _update_text(self) -> None:
         """Use a shorter text if the font is large, because the menus need the space."""
-        whole = tr("Find a command or an object")
-        needed = self.fontMetrics().horizontalAdvance(whole) + self._keys.sizeHint().width() + _AROUND
-        words = whole if needed <= self.minimumWidth() else tr("Find")
-        if words != self.text():
-            self.setText(words)
+        full_text = tr("Find a command or an object")
+        needed = self.fontMetrics().horizontalAdvance(full_text) + self._keys.sizeHint().width() + _FIND_PADDING
+        text = full_text if needed <= self.minimumWidth() else tr("Find")
+        if text != self.text():
+            self.setText(text)
 
 
 class MenuTools(QWidget):

@@ -26,7 +26,8 @@ if TYPE_CHECKING:
     from hvgui.lab.running.cluster_session import ClusterSession
     from hvgui.real_cluster.steps.gate import ChangeGate
 
-LAB_SUFFIX, RECORDING_SUFFIX = ".hvlab", ".hvrec"
+LAB_SUFFIX = ".hvlab"
+RECORDING_SUFFIX = ".hvrec"
 SPEED_VARIABLE = "HVGUI_REHEARSAL_SPEED"
 """Tells the window that Rehearse from here starts to let its lab play."""
 REPLAY_END_VARIABLE = "HVGUI_REPLAY_END_NS"
@@ -35,9 +36,11 @@ TOUR_SAMPLE = "article-lab"
 """The sample that has the tour."""
 _POLL_MS = 40
 
-_MADE_AT = re.compile(r" \d{4}-\d\d-\d\d \d{6}( \d+)?$")
+_TIMESTAMP_SUFFIX = re.compile(r" \d{4}-\d\d-\d\d \d{6}( \d+)?$")
 """The suffix that hvgui adds to the file of an unnamed lab."""
-_SIZES, _CLUSTERS, _MAX_CLUSTERS = "recent sizes", "recent clusters", 8
+_SIZES_SETTING = "recent sizes"
+_CLUSTERS_SETTING = "recent clusters"
+_MAX_CLUSTERS = 8
 _SPANS = (
     (60.0, 3600.0, "{count} minute ago", "{count} minutes ago"),
     (3600.0, 86_400.0, "{count} hour ago", "{count} hours ago"),
@@ -168,13 +171,16 @@ def open_lab(wanted: WhatToOpen, on_part: Callable[[object], None]) -> Opened | 
     if wanted.is_followed:
         from hvgui.gui.shell.following.connecting import follow_cluster, follow_practice_cluster  # noqa: PLC0415
 
-        session, gate = follow_cluster(wanted.cluster, on_part) if wanted.cluster else follow_practice_cluster(on_part)
+        if wanted.cluster:
+            session, gate = follow_cluster(wanted.cluster, on_part)
+        else:
+            session, gate = follow_practice_cluster(on_part)
         return Opened(session, gate=gate)
     if wanted.path is not None:
-        found = _open_file(wanted.path, wanted, on_part)
-        if wanted.arrangement and isinstance(found, Opened):
-            found.session.keep_arrangement(wanted.arrangement)
-        return found
+        opened = _open_file(wanted.path, wanted, on_part)
+        if wanted.arrangement and isinstance(opened, Opened):
+            opened.session.keep_arrangement(wanted.arrangement)
+        return opened
     if wanted.plan is not None:
         from hvgui.cluster.rules.workloads import MORNING_SECONDS  # noqa: PLC0415
         from hvgui.exchange.building.new_lab import build_lab_cluster  # noqa: PLC0415
@@ -247,14 +253,14 @@ class Opener(QObject):
     reads = Signal(str)
     """Emitted with the part of a long file that is being read."""
     connects = Signal(str, object)
-    """Emitted with what the first readings of a cluster are doing, and their share that is done or None."""
+    """Emitted with the current step of connecting to a cluster, and the share that is done or None."""
 
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)
         self._work = BackgroundWork(self, "opener", max_news=1, poll_ms=_POLL_MS)
-        self._work.heard.connect(self._hear)
-        self._work.succeeded.connect(self._succeeded)
-        self._work.raised.connect(self._raised)
+        self._work.heard.connect(self._on_progress)
+        self._work.succeeded.connect(self._on_succeeded)
+        self._work.raised.connect(self._on_raised)
 
     @property
     def is_busy(self) -> bool:
@@ -275,19 +281,19 @@ class Opener(QObject):
         self.cancel()
         self._work.wait_for_abandoned(timeout_seconds)
 
-    def _hear(self, news: str | Connecting) -> None:
+    def _on_progress(self, news: str | Connecting) -> None:
         if isinstance(news, str):
             self.reads.emit(news)
         else:
             self.connects.emit(news.text, news.fraction)
 
-    def _succeeded(self, result: Opened | TableFound) -> None:
+    def _on_succeeded(self, result: Opened | TableFound) -> None:
         if isinstance(result, TableFound):
             self.table_found.emit(result.table)
         else:
             self.opened.emit(result)
 
-    def _raised(self, error: BaseException) -> None:
+    def _on_raised(self, error: BaseException) -> None:
         self.failed.emit(_failure(error))
 
 
@@ -312,43 +318,43 @@ class RecentLab(NamedTuple):
 
 def recent_labs() -> tuple[RecentLab, ...]:
     """Return the recent files, the newest first."""
-    sizes, paths = _sizes(), recent_files()
-    return tuple(
-        RecentLab(
-            path, distinct_name(path, paths), last_saved_text(path), size_text(*sizes[path]) if path in sizes else ""
-        )
-        for path in paths
-    )
+    sizes = _sizes()
+    paths = recent_files()
+    labs = []
+    for path in paths:
+        size = size_text(*sizes[path]) if path in sizes else ""
+        labs.append(RecentLab(path, distinct_name(path, paths), last_saved_text(path), size))
+    return tuple(labs)
 
 
 def recent_clusters() -> list[str]:
     """Return the names by which real clusters were followed, the newest first."""
-    return remembered_list(_CLUSTERS)
+    return remembered_list(_CLUSTERS_SETTING)
 
 
 def remember_cluster(name: str) -> None:
     """Move a name to the top of the recent clusters."""
     others = (other for other in recent_clusters() if other.casefold() != name.casefold())
-    remember(_CLUSTERS, [name, *others][:_MAX_CLUSTERS])
+    remember(_CLUSTERS_SETTING, [name, *others][:_MAX_CLUSTERS])
 
 
 def distinct_name(path: str, paths: Sequence[str]) -> str:
     """Return a file's name. If others have the same, add when the lab was created, or else its folder."""
     name = name_of(path)
-    namesakes = [_marks(other) for other in paths if other != path and name_of(other) == name]
+    namesakes = [_distinguishing_marks(other) for other in paths if other != path and name_of(other) == name]
     if not namesakes:
         return name
-    unique = (mark for mark in _marks(path) if not any(mark in marks for marks in namesakes))
+    unique = (mark for mark in _distinguishing_marks(path) if not any(mark in marks for marks in namesakes))
     return f"{name} ({next(unique, path)})"
 
 
-def _marks(path: str) -> tuple[str, ...]:
+def _distinguishing_marks(path: str) -> tuple[str, ...]:
     """Return what may tell a file from others of its name, the shortest first."""
     file = Path(path)
-    made = _MADE_AT.search(file.stem)
-    if made is None:
+    timestamp = _TIMESTAMP_SUFFIX.search(file.stem)
+    if timestamp is None:
         return file.parent.name, file.name
-    day, clock, *number = made[0].split()
+    day, clock, *number = timestamp[0].split()
     minute = f"{clock[:2]}:{clock[2:4]}"
     second = f"{minute}:{clock[4:]}"
     return day, minute, second, " #".join((second, *(number or ["1"]))), file.parent.name
@@ -357,7 +363,7 @@ def _marks(path: str) -> tuple[str, ...]:
 def remember_size(path: str, nodes: int, vms: int) -> None:
     """Keep the size of a recent lab, so that the start page doesn't have to open it."""
     sizes = {**_sizes(), path: (nodes, vms)}
-    remember(_SIZES, [f"{sizes[one][0]} {sizes[one][1]} {one}" for one in recent_files() if one in sizes])
+    remember(_SIZES_SETTING, [f"{sizes[file][0]} {sizes[file][1]} {file}" for file in recent_files() if file in sizes])
 
 
 def size_text(nodes: int, vms: int) -> str:
@@ -366,8 +372,8 @@ def size_text(nodes: int, vms: int) -> str:
 
 
 def _sizes() -> dict[str, tuple[int, int]]:
-    found = (re.fullmatch(r"(\d{1,9}) (\d{1,9}) (.+)", line) for line in remembered_list(_SIZES))
-    return {one[3]: (int(one[1]), int(one[2])) for one in found if one}
+    matches = (re.fullmatch(r"(\d{1,9}) (\d{1,9}) (.+)", line) for line in remembered_list(_SIZES_SETTING))
+    return {match[3]: (int(match[1]), int(match[2])) for match in matches if match}
 
 
 def name_of(path: str) -> str:
@@ -375,11 +381,11 @@ def name_of(path: str) -> str:
     stem = Path(path).stem
     if Path(path).suffix.lower() == RECORDING_SUFFIX:
         return tr("{name} (recording)", name=stem)
-    own = _MADE_AT.sub("", stem)
-    is_key_of_sample = own != stem and own.islower() and " " not in own
+    name = _TIMESTAMP_SUFFIX.sub("", stem)
+    is_key_of_sample = name != stem and name.islower() and " " not in name
     if is_key_of_sample:
-        return own.replace("-", " ").capitalize()
-    return own
+        return name.replace("-", " ").capitalize()
+    return name
 
 
 def last_saved_text(path: str) -> str:
@@ -393,7 +399,7 @@ def last_saved_text(path: str) -> str:
 
 def ago(seconds: float) -> str:
     """Describe how long ago something was in one or two words."""
-    for unit, end, one, many in _SPANS:
+    for unit, end, singular, plural in _SPANS:
         if unit <= seconds < end:
-            return counted(int(seconds // unit), one, many)
+            return counted(int(seconds // unit), singular, plural)
     return tr("just now")

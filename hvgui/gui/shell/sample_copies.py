@@ -20,13 +20,13 @@ def remember_copy(sample: str, path: Path) -> None:
     """Note a new lab of a sample, and delete the earlier ones on which nobody has worked."""
     from hvgui.lab.file.untouched import remove_if_untouched  # noqa: PLC0415  the start page doesn't need lab files
 
-    kept = [path]
+    copies = [path]
     for earlier in _copies(sample):
         if remove_if_untouched(earlier):
             forget_file(str(earlier))
         else:
-            kept.append(earlier)
-    _store(sample, kept[:_MAX_COPIES])
+            copies.append(earlier)
+    _store(sample, copies[:_MAX_COPIES])
 
 
 def forget_copy(sample: str, path: Path) -> None:

@@ -27,10 +27,10 @@ from hvgui.gui.shell.opening import LAB_SUFFIX
 if TYPE_CHECKING:
     from hvgui.gui.jobs.part import JobPart
 
-_LOOK_MS = 20
-_PATIENCE_SECONDS = 90.0
+_POLL_MS = 20
+_TIMEOUT_SECONDS = 90.0
 """Time limit for one step on a busy machine."""
-_OFFSCREEN_HAS_NOT = "This plugin does not support"
+_OFFSCREEN_WARNING = "This plugin does not support"
 
 Step = tuple[str, Callable[[], bool]]
 """What the test waits for, as a noun phrase, and whether it has happened."""
@@ -45,24 +45,24 @@ def run_smoke(log: Callable[[str], None]) -> str:
     before = qInstallMessageHandler(_pass_on)
     try:
         with tempfile.TemporaryDirectory(prefix="hvgui-smoke-", ignore_cleanup_errors=True) as folder:
-            return _played(Path(folder), log)
+            return _run_scenario(Path(folder), log)
     finally:
         qInstallMessageHandler(before)
 
 
-def _played(folder: Path, log: Callable[[str], None]) -> str:
+def _run_scenario(folder: Path, log: Callable[[str], None]) -> str:
     QSettings.setPath(QSettings.Format.IniFormat, QSettings.Scope.UserScope, str(folder))
     application = QApplication.instance()
     if not isinstance(application, QApplication):
         application = QApplication(sys.argv[:1])
     prepare(application)
     app = Application(application)
-    tale = SmokeScenario(app, folder / f"smoke{LAB_SUFFIX}", log)
-    tale.begin()
+    scenario = SmokeScenario(app, folder / f"smoke{LAB_SUFFIX}", log)
+    scenario.begin()
     application.exec()
     app.window.close()
     app.close()
-    return tale.trouble
+    return scenario.trouble
 
 
 class SmokeScenario(QObject):
@@ -75,17 +75,17 @@ class SmokeScenario(QObject):
         self._lab = lab
         self._log = log
         self._is_painted = False
-        self._steps = self._story()
+        self._steps = self._all_steps()
         self._waited_for: Step = ("", lambda: True)
         self._deadline = 0.0
         self._timer = QTimer(self)
         self._timer.setObjectName("smoke run")
-        self._timer.setInterval(_LOOK_MS)
-        self._timer.timeout.connect(self._look)
+        self._timer.setInterval(_POLL_MS)
+        self._timer.timeout.connect(self._poll)
 
     def begin(self) -> None:
         """Start with the first step."""
-        self._app.faults.told.connect(self._fail)
+        self._app.faults.reported.connect(self._fail)
         self._app.window.installEventFilter(self)
         # The first step runs in the event loop too, because `exit` has no effect before that has begun.
         self._timer.start()
@@ -96,7 +96,7 @@ class SmokeScenario(QObject):
             self._is_painted = True
         return super().eventFilter(watched, event)
 
-    def _story(self) -> Iterator[Step]:
+    def _all_steps(self) -> Iterator[Step]:
         from hvgui.exchange.building.samples import DEFAULT_SAMPLE, sample  # noqa: PLC0415  not before the first paint
         from hvgui.lab.running.session import Session  # noqa: PLC0415
 
@@ -115,10 +115,11 @@ class SmokeScenario(QObject):
         from hvgui.gui.features.migration.migrate.dialog import MigrateDialog  # noqa: PLC0415  brings graphs along
         from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE  # noqa: PLC0415
 
-        bridge, window = self._app.bridge, self._app.window
+        bridge = self._app.bridge
+        window = self._app.window
         if bridge is None:
             raise SmokeError("The sample was opened without a lab.")
-        vm = _a_clustered(bridge.cluster)
+        vm = _first_clustered_vm(bridge.cluster)
         window.services.ask_migration((vm,), TaskKind.LIVE_MIGRATION, None)
         yield "the migration dialog", lambda: not is_assembling()
         dialog = window.findChild(MigrateDialog)
@@ -140,11 +141,13 @@ class SmokeScenario(QObject):
 
     def _arrived(self, part: JobPart) -> str:
         """Return the result of the migration. Raises SmokeError unless the VM is running on its target."""
-        bridge, task = self._app.bridge, part.task
+        bridge = self._app.bridge
+        task = part.task
         if bridge is None or task is None or task.state is not TaskState.SUCCEEDED:
             why = part.refusal or (task.message if task is not None else "")
             raise SmokeError(f"The live migration of {part.vm_name} failed: {why or 'no reason was given.'}")
-        vm, target = bridge.cluster.vms[task.vm], bridge.cluster.nodes[task.target]
+        vm = bridge.cluster.vms[task.vm]
+        target = bridge.cluster.nodes[task.target]
         if vm.owner != target.id or vm.state is not VmState.RUNNING:
             raise SmokeError(
                 f"The live migration of {part.vm_name} succeeded, but the VM isn't running on {target.name}."
@@ -159,15 +162,15 @@ class SmokeScenario(QObject):
             self._end()
         except Exception as error:  # noqa: BLE001  whatever it is, it is what the smoke run is for
             self._fail(str(error) if isinstance(error, SmokeError) else f"{type(error).__name__}: {error}")
-        self._deadline = time.monotonic() + _PATIENCE_SECONDS
+        self._deadline = time.monotonic() + _TIMEOUT_SECONDS
 
-    def _look(self) -> None:
-        what, has_come = self._waited_for
-        if has_come():
+    def _poll(self) -> None:
+        awaited, has_happened = self._waited_for
+        if has_happened():
             self._next()
         elif time.monotonic() > self._deadline:
-            said = self._app.window.notice.text
-            self._fail(f"Waited {format_seconds(_PATIENCE_SECONDS)} for {what} without success. {said}".strip())
+            notice = self._app.window.notice.text
+            self._fail(f"Waited {format_seconds(_TIMEOUT_SECONDS)} for {awaited} without success. {notice}".strip())
 
     def _fail(self, sentence: str) -> None:
         self.trouble = self.trouble or sentence
@@ -178,7 +181,7 @@ class SmokeScenario(QObject):
         QApplication.exit()
 
 
-def _a_clustered(cluster: Cluster) -> VmId:
+def _first_clustered_vm(cluster: Cluster) -> VmId:
     """Return the first running VM that can be migrated. Raises SmokeError if the sample has none."""
     for vm in cluster.vms.values():
         if vm.highly_available and vm.state is VmState.RUNNING:
@@ -188,5 +191,5 @@ def _a_clustered(cluster: Cluster) -> VmId:
 
 def _pass_on(kind: QtMsgType, _context: QMessageLogContext, message: str) -> None:
     """Pass on Qt's messages, except for those that every window without a screen causes."""
-    if _OFFSCREEN_HAS_NOT not in message and kind is not QtMsgType.QtDebugMsg:
+    if _OFFSCREEN_WARNING not in message and kind is not QtMsgType.QtDebugMsg:
         sys.stderr.write(f"Qt: {message}\n")

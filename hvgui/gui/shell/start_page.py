@@ -75,10 +75,14 @@ RECORD_MODULES = (
     "hvgui.exchange.building.samples",
 )
 """What a sample needs, in portions that don't hold the window."""
-_COLUMNS, _GAP, _LOGO = 4, 16, 52
+_COLUMNS = 4
+_GAP = 16
+_LOGO_SIZE = 52
 _WIDTH_IN_LINES = 78
 
-_PADDING, _PICTURE_HEIGHT, _ICON = 12, 118, 24
+_PADDING = 12
+_PICTURE_HEIGHT = 118
+_ICON_SIZE = 24
 
 _TICK_MS = 500
 _WIDTH = 420
@@ -86,7 +90,7 @@ _MARGIN = 24
 
 
 class StartPage(QScrollArea):
-    """Samples come first. Their pictures are drawn after the page has been painted."""
+    """The page with the samples first, whose pictures are drawn after it has been painted."""
 
     open_wanted = Signal()
     """Emitted to select a file."""
@@ -112,7 +116,7 @@ class StartPage(QScrollArea):
         inside = QWidget(self.viewport())
         self._column = QWidget(inside)
         self._column.setMaximumWidth(_WIDTH_IN_LINES * self.fontMetrics().height())
-        parts = (self._heading(), self._samples(), self._own_and_recent(), self._foot())
+        parts = (self._heading(), self._samples(), self._own_and_recent(), self._footer())
         self._column.setLayout(vbox(*parts, margins=0, spacing=16))
         middle = hbox(spring(), (self._column, 1000), spring())
         inside.setLayout(vbox(spring(2), middle, spring(3), margins=(20, 12, 20, 12)))
@@ -128,12 +132,8 @@ class StartPage(QScrollArea):
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Load samples only when their cards have been painted."""
-        if (
-            event.type() is QEvent.Type.Paint
-            and watched is self._column
-            and not self._fill.is_busy
-            and self._unloaded() is not None
-        ):
+        is_painted = event.type() is QEvent.Type.Paint and watched is self._column
+        if is_painted and not self._fill.is_busy and self._unloaded() is not None:
             self._fill.begin(self._load_samples(), at_once=False)
         return super().eventFilter(watched, event)
 
@@ -150,7 +150,7 @@ class StartPage(QScrollArea):
 
     def _heading(self) -> QHBoxLayout:
         logo = QLabel(self._column)
-        logo.setPixmap(program_picture(_LOGO))
+        logo.setPixmap(program_picture(_LOGO_SIZE))
         title = Label("hvgui", self._column, role="program")
         about = Label(
             tr("Rehearse on a simulated Hyper-V cluster. A lab never affects your servers."), self._column, role="muted"
@@ -199,13 +199,15 @@ class StartPage(QScrollArea):
         self._list.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self._list.itemActivated.connect(self._open_recent)
         self._list.itemClicked.connect(self._open_recent)
-        self._none = WrappedLabel(tr("Labs are saved automatically, and will be listed here."), card, role="muted")
-        self._none.setAlignment(Qt.AlignmentFlag.AlignCenter)
-        self._none.setMargin(20)
-        card.setLayout(vbox(self._none, self._list, margins=4))
+        self._empty_note = WrappedLabel(
+            tr("Labs are saved automatically, and will be listed here."), card, role="muted"
+        )
+        self._empty_note.setAlignment(Qt.AlignmentFlag.AlignCenter)
+        self._empty_note.setMargin(20)
+        card.setLayout(vbox(self._empty_note, self._list, margins=4))
         return card
 
-    def _foot(self) -> QHBoxLayout:
+    def _footer(self) -> QHBoxLayout:
         guide = self._link(tr("User guide"), "welcome guide")
         guide.clicked.connect(self.guide_wanted)
         self._suggests = self._option(tr("Suggest things to try in samples"), "welcome suggests", SHOWN_IN_SAMPLES)
@@ -213,14 +215,14 @@ class StartPage(QScrollArea):
         at_start.setToolTip(tr("Otherwise, hvgui opens the last lab."))
         return hbox(guide, spring(), self._suggests, at_start, spacing=20)
 
-    def _link(self, words: str, name: str) -> QPushButton:
-        button = push_button(words, name, parent=self._column)
+    def _link(self, title: str, name: str) -> QPushButton:
+        button = push_button(title, name, parent=self._column)
         button.setProperty("role", "link")
         button.setCursor(Qt.CursorShape.PointingHandCursor)
         return button
 
-    def _option(self, words: str, name: str, setting: str) -> QCheckBox:
-        option = with_name(QCheckBox(words, self._column), name)
+    def _option(self, title: str, name: str, setting: str) -> QCheckBox:
+        option = with_name(QCheckBox(title, self._column), name)
         option.setChecked(remembered_flag(setting, True))
         option.toggled.connect(partial(remember, setting))
         return option
@@ -247,7 +249,7 @@ class StartPage(QScrollArea):
         self._list.clear()
         for lab in recent_labs():
             self._list.addItem(_row(lab))
-        self._none.setHidden(bool(self._list.count()))
+        self._empty_note.setHidden(bool(self._list.count()))
         self._list.setHidden(not self._list.count())
 
     def _begin_sample(self) -> None:
@@ -296,7 +298,8 @@ class StartCard(Button):
         return self.rect().contains(place)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        inks, painter = CardStyle(colors(), self.font()), QPainter(self)
+        inks = CardStyle(colors(), self.font())
+        painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         ground = QColor(inks.scheme.blue_band if self.isDown() else inks.scheme.base)
         edge = inks.accent if self.hasFocus() or self.underMouse() else inks.border
@@ -325,8 +328,8 @@ class OfferCard(StartCard):
         return QSize(0, 2 * self.line + 2 * _PADDING)
 
     def paint_contents(self, painter: QPainter, inks: CardStyle) -> None:
-        painter.drawPixmap(QPointF(16, (self.height() - _ICON) // 2), pixmap(self._drawing, "accent", _ICON))
-        row = QRectF(30 + _ICON, _PADDING, self.width() - 38 - _ICON, self.line)
+        painter.drawPixmap(QPointF(16, (self.height() - _ICON_SIZE) // 2), pixmap(self._drawing, "accent", _ICON_SIZE))
+        row = QRectF(30 + _ICON_SIZE, _PADDING, self.width() - 38 - _ICON_SIZE, self.line)
         write(painter, row, self.text(), inks.bold, inks.text, LEFT)
         write(painter, row.translated(0, self.line), self.accessibleDescription(), inks.body, inks.muted, LEFT)
 
@@ -336,7 +339,8 @@ class SampleCard(StartCard):
 
     def __init__(self, name: str, title: str, to_try: str, parent: QWidget) -> None:
         super().__init__(title, f"welcome {name}", parent)
-        self.sample, self._to_try = name, to_try
+        self.sample = name
+        self._to_try = to_try
         self.nodes: tuple[NodeCard, ...] = ()
         self.facts = ("", "")
         """Its release and its size."""
@@ -372,7 +376,8 @@ class SampleCard(StartCard):
         """Return the picture. It is cached, because it may have 8,000 tiles."""
         from hvgui.gui.cards.packing import paint_miniature  # noqa: PLC0415  not before the first paint
 
-        size, ratio = QSize(self.width() - 2 * _PADDING, _PICTURE_HEIGHT), self.devicePixelRatioF()
+        size = QSize(self.width() - 2 * _PADDING, _PICTURE_HEIGHT)
+        ratio = self.devicePixelRatioF()
         key = (size, ratio, inks.scheme)
         if self._picture is None or self._picture[0] != key:
             picture = QPixmap(size * ratio)
@@ -396,7 +401,8 @@ class RecentRow(QStyledItemDelegate):
     def paint(
         self, painter: QPainter, option: QStyleOptionViewItem, index: QModelIndex | QPersistentModelIndex
     ) -> None:
-        inks, rect = CardStyle(colors(), option.font), QRectF(option.rect)
+        inks = CardStyle(colors(), option.font)
+        rect = QRectF(option.rect)
         is_there = bool(option.state & QStyle.StateFlag.State_Enabled)
         has_focus = bool(option.state & QStyle.StateFlag.State_HasFocus)
         painter.save()
@@ -411,7 +417,7 @@ class RecentRow(QStyledItemDelegate):
 
 
 class OpeningPage(QWidget):
-    """Shows the message in the middle of the window."""
+    """Shows the start page, or the progress of opening a lab."""
 
     cancelled = Signal()
     """Emitted when the user cancels."""
@@ -421,14 +427,15 @@ class OpeningPage(QWidget):
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.setObjectName("opening page")
-        self._began, self._step = 0.0, ""
+        self._began = 0.0
+        self._step = ""
         card = QFrame(self)
         card.setProperty("role", "card")
         card.setFixedWidth(_WIDTH)
         self._title = WrappedLabel(parent=card, role="title")
-        self._words = QLabel(card)
-        self._words.setProperty("role", "muted")
-        self._words.setWordWrap(True)
+        self._status = QLabel(card)
+        self._status.setProperty("role", "muted")
+        self._status.setWordWrap(True)
         self._bar = QProgressBar(card)
         self._bar.setRange(0, 1)
         self._bar.setTextVisible(False)
@@ -439,7 +446,7 @@ class OpeningPage(QWidget):
         card.setLayout(
             vbox(
                 self._title,
-                self._words,
+                self._status,
                 self._bar,
                 (self._cancel, 0, Qt.AlignmentFlag.AlignRight),
                 margins=(_MARGIN, 20, _MARGIN, 20),
@@ -478,10 +485,11 @@ class OpeningPage(QWidget):
         if self._first is not None:
             self._first.redraw()
 
-    def begin(self, what: str, *, is_connection: bool = False) -> None:
+    def begin(self, name: str, *, is_connection: bool = False) -> None:
         """Show that something is being opened."""
-        self._began, self._step = time.monotonic(), ""
-        self._title.setText(tr("Connecting to {what}" if is_connection else "Opening {what}", what=what))
+        self._began = time.monotonic()
+        self._step = ""
+        self._title.setText(tr("Connecting to {what}" if is_connection else "Opening {what}", what=name))
         if self._first is not None:
             self._first.stop_work()
             self._first.hide()
@@ -495,9 +503,9 @@ class OpeningPage(QWidget):
         """Show which part of a long file is being read, such as a sheet of a workbook."""
         self.show_step(tr("Reading {part}...", part=part) if part else "", None)
 
-    def show_step(self, words: str, fraction: float | None) -> None:
+    def show_step(self, text: str, fraction: float | None) -> None:
         """Show what is being done, and how much of it if that is known."""
-        self._step = words
+        self._step = text
         self._bar.setRange(0, 0 if fraction is None else 100)
         self._bar.setValue(round(100 * (fraction or 0.0)))
         self._tick()
@@ -518,10 +526,10 @@ class OpeningPage(QWidget):
 
     def _tick(self) -> None:
         spent = time.monotonic() - self._began
-        words = self._step or tr("Loading the cluster...")
-        self._show_message(f"{words} {format_seconds(round(spent))}" if spent >= 1 else words)
+        text = self._step or tr("Loading the cluster...")
+        self._show_message(f"{text} {format_seconds(round(spent))}" if spent >= 1 else text)
 
     def _show_message(self, text: str) -> None:
         """Set the text, and the height that a wrapped label needs in a card of fixed width."""
-        self._words.setText(text)
-        self._words.setFixedHeight(self._words.heightForWidth(_WIDTH - 2 * _MARGIN))
+        self._status.setText(text)
+        self._status.setFixedHeight(self._status.heightForWidth(_WIDTH - 2 * _MARGIN))

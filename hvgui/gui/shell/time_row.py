@@ -26,12 +26,12 @@ if TYPE_CHECKING:
 
 _HEIGHT = 44
 _TICK_MS = 200
-_SHOWN_FROM = 9.5
+_MIN_WHOLE_SPEED = 9.5
 """At this speed and above, no decimals are shown."""
 
 
 class TimeRow(QWidget):
-    """There is one per window. Its timeline belongs to the open lab."""
+    """The row at the bottom of the window. Its timeline belongs to the open lab."""
 
     speed_wanted = Signal(float)
     """Emitted with simulated seconds per second, or infinity for as fast as possible."""
@@ -45,7 +45,7 @@ class TimeRow(QWidget):
         self.setMinimumHeight(_HEIGHT)
         self.strip: TimelineStrip | None = None
         self._past: UndoController | None = None
-        self._in_place: QWidget | None = None
+        self._followed_controls: QWidget | None = None
         """What a followed cluster shows in place of the lab's controls."""
         self._playing = False
         self._began = QElapsedTimer()
@@ -67,13 +67,13 @@ class TimeRow(QWidget):
         self._speed.setAccessibleName(tr("Speed"))
         for speed in SPEEDS:
             self._speed.addItem(short_speed_text(speed), speed)
-        self._speed.activated.connect(self._want)
-        self._reached = QLabel(self)
-        self._reached.setObjectName("effective speed")
-        self._reached.setProperty("role", "muted")
-        self._reached.setMinimumWidth(self._reached.fontMetrics().horizontalAdvance("00,000×"))
+        self._speed.activated.connect(self._on_speed_chosen)
+        self._effective_speed = QLabel(self)
+        self._effective_speed.setObjectName("effective speed")
+        self._effective_speed.setProperty("role", "muted")
+        self._effective_speed.setMinimumWidth(self._effective_speed.fontMetrics().horizontalAdvance("00,000×"))
         self.paused = self._pause_label()
-        self._words = Label(parent=self, name="timeline words")
+        self._status = Label(parent=self, name="timeline words")
         self.cancel = self._command(
             "cancel journey", tr("Cancel"), tr("Cancels loading and keeps the current view (Esc)")
         )
@@ -87,11 +87,13 @@ class TimeRow(QWidget):
         self.branch = self._button("timeline branch")
         self.branch.clicked.connect(registry.actions["time.branches"].trigger)
         keep_space(self._play, self._skip, self._speed, self.branch, self.cancel, self.back, self.go_on)
-        self._present = (self._play, self._skip, self._clock, self._speed, self._reached)
-        self._other = (self._words, self.cancel, self.back, self.go_on)
-        self._row = hbox(*self._present, self.paused, *self._other, self.branch, margins=(8, 4, 8, 4), spacing=6)
+        self._present_controls = (self._play, self._skip, self._clock, self._speed, self._effective_speed)
+        self._past_controls = (self._status, self.cancel, self.back, self.go_on)
+        self._row = hbox(
+            *self._present_controls, self.paused, *self._past_controls, self.branch, margins=(8, 4, 8, 4), spacing=6
+        )
         self.setLayout(self._row)
-        for widget in (self._reached, self.paused, *self._other):
+        for widget in (self._effective_speed, self.paused, *self._past_controls):
             widget.hide()
         self.redraw()
 
@@ -106,20 +108,20 @@ class TimeRow(QWidget):
         if pace.playing != self._playing:
             self._playing = pace.playing
             self.redraw()
-        place = self._speed.findData(pace.wanted_speed)
-        if place < 0:
+        index = self._speed.findData(pace.wanted_speed)
+        if index < 0:
             # A rehearsal has a speed of its own, which stays in the list.
-            place = sum(self._speed.itemData(row) < pace.wanted_speed for row in range(self._speed.count()))
-            self._speed.insertItem(place, short_speed_text(pace.wanted_speed), pace.wanted_speed)
-        if place != self._speed.currentIndex():
-            self._speed.setCurrentIndex(place)
+            index = sum(self._speed.itemData(row) < pace.wanted_speed for row in range(self._speed.count()))
+            self._speed.insertItem(index, short_speed_text(pace.wanted_speed), pace.wanted_speed)
+        if index != self._speed.currentIndex():
+            self._speed.setCurrentIndex(index)
         speed = pace.effective_speed
-        words = f"{speed:,.0f}×" if speed >= _SHOWN_FROM else f"{speed:.1f}×"
-        shown = pace.wanted_speed != 1.0 and not self._is_looking
-        self._reached.setText(words if pace.playing and speed > 0 else "")
-        self._reached.setToolTip(tr("The actual speed on this computer"))
-        if shown is self._reached.isHidden() and not self._is_dragged:
-            self._reached.setVisible(shown)
+        speed_text = f"{speed:,.0f}×" if speed >= _MIN_WHOLE_SPEED else f"{speed:.1f}×"
+        shows_speed = pace.wanted_speed != 1.0 and not self._is_looking
+        self._effective_speed.setText(speed_text if pace.playing and speed > 0 else "")
+        self._effective_speed.setToolTip(tr("The actual speed on this computer"))
+        if shows_speed is self._effective_speed.isHidden() and not self._is_dragged:
+            self._effective_speed.setVisible(shows_speed)
         self.paused.setText(tr("Clock paused {cause}", cause=pause_cause).strip())
         self._show_whether_paused()
 
@@ -138,21 +140,21 @@ class TimeRow(QWidget):
 
     def show_clock(self, time_ns: int) -> None:
         """Show the lab's clock, with its day and date if it has them."""
-        words = format_clock(time_ns).rpartition(".")[0]
+        text = format_clock(time_ns).rpartition(".")[0]
         if time_ns < self._dated_from_ns:
-            words = tr("Lab time {time}", time=words)  # With a date, what Windows logged would seem to lie ahead.
+            text = tr("Lab time {time}", time=text)  # With a date, what Windows logged would seem to lie ahead.
         elif self._dates is not None:
-            words = f"{self._dates.day(time_ns)}, {words.rpartition(' ')[2]}"
-        if words != self._clock.text():
-            self._clock.setText(words)
-            self._clock.setAccessibleName(tr("Clock: {time}", time=words))
+            text = f"{self._dates.day(time_ns)}, {text.rpartition(' ')[2]}"
+        if text != self._clock.text():
+            self._clock.setText(text)
+            self._clock.setAccessibleName(tr("Clock: {time}", time=text))
 
     def enable(self, enabled: bool, reason: str = "") -> None:
         """Enable or disable the controls. In the past they show the given reason."""
         self._play.setEnabled(enabled)
         self._speed.setEnabled(enabled)
         self._speed.setToolTip(reason or tr("Simulated seconds per second"))
-        self._play.setToolTip(reason or self._action)
+        self._play.setToolTip(reason or self._play_text)
 
     # The past
 
@@ -171,25 +173,26 @@ class TimeRow(QWidget):
 
     def begin_with(self, controls: QWidget, strip: TimelineStrip) -> None:
         """Show the controls of a followed cluster, which contain its timeline."""
-        for widget in (*self._present, self.paused, *self._other, self.branch):
+        for widget in (*self._present_controls, self.paused, *self._past_controls, self.branch):
             widget.hide()
-        self._in_place, self.strip = controls, strip
+        self._followed_controls = controls
+        self.strip = strip
         self._row.addWidget(controls, 1)
 
     def end(self) -> None:
         """Remove the lab or the followed cluster."""
-        shown = self._in_place or self.strip
-        self._in_place = self.strip = self._past = None
+        widget = self._followed_controls or self.strip
+        self._followed_controls = self.strip = self._past = None
         self._busy_tick.stop()
-        if shown is not None:
-            shown.hide()
-            shown.deleteLater()
+        if widget is not None:
+            widget.hide()
+            widget.deleteLater()
 
     def redraw(self) -> None:
         """Draw icons in the colors of the scheme."""
         self._play.setIcon(icon("filled-player-pause" if self._playing else "filled-player-play"))
-        self._play.setToolTip(self._action)
-        self._play.setAccessibleName(self._action)
+        self._play.setToolTip(self._play_text)
+        self._play.setAccessibleName(self._play_text)
         self.branch.setIcon(icon("branches"))
         if self.strip is not None:
             self.strip.update()
@@ -197,10 +200,10 @@ class TimeRow(QWidget):
     @property
     def looking(self) -> str:
         """The text about the moment that is shown, or empty in the present."""
-        return self._words.text() if self._is_looking else ""
+        return self._status.text() if self._is_looking else ""
 
     @property
-    def _action(self) -> str:
+    def _play_text(self) -> str:
         return tr("Pause (space bar)") if self._playing else tr("Play (space bar)")
 
     @property
@@ -217,32 +220,30 @@ class TimeRow(QWidget):
         if past is None:
             return
         timeline = past.timeline
-        shown = branch_of(timeline, shown_branch(timeline)) if timeline is not None else None
+        branch = branch_of(timeline, shown_branch(timeline)) if timeline is not None else None
         current = timeline.branch_name if timeline is not None else ""
-        name = shown.name if shown is not None else current
+        name = branch.name if branch is not None else current
         self.branch.setToolTip(tr("Branches. Current: {name}.", name=name) if name else tr("Branches"))
         self.branch.setAccessibleName(self.branch.toolTip())
-        is_busy, is_looking = bool(past.busy), past.is_looking
+        is_busy = bool(past.busy)
+        is_looking = past.is_looking
         if self._is_dragged:
             # Swapping the controls would resize the timeline and put a different moment under the pointer.
             if is_looking:
-                self._words.setText(self._looking_text(past, name, current))
+                self._status.setText(self._looking_text(past, name, current))
             return
-        for widget in self._present:
-            widget.setVisible(not (is_busy or is_looking) and (widget is not self._reached or bool(widget.text())))
+        for widget in self._present_controls:
+            is_empty = widget is self._effective_speed and not widget.text()
+            widget.setVisible(not (is_busy or is_looking or is_empty))
         self._show_whether_paused()
-        other: tuple[tuple[QWidget, bool], ...] = (
-            (self._words, is_busy or is_looking),
-            (self.cancel, is_busy),
-            (self.back, is_looking and not is_busy),
-            (self.go_on, is_looking and not is_busy),
-        )
-        for one, wanted in other:
-            one.setVisible(wanted)
-        self._words.setProperty("tone", "warning" if is_looking else "")
-        self._words.style().unpolish(self._words)
-        self._words.style().polish(self._words)
-        self._words.setText(self._busy_text(past) if is_busy else self._looking_text(past, name, current))
+        self._status.setVisible(is_busy or is_looking)
+        self.cancel.setVisible(is_busy)
+        self.back.setVisible(is_looking and not is_busy)
+        self.go_on.setVisible(is_looking and not is_busy)
+        self._status.setProperty("tone", "warning" if is_looking else "")
+        self._status.style().unpolish(self._status)
+        self._status.style().polish(self._status)
+        self._status.setText(self._busy_text(past) if is_busy else self._looking_text(past, name, current))
         if not is_busy:
             self._busy_tick.stop()
 
@@ -253,14 +254,16 @@ class TimeRow(QWidget):
             return ""
         explained = tr("You are viewing the lab as it was at this moment. The past can't be changed.")
         explained = timeline.calculated_anew or explained
-        self._words.setToolTip(explained)
-        self._words.setAccessibleDescription(explained)
+        self._status.setToolTip(explained)
+        self._status.setAccessibleDescription(explained)
         clock = format_clock(moment)
         if name != current:
-            words = tr("Viewing {moment} in {branch}", moment=clock, branch=name)
+            text = tr("Viewing {moment} in {branch}", moment=clock, branch=name)
         else:
-            words = tr("Viewing {moment}", moment=clock)
-        return tr("{viewing} (calculated anew)", viewing=words) if timeline.calculated_anew else words
+            text = tr("Viewing {moment}", moment=clock)
+        if timeline.calculated_anew:
+            return tr("{viewing} (calculated anew)", viewing=text)
+        return text
 
     def _busy_text(self, past: UndoController) -> str:
         """Describe the operation in progress with its progress or duration."""
@@ -296,5 +299,5 @@ class TimeRow(QWidget):
         if self._past is not None:
             self._past.cancel()
 
-    def _want(self, number: int) -> None:
+    def _on_speed_chosen(self, number: int) -> None:
         self.speed_wanted.emit(float(self._speed.itemData(number)))

@@ -212,7 +212,8 @@ class TryStrip(QFrame):
         self._close.setIcon(icon("x"))
 
     def _run(self, suggestion: Suggestion) -> None:
-        cluster, window = self._context.cluster, self._context.window
+        cluster = self._context.cluster
+        window = self._context.window
         subject = suggestion.subject(cluster)
         if subject is None:
             window.show_message(tr(suggestion.without_subject), "warning")

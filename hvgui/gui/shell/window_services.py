@@ -40,7 +40,7 @@ if TYPE_CHECKING:
 
 
 class WindowServices(QObject):
-    """Belongs to the main window."""
+    """Implements `Window`, the functions of the main window that commands use."""
 
     open_requested = Signal(object)
     """Emitted with what to open."""
@@ -80,7 +80,7 @@ class WindowServices(QObject):
         remember("folder", str(Path(path).parent))
         self.open_requested.emit(WhatToOpen(path=Path(path)))
 
-    def take_dropped(self, path: str) -> None:
+    def open_dropped(self, path: str) -> None:
         """Import a dropped description of VMs, or open any other file."""
         if describes_vms(path):
             self.import_vm(path, None)
@@ -318,10 +318,10 @@ class WindowServices(QObject):
         if panes is None:
             self._read_guide(topic_of_page(self._window.opening_page.first, None))
         else:
-            shown = panes.details.shown_tab
-            if shown is panes.details.health:
-                shown = panes.details.health.page.shown_panel
-            self._read_guide(topic_of_page(shown, panes.details.ref.kind))
+            tab = panes.details.shown_tab
+            if tab is panes.details.health:
+                tab = panes.details.health.page.shown_panel
+            self._read_guide(topic_of_page(tab, panes.details.ref.kind))
 
     def read_guide(self, topic: str, words: str) -> None:
         """Open the user guide at `page#heading`, or where a page has these words."""
@@ -365,8 +365,12 @@ class WindowServices(QObject):
     def toggle_pane(self, pane: str) -> None:
         """Show or hide a pane."""
         panes = self._window.panes
-        if panes is not None:
-            (panes.area.toggle_tree if pane == "inventory" else panes.activity.toggle)()
+        if panes is None:
+            return
+        if pane == "inventory":
+            panes.area.toggle_tree()
+        else:
+            panes.activity.toggle()
 
     def show_tasks(self) -> None:
         """Open the list of tasks and focus it."""
@@ -380,14 +384,14 @@ class WindowServices(QObject):
 
     def sorts(self) -> tuple[tuple[int, str, bool], ...]:
         """Return the columns to sort the visible list by (see `TableView.sorts`), or nothing."""
-        shown = self._list_in_sight()
-        return () if shown is None else shown.sorts()
+        table = self._list_in_sight()
+        return () if table is None else table.sorts()
 
     def sort_by(self, number: int) -> None:
         """Sort the visible list by a column."""
-        shown = self._list_in_sight()
-        if shown is not None:
-            shown.sort_by(number)
+        table = self._list_in_sight()
+        if table is not None:
+            table.sort_by(number)
 
     def has_list(self) -> bool:
         """Return whether a list is visible."""
@@ -395,10 +399,11 @@ class WindowServices(QObject):
 
     def export_list(self) -> None:
         """Ask for a file and export the visible list."""
-        shown = self._list_in_sight()
-        if shown is not None:
-            name = f"{shown.accessibleName()}.csv"
-            kinds, save = (tr("Tables (*.csv)"),), partial(self._save_list, shown.written())
+        table = self._list_in_sight()
+        if table is not None:
+            name = f"{table.accessibleName()}.csv"
+            kinds = (tr("Tables (*.csv)"),)
+            save = partial(self._save_list, table.written())
             ask_new_file(self._window, tr("Export list"), kinds, save, name="export list", proposed=name)
 
     def _save_list(self, rows: list[list[str]], path: str) -> None:
@@ -407,7 +412,9 @@ class WindowServices(QObject):
         save_at(path, partial(write_csv, rows=rows), self._window.show_message)
 
     def _list_in_sight(self) -> TableView | None:
-        return None if self._window.panes is None else self._window.panes.list_in_sight(self._window.focusWidget())
+        if self._window.panes is None:
+            return None
+        return self._window.panes.list_in_sight(self._window.focusWidget())
 
     def expand_tree(self, expanded: bool) -> None:
         """Expand or collapse the whole tree."""
@@ -442,7 +449,8 @@ class WindowServices(QObject):
         if not refs:
             registry.give(registry.actions[command_id].command, page)
             return
-        selected, context.refs = context.refs, refs
+        selected = context.refs
+        context.refs = refs
         try:
             registry.give(registry.actions[command_id].command, page)
         finally:
@@ -521,10 +529,10 @@ class WindowServices(QObject):
         """Remove a notice that no longer holds."""
         self._window.notice.withdraw(text)
 
-    def copy_text(self, text: str, said: str) -> None:
+    def copy_text(self, text: str, confirmation: str) -> None:
         """Copy text to the clipboard and confirm it."""
         QGuiApplication.clipboard().setText(text)
-        self._window.show_message(said)
+        self._window.show_message(confirmation)
 
 
 def _table_files() -> str:

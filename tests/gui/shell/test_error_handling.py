@@ -64,7 +64,7 @@ def test_uncaught_error_is_reported_in_the_main_thread(qapp: QApplication, expec
             told.append((sentence, threading.current_thread() is threading.main_thread()))
 
     ear, faults = Ear(), ErrorReporter()
-    faults.told.connect(ear.hear)
+    faults.reported.connect(ear.hear)
     with expect_log("Uncaught error"):
         try:
             raise ZeroDivisionError("in the main thread")

@@ -156,7 +156,7 @@ def test_page_of_events_is_built_when_it_is_opened_and_has_heard_what_came_befor
     pane = panes.details.shown_tab.area.pane
     assert event in pane.model.events
     assert panes.list_in_sight(None) is pane.view
-    pane.said.emit("Passed on", "info")
+    pane.message_wanted.emit("Passed on", "info")
     assert window.notice.text == "Passed on"
 
 

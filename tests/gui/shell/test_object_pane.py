@@ -38,7 +38,7 @@ def _of_state(bridge: Bridge, state: VmState) -> VirtualMachine:
 def _reveal(window: MainWindow, ref: Ref) -> None:
     assert window.panes is not None
     window.panes.reveal(ref)
-    window.panes.page._renew()
+    window.panes.page._update_commands()
 
 
 def _button(page: ObjectPage, name: str) -> CommandButton:

@@ -44,7 +44,7 @@ def _off(number: int) -> VirtualMachine:
 
 def _open(qtbot: QtBot, app: Application, *vms: int) -> ExportDialog:
     app.window.panes.inventory.tree.choose(vm_ref(vms[0]))  # type: ignore[union-attr]  # a lab is open
-    app.window.controls._take_chosen(tuple(vm_ref(one) for one in vms))
+    app.window.controls._on_selection_changed(tuple(vm_ref(one) for one in vms))
     action = app.window.registry.actions["vm.export"]
     qtbot.waitUntil(action.isEnabled)
     trigger(action)

@@ -37,11 +37,11 @@ class AllowChanges(QuestionDialog):
         verb = tr("Allow changes")
         super().__init__(parent, sentence, name="allow changes", verb=verb, note=tr(_ABOUT), field=self.name)
         if bridge.following is not None and bridge.following.is_practice:
-            words = "The practice cluster is a simulation, so nothing real is changed."
-            self.answer.show_sentence(tr(words), Rating.IN_PROGRESS)
+            remark = "The practice cluster is a simulation, so nothing real is changed."
+            self.answer.show_sentence(tr(remark), Rating.IN_PROGRESS)
         else:
-            words = "This is a preview that hasn't run on real servers. Try it with a test VM first."
-            self.answer.show_sentence(tr(words), Rating.WARNING)
+            remark = "This is a preview that hasn't run on real servers. Try it with a test VM first."
+            self.answer.show_sentence(tr(remark), Rating.WARNING)
         self.name.changed.connect(self._update_button)
         bridge.frame_arrived.connect(self._update_button)
         bridge.destroyed.connect(self.reject)
@@ -96,9 +96,9 @@ def ask_before_leaving(
     sentence = tr("Leave {cluster}?", cluster=bridge.name)
     title = tr("Steps in progress")
     question = QuestionDialog(window, sentence, name="leaving steps", verb=tr("Leave"), title=title, note=note)
-    words = ("This step on {cluster} hasn't ended:", "These {count} steps on {cluster} haven't ended:")
+    templates = ("This step on {cluster} hasn't ended:", "These {count} steps on {cluster} haven't ended:")
     titles = tuple(Remark(Rating.IN_PROGRESS, step.sent.title) for step in steps)
-    question.answer.show_brief(Brief(counted(len(steps), *words, cluster=bridge.name), Rating.WARNING, titles))
+    question.answer.show_brief(Brief(counted(len(steps), *templates, cluster=bridge.name), Rating.WARNING, titles))
     question.buttons.main.setObjectName("leave steps")
     question.buttons.cancel.setText(tr("Stay"))
     question.accepted.connect(leave)

@@ -29,7 +29,7 @@ _STEPS = 1_000
 
 
 class AnonymizePage(FilePage):
-    """Recording goes on meanwhile."""
+    """The form for the anonymized copy. Recording goes on while it's saved."""
 
     def __init__(self, recording: Path) -> None:
         self._recording = recording
@@ -37,7 +37,8 @@ class AnonymizePage(FilePage):
             "The copy has other names and addresses, and the same loads and events. The key to the original names is "
             "saved next to it. Don't share the key."
         )
-        proposed, kinds = last_folder() / f"anonymized{RECORDING_SUFFIX}", (tr("Recordings (*.hvrec)"),)
+        proposed = last_folder() / f"anonymized{RECORDING_SUFFIX}"
+        kinds = (tr("Recordings (*.hvrec)"),)
         self.file = path_field("anonymized file", tr("Save &as"), str(proposed), asks=PathKind.NEW_FILE, kinds=kinds)
         super().__init__(tr("Save an anonymized recording"), "anonymize", (self.file,), verb=tr("Save"), about=about)
         self.recheck()
@@ -52,7 +53,7 @@ class AnonymizePage(FilePage):
         )
 
     def warning(self) -> str:
-        """Nothing is replaced: a key that exists is extended."""
+        """Return no warning, because nothing is replaced: a key that exists is extended."""
         return ""
 
     def planned_work(self) -> FileJob:
@@ -71,8 +72,8 @@ def _save(recording: Path, target: Path, watch: Watch) -> str:
         left_out = anonymize_recording(recording, target, lambda share: watch(round(_STEPS * share), _STEPS))
     except RecordingError as error:
         raise ValueError(str(error).rstrip(".")) from None
-    words = tr("The copy was saved as {path}, and its key as {key}.", path=target, key=default_key_path(target).name)
-    return f"{words} {left_out}".rstrip()
+    sentence = tr("The copy was saved as {path}, and its key as {key}.", path=target, key=default_key_path(target).name)
+    return f"{sentence} {left_out}".rstrip()
 
 
 def anonymize_dialog(context: CommandContext) -> QDialog | None:

@@ -44,7 +44,9 @@ from hvgui.requests.verdicts.failure_text import PEAK_NOT_MEASURED
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge, WantedStep
 
-_WIDTH, _PROGRESS_PIXELS, _TYPING_MS = 720, 8, 700
+_WIDTH = 720
+_PROGRESS_PIXELS = 8
+_TYPING_MS = 700
 
 
 class ConfirmStep(QuestionDialog):
@@ -56,7 +58,9 @@ class ConfirmStep(QuestionDialog):
     is_final = True
 
     def __init__(self, parent: QWidget, bridge: Bridge, gate: ChangeGate, wanted: WantedStep) -> None:
-        self._bridge, self._gate, self._wanted = bridge, gate, wanted
+        self._bridge = bridge
+        self._gate = gate
+        self._wanted = wanted
         self._kind = kind_for(wanted.request)
         self._question = self._kind.question or StepQuestion("", "")
         self._is_preview = not gate.is_allowed
@@ -103,22 +107,18 @@ class ConfirmStep(QuestionDialog):
         self.copy_button = CopyPowerShellButton(self)
         self.buttons.put_left(self.copy_button)
         # As large as it will be, so that no button moves under the pointer when the forecast arrives.
-        self.resize(
-            round(_WIDTH * text_scale(self)),
-            (38 if self.field or self._wanted.companions else 31) * self.fontMetrics().lineSpacing(),
-        )
+        lines = 38 if self.field or self._wanted.companions else 31
+        self.resize(round(_WIDTH * text_scale(self)), lines * self.fontMetrics().lineSpacing())
         fit_on_screen(self)
 
     def _make_facts(self) -> QWidget:
         facts = QWidget(self)
         lines = [FindingRow(facts, is_ruled=False) for _ in range(5)]
         self.change, self.checked, self.afterward, self.peak, self.way_back = lines
-        words = (
-            "On a real cluster, this would run under your account. Cluster cmdlets also get -Cluster."
-            if self._is_practice
-            else "This runs as {user} on this computer. Cluster cmdlets also get -Cluster."
-        )
-        self.runs_as = WrappedLabel(tr(words, user=self._gate.user), facts, role="muted")
+        template = "This runs as {user} on this computer. Cluster cmdlets also get -Cluster."
+        if self._is_practice:
+            template = "On a real cluster, this would run under your account. Cluster cmdlets also get -Cluster."
+        self.runs_as = WrappedLabel(tr(template, user=self._gate.user), facts, role="muted")
         self.code = StepCommands(facts)
         self.own_functions = Label("", facts, role="muted")
         self.own_functions.setWordWrap(True)
@@ -153,7 +153,7 @@ class ConfirmStep(QuestionDialog):
         requests = (self._kind.with_answer(self._wanted.request, entered), *self._wanted.companions)
         propose = self._gate.preview if self._is_preview else self._gate.prepare
         self._preparing = propose(requests, {"ExportFolder": entered})
-        self._bridge.follow(self._preparing, self._take_proposal)
+        self._bridge.follow(self._preparing, self._on_proposal)
 
     def _show_waiting(self, sentence: str, *, is_busy: bool = True) -> None:
         """Drop the proposal and any that is on its way, so that only what is shown can be sent."""
@@ -167,7 +167,8 @@ class ConfirmStep(QuestionDialog):
         self.buttons.set_main_button(self._send_text(), tr("Nothing has been sent."), is_waiting=True)
 
     def _stop_preparing(self) -> None:
-        preparing, self._preparing = self._preparing, None
+        preparing = self._preparing
+        self._preparing = None
         if preparing is not None:
             preparing.cancel()
 
@@ -177,10 +178,11 @@ class ConfirmStep(QuestionDialog):
         cluster = escape_mnemonic(self._bridge.name)
         return tr("{verb} on {cluster}", verb=tr(self._kind.verb), cluster=cluster)
 
-    def _take_proposal(self, answer: Future[StepProposal]) -> None:
-        if answer is not self._preparing or self._shows_refusal(answer):
+    def _on_proposal(self, answer: Future[StepProposal]) -> None:
+        if answer is not self._preparing or self._show_if_refused(answer):
             return
-        self._preparing, self._checked_ns = None, self._bridge.present_ns
+        self._preparing = None
+        self._checked_ns = self._bridge.present_ns
         proposal = self.proposal = answer.result()
         self._progress.hide()
         # Wrapped text takes its height from its width. Without that, it would stretch the dialog for a moment.
@@ -204,40 +206,41 @@ class ConfirmStep(QuestionDialog):
             self.buttons.hint(tr("Read only: nothing is sent."))
 
     def _show_afterward(self, verdict: StatedVerdict | None) -> None:
-        """The doubt about the peak has a row of its own, so that it never stands beside a green check mark."""
+        """Show the verdict. A doubt about the peak gets its own row, so that it's never beside a green check mark."""
         has_doubt = verdict is not None and bool(verdict.at_present_load)
         self.afterward.setVisible(verdict is not None)
         self.peak.setVisible(has_doubt)
         self.peak.show_line(_line_of(Rating.UNKNOWN, PEAK_NOT_MEASURED))
         if verdict is not None:
-            words = "Afterward, at the present load: {verdict}" if has_doubt else "Afterward: {verdict}"
+            template = "Afterward, at the present load: {verdict}" if has_doubt else "Afterward: {verdict}"
             sentence = verdict.at_present_load or verdict.sentence
-            self.afterward.show_line(_line_of(verdict.rating, tr(words, verdict=sentence)))
+            self.afterward.show_line(_line_of(verdict.rating, tr(template, verdict=sentence)))
 
     def _show_age(self) -> None:
         if self.proposal is not None:
             age = age_text(self._bridge.present_ns - self._checked_ns)
-            words = tr("Checked {age} ago: {facts}", age=age, facts=self.proposal.checked)
-            self.checked.show_line(FindingLine(None, Rating.GOOD, words))
+            sentence = tr("Checked {age} ago: {facts}", age=age, facts=self.proposal.checked)
+            self.checked.show_line(FindingLine(None, Rating.GOOD, sentence))
 
-    def _shows_refusal(self, answer: Future[StepProposal] | Future[str]) -> bool:
-        error = (
-            LabError(tr("Nothing was sent, because hvgui has disconnected."))
-            if answer.cancelled()
-            else answer.exception()
-        )
-        if error is not None:
-            had_commands = not self._facts.isHidden()
-            self._show_waiting("", is_busy=False)
-            # What was refused stays in view, but without the facts that no longer hold.
-            self._facts.setVisible(had_commands)
-            for row in (self.checked, self.afterward, self.peak, self.way_back):
-                row.hide()
-            self.answer.show_sentence(str(error) if isinstance(error, LabError) else error_sentence(error), Rating.BAD)
-            self.buttons.set_main_button(tr("Check again"), "")
-            # Or else a second press would confirm the next forecast unseen.
-            self.buttons.cancel.setFocus()
-        return error is not None
+    def _show_if_refused(self, answer: Future[StepProposal] | Future[str]) -> bool:
+        """Show why the gate has refused, and return whether it has."""
+        if answer.cancelled():
+            sentence = tr("Nothing was sent, because hvgui has disconnected.")
+        elif (error := answer.exception()) is not None:
+            sentence = str(error) if isinstance(error, LabError) else error_sentence(error)
+        else:
+            return False
+        had_commands = not self._facts.isHidden()
+        self._show_waiting("", is_busy=False)
+        # What was refused stays in view, but without the facts that no longer hold.
+        self._facts.setVisible(had_commands)
+        for row in (self.checked, self.afterward, self.peak, self.way_back):
+            row.hide()
+        self.answer.show_sentence(sentence, Rating.BAD)
+        self.buttons.set_main_button(tr("Check again"), "")
+        # Or else a second press would confirm the next forecast unseen.
+        self.buttons.cancel.setFocus()
+        return True
 
     # Sending
 
@@ -247,23 +250,24 @@ class ConfirmStep(QuestionDialog):
         if self._is_preview and self.proposal is not None:
             ask_to_allow(self, self._bridge, self._gate)
             return
-        proposal, self.proposal = self.proposal, None
+        proposal = self.proposal
+        self.proposal = None
         if proposal is None:
             self._check()
             return
         self._step_ids = tuple(part.id for part in proposal.all_steps)
         self._set_sending(True)
         self.buttons.set_main_button(self._send_text(), tr("Sending..."), is_waiting=True)
-        self._bridge.follow(self._gate.send(proposal), self._take_sent)
+        self._bridge.follow(self._gate.send(proposal), self._on_sent)
 
     def _set_sending(self, is_sending: bool) -> None:
         self._is_sending = is_sending
         for part in (self.line, self.buttons.cancel):
             part.setEnabled(not is_sending)
 
-    def _take_sent(self, answer: Future[str]) -> None:
+    def _on_sent(self, answer: Future[str]) -> None:
         self._set_sending(False)
-        if not self._shows_refusal(answer):
+        if not self._show_if_refused(answer):
             self._bridge.look_at_steps()
             self._bridge.step_sent.emit(self._wanted, self._step_ids)
             super().accept()
@@ -301,9 +305,10 @@ def _line_of(rating: Rating, text: str) -> FindingLine:
 def _brief_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     """Return the forecast. Its color is never better than that of the cluster afterward."""
     steps = [part.step for part in proposal.all_steps]
-    forecast, said = proposal.forecast, _forecast_of(proposal, bridge)
+    forecast = proposal.forecast
+    predicted = _forecast_of(proposal, bridge)
     left_out = (Remark(Rating.WARNING, proposal.left_out),) if proposal.left_out else ()
-    forecast_remarks = (Remark(before_a_step(remark.rating), remark.text) for remark in said.remarks)
+    forecast_remarks = (Remark(before_a_step(remark.rating), remark.text) for remark in predicted.remarks)
     warnings = (Remark(Rating.WARNING, remark) for step in steps for remark in step.remarks)
     remarks = (*left_out, *forecast_remarks, *warnings)
     checks = (
@@ -319,7 +324,9 @@ def _brief_of(proposal: StepProposal, bridge: Bridge) -> Brief:
     details.append(Detail("VMs that may be saved", tuple(saved_names)))
     if forecast is not None:
         details.append(rests_on(forecast.consequences))
-    brief = extended(Brief(said.sentence, before_a_step(said.rating), outcome=said.outcome), remarks, details)
+    brief = extended(
+        Brief(predicted.sentence, before_a_step(predicted.rating), outcome=predicted.outcome), remarks, details
+    )
     return no_better_than_afterward(brief, proposal.afterward)
 
 
@@ -333,20 +340,18 @@ def _forecast_of(proposal: StepProposal, bridge: Bridge) -> Brief:
         return brief_of(outlooks[0].text, outlooks[0].rating, (*outlooks[1:], *general.reasons))
     if forecast is None or not isinstance(proposal.request, LiveMigrate):
         return general
-    # A migration is told in the words of its dialog.
+    # A migration is worded as in its dialog.
     name_of = partial(vm_name, bridge.cluster)
     if proposal.companions:
-        return extended(
-            several_before(
-                forecast.tasks,
-                len(proposal.all_steps),
-                name_of,
-                knows_clients=False,
-                is_real=True,
-                time_range=forecast.time_range,
-            ),
-            general.reasons,
+        several = several_before(
+            forecast.tasks,
+            len(proposal.all_steps),
+            name_of,
+            knows_clients=False,
+            is_real=True,
+            time_range=forecast.time_range,
         )
+        return extended(several, general.reasons)
     name = name_of(proposal.request.vm)
     own = verdict_before(
         forecast, TaskKind.LIVE_MIGRATION, name, proposal.goal.target, knows_clients=False, is_real=True

@@ -37,7 +37,7 @@ _STEPS = (
 
 
 class ConnectPage(AnswerPage):
-    """The main window shows the progress of connecting."""
+    """Asks for the name of the cluster. The main window shows the progress of connecting."""
 
     form_width = 380
     opening_size = SMALL_SIZE
@@ -49,7 +49,8 @@ class ConnectPage(AnswerPage):
         picture.setLayout(vbox(steps, spring(), margins=0))
         super().__init__(tr("Connect to a cluster"), "connect", (), picture)
         self._failure = failure
-        self._begin, self._has_powershell = begin, find_powershell() is not None
+        self._begin = begin
+        self._has_powershell = find_powershell() is not None
         self.next_text = tr("Try again") if failure else tr("Connect")
         self.cancel_text = tr("Cancel")
         preview = tr("This hasn't run on real servers yet. If it fails, please send the anonymized check.")
@@ -72,8 +73,8 @@ class ConnectPage(AnswerPage):
         self.changed.connect(self._update_check)
         self._update_check()
         self.form.addRow(caption, self.name)
-        for place, button in enumerate((self.check, self.practice, self.check_practice), start=1):
-            add_layout(self.column, hbox(button, spring()), index=place)
+        for index, button in enumerate((self.check, self.practice, self.check_practice), start=1):
+            add_layout(self.column, hbox(button, spring()), index=index)
         tag = (Label(tr("Preview"), self, role="new"), 0, Qt.AlignmentFlag.AlignTop)
         add_layout(self.column, hbox(tag, (WrappedLabel(preview, self, role="muted"), 1), spacing=8))
 

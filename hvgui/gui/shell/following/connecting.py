@@ -24,22 +24,22 @@ Connection = tuple[FollowedSession, ChangeGate]
 
 
 def follow_cluster(cluster: str, report: Callable[[object], None]) -> Connection:
-    """Return a real cluster after its first readings. Raises LabError with the cause and the remedy."""
+    """Return a real cluster after its first polls. Raises LabError with the cause and the remedy."""
     from hvgui.real_cluster.powershell.source import PowerShellSource  # noqa: PLC0415  only for a real one
 
     return _follow(PowerShellSource(cluster), PowerShellSender(cluster), report)
 
 
 def follow_practice_cluster(report: Callable[[object], None]) -> Connection:
-    """Return the practice cluster after its first readings."""
+    """Return the practice cluster after its first polls."""
     from hvgui.real_cluster.practice.practice import PracticeSource  # noqa: PLC0415  only for this one
 
     source = PracticeSource()
     session, gate = _follow(source, PracticeSender(source.apply), report)
     with contextlib.suppress(LabError):  # The gate then refuses steps, and says why.
         if session.recorded_steps():
-            said = tr("The practice cluster starts over each time, so it lacks the results of your earlier steps.")
-            session.notice = f"{session.notice} {said}".lstrip()
+            notice = tr("The practice cluster starts over each time, so it lacks the results of your earlier steps.")
+            session.notice = f"{session.notice} {notice}".lstrip()
     return session, gate
 
 
@@ -64,7 +64,7 @@ def _follow(source: ReadingSource, sender: StepSender, report: Callable[[object]
 
 
 def _connected(session: FollowedSession, report: Callable[[object], None]) -> FollowedSession:
-    """`report` raises an error to cancel."""
+    """Start a session, and wait until it has connected. `report` gets the progress, and raises an error to cancel."""
     try:
         session.start()
         while not wait((session.connected,), _POLL_SECONDS).done:

@@ -26,11 +26,11 @@ from hvgui.real_cluster.checking.report import ConnectionCheck, ConnectionReport
 
 _COLUMN_WIDTHS = (320, 80)
 _EXPLANATION_LINES = 22
-_EXPLANATION = Qt.ItemDataRole.UserRole
+_EXPLANATION_ROLE = Qt.ItemDataRole.UserRole
 
 
 class ConnectionCheckWindow(FormDialog):
-    """Begins at once. Closing it cancels the check."""
+    """The check begins when the window is created. Closing it cancels the check."""
 
     is_about_cluster = False
 
@@ -145,7 +145,7 @@ class ConnectionCheckWindow(FormDialog):
         passed = [check for check in checks if check.is_ok]
         summary = tr("{passed} of {count} passed", passed=len(passed), count=len(checks))
         group = QTreeWidgetItem(self.list, [node, "", summary])
-        _mark(group, failed)
+        _set_icon(group, failed)
         group.setExpanded(bool(failed))
         for check in failed:
             item = _add_check(group, check)
@@ -154,27 +154,27 @@ class ConnectionCheckWindow(FormDialog):
         if failed and passed:
             # Folded, so that they don't push the failures of the next node out of sight.
             group = QTreeWidgetItem(group, [tr("Passed checks")])
-            _mark(group, ())
+            _set_icon(group, ())
         for check in passed:
             _add_check(group, check)
 
     def _explain(self, item: QTreeWidgetItem | None) -> None:
         self.explanation.clear()
         if item is not None:
-            self.explanation.setPlainText(item.data(0, _EXPLANATION) or "")
+            self.explanation.setPlainText(item.data(0, _EXPLANATION_ROLE) or "")
 
 
 def _add_check(group: QTreeWidgetItem, check: ConnectionCheck) -> QTreeWidgetItem:
     item = QTreeWidgetItem(group, [check.name, check.time_text, check.result])
-    _mark(item, () if check.is_ok else (check,))
+    _set_icon(item, () if check.is_ok else (check,))
     lines = check.sentences
     if check.query:
         lines.append(tr("Query: {query}", query=check.query))
-    item.setData(0, _EXPLANATION, "\n".join(lines))
+    item.setData(0, _EXPLANATION_ROLE, "\n".join(lines))
     return item
 
 
-def _mark(item: QTreeWidgetItem, failed: Sequence[ConnectionCheck]) -> None:
+def _set_icon(item: QTreeWidgetItem, failed: Sequence[ConnectionCheck]) -> None:
     """Give a row the sign of the worst of its failed checks."""
     if not failed:
         item.setIcon(0, icon("circle-check", "good"))

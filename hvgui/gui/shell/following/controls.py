@@ -42,7 +42,9 @@ class FollowingControls(QObject):
         session = past.bridge.session
         if not isinstance(session, FollowedSession):
             raise TypeError("a lab isn't followed")
-        self._window, self._bridge, self._session = window, panes.cluster_view.bridge, session
+        self._window = window
+        self._bridge = panes.cluster_view.bridge
+        self._session = session
         status = session.following
         self.title = tr("{name}: {kind}", name=status.cluster, kind=kind_text(status))
         """The name for the window's title."""
@@ -71,7 +73,7 @@ class FollowingControls(QObject):
         self._bridge.steps_changed.connect(self._show_steps)
         panes.cluster_view.folders.changed.connect(self._keep_folders)
         self._show_buttons()
-        self._tell_of_steps()
+        self._announce_steps()
 
     def _band_button(self, command_id: str) -> QPushButton:
         action = self._window.registry.actions[command_id]
@@ -90,16 +92,17 @@ class FollowingControls(QObject):
     def _show_steps(self) -> None:
         self._show_buttons()
         self._window.registry.refresh()
-        self._tell_of_steps()
+        self._announce_steps()
 
-    def _tell_of_steps(self) -> None:
+    def _announce_steps(self) -> None:
         """Say that a step has been sent, waits or has ended, also if its dialog is closed or hvgui was."""
         news = [step for step in self._bridge.steps if self._steps_seen.get(step.sent.id) != step_text(step)]
         # The last message stays, and a step that has worked must not hide one that hasn't.
         for step in sorted(news, key=lambda step: step_state(step)[1].is_trouble):
             self._steps_seen[step.sent.id] = step_text(step)
             rating = step_state(step)[1]
-            self._window.show_message(step_text(step), rating.value if rating.is_trouble else "info")
+            tone = rating.value if rating.is_trouble else "info"
+            self._window.show_message(step_text(step), tone)
 
     def _confirm(self, wanted: WantedStep) -> None:
         from hvgui.gui.shell.following.confirm_step import ConfirmStep  # noqa: PLC0415  not before it is wanted
@@ -162,7 +165,8 @@ class Veil(QWidget):
         return False
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        color, painter = QColor(colors().window), QPainter(self)
+        color = QColor(colors().window)
+        painter = QPainter(self)
         color.setAlphaF(_VEIL_OPACITY)
         painter.fillRect(event.rect(), color)
         painter.end()

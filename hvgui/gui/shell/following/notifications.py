@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 _CONSEQUENCES_NS = 2 * MINUTE_NS
 """What fails or becomes critical this soon after a node counts as its consequence."""
 _UNDECIDED_NS = 2 * MINUTE_NS
-"""A node that crashes is only silent at first. The cluster and its account can take so long to tell the outage."""
+"""A node that crashes is only silent at first. It can take this long until the outage is recognized."""
 _FORGOTTEN_NS = 60 * MINUTE_NS
 """A finding that comes and goes with the load is only new again after it has been gone for so long."""
 
@@ -34,9 +34,9 @@ class News:
     """Decides what is worth a notification."""
 
     def __init__(self, since_ns: int = 0) -> None:
-        """`since_ns`: an outage that began before isn't news, even if a log only tells it later."""
+        """`since_ns`: an outage that began before isn't news, even if it only turns up in a log later."""
         self._since_ns = since_ns
-        self._told_nodes: dict[str, set[str]] = {}
+        self._reported_nodes: dict[str, set[str]] = {}
         """The failed nodes of each outage that was reported, by its key."""
         self._absent: set[NodeId | None] = set()
         """The nodes that were reported, and haven't come back."""
@@ -54,10 +54,10 @@ class News:
         for outage in outages:
             if not (outage.nodes or outage.vms) or _last_failure_ns(outage) < self._since_ns:
                 continue
-            if outage.key not in self._told_nodes or not self._told_nodes[outage.key].issuperset(outage.nodes):
+            if outage.key not in self._reported_nodes or not self._reported_nodes[outage.key].issuperset(outage.nodes):
                 if not self._only_names_its_node(outage):
                     news.append(outage)
-                self._told_nodes.setdefault(outage.key, set()).update(outage.nodes)
+                self._reported_nodes.setdefault(outage.key, set()).update(outage.nodes)
                 self._absent.update(part.node for part in outage.parts if _is_absent_node(part))
                 self._failed_ns = now_ns
             changes_ns = (vm.spans[-1].began_ns for vm in outage.vms if vm.spans)
@@ -65,14 +65,14 @@ class News:
         return news
 
     def _only_names_its_node(self, outage: IncidentAccount) -> bool:
-        """A reading can show that VMs have stopped before it shows that their node has."""
-        if outage.key not in self._told_nodes or len(outage.nodes) != 1:
+        """Return whether a reported outage has only gained its node. A poll can show the stopped VMs before that."""
+        if outage.key not in self._reported_nodes or len(outage.nodes) != 1:
             return False
         are_its_vms = all(vm.ran_on in outage.nodes for vm in outage.vms)
         return are_its_vms and _last_failure_ns(outage) - outage.began_ns < MINUTE_NS
 
     def awaits_outage(self, now_ns: int) -> bool:
-        """Return whether new findings have to wait, because they may belong to an outage that isn't told yet."""
+        """Return whether new findings have to wait, because they may belong to an outage that isn't reported yet."""
         if self._critical_ns is None:
             return False
         missed_ns = (since_ns for node, since_ns in self._missed_ns.items() if node not in self._absent)
@@ -92,8 +92,13 @@ class News:
     def of_findings(self, findings: Sequence[HealthFinding], now_ns: int) -> str:
         """Take the critical findings of a look at the present, and return the text for those that are news."""
         before = self._critical_ns
-        known = {key: ns for key, ns in (before or {}).items() if now_ns - ns < _FORGOTTEN_NS or ns == self._looked_ns}
-        self._critical_ns, self._looked_ns = known | {finding.key: now_ns for finding in findings}, now_ns
+        known = {}
+        for key, seen_ns in (before or {}).items():
+            was_in_last_look = seen_ns == self._looked_ns
+            if was_in_last_look or now_ns - seen_ns < _FORGOTTEN_NS:
+                known[key] = seen_ns
+        self._critical_ns = known | {finding.key: now_ns for finding in findings}
+        self._looked_ns = now_ns
         if before is None or now_ns - self._failed_ns < _CONSEQUENCES_NS:
             return ""
         new = (finding for finding in findings if finding.key not in known and not self._is_of_absent_node(finding))
@@ -118,13 +123,13 @@ def _first_and_more(sentences: Sequence[str]) -> str:
 
 
 class Notifier(QObject):
-    """Where the desktop has no notification area, the window shows a notice instead."""
+    """Shows the notifications. Where the desktop has no notification area, the window shows a notice instead."""
 
     def __init__(self, cluster_view: ClusterView, window: MainWindow, parent: QObject) -> None:
         super().__init__(parent)
         self._bridge = cluster_view.bridge
         self._window = window
-        # An outage begins with the last reading before it, which may be the first one of this window.
+        # An outage begins with the last poll before it, which may be the first one of this window.
         self._news = News(self._bridge.present_ns - MINUTE_NS)
         self._news.of_outages(self._outages, self._bridge.present_ns)
         self._account_revision = self._bridge.account.revision()
@@ -162,26 +167,26 @@ class Notifier(QObject):
         revision = self._bridge.account.revision()
         if revision != self._account_revision:
             self._account_revision = revision
-            self._tell_outages()
+            self._report_outages()
         if not self._bridge.is_in_past:
             nodes_up = self._nodes_up()
             if self._news.note_nodes_up(nodes_up, self._bridge.present_ns):
                 self._withdraw_notice()
             if nodes_up - self._nodes_up_at_look:
                 self._waiting_findings = None  # A node is back, so only the next look tells what is left of them.
-            self._tell_findings()
+            self._report_findings()
 
     def _nodes_up(self) -> set[NodeId]:
         nodes = self._bridge.cluster.nodes.values()
         return {node.id for node in nodes if node.is_up and node.unanswered_since_ns is None}
 
-    def _tell_outages(self) -> None:
+    def _report_outages(self) -> None:
         news = self._news.of_outages(self._outages, self._bridge.present_ns)
         if not news:
             self._update_notice()
             return
         self._withdraw_notice()
-        self._tell(_first_and_more([incident_sentence(outage, clock_seconds) for outage in reversed(news)]))
+        self._report(_first_and_more([incident_sentence(outage, clock_seconds) for outage in reversed(news)]))
         self._outage_key = news[-1].key
         self._outage_line = (self._last_line, self._outage_key)
 
@@ -206,24 +211,24 @@ class Notifier(QObject):
             return
         critical = [finding for finding in report.open_findings if finding.severity is HealthSeverity.CRITICAL]
         keys = {finding.key for finding in critical}
-        for line, told_keys in list(self._finding_lines.items()):
-            if keys.isdisjoint(told_keys):
+        for line, reported_keys in list(self._finding_lines.items()):
+            if keys.isdisjoint(reported_keys):
                 self._window.notice.withdraw(line)
                 del self._finding_lines[line]
         self._waiting_findings = critical
         self._nodes_up_at_look = self._nodes_up()
-        self._tell_findings()
+        self._report_findings()
 
-    def _tell_findings(self) -> None:
+    def _report_findings(self) -> None:
         critical = self._waiting_findings
         if critical is None or self._news.awaits_outage(self._bridge.present_ns):
             return
         self._waiting_findings = None
         if text := self._news.of_findings(critical, self._bridge.time_ns):
-            self._tell(text)
+            self._report(text)
             self._finding_lines[self._last_line] = {finding.key for finding in critical}
 
-    def _tell(self, text: str) -> None:
+    def _report(self, text: str) -> None:
         self._outage_key = ""
         self.notify(self._title(), text)
 

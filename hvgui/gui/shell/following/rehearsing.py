@@ -1,6 +1,6 @@
 """Rehearse from here: makes a lab of the moment that is shown, and opens it in a window of its own.
 
-That window is another process, so a lab at full speed can't hold up the readings, and each can be closed alone.
+That window is another process, so a lab at full speed can't hold up the polls, and each can be closed alone.
 """
 
 from __future__ import annotations
@@ -41,7 +41,9 @@ class RehearsalQuestion(QuestionDialog):
     """Shows the progress. It asks first if the user wants a later change, or must say what became of a node."""
 
     def __init__(self, parent: QWidget, bridge: Bridge, session: FollowedSession, rehearsal: WantedRehearsal) -> None:
-        self._bridge, self._session, self._rehearsal = bridge, session, rehearsal
+        self._bridge = bridge
+        self._session = session
+        self._rehearsal = rehearsal
         self._lost_nodes = nodes_of_unknown_fate(bridge.cluster.record())
         self.fate: Field[NodeFate] | None = None
         sentence = tr("Rehearse in a lab of this moment?")
@@ -88,7 +90,8 @@ class RehearsalQuestion(QuestionDialog):
     def _show_failure(self, error: BaseException) -> None:
         self._bar.setRange(0, 1)
         self._bar.hide()
-        self.answer.show_sentence(str(error) if isinstance(error, LabError) else error_sentence(error), Rating.BAD)
+        sentence = str(error) if isinstance(error, LabError) else error_sentence(error)
+        self.answer.show_sentence(sentence, Rating.BAD)
         self.buttons.offer(tr("Try again"))
         self.buttons.cancel.setText(tr("Close"))
 

@@ -26,7 +26,9 @@ def own_functions_text(commands: Sequence[str]) -> str:
     """Return what the functions of hvgui in these commands do, or nothing if they have none."""
     code = "\n".join(map(code_of, commands))
     sentences = [tr(sentence) for name, sentence in OWN_FUNCTIONS.items() if name in code]
-    return tr("hvgui's own functions: {sentences}", sentences=" ".join(sentences)) if sentences else ""
+    if sentences:
+        return tr("hvgui's own functions: {sentences}", sentences=" ".join(sentences))
+    return ""
 
 
 class StepCommands(QPlainTextEdit):

@@ -39,7 +39,9 @@ class StepsWindow(FormDialog):
         bridge = context.bridge
         if bridge is None or not isinstance(bridge.session, FollowedSession):
             raise TypeError("a lab has no such steps")
-        self._context, self._bridge, self._clock = context, bridge, bridge.session.follower.clock
+        self._context = context
+        self._bridge = bridge
+        self._clock = bridge.session.follower.clock
         self._recorded = () if bridge.gate is not None else steps_of_recording(bridge.session.recorded_steps())
         self._listed: list[CarriedStep] = []
         titles = (tr("State"), tr("Sent"), tr("User"), tr("Step"))
@@ -84,10 +86,10 @@ class StepsWindow(FormDialog):
                 self.list.setCurrentItem(item)
         self.export_button.setEnabled(bool(self._listed))
         self.export_button.setToolTip(tr("Saves all steps as a table." if self._listed else "There are no steps yet."))
-        has_more = len(self.steps) > _MAX_LISTED
-        self.buttons.hint(
-            tr("The newest {count} are listed. The export has all.", count=_MAX_LISTED) if has_more else ""
-        )
+        hint = ""
+        if len(self.steps) > _MAX_LISTED:
+            hint = tr("The newest {count} are listed. The export has all.", count=_MAX_LISTED)
+        self.buttons.hint(hint)
         self._show_selected()
 
     def _show_selected(self) -> None:

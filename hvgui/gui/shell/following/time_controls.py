@@ -31,7 +31,11 @@ def past_moment(calendar: Calendar, text: str, present_ns: int) -> int:
     Raises ValueError with a sentence.
     """
     with_seconds = _WITH_SECONDS.fullmatch(text.strip())
-    minute, seconds = (with_seconds[1], int(with_seconds[2])) if with_seconds else (text, 0)
+    minute = text
+    seconds = 0
+    if with_seconds:
+        minute = with_seconds[1]
+        seconds = int(with_seconds[2])
     for days in _DAYS_BACK:
         time_ns = calendar.parse(minute, present_ns - days * DAY_NS + 1) + seconds * NANOSECONDS
         if time_ns <= present_ns + MINUTE_NS:
@@ -52,14 +56,16 @@ def typed_moment(calendar: Calendar, local: LocalTime, text: str, present_ns: in
 
 
 class TimeControls(QWidget):
-    """Belongs to one followed cluster."""
+    """The clock, the timeline and the buttons of one followed cluster."""
 
     message_wanted = Signal(str, str)
     """Emitted with a message for the window and its tone."""
 
     def __init__(self, past: UndoController, session: FollowedSession, parent: QWidget) -> None:
         super().__init__(parent)
-        self._past, self._bridge, self._session = past, past.bridge, session
+        self._past = past
+        self._bridge = past.bridge
+        self._session = session
         self._typed_ns: int | None = None
         self.clock = Label("", self, role="clock", name="real clock")
         self.clock.setToolTip(tr("The moment that is shown"))
@@ -80,9 +86,9 @@ class TimeControls(QWidget):
 
     def _show_clock(self) -> None:
         time_ns = self._bridge.time_ns
-        words = f"{self._bridge.cluster.calendar.day(local_ns(time_ns))}, {time_of_day(time_ns)}"
-        self.clock.setText(words)
-        self.clock.setAccessibleName(tr("Clock: {time}", time=words))
+        text = f"{self._bridge.cluster.calendar.day(local_ns(time_ns))}, {time_of_day(time_ns)}"
+        self.clock.setText(text)
+        self.clock.setAccessibleName(tr("Clock: {time}", time=text))
         # A clock that changes its width would move the timeline under the pointer.
         self.clock.setMinimumWidth(max(self.clock.minimumWidth(), self.clock.sizeHint().width()))
         set_tone(self.clock, "warning" if self._past.is_looking else "")
@@ -98,8 +104,8 @@ class TimeControls(QWidget):
             return
         first_ns = self._session.following.recorded_from_ns
         if first_ns is not None and time_ns < first_ns - MINUTE_NS:
-            words = tr("The recording begins at {moment}. Enter a later moment.", moment=clock_text(first_ns))
-            self.message_wanted.emit(words, "warning")
+            message = tr("The recording begins at {moment}. Enter a later moment.", moment=clock_text(first_ns))
+            self.message_wanted.emit(message, "warning")
             return
         self._typed_ns = time_ns
         self.moment.clear()
@@ -107,7 +113,8 @@ class TimeControls(QWidget):
         self.strip.go_to(time_ns)
 
     def _explain_gap(self) -> None:
-        typed_ns, self._typed_ns = self._typed_ns, None
+        typed_ns = self._typed_ns
+        self._typed_ns = None
         if typed_ns is not None and self._past.is_looking and typed_ns - self._bridge.time_ns > MINUTE_NS:
-            words = "There is no reading of {moment}. You see the last one before it."
-            self.message_wanted.emit(tr(words, moment=clock_text(typed_ns)), "info")
+            template = "There is no reading of {moment}. You see the last one before it."
+            self.message_wanted.emit(tr(template, moment=clock_text(typed_ns)), "info")

@@ -1,1 +1,1 @@
-"""Help: the user guide, F1, the About window and the problem report."""
+"""Help: the user guide (`guide.py`), its page for F1 (`context_help.py`), the About window and the problem report."""

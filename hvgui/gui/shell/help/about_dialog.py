@@ -50,8 +50,8 @@ class AboutDialog(FormDialog):
         self._table = listing("about parts", tr("Components"), titles, widths=None)
         self._table.setAlternatingRowColors(True)
         for part in self._parts:
-            words = [part["name"], version_of(part), part["licence"], tr(part["what"])]
-            self._table.addTopLevelItem(QTreeWidgetItem(words))
+            cells = [part["name"], version_of(part), part["licence"], tr(part["what"])]
+            self._table.addTopLevelItem(QTreeWidgetItem(cells))
         for column in range(3):
             self._table.header().setSectionResizeMode(column, QHeaderView.ResizeMode.ResizeToContents)
         self._text = QPlainTextEdit()
@@ -60,12 +60,12 @@ class AboutDialog(FormDialog):
         self._text.setReadOnly(True)
         self._text.setTabChangesFocus(True)
         self._text.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
-        both = QSplitter()
-        both.setOrientation(both.orientation().Vertical)
-        both.addWidget(self._table)
-        both.addWidget(self._text)
+        splitter = QSplitter()
+        splitter.setOrientation(splitter.orientation().Vertical)
+        splitter.addWidget(self._table)
+        splitter.addWidget(self._text)
         rows = (Label(f"hvgui {__version__}", role="title"), Explanation(about, role=""))
-        page = AnswerPage(tr("About hvgui"), "about", rows, both)
+        page = AnswerPage(tr("About hvgui"), "about", rows, splitter)
         page.form_width = 260
         page.answer.show_sentence(tr("hvgui has the MIT license, and uses these components."), Rating.IN_PROGRESS)
         super().__init__(page, parent)
@@ -86,14 +86,14 @@ class AboutDialog(FormDialog):
 def bundled_parts() -> list[dict[str, str]]:
     """List the components of hvgui: name, purpose, copyright, license, license file, and package name if any."""
     listed = tomllib.loads(shipped_file("licences/parts.toml").read_text(encoding="utf-8"))["part"]
-    return [{key: value for key, value in one.items() if isinstance(value, str)} for one in listed]
+    return [{key: value for key, value in part.items() if isinstance(value, str)} for part in listed]
 
 
 def version_of(part: Mapping[str, str]) -> str:
     """Return the installed version of a component, or an empty string if unknown."""
-    told = _VERSIONS.get(part["name"])
-    if told is not None:
-        return told()
+    read_version = _VERSIONS.get(part["name"])
+    if read_version is not None:
+        return read_version()
     try:
         return metadata.version(part["package"]) if "package" in part else ""
     except metadata.PackageNotFoundError:

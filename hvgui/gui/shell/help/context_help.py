@@ -11,9 +11,18 @@ from PySide6.QtWidgets import QApplication, QDialog, QWidget
 
 from hvgui.gui.model.objects import Kind
 
-_WINDOW, _MIGRATION, _STORAGE, _MEMORY = "window", "migration", "storage", "memory-and-processors"
-_VMS, _FAILURES, _QUORUM, _NODES, _NETWORKS = "create-and-copy", "simulate-failures", "quorum", "nodes", "networks"
-_POOL, _MAINTENANCE, _FOLLOW = "storage-spaces-direct", "plan-maintenance", "follow-a-cluster"
+_WINDOW = "window"
+_MIGRATION = "migration"
+_STORAGE = "storage"
+_MEMORY = "memory-and-processors"
+_VMS = "create-and-copy"
+_FAILURES = "simulate-failures"
+_QUORUM = "quorum"
+_NODES = "nodes"
+_NETWORKS = "networks"
+_POOL = "storage-spaces-direct"
+_MAINTENANCE = "plan-maintenance"
+_FOLLOW = "follow-a-cluster"
 _STEPS = "carry-out-a-step"
 
 TOPIC_OF_CODE = {
@@ -124,8 +133,9 @@ TOPIC_OF_KIND = {
 
 def topic_of_page(tab: QWidget | None, kind: Kind | None) -> str:
     """Return the topic for a page of the main window, or for a tab of an object."""
-    own = "" if tab is None or kind is Kind.NODE else _topic_of(type(tab).__module__)
-    return own or (_WINDOW if kind is None else TOPIC_OF_KIND.get(kind, _WINDOW))
+    if tab is not None and kind is not Kind.NODE and (topic := _topic_of(type(tab).__module__)):
+        return topic
+    return _WINDOW if kind is None else TOPIC_OF_KIND.get(kind, _WINDOW)
 
 
 def topic_of_dialog(dialog: QWidget) -> str:
@@ -139,10 +149,10 @@ def topic_of_dialog(dialog: QWidget) -> str:
         if page.objectName() in TOPIC_OF_FORM and page.isVisibleTo(dialog):
             return TOPIC_OF_FORM[page.objectName()]
     modules = list(dict.fromkeys(_modules_in(dialog)))
-    feature = next((_feature(one) for one in modules if _topic_of(one)), None)
-    topics = [_topic_of(one) for one in modules if _feature(one) == feature and _topic_of(one)]
+    feature = next((_feature(module) for module in modules if _topic_of(module)), None)
+    topics = [_topic_of(module) for module in modules if _feature(module) == feature and _topic_of(module)]
     general = _topic_of(feature or "") or _WINDOW
-    return next((one for one in topics if one != general), general)
+    return next((topic for topic in topics if topic != general), general)
 
 
 def _modules_in(dialog: QWidget) -> Iterator[str]:
@@ -161,7 +171,9 @@ def _feature(module: str) -> str:
 
 def _topic_of(module: str) -> str:
     """Return the topic of a module, or of the nearest folder above it that has one."""
-    return TOPIC_OF_CODE.get(module.removeprefix("hvgui.gui.")) or (module and _topic_of(_feature(module)))
+    if not module:
+        return ""
+    return TOPIC_OF_CODE.get(module.removeprefix("hvgui.gui.")) or _topic_of(_feature(module))
 
 
 class DialogHelp(QObject):
@@ -175,9 +187,9 @@ class DialogHelp(QObject):
         self._window = window
         application = QApplication.instance()
         if isinstance(application, QApplication):
-            application.focusChanged.connect(self._equip)
+            application.focusChanged.connect(self._add_shortcut)
 
-    def _equip(self) -> None:
+    def _add_shortcut(self) -> None:
         dialog = QApplication.activeWindow()
         if not isinstance(dialog, QDialog) or dialog.objectName() == "guide" or dialog.property("has help"):
             return

@@ -41,9 +41,11 @@ _SUFFIX = ".md"
 _MARGIN = 24
 _LIST_FRAME = 24
 """Space for the scroll bar and the frame beside the titles."""
-_AGAIN_MS = 30
+_RELOAD_MS = 30
 _ABOVE_HEADING = 18
-_IN_TEXT, _IN_HEADING, _IN_TITLE = 1, 2, 3
+_IN_TEXT = 1
+_IN_HEADING = 2
+_IN_TITLE = 3
 
 
 @dataclass(frozen=True)
@@ -83,17 +85,18 @@ class GuidePage(QTextBrowser):
         super().__init__(parent)
         self.path: Path | None = None
         self._heading = ""
-        self._again = QTimer(self)
-        self._again.setObjectName("guide page")
-        self._again.setSingleShot(True)
-        self._again.setInterval(_AGAIN_MS)
-        self._again.timeout.connect(self._read_again)
+        self._reload_timer = QTimer(self)
+        self._reload_timer.setObjectName("guide page")
+        self._reload_timer.setSingleShot(True)
+        self._reload_timer.setInterval(_RELOAD_MS)
+        self._reload_timer.timeout.connect(self._reload)
         # A scroll bar that appears and disappears would change the width, and with it the pictures.
         self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOn)
 
     def read(self, path: Path) -> None:
         """Show a page."""
-        self.path, self._heading = path, ""
+        self.path = path
+        self._heading = ""
         # Otherwise the page would start with the character format at the cursor of the previous page.
         self.clear()
         self.setCurrentCharFormat(QTextCharFormat())
@@ -109,7 +112,8 @@ class GuidePage(QTextBrowser):
         while block.isValid():
             style = block.blockFormat()
             if style.headingLevel() or style.nonBreakableLines():
-                style.setTopMargin(_ABOVE_HEADING if style.headingLevel() else style.topMargin())
+                if style.headingLevel():
+                    style.setTopMargin(_ABOVE_HEADING)
                 style.setNonBreakableLines(False)
                 QTextCursor(block).setBlockFormat(style)
             block = block.next()
@@ -117,19 +121,21 @@ class GuidePage(QTextBrowser):
 
     def go_to(self, heading: str) -> None:
         """Scroll to a heading, given as its text or its anchor, or to the top if the page doesn't have it."""
-        block, anchor = self.document().begin(), anchor_of(heading)
+        block = self.document().begin()
+        anchor = anchor_of(heading)
         while block.isValid() and not (block.blockFormat().headingLevel() and anchor_of(block.text()) == anchor):
             block = block.next()
         top = self.document().documentLayout().blockBoundingRect(block).top() if block.isValid() else 0
         # The scroll bar knows its range only when all of the page has been laid out.
         self.document().documentLayout().blockBoundingRect(self.document().lastBlock())
         self.verticalScrollBar().setValue(round(top))
-        self._heading = heading if self._again.isActive() else ""
+        self._heading = heading if self._reload_timer.isActive() else ""
 
     def loadResource(self, kind: int, name: QUrl | str) -> object:
         if kind != QTextDocument.ResourceType.ImageResource.value or self.path is None:
             return super().loadResource(kind, name)
-        image = QImage(str(self.path.parent / (name if isinstance(name, str) else name.path())))
+        file = name if isinstance(name, str) else name.path()
+        image = QImage(str(self.path.parent / file))
         room = max(1, round((self.viewport().width() - _MARGIN) * self.devicePixelRatioF()))
         if image.width() > room:
             image = image.scaledToWidth(room, Qt.TransformationMode.SmoothTransformation)
@@ -140,12 +146,13 @@ class GuidePage(QTextBrowser):
         """Rescale the pictures after a short delay, because the page may be in the middle of a layout."""
         super().resizeEvent(event)
         if event.oldSize().width() != event.size().width() and self.path is not None:
-            self._again.start()
+            self._reload_timer.start()
 
-    def _read_again(self) -> None:
+    def _reload(self) -> None:
         """Show the page again at the same position."""
         bar = self.verticalScrollBar()
-        share, heading = bar.value() / max(1, bar.maximum()), self._heading
+        share = bar.value() / max(1, bar.maximum())
+        heading = self._heading
         if self.path is not None:
             self.read(self.path)
         bar.setValue(round(share * bar.maximum()))
@@ -163,8 +170,12 @@ def _match(page: str, words: list[str]) -> tuple[int, float]:
     if not all(word in page for word in words):
         return 0, 0.0
     title, *lines = page.splitlines()
-    in_heading = any(line.startswith("#") and all(word in line for word in words) for line in lines)
-    level = _IN_TITLE if all(word in title for word in words) else _IN_HEADING if in_heading else _IN_TEXT
+    if all(word in title for word in words):
+        level = _IN_TITLE
+    elif any(line.startswith("#") and all(word in line for word in words) for line in lines):
+        level = _IN_HEADING
+    else:
+        level = _IN_TEXT
     written = re.sub(r"<!-- (.+?) -->.*?<!-- end of \1 -->", "", page, flags=re.DOTALL)
     return level, sum(written.count(word) for word in words) / len(page)
 
@@ -186,7 +197,7 @@ class GuideHit:
 
 
 class GuideSearch:
-    """Reads the pages at the first search."""
+    """Searches the guide. It reads the pages at the first search."""
 
     @cached_property
     def _texts(self) -> dict[GuideEntry, str]:
@@ -200,12 +211,15 @@ class GuideSearch:
     def find(self, typed: str) -> list[GuideHit]:
         """Return the pages that contain all the words, the best first."""
         words = typed.casefold().split()
-        rated = [(_match(text.casefold(), words), page) for page, text in self._texts.items()] if words else []
-        return [
-            GuideHit(page, self._heading(page, words) if level == _IN_HEADING else "", level >= _IN_HEADING)
-            for (level, _), page in sorted(rated, key=lambda pair: pair[0], reverse=True)
-            if level
-        ]
+        if not words:
+            return []
+        rated = [(_match(text.casefold(), words), page) for page, text in self._texts.items()]
+        hits = []
+        for (level, _), page in sorted(rated, key=lambda pair: pair[0], reverse=True):
+            if level:
+                heading = self._heading(page, words) if level == _IN_HEADING else ""
+                hits.append(GuideHit(page, heading, is_about_it=level >= _IN_HEADING))
+        return hits
 
     def _heading(self, page: GuideEntry, words: list[str]) -> str:
         headings = re.findall(r"^##+ (.+)", self._texts[page], flags=re.MULTILINE)
@@ -237,17 +251,18 @@ class GuideWindow(QDialog):
         self._text.setObjectName("guide text")
         self._text.setAccessibleName(tr("Page"))
         self._text.setOpenLinks(False)
-        self._index, self._wanted = GuideSearch(), ""
-        """`_wanted` is the search with its typos corrected."""
+        self._index = GuideSearch()
+        self._wanted = ""
+        """The search with its typos corrected."""
         self._visited: list[tuple[Path, int]] = []
         """The pages that Back returns to, each with how far it was scrolled."""
         self._is_turning = False
         """Whether the window is selecting a page itself, which isn't a step for Back."""
         self._back = push_button(tr("Back"), "guide back", self.go_back, self)
-        self._found = WrappedLabel(parent=self, role="muted", name="guide found")
-        self._found.setFixedWidth(self._tree.width())
-        self._found.hide()
-        left = vbox(hbox(self._back, (self._search, 1)), self._found, (self._tree, 1))
+        self._search_note = WrappedLabel(parent=self, role="muted", name="guide found")
+        self._search_note.setFixedWidth(self._tree.width())
+        self._search_note.hide()
+        left = vbox(hbox(self._back, (self._search, 1)), self._search_note, (self._tree, 1))
         self.setLayout(hbox(left, (self._text, 1)))
         self._tree.currentItemChanged.connect(self._show_page)
         self._tree.itemClicked.connect(self._toggle)
@@ -282,7 +297,8 @@ class GuideWindow(QDialog):
     def _remember_place(self) -> None:
         if self._text.path is not None:
             place = (self._text.path, self._text.verticalScrollBar().value())
-            self._visited += [] if self._visited[-1:] == [place] else [place]
+            if self._visited[-1:] != [place]:
+                self._visited.append(place)
         self._enable_back()
 
     def _enable_back(self) -> None:
@@ -348,10 +364,12 @@ class GuideWindow(QDialog):
         hits = hits or self._index.find(self._wanted)
         words = self._wanted.split()
         if typed and not hits:
-            self._found.setText(tr("No page contains '{typed}'. Try fewer or other words.", typed=typed))
+            self._search_note.setText(tr("No page contains '{typed}'. Try fewer or other words.", typed=typed))
+        elif self._wanted != typed:
+            self._search_note.setText(tr("Pages with '{words}':", words=self._wanted))
         else:
-            self._found.setText("" if self._wanted == typed else tr("Pages with '{words}':", words=self._wanted))
-        self._found.setVisible(bool(self._found.text()))
+            self._search_note.setText("")
+        self._search_note.setVisible(bool(self._search_note.text()))
         matches = {hit.page for hit in hits} if typed else set(self._pages)
         # Hiding the current item makes the tree select another one.
         self._is_turning = True
@@ -384,7 +402,9 @@ class GuideWindow(QDialog):
     def _follow(self, url: QUrl) -> None:
         """Open a guide page or another bundled text, or open a website in the system's browser."""
         if url.isRelative() and self._text.path is not None:
-            path = (self._text.path.parent / url.path()).resolve() if url.path() else self._text.path
+            path = self._text.path
+            if url.path():
+                path = (path.parent / url.path()).resolve()
             if path.suffix == _SUFFIX and path.is_file():
                 self._remember_place()
                 self._turn_to(path, url.fragment())

@@ -43,9 +43,10 @@ class ProblemReportDialog(FormDialog):
         self.buttons.add(tr("Copy"), "copy report", self._copy, left=True)
         folder = self.buttons.add(tr("Open log folder"), "open log folder", self._open_folder, left=True)
         folder.setEnabled(log is not None)
-        folder.setToolTip(
-            str(log) if log is not None else tr("The log couldn't be written. Its last lines are in the report.")
-        )
+        if log is None:
+            folder.setToolTip(tr("The log couldn't be written. Its last lines are in the report."))
+        else:
+            folder.setToolTip(str(log))
 
     def show_message(self, report: str) -> None:
         """Show a new report after another problem has occurred."""
@@ -62,7 +63,7 @@ class ProblemReportDialog(FormDialog):
 def report_text(faults: Sequence[str], events: Sequence[str], lines: Sequence[str]) -> str:
     """Return the report: the errors with their traces, the last events of the lab, and the end of the log."""
     parts = [
-        ("What went wrong", "\n\n".join(one.strip() for one in faults) or "No problems were detected."),
+        ("What went wrong", "\n\n".join(fault.strip() for fault in faults) or "No problems were detected."),
         ("Versions", "\n".join(versions())),
         ("Last events in the lab", "\n".join(events) or "None."),
         ("End of the log", "\n".join(lines) or "None."),

@@ -26,7 +26,7 @@ class Vocabulary:
 
     def corrected(self, typed: str) -> str:
         """Return the text in lowercase, with each unknown word replaced by the most similar one, if there is one."""
-        return _WORD.sub(lambda found: self._nearest(found[0]), typed.casefold())
+        return _WORD.sub(lambda match: self._nearest(match[0]), typed.casefold())
 
     def _nearest(self, word: str) -> str:
         if len(word) < _MIN_LETTERS or self.knows(word):

@@ -48,7 +48,7 @@ class FindingsDialog(FormDialog):
 
     def __init__(self, file: str, findings: tuple[Finding, ...], parent: QWidget) -> None:
         totals = Counter(finding.severity for finding in findings)
-        parts = [counted(totals[level], *words) for level, words in _PARTS.items() if totals[level]]
+        parts = [counted(totals[level], *templates) for level, templates in _PARTS.items() if totals[level]]
         heading = tr("{file} was opened with findings: {parts}.", file=file, parts=", ".join(parts))
         self._findings = findings
         self._list = text_listing("findings list", tr("Findings"), None, wraps=True)
@@ -80,7 +80,7 @@ class ShortcutsDialog(FormDialog):
         for command in COMMANDS:
             if command.shortcut:
                 sequences = QKeySequence.listFromString(command.shortcut)
-                keys = ", ".join(one.toString(QKeySequence.SequenceFormat.NativeText) for one in sequences)
+                keys = ", ".join(sequence.toString(QKeySequence.SequenceFormat.NativeText) for sequence in sequences)
                 table.addTopLevelItem(QTreeWidgetItem([tr(command.title), keys]))
         moving = tr("In a dialog, Tab goes to the next field, Enter presses the main button, and Esc closes it.")
         page = AnswerPage(tr("Keyboard shortcuts"), "shortcuts", (Explanation(moving),), table)

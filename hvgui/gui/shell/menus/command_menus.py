@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 _MAX_REASONS = 6
 """With more reasons, a submenu would be taller than a small screen, so tooltips show them instead."""
 
-_WIDEST = 340
+_MAX_REASON_WIDTH = 340
 _SEVERAL = 3
 
 OPPOSITES: dict[str, str] = {
@@ -56,7 +56,7 @@ _REVERSED_BY = {forth: back for back, forth in OPPOSITES.items()}
 
 _ONLY_WHILE_FOLLOWING = frozenset({"file.allow-changes", "file.steps"})
 
-_TAKES_BACK: dict[str, Callable[[Cluster, Ref], bool]] = {
+_IS_IN_STATE_TO_END: dict[str, Callable[[Cluster, Ref], bool]] = {
     "vm.start": lambda cluster, ref: not cluster.vms[ref.vm].state.holds_memory,
     "vm.resume": lambda cluster, ref: cluster.vms[ref.vm].state is VmState.PAUSED or cluster.vms[ref.vm].lacks_room,
     "node.resume": lambda cluster, ref: cluster.nodes[ref.node].state is NodeState.PAUSED,
@@ -90,7 +90,8 @@ class ListAction(QAction):
 
     def __init__(self, title: str, command: Command, registry: CommandRegistry, parent: QMenu) -> None:
         super().__init__(f"{escape_mnemonic(title)}...", parent)
-        self.command, self._registry = command, registry
+        self.command = command
+        self._registry = registry
         self.triggered.connect(self._open)
 
     def _open(self) -> None:
@@ -113,14 +114,14 @@ class ChoiceMenu(CommandMenu):
         if self.command.choices is None or not self._registry.checker.verdict(self.command).enabled:
             return
         choices = self.command.choices(self._registry.context)
-        shown = choices if len(choices) <= MAX_ENTRIES else choices[: MAX_ENTRIES - 1]
-        actions = [ChoiceAction(choice, self._registry, self) for choice in shown]
+        listed = choices if len(choices) <= MAX_ENTRIES else choices[: MAX_ENTRIES - 1]
+        actions = [ChoiceAction(choice, self._registry, self) for choice in listed]
         self.addActions(actions)
-        if shown is not choices:
+        if listed is not choices:
             title = tr("All {count}", count=f"{len(choices):,}")
             self.addAction(ListAction(title, self.command, self._registry, self))
-        pairs = zip(actions, shown, strict=True)
-        reasons: dict[QAction, str] = {action: one.reason for action, one in pairs if one.reason}
+        pairs = zip(actions, listed, strict=True)
+        reasons: dict[QAction, str] = {action: choice.reason for action, choice in pairs if choice.reason}
         if len(set(reasons.values())) <= _MAX_REASONS:
             add_reasons(self, reasons)
 
@@ -130,7 +131,8 @@ class LaidOutMenu(CommandMenu):
 
     def __init__(self, title: str, layout: Layout, registry: CommandRegistry, parent: QWidget) -> None:
         super().__init__(title, parent)
-        self._layout, self._registry = layout, registry
+        self._layout = layout
+        self._registry = registry
 
     def fill(self) -> None:
         """Fill the menu for the selection as it is now."""
@@ -168,17 +170,19 @@ class LaidOutMenu(CommandMenu):
     def _commands(self, entry: str | Submenu | FirstOf) -> tuple[Command, ...]:
         checker = self._registry.checker
         if isinstance(entry, Submenu):
-            return tuple(command for one in entry.entries for command in self._commands(one))
+            return tuple(command for child in entry.entries for command in self._commands(child))
         if isinstance(entry, FirstOf):
             commands = [BY_ID[command_id] for command_id in entry.commands]
             supported = [command for command in commands if not missing_feature_reason(command, self._registry.context)]
             available = [command for command in supported if checker.verdict(command).enabled]
             return tuple(available or supported)[:1]
-        return () if entry == LINE else offered(entry, self._registry.context, checker)
+        if entry == LINE:
+            return ()
+        return offered(entry, self._registry.context, checker)
 
     def _action(self, menu: QMenu, command: Command) -> tuple[QAction, str]:
-        said = self._registry.checker.verdict(command)
-        reason_below = said.reason
+        availability = self._registry.checker.verdict(command)
+        reason_below = availability.reason
         if reason_below and is_reason_obvious(command, self._registry.context):
             reason_below = ""
         if command.choices is None:
@@ -191,8 +195,8 @@ class LaidOutMenu(CommandMenu):
             action.setObjectName(command.id)
         if command.icon:
             action.setIcon(icon(command.icon))
-        action.setEnabled(said.enabled)
-        action.setToolTip(said.reason or tr(command.explanation))
+        action.setEnabled(availability.enabled)
+        action.setToolTip(availability.reason or tr(command.explanation))
         return action, reason_below
 
 
@@ -206,18 +210,18 @@ class ReasonRow(QWidgetAction):
         self.setEnabled(False)
         text = tr("{subject}: {reason}", subject=subject, reason=reason) if subject else reason
         row = QWidget(menu)
-        words = QLabel(text, row)
-        words.setObjectName("reason" if subject else "common reason")
-        words.setTextFormat(Qt.TextFormat.PlainText)
-        words.setWordWrap(True)
-        words.setProperty("role", "reason")
-        words.ensurePolished()
+        label = QLabel(text, row)
+        label.setObjectName("reason" if subject else "common reason")
+        label.setTextFormat(Qt.TextFormat.PlainText)
+        label.setWordWrap(True)
+        label.setProperty("role", "reason")
+        label.ensurePolished()
         # A menu asks for a row's size only once and doesn't support wrapping.
-        width = min(_WIDEST, words.fontMetrics().horizontalAdvance(text) + 4)
-        words.setFixedSize(width, words.heightForWidth(width))
+        width = min(_MAX_REASON_WIDTH, label.fontMetrics().horizontalAdvance(text) + 4)
+        label.setFixedSize(width, label.heightForWidth(width))
         sign = QLabel(row)
         sign.setPixmap(pixmap("info-circle", "muted" if subject else "accent", 16))
-        line = hbox((sign, 0, Qt.AlignmentFlag.AlignTop), words, margins=(10, 4, 12, 4), spacing=10)
+        line = hbox((sign, 0, Qt.AlignmentFlag.AlignTop), label, margins=(10, 4, 12, 4), spacing=10)
         line.addStretch(1)
         row.setLayout(line)
         if not subject:
@@ -241,14 +245,15 @@ def add_reasons(menu: QMenu, reasons: dict[QAction, str]) -> None:
 
 def is_relevant(command: str, opposite: str, context: CommandContext, checker: AvailabilityChecker) -> bool:
     """Return whether the reversing command of a pair is the relevant one for the selection."""
-    back, forth = (checker.verdict(BY_ID[one]).enabled for one in (command, opposite))
-    if back or forth:
-        return back
-    tells = _TAKES_BACK.get(command)
+    if checker.verdict(BY_ID[command]).enabled:
+        return True
+    if checker.verdict(BY_ID[opposite]).enabled:
+        return False
+    is_in_state = _IS_IN_STATE_TO_END.get(command)
     refs = context.refs
-    return (
-        tells is not None and len(refs) == 1 and refs[0].kind in BY_ID[command].on and tells(context.cluster, refs[0])
-    )
+    if is_in_state is None or len(refs) != 1 or refs[0].kind not in BY_ID[command].on:
+        return False
+    return is_in_state(context.cluster, refs[0])
 
 
 def offered(command_id: str, context: CommandContext, checker: AvailabilityChecker) -> tuple[Command, ...]:
@@ -261,11 +266,11 @@ def offered(command_id: str, context: CommandContext, checker: AvailabilityCheck
         return ()
     if command_id in _ONLY_WHILE_FOLLOWING and not context.is_following:
         return ()
-    back = _REVERSED_BY.get(command_id)
-    if back is None:
+    opposite = _REVERSED_BY.get(command_id)
+    if opposite is None:
         return (command,)
     if len(chosen(command, context)) > 1:
-        return (command, BY_ID[back])
-    if is_relevant(back, command_id, context, checker):
-        return (BY_ID[back],)
+        return (command, BY_ID[opposite])
+    if is_relevant(opposite, command_id, context, checker):
+        return (BY_ID[opposite],)
     return (command,)

@@ -68,17 +68,20 @@ _MOVES = {
 _IS_EXACT = re.compile(r"\d\.\d|\w:\S|^vlan ?\d", re.IGNORECASE)
 _WORD = re.compile(r"\w+")
 
-_RUN = 4
-_WORD_START = 6
-_TEXT_START = 8
+_RUN_BONUS = 4
+_WORD_START_BONUS = 6
+_TEXT_START_BONUS = 8
 _FEW_LETTERS = 2
 _FEW_VMS = 200
 """With more VMs, finding the choices of all commands at once would hold the window."""
 
 MAX_FOUND = 20
 _MAX_LISTED = 200
-_MAX_PAGES, _MIN_GUIDE_LETTERS = 4, 3
-_CORRECTED, _ABOUT_IT, _MENTIONS_IT = 3.25, 3.75, 5.0
+_MAX_PAGES = 4
+_MIN_GUIDE_LETTERS = 3
+_RANK_OF_CORRECTED = 3.25
+_RANK_OF_HEADING = 3.75
+_RANK_OF_MENTION = 5.0
 """Where these stand among the values of `Closeness`: matches after a typo was corrected, pages of the guide with the
 words in a heading, and other pages."""
 
@@ -107,7 +110,10 @@ class Entry:
         """Other words for it. The title as it is written counts, because later releases reword it: snapshot."""
         if self.page is not None:
             return (self.page.title, *self.page.words)
-        return (*KEYWORDS.get(self.command.id, ()), *(() if self.choice else (self.command.title.rstrip("."),)))
+        keywords = KEYWORDS.get(self.command.id, ())
+        if self.choice:
+            return keywords
+        return (*keywords, self.command.title.rstrip("."))
 
 
 @dataclass(frozen=True)
@@ -158,21 +164,25 @@ class PaletteModel(QAbstractListModel):
         """Search for a text."""
         wanted = wanted.removesuffix("...")  # A command may be typed as its menu shows it.
         if self.asks_for is not None and self._view is not None and self._finder is not None:
-            view, objects = self._view, self._finder.of_kinds(self.asks_for.command.on, wanted)
+            view = self._view
+            objects = self._finder.of_kinds(self.asks_for.command.on, wanted)
             self._show(
                 [ObjectEntry(name, ref, cell_icon(view, ref)) for name, ref in objects if exists(view.cluster, ref)]
             )
             return
-        found, pages = self._matches(wanted), self._pages(wanted)
+        matches = self._matches(wanted)
+        pages = self._pages(wanted)
         # An address or a number that differs a little is another one, and no typo.
-        is_found = _IS_EXACT.search(wanted) or any(rank[0] < Closeness.LETTERS for rank, _ in found)
+        is_found = _IS_EXACT.search(wanted) or any(rank[0] < Closeness.LETTERS for rank, _ in matches)
         meant = wanted if is_found else self._corrected(wanted)
         if meant.casefold() != wanted.casefold():
-            close = [((_CORRECTED, *rank), row) for rank, row in self._matches(meant) if rank[0] < Closeness.LETTERS]
+            close = [
+                ((_RANK_OF_CORRECTED, *rank), row) for rank, row in self._matches(meant) if rank[0] < Closeness.LETTERS
+            ]
             titles = {row.title for _, row in close}
-            found = [*close, *(pair for pair in found if pair[1].title not in titles)]
+            matches = [*close, *(pair for pair in matches if pair[1].title not in titles)]
             pages = pages or self._pages(meant)
-        self._show([row for _, row in sorted((*found, *pages), key=itemgetter(0))])
+        self._show([row for _, row in sorted((*matches, *pages), key=itemgetter(0))])
 
     def _matches(self, wanted: str) -> list[Ranked]:
         return [
@@ -189,34 +199,36 @@ class PaletteModel(QAbstractListModel):
             names = self._finder.names if self._finder is not None else ()
             self._vocabulary = Vocabulary((*(entry.title for entry in self._all), *synonyms, *names))
         meant = self._vocabulary.corrected(wanted)
-        return meant if self.guide is None or meant != wanted.casefold() else self.guide.vocabulary.corrected(wanted)
+        if self.guide is None or meant != wanted.casefold():
+            return meant
+        return self.guide.vocabulary.corrected(wanted)
 
     def _pages(self, wanted: str) -> list[Ranked]:
         if self.guide is None or len(wanted.strip()) < _MIN_GUIDE_LETTERS:
             return []
-        return [
-            (
-                (_ABOUT_IT if hit.is_about_it else _MENTIONS_IT, place),
-                GuideLink(
-                    tr("Guide: {page}", page=": ".join(filter(None, (hit.page.title, hit.heading)))),
-                    hit.topic,
-                    "" if hit.is_about_it else wanted.strip(),
-                ),
-            )
-            for place, hit in enumerate(self.guide.find(wanted)[:_MAX_PAGES])
-        ]
+        rows: list[Ranked] = []
+        for index, hit in enumerate(self.guide.find(wanted)[:_MAX_PAGES]):
+            title = tr("Guide: {page}", page=": ".join(filter(None, (hit.page.title, hit.heading))))
+            if hit.is_about_it:
+                rows.append(((_RANK_OF_HEADING, index), GuideLink(title, hit.topic, "")))
+            else:
+                rows.append(((_RANK_OF_MENTION, index), GuideLink(title, hit.topic, wanted.strip())))
+        return rows
 
     def offer(self, entries: tuple[Entry, ...]) -> None:
         """Search only these entries from now on."""
         self._vocabulary = None
         kinds = self._finder.kinds if self._finder is not None else frozenset()
-        self._all = tuple(
-            replace(one, reason="") if one.lacks_object and one.command.on & kinds else one for one in entries
-        )
+        offered = []
+        for entry in entries:
+            # The palette asks for the object, so the lack of a selection is no reason against it.
+            can_ask = entry.lacks_object and entry.command.on & kinds
+            offered.append(replace(entry, reason="") if can_ask else entry)
+        self._all = tuple(offered)
 
-    def _show(self, shown: list[Row]) -> None:
+    def _show(self, rows: list[Row]) -> None:
         self.beginResetModel()
-        self._shown = shown
+        self._shown = rows
         self.endResetModel()
 
     def _objects(self, wanted: str) -> list[Ranked]:
@@ -224,18 +236,17 @@ class PaletteModel(QAbstractListModel):
         if self._view is None or self._finder is None or len(wanted.strip()) < _MIN_LETTERS:
             return []
         view = self._view
-        return [
-            (
-                (closeness(wanted, name) - 0.5, False, place),
-                ObjectEntry(tr("Go to {name}", name=name), ref, cell_icon(view, ref)),
-            )
-            for place, (name, ref) in enumerate(self._finder.find(wanted))
-            if exists(view.cluster, ref)
-        ]
+        rows: list[Ranked] = []
+        for index, (name, ref) in enumerate(self._finder.find(wanted)):
+            if exists(view.cluster, ref):
+                entry = ObjectEntry(tr("Go to {name}", name=name), ref, cell_icon(view, ref))
+                rows.append(((closeness(wanted, name) - 0.5, False, index), entry))
+        return rows
 
     def _vms_by_facts(self, wanted: str) -> list[Ranked]:
         """Find VMs by an address, a VLAN, a guest system or the terms of the filter, and show what has matched."""
-        view, search = self._view, SearchFilter.read(wanted)
+        view = self._view
+        search = SearchFilter.read(wanted)
         if view is None or len(wanted.strip()) < _MIN_LETTERS:
             return []
         vms = list(view.cluster.vms.values())
@@ -291,7 +302,9 @@ class PaletteModel(QAbstractListModel):
             return _icon_of(entry)
         if role == Qt.ItemDataRole.ForegroundRole:
             return QColor(colors().muted) if entry.reason else None
-        return (entry.reason or entry.title) if role == Qt.ItemDataRole.ToolTipRole else None
+        if role == Qt.ItemDataRole.ToolTipRole:
+            return entry.reason or entry.title
+        return None
 
 
 def _icon_of(entry: Row) -> QIcon:
@@ -300,7 +313,9 @@ def _icon_of(entry: Row) -> QIcon:
     name = entry.command.icon
     if entry.choice is not None and entry.choice.checked is not None:
         name = "circle-check" if entry.choice.checked else "circle"
-    return icon(name, "muted" if entry.reason else "text") if name else QIcon()
+    if name:
+        return icon(name, "muted" if entry.reason else "text")
+    return QIcon()
 
 
 def _matched(wanted: str, entry: Entry) -> tuple[tuple[float, ...], Entry] | None:
@@ -311,18 +326,21 @@ def _matched(wanted: str, entry: Entry) -> tuple[tuple[float, ...], Entry] | Non
     """
     readiness = 2 if entry.reason else int(entry.lacks_object)
     if not wanted.strip():
-        return None if entry.page is not None or entry.is_missing else ((0, readiness, 0), entry)
-    close, rating = closeness(wanted, entry.name, entry.title), score(wanted, entry.title)
+        if entry.page is not None or entry.is_missing:
+            return None
+        return ((0, readiness, 0), entry)
+    close = closeness(wanted, entry.name, entry.title)
+    rating = score(wanted, entry.title)
     other = matching_synonym(wanted, entry.synonyms) if len(wanted.strip()) >= _MIN_LETTERS else None
     if other is not None and other[0] < close:
         # Rank it after titles that match equally well.
         found_as = other[1] if close > Closeness.WORDS else ""
         return (other[0] + 0.25, readiness, 0), replace(entry, found_as=found_as)
-    if close > Closeness.WORDS and (
-        rating is None or (close is Closeness.LETTERS and not is_plausible(wanted, rating))
-    ):
+    is_unlikely = rating is None or (close is Closeness.LETTERS and not is_plausible(wanted, rating))
+    if close > Closeness.WORDS and is_unlikely:
         return None
-    return (-1 if close is Closeness.SAME else close, readiness, -(rating or 0.0)), entry
+    rank = -1 if close is Closeness.SAME else close
+    return (rank, readiness, -(rating or 0.0)), entry
 
 
 class CommandPalette(QFrame):
@@ -362,16 +380,16 @@ class CommandPalette(QFrame):
         self._list.setFrameShape(QFrame.Shape.NoFrame)
         self._list.setTextElideMode(Qt.TextElideMode.ElideRight)
         self._list.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        self._words = WrappedLabel(parent=self, name="palette words")
+        self._message = WrappedLabel(parent=self, name="palette words")
         self._about = WrappedLabel(parent=self, name="palette about")
         hint = QLabel(tr("↑ ↓ to select, Enter to run, Esc to close"), self)
         hint.setProperty("role", "muted")
         column = vbox(margins=(10, 10, 10, 8), spacing=8)
         self.setLayout(column)
-        for widget in (self._line, self._words, self._list, self._about, hint):
+        for widget in (self._line, self._message, self._list, self._about, hint):
             column.addWidget(widget, int(widget is self._list))
         self._line.textChanged.connect(self._search)
-        self._list.clicked.connect(self._clicked)
+        self._list.clicked.connect(self._on_clicked)
         self._list.selectionModel().currentChanged.connect(self._explain)
         self._line.installEventFilter(self)
         self._ask_for(None)
@@ -406,41 +424,44 @@ class CommandPalette(QFrame):
 
     def _add_choices(self) -> Iterator[None]:
         """List one submenu per step, because rating the nodes of a large cluster takes a while."""
-        found: list[Entry] = []
+        listed: list[Entry] = []
         for command in COMMANDS:
-            found += _entries(command, self._registry)
+            listed += _entries(command, self._registry)
             if command.choices is not None:
                 yield
-        self._model.offer(tuple(found))
+        self._model.offer(tuple(listed))
         if self._model.asks_for is None:
             row = self._list.currentIndex().row()
             selected = self._model.entry(row) if row > 0 else None
             self._search(self._line.text())
-            self._select(next((n for n in range(self._model.rowCount()) if self._model.entry(n) == selected), 0))
+            self._select(
+                next((index for index in range(self._model.rowCount()) if self._model.entry(index) == selected), 0)
+            )
 
     def _search(self, wanted: str) -> None:
         self._model.search(wanted)
         self._select(0)
         self._explain()
-        command, words = self._model.asks_for, ""
+        command = self._model.asks_for
+        message = ""
         if not self._model.rowCount():
-            words = tr("Nothing matches '{typed}'. Try fewer letters or another word.", typed=wanted.strip())
+            message = tr("Nothing matches '{typed}'. Try fewer letters or another word.", typed=wanted.strip())
         elif command is not None:
-            words = tr("{command}: select the object. Backspace goes back.", command=command.name)
-        self._show_message(words)
+            message = tr("{command}: select the object. Backspace goes back.", command=command.name)
+        self._show_message(message)
 
     def _explain(self, *_: object) -> None:
         """Show the selected entry's full reason or explanation, which doesn't fit in its row."""
         entry = self._model.entry(self._list.currentIndex().row())
-        words = ""
+        text = ""
         if isinstance(entry, Entry):
             of_choice = entry.choice.explanation if entry.choice is not None else ""
-            words = entry.reason or of_choice or tr(entry.command.explanation)
-        self._about.setText(words)
+            text = entry.reason or of_choice or tr(entry.command.explanation)
+        self._about.setText(text)
 
-    def _show_message(self, words: str) -> None:
-        self._words.setText(words)
-        self._words.setVisible(bool(words))
+    def _show_message(self, text: str) -> None:
+        self._message.setText(text)
+        self._message.setVisible(bool(text))
 
     def _ask_for(self, command: Entry | None) -> None:
         """List the objects that a command acts on, or everything again."""
@@ -454,7 +475,7 @@ class CommandPalette(QFrame):
         row = max(0, min(row, self._model.rowCount() - 1))
         self._list.setCurrentIndex(self._model.index(row, 0))
 
-    def _clicked(self, _index: QModelIndex) -> None:
+    def _on_clicked(self, _index: QModelIndex) -> None:
         self._run()
 
     def _run(self) -> None:
@@ -470,15 +491,16 @@ class CommandPalette(QFrame):
 
     def _run_on(self, entry: Entry, ref: Ref) -> None:
         """Select an object, and run the command, list its submenu, or say why the object doesn't allow it."""
-        registry, command = self._registry, entry.command
+        registry = self._registry
+        command = entry.command
         self._listing.stop()
         registry.context.window.reveal(ref)
         # The tree reports its selection only in the next turn of the event loop.
         registry.context.refs = (ref,)
         registry.refresh()
-        said = verdict(command, registry.context)
-        if not said.enabled:
-            self._show_message(said.reason)
+        availability = verdict(command, registry.context)
+        if not availability.enabled:
+            self._show_message(availability.reason)
         elif command.choices is None:
             self._carry_out(entry)
         else:
@@ -529,25 +551,28 @@ def entries(registry: CommandRegistry, *, with_choices: bool = True) -> tuple[En
 
 def _listed(commands: tuple[Command, ...], registry: CommandRegistry) -> tuple[Entry, ...]:
     """Return the entries of some commands without the name of their menu, which the user has just opened."""
-    found = (entry for command in commands for entry in _entries(command, registry))
-    return tuple(replace(one, title=one.name if len(commands) == 1 else one.title.partition(": ")[2]) for one in found)
+    listed = [entry for command in commands for entry in _entries(command, registry)]
+    if len(commands) == 1:
+        return tuple(replace(entry, title=entry.name) for entry in listed)
+    return tuple(replace(entry, title=entry.title.partition(": ")[2]) for entry in listed)
 
 
 def _entries(command: Command, registry: CommandRegistry) -> tuple[Entry, ...]:
     """Return the entry of a command and those of its pages, or those of its choices."""
-    context, said = registry.context, registry.checker.verdict(command)
+    context = registry.context
+    availability = registry.checker.verdict(command)
     name = command.named(context).rstrip(".")
     title = f"{without_mnemonic(tr(command.menu))}: {name}"
-    if command.choices is not None and said.enabled:
+    if command.choices is not None and availability.enabled:
         return tuple(
             Entry(f"{title}: {choice.title.rstrip('.')}", command, choice, choice.reason, "", choice.title.rstrip("."))
             for choice in command.choices(context)
         )
     is_missing = bool(missing_feature_reason(command, context) or command.why_withheld(context.bridge))
-    is_barred = said.enabled or is_missing or (command.changes_lab and context.past_reason)
+    is_barred = availability.enabled or is_missing or (command.changes_lab and context.past_reason)
     lacks_object = not (is_barred or command.is_global or chosen(command, context))
     keys = command.shortcut.partition(";")[0]
-    entry = Entry(title, command, None, said.reason, keys, name, lacks_object, is_missing=is_missing)
+    entry = Entry(title, command, None, availability.reason, keys, name, lacks_object, is_missing=is_missing)
     return (entry, *(_page_entry(entry, page, context) for page in command.pages))
 
 
@@ -578,7 +603,7 @@ def closeness(wanted: str, name: str, title: str = "") -> Closeness:
     if name.startswith(wanted):
         return Closeness.BEGINS
     words = _WORD.findall(title)
-    if all(any(word.startswith(one) for word in words) for one in wanted.split()):
+    if all(any(word.startswith(typed) for word in words) for typed in wanted.split()):
         return Closeness.WORDS
     return Closeness.WITHIN if wanted in title else Closeness.LETTERS
 
@@ -589,12 +614,15 @@ def score(wanted: str, text: str) -> float | None:
     Spaces only separate words. Matching is tried from every occurrence of the first letter, and the best result counts.
     """
     letters = "".join(wanted.casefold().split())
-    hay = text.casefold()
+    haystack = text.casefold()
     if not letters:
         return 0.0
-    starts = [place for place, letter in enumerate(hay) if letter == letters[0]]
-    found = [one for one in (_from(start, letters, hay) for start in starts) if one is not None]
-    return max(found) - len(hay) / 100 if found else None
+    starts = [index for index, letter in enumerate(haystack) if letter == letters[0]]
+    attempts = (_score_from(start, letters, haystack) for start in starts)
+    scores = [attempt for attempt in attempts if attempt is not None]
+    if not scores:
+        return None
+    return max(scores) - len(haystack) / 100
 
 
 def is_plausible(wanted: str, rating: float) -> bool:
@@ -603,22 +631,24 @@ def is_plausible(wanted: str, rating: float) -> bool:
     Long titles contain the letters of almost any word somewhere.
     """
     letters = len("".join(wanted.split()))
-    return letters <= _FEW_LETTERS or rating >= (1 + _RUN) * letters
+    return letters <= _FEW_LETTERS or rating >= (1 + _RUN_BONUS) * letters
 
 
-def _from(start: int, letters: str, hay: str) -> float | None:
-    total, before, place = 0.0, -2, start
+def _score_from(start: int, letters: str, haystack: str) -> float | None:
+    total = 0.0
+    before = -2
+    place = start
     for letter in letters:
-        place = hay.find(letter, max(place, before + 1))
+        place = haystack.find(letter, max(place, before + 1))
         if place < 0:
             return None
         total += 1
         if place == before + 1:
-            total += _RUN
+            total += _RUN_BONUS
         if place == 0:
-            total += _TEXT_START
-        elif not hay[place - 1].isalnum():
-            total += _WORD_START
+            total += _TEXT_START_BONUS
+        elif not haystack[place - 1].isalnum():
+            total += _WORD_START_BONUS
         before = place
     return total
 
@@ -626,38 +656,34 @@ def _from(start: int, letters: str, hay: str) -> float | None:
 def matching_synonym(wanted: str, synonyms: tuple[str, ...]) -> tuple[Closeness, str] | None:
     """Return the synonym that best matches the text, or None if none starts with it."""
     wanted = wanted.replace("-", " ")
-    found = ((closeness(wanted, word.replace("-", " ")), word) for word in {*synonyms, *map(tr, synonyms)})
-    return min((one for one in found if one[0] <= Closeness.WORDS), default=None)
+    matches = ((closeness(wanted, word.replace("-", " ")), word) for word in {*synonyms, *map(tr, synonyms)})
+    return min(((close, word) for close, word in matches if close <= Closeness.WORDS), default=None)
 
 
 class ObjectFinder:
     """Stores all names, so that thousands of them can be searched on every keystroke."""
 
     def __init__(self, cluster: Cluster, folders: Folders) -> None:
-        tables = (
-            (cluster.nodes, node_ref),
-            (cluster.volumes, lambda number: Ref(Kind.VOLUME, number)),
-            (cluster.luns, lambda number: Ref(Kind.LUN, number)),
-            (cluster.sans, lambda number: san_ref(cluster, number)),
-            (cluster.networks, lambda number: Ref(Kind.NETWORK, number)),
-        )
-        arranged = [
-            (Ref(kind, one.number), one.name)
-            for kind, table in ((Kind.FOLDER, folders.folders), (Kind.SEARCH, folders.searches))
-            for one in table.values()
-        ]
-        self._names = [
-            (one.name.casefold(), one.name, make(one.id)) for table, make in tables for one in table.values()
-        ]
-        self._names += [(one.name.casefold(), one.name, switch_ref(one.name)) for one in every_switch(cluster)]
-        self._names += [(cluster.name.casefold(), cluster.name, Ref(Kind.CLUSTER))]
-        self._names += [(name.casefold(), name, ref) for ref, name in arranged]
-        self._names += [(place.name.casefold(), place.name, place_ref(place)) for place in places(cluster)]
+        objects = [(node.name, node_ref(node.id)) for node in cluster.nodes.values()]
+        objects += [(volume.name, Ref(Kind.VOLUME, volume.id)) for volume in cluster.volumes.values()]
+        objects += [(lun.name, Ref(Kind.LUN, lun.id)) for lun in cluster.luns.values()]
+        objects += [(san.name, san_ref(cluster, san.id)) for san in cluster.sans.values()]
+        objects += [(network.name, Ref(Kind.NETWORK, network.id)) for network in cluster.networks.values()]
+        objects += [(switch.name, switch_ref(switch.name)) for switch in every_switch(cluster)]
+        objects.append((cluster.name, Ref(Kind.CLUSTER)))
+        objects += [(folder.name, Ref(Kind.FOLDER, folder.number)) for folder in folders.folders.values()]
+        objects += [(search.name, Ref(Kind.SEARCH, search.number)) for search in folders.searches.values()]
+        objects += [(place.name, place_ref(place)) for place in places(cluster)]
+        self._names = [(name.casefold(), name, ref) for name, ref in objects]
+        """For each object but the VMs: its name in lowercase, its name as it's shown, and its Ref."""
         # Commands can act on drives, but `find` leaves them out, because they have no page to open.
         drives = ((drive_name(cluster, drive.key), drive_ref(drive.key)) for drive in cluster.pool.drives)
         self._names += [(name.casefold(), capitalized(name), ref) for name, ref in drives]
         self._cluster = cluster
-        self.kinds = frozenset(ref.kind for _, _, ref in self._names) | frozenset((Kind.VM,) if cluster.vms else ())
+        kinds = {ref.kind for _, _, ref in self._names}
+        if cluster.vms:
+            kinds.add(Kind.VM)
+        self.kinds = frozenset(kinds)
         """The kinds that have at least one object."""
 
     @cached_property
@@ -673,11 +699,14 @@ class ObjectFinder:
 
     def find(self, wanted: str) -> list[tuple[str, Ref]]:
         """Return objects whose name contains the text: exact matches first, then those that begin with it."""
-        return self.of_kinds(self.kinds - {Kind.DRIVE}, wanted)[:MAX_FOUND] if wanted.strip() else []
+        if wanted.strip():
+            return self.of_kinds(self.kinds - {Kind.DRIVE}, wanted)[:MAX_FOUND]
+        return []
 
     def of_kinds(self, kinds: frozenset[Kind], wanted: str = "") -> list[tuple[str, Ref]]:
         """Return the first objects of these kinds whose name contains the text, in the order of `find`."""
         wanted = wanted.strip().casefold()
-        found = [one for one in (*self._vm_names, *self._names) if one[2].kind in kinds and wanted in one[0]]
-        found.sort(key=lambda one: (one[0] != wanted, not one[0].startswith(wanted), one[0]))
-        return [(name, ref) for _, name, ref in found[:_MAX_LISTED]]
+        everything = (*self._vm_names, *self._names)
+        matches = [(key, name, ref) for key, name, ref in everything if ref.kind in kinds and wanted in key]
+        matches.sort(key=lambda match: (match[0] != wanted, not match[0].startswith(wanted), match[0]))
+        return [(name, ref) for _, name, ref in matches[:_MAX_LISTED]]

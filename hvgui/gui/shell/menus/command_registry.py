@@ -35,12 +35,12 @@ class CommandAction(QAction):
         self._command = command
         self._registry = registry
         self.setObjectName(command.id)
-        self._name(tr(command.title))
+        self._set_title(tr(command.title))
         if command.shortcut:
             self.setShortcuts(QKeySequence.listFromString(command.shortcut))
         if command.id in _IN_EVERY_WINDOW:
             self.setShortcutContext(Qt.ShortcutContext.ApplicationShortcut)
-        self.triggered.connect(self._give)
+        self.triggered.connect(self._on_triggered)
 
     @property
     def command(self) -> Command:
@@ -56,26 +56,29 @@ class CommandAction(QAction):
         """Use the terms of the open lab's platform in the title."""
         self._shown = None
         if self.command.naming is None:
-            self._name(tr(self.command.title))
+            self._set_title(tr(self.command.title))
         if isinstance(self._command.followed, Command) and not self.icon().isNull():
             self.dress()
 
     def update_state(self) -> None:
         """Update whether it is available, with the reason as a tooltip."""
-        said = self._registry.checker.verdict(self.command)
+        availability = self._registry.checker.verdict(self.command)
         if self.command.naming is not None:
-            self._name(self.command.named(self._registry.context))
-        if self._shown == (said, self._title):
+            self._set_title(self.command.named(self._registry.context))
+        if self._shown == (availability, self._title):
             return
-        self._shown = (said, self._title)
-        self.setEnabled(said.enabled)
-        words = tr(self.command.explanation) if self.command.explanation else self._title
+        self._shown = (availability, self._title)
+        self.setEnabled(availability.enabled)
+        if not availability.enabled:
+            self.setToolTip(f"{self._title}: {availability.reason}")
+            self.setStatusTip(availability.reason)
+            return
+        explanation = tr(self.command.explanation) if self.command.explanation else self._title
         keys = self.shortcut().toString(QKeySequence.SequenceFormat.NativeText)
-        tip = f"{words} ({keys})" if keys and said.enabled else words
-        self.setToolTip(tip if said.enabled else f"{self._title}: {said.reason}")
-        self.setStatusTip(words if said.enabled else said.reason)
+        self.setToolTip(f"{explanation} ({keys})" if keys else explanation)
+        self.setStatusTip(explanation)
 
-    def _name(self, title: str) -> None:
+    def _set_title(self, title: str) -> None:
         """Set the title. It may contain names of objects, so ampersands are escaped."""
         if title != self._title:
             self._title = title
@@ -83,7 +86,7 @@ class CommandAction(QAction):
             # Qt would remove the ellipsis from a button's text. The space separates it from the icon.
             self.setIconText(f" {escape_mnemonic(title)}")
 
-    def _give(self) -> None:
+    def _on_triggered(self) -> None:
         self._registry.give(self.command)
 
 
@@ -227,7 +230,10 @@ class CommandRegistry(QObject):
                     command.run(self.context)
                 finally:
                     self.context.page = ""
-            (self._refresh_soon.start if is_assembling() else self.refresh)()
+            if is_assembling():
+                self._refresh_soon.start()
+            else:
+                self.refresh()
             return
         self._planning.begin(self._plan(command))
 
@@ -238,17 +244,12 @@ class CommandRegistry(QObject):
             yield from planning.steps(command.request, self.context.cluster, chosen(command, self.context))
         self._carry_out(command, planning.plan)
 
-    def _carry_out(self, command: Command, made: CommandPlan) -> None:
-        requests = tuple(request for request, _ in made.going)
-        is_harmful = any(map(does_damage, made.warnings))
-        if (
-            command.asks
-            or self.context.is_following
-            or made.staying
-            or is_harmful
-            or stops_nodes(self.context.cluster, requests)
-        ):
-            dialog = import_named("widgets.question:confirmation")(command, made, self.context, self.context.parent)
+    def _carry_out(self, command: Command, plan: CommandPlan) -> None:
+        requests = tuple(request for request, _ in plan.going)
+        is_harmful = any(map(does_damage, plan.warnings))
+        always_asks = command.asks or self.context.is_following
+        if always_asks or plan.staying or is_harmful or stops_nodes(self.context.cluster, requests):
+            dialog = import_named("widgets.question:confirmation")(command, plan, self.context, self.context.parent)
             open_in_steps(self.context, dialog, OpenMode.OVER, ())
         else:
             self.context.submit(requests)

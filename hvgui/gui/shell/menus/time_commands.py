@@ -16,7 +16,9 @@ SPEEDS = (1.0, 2.0, 10.0, 60.0, 600.0, math.inf)
 
 def speed_text(speed: float) -> str:
     """Return a speed as text."""
-    return tr("As fast as possible") if math.isinf(speed) else tr("{speed}×", speed=f"{speed:g}")
+    if math.isinf(speed):
+        return tr("As fast as possible")
+    return tr("{speed}×", speed=f"{speed:g}")
 
 
 def short_speed_text(speed: float) -> str:
@@ -39,39 +41,38 @@ def _step(context: CommandContext) -> None:
         context.bridge.session.step()
 
 
-def _no_wait(context: CommandContext) -> str:
+def _why_no_skip(context: CommandContext) -> str:
     if not context.has_lab or context.window.can_skip_ahead():
         return no_lab(context)
     return tr("No job is running, and this page shows nothing to wait for.")
 
 
-def _wanted(context: CommandContext) -> float:
-    return context.bridge.pace.wanted_speed if context.bridge is not None else 1.0
+def _wanted_speed(context: CommandContext) -> float:
+    if context.bridge is not None:
+        return context.bridge.pace.wanted_speed
+    return 1.0
 
 
 def _next_speed(context: CommandContext, steps: int) -> float | None:
     """Return the next higher or lower speed, or None at the end."""
-    now = _wanted(context)
-    further = [speed for speed in SPEEDS if (speed > now if steps > 0 else speed < now)]
-    if not further:
-        return None
-    return min(further) if steps > 0 else max(further)
+    now = _wanted_speed(context)
+    if steps > 0:
+        return min((speed for speed in SPEEDS if speed > now), default=None)
+    return max((speed for speed in SPEEDS if speed < now), default=None)
 
 
-def _change(steps: int, context: CommandContext) -> None:
+def _change_speed(steps: int, context: CommandContext) -> None:
     speed = _next_speed(context, steps)
     if speed is not None:
         set_speed(context, speed)
 
 
-def _no_change(steps: int, context: CommandContext) -> str:
+def _why_no_other_speed(steps: int, context: CommandContext) -> str:
     if not context.has_lab or _next_speed(context, steps) is not None:
         return no_lab(context)
-    return (
-        tr("The simulation is running at the highest speed.")
-        if steps > 0
-        else tr("The simulation is running at the lowest speed.")
-    )
+    if steps > 0:
+        return tr("The simulation is running at the highest speed.")
+    return tr("The simulation is running at the lowest speed.")
 
 
 def set_speed(context: CommandContext, speed: float) -> None:
@@ -111,7 +112,7 @@ COMMANDS = (
         TIME_MENU,
         icon="player-track-next",
         run=lambda context: context.window.skip_ahead(),
-        reason=_no_wait,
+        reason=_why_no_skip,
         explanation="Runs the simulation as fast as possible until the wait is over.",
         changes=True,
         followed=False,
@@ -122,8 +123,8 @@ COMMANDS = (
         TIME_MENU,
         icon="chevron-up",
         shortcut="Ctrl+>",
-        run=partial(_change, 1),
-        reason=partial(_no_change, 1),
+        run=partial(_change_speed, 1),
+        reason=partial(_why_no_other_speed, 1),
         changes=True,
         followed=False,
     ),
@@ -133,8 +134,8 @@ COMMANDS = (
         TIME_MENU,
         icon="chevron-down",
         shortcut="Ctrl+<",
-        run=partial(_change, -1),
-        reason=partial(_no_change, -1),
+        run=partial(_change_speed, -1),
+        reason=partial(_why_no_other_speed, -1),
         changes=True,
         followed=False,
     ),

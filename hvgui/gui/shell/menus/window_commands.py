@@ -35,7 +35,8 @@ def _open_sample(name: str, context: CommandContext) -> None:
 
 def _samples(context: CommandContext) -> tuple[MenuEntry, ...]:
     return tuple(
-        MenuEntry(one.title, partial(_open_sample, one.name), explanation=one.description) for one in sample_infos()
+        MenuEntry(sample.title, partial(_open_sample, sample.name), explanation=sample.description)
+        for sample in sample_infos()
     )
 
 
@@ -59,26 +60,35 @@ def _is_recording(context: CommandContext) -> bool:
 
 
 def _no_reading(context: CommandContext) -> str:
-    return tr("This is a recording, so there is no cluster to read.") if _is_recording(context) else ""
+    if _is_recording(context):
+        return tr("This is a recording, so there is no cluster to read.")
+    return ""
 
 
 def _not_running(context: CommandContext) -> str:
     if context.bridge is not None and context.bridge.gate is not None:
         return ""
-    return tr("This is a recording, so there is no cluster to change." if _is_recording(context) else _NOT_FOLLOWING)
+    if _is_recording(context):
+        return tr("This is a recording, so there is no cluster to change.")
+    return tr(_NOT_FOLLOWING)
 
 
 def _allowing_title(context: CommandContext) -> str:
-    return tr("Make read only" if context.bridge is not None and context.bridge.takes_changes else "Allow changes...")
+    takes_changes = context.bridge is not None and context.bridge.takes_changes
+    return tr("Make read only" if takes_changes else "Allow changes...")
 
 
 def _no_recording(context: CommandContext) -> str:
     status = None if context.bridge is None else context.bridge.following
-    return "" if status is not None and status.recording else tr("This cluster isn't being recorded.")
+    if status is not None and status.recording:
+        return ""
+    return tr("This cluster isn't being recorded.")
 
 
 def _nothing_sent(context: CommandContext) -> str:
-    return "" if context.sent_powershell else tr("No changes have been made to the cluster yet.")
+    if context.sent_powershell:
+        return ""
+    return tr("No changes have been made to the cluster yet.")
 
 
 def _copy_last(context: CommandContext) -> None:
@@ -87,16 +97,16 @@ def _copy_last(context: CommandContext) -> None:
 
 
 def _copy_all(context: CommandContext) -> None:
-    said = tr("The PowerShell commands for {count} actions were copied.", count=len(context.sent_powershell))
-    context.window.copy_text(qualified("\n".join(context.sent_powershell)), said)
+    confirmation = tr("The PowerShell commands for {count} actions were copied.", count=len(context.sent_powershell))
+    context.window.copy_text(qualified("\n".join(context.sent_powershell)), confirmation)
 
 
 def _themes(context: CommandContext) -> tuple[MenuEntry, ...]:
     now = context.window.theme.choice
-    return tuple(MenuEntry(tr(title), partial(_theme, name), checked=name == now) for name, title in _THEMES)
+    return tuple(MenuEntry(tr(title), partial(_choose_theme, name), checked=name == now) for name, title in _THEMES)
 
 
-def _theme(name: str, context: CommandContext) -> None:
+def _choose_theme(name: str, context: CommandContext) -> None:
     context.window.theme.choose(name)
 
 
@@ -113,23 +123,31 @@ def _no_text_size(steps: int, context: CommandContext) -> str:
 
 
 def _panes(context: CommandContext) -> tuple[MenuEntry, ...]:
-    return tuple(MenuEntry(title, partial(_pane, pane), checked=shown) for pane, title, shown in context.window.panes())
+    return tuple(
+        MenuEntry(title, partial(_toggle_pane, pane), checked=is_visible)
+        for pane, title, is_visible in context.window.panes()
+    )
 
 
-def _pane(pane: str, context: CommandContext) -> None:
+def _toggle_pane(pane: str, context: CommandContext) -> None:
     context.window.toggle_pane(pane)
 
 
 def _sorts(context: CommandContext) -> tuple[MenuEntry, ...]:
-    return tuple(MenuEntry(title, partial(_sort, number), checked=now) for number, title, now in context.window.sorts())
+    return tuple(
+        MenuEntry(title, partial(_sort_by, number), checked=is_current)
+        for number, title, is_current in context.window.sorts()
+    )
 
 
-def _sort(number: int, context: CommandContext) -> None:
+def _sort_by(number: int, context: CommandContext) -> None:
     context.window.sort_by(number)
 
 
 def _no_sort(context: CommandContext) -> str:
-    return "" if context.window.sorts() else tr("Open a list that can be sorted first.")
+    if context.window.sorts():
+        return ""
+    return tr("Open a list that can be sorted first.")
 
 
 def _no_list(context: CommandContext) -> str:

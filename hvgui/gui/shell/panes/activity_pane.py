@@ -26,6 +26,8 @@ if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView
     from hvgui.lab.messages.frames import Opening
 
+_NO_MAXIMUM = 16_777_215
+"""Qt's QWIDGETSIZE_MAX."""
 _SIDE_BY_SIDE = 1_100
 """Minimum width of the pane to show both, in a window of about 1600 pixels."""
 _SHARE_OF_TASKS = 0.6
@@ -51,7 +53,8 @@ class ActivityColumn(QWidget):
 
     def hold(self, view: QWidget, tools: QWidget) -> None:
         """Show a list. It's created inside the column, because Qt would style all of it again after a move."""
-        self.view, self.tools = view, tools
+        self.view = view
+        self.tools = tools
         self.row.addWidget(tools)
         self._column.addWidget(view, 1)
 
@@ -70,9 +73,11 @@ class ActivityPane(QWidget):
         self._split.setObjectName("tasks and events")
         self._split.setChildrenCollapsible(False)
         self.setLayout(vbox(self._split, margins=0))
-        for_tasks, for_events = ActivityColumn("tasks", self._split), ActivityColumn("events", self._split)
+        for_tasks = ActivityColumn("tasks", self._split)
+        for_events = ActivityColumn("events", self._split)
         self._columns = (for_tasks, for_events)
-        self.tasks, self.event_area = TaskView(task_model, for_tasks), EventArea(view.bridge, for_events)
+        self.tasks = TaskView(task_model, for_tasks)
+        self.event_area = EventArea(view.bridge, for_events)
         for_tasks.hold(self.tasks, self.tasks.tools)
         for_events.hold(self.event_area, self.event_area.pane.tools)
         self.chips = JobChips(view, self)
@@ -85,8 +90,8 @@ class ActivityPane(QWidget):
         keep_space(self._fold)
         for column in self._columns:
             self._split.addWidget(column)
-            column.tabs.tabBarClicked.connect(self._clicked)
-            column.tabs.currentChanged.connect(self._turned)
+            column.tabs.tabBarClicked.connect(self._on_tab_clicked)
+            column.tabs.currentChanged.connect(self._on_tab_changed)
         self._shown = 1 if remembered_text("activity/shown") == "events" else 0
         self._has_room_for_both = False
         self._is_folded = True
@@ -106,9 +111,9 @@ class ActivityPane(QWidget):
         """Set the titles with their counts."""
         if [tasks, events] != self._titles:
             self._titles = [tasks, events]
-            for place, column in enumerate(self._columns):
+            for index, column in enumerate(self._columns):
                 for tab in range(column.tabs.count()):
-                    column.tabs.setTabText(tab, self._titles[place if self._is_wide else tab])
+                    column.tabs.setTabText(tab, self._titles[index if self._is_wide else tab])
 
     def open_at(self, name: str) -> None:
         """Show and focus `tasks` or `events`."""
@@ -128,7 +133,7 @@ class ActivityPane(QWidget):
         """Return the visible lists, or the first job in the closed bar."""
         if self._is_folded:
             return tuple(self.chips.chips[:1])
-        return tuple(one.view for one in self._columns if not one.isHidden())
+        return tuple(column.view for column in self._columns if not column.isHidden())
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
@@ -142,13 +147,13 @@ class ActivityPane(QWidget):
             self._has_room_for_both = has_room
             self._arrange()
 
-    def _clicked(self, tab: int) -> None:
+    def _on_tab_clicked(self, tab: int) -> None:
         """Expand the pane when a tab is clicked."""
         if self._is_folded and tab >= 0:
-            self._turned(tab)
+            self._on_tab_changed(tab)
             self.toggle()
 
-    def _turned(self, tab: int) -> None:
+    def _on_tab_changed(self, tab: int) -> None:
         if not self._is_wide and tab >= 0 and tab != self._shown:
             self._shown = tab
             remember("activity/shown", self._columns[tab].name)
@@ -156,21 +161,22 @@ class ActivityPane(QWidget):
 
     def _arrange(self) -> None:
         were_both_shown = not any(column.isHidden() for column in self._columns)
-        for place, column in enumerate(self._columns):
+        for index, column in enumerate(self._columns):
             tabs = column.tabs
             tabs.blockSignals(True)
             while tabs.count():
                 tabs.removeTab(0)
-            for title in [self._titles[place]] if self._is_wide else self._titles:
+            titles = [self._titles[index]] if self._is_wide else self._titles
+            for title in titles:
                 tabs.addTab(title)
-            tabs.setCurrentIndex(0 if self._is_wide else place)
+            tabs.setCurrentIndex(0 if self._is_wide else index)
             tabs.blockSignals(False)
             # A hidden tab bar doesn't tell its layout about new tabs.
             tabs.ensurePolished()
             tabs.updateGeometry()
             column.view.setVisible(not self._is_folded)
             column.tools.setVisible(not self._is_folded)
-            column.setVisible(self._is_wide or place == self._shown)
+            column.setVisible(self._is_wide or index == self._shown)
         last = self._columns[1 if self._is_wide else self._shown]
         last.row.insertWidget(1, self.chips, 1)
         last.row.addWidget(self._fold)
@@ -178,18 +184,20 @@ class ActivityPane(QWidget):
         if self._is_wide and not were_both_shown:
             tasks_width = round(_SHARE_OF_TASKS * self.width())
             self._split.setSizes([tasks_width, self.width() - tasks_width])
-        words = tr("Expand") if self._is_folded else tr("Collapse")
-        self._fold.setToolTip(words)
-        self._fold.setAccessibleName(words)
+        tip = tr("Expand") if self._is_folded else tr("Collapse")
+        self._fold.setToolTip(tip)
+        self._fold.setAccessibleName(tip)
         policy = QSizePolicy.Policy.Fixed if self._is_folded else QSizePolicy.Policy.Preferred
         self.setSizePolicy(QSizePolicy.Policy.Preferred, policy)
-        self.setMaximumHeight(self._columns[0].tabs.sizeHint().height() if self._is_folded else 16_777_215)
+        self.setMaximumHeight(self._columns[0].tabs.sizeHint().height() if self._is_folded else _NO_MAXIMUM)
         self.redraw()
 
 
 class UnseenEvents(QObject):
-    """Starts at zero, and again when the log is opened. Events that were undone don't count, nor do those after
-    the moment that is shown."""
+    """Counts the warnings and errors since the event log was last visible.
+
+    Events that were undone don't count, nor do those after the moment that is shown.
+    """
 
     changed = Signal()
     """Emitted when the title has changed."""
@@ -201,8 +209,8 @@ class UnseenEvents(QObject):
         self._unseen: list[Event] = []
         self._ahead: list[Event] = []
         """Unseen events after the moment that is shown. Redo or returning to the present brings them back."""
-        bridge.events_arrived.connect(self._take)
-        bridge.world_replaced.connect(self._take_world)
+        bridge.events_arrived.connect(self._on_events)
+        bridge.world_replaced.connect(self._on_world_replaced)
         view.installEventFilter(self)
 
     @property
@@ -217,8 +225,8 @@ class UnseenEvents(QObject):
     @property
     def title(self) -> str:
         """Return `Events (2 errors)`. Only the most serious level is counted."""
-        what, _ = self.gravest
-        return tr("Events ({what})", what=what) if what else tr("Events")
+        count, _ = self.gravest
+        return tr("Events ({what})", what=count) if count else tr("Events")
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Reset the count when the log becomes visible."""
@@ -228,26 +236,29 @@ class UnseenEvents(QObject):
             self.changed.emit()
         return super().eventFilter(watched, event)
 
-    def _take(self, events: tuple[Event, ...]) -> None:
-        if any(one.serial > 0 for one in events):
+    def _on_events(self, events: tuple[Event, ...]) -> None:
+        if any(event.serial > 0 for event in events):
             self._ahead = []
         if not self._view.isVisible():
-            self._count([one for one in events if one.level is not Level.INFORMATION])
+            self._count([event for event in events if event.level is not Level.INFORMATION])
 
-    def _take_world(self, opening: Opening) -> None:
+    def _on_world_replaced(self, opening: Opening) -> None:
         """Recount, because another branch has different events with the same serial numbers."""
-        known = {one.serial: one for one in opening.events}
-        oldest, events = min(known, default=0), (*self._unseen, *self._ahead)
-        has_happened = [0 < one.serial < oldest or known.get(one.serial) == one for one in events]
-        self._ahead = [one for one, happened in zip(events, has_happened, strict=True) if not happened]
-        self._unseen, self._warnings, self._errors = [], 0, 0
+        known = {event.serial: event for event in opening.events}
+        oldest = min(known, default=0)
+        events = (*self._unseen, *self._ahead)
+        has_happened = [0 < event.serial < oldest or known.get(event.serial) == event for event in events]
+        self._ahead = [event for event, happened in zip(events, has_happened, strict=True) if not happened]
+        self._unseen = []
+        self._warnings = 0
+        self._errors = 0
         if not self._view.isVisible():
-            self._count([one for one, happened in zip(events, has_happened, strict=True) if happened])
+            self._count([event for event, happened in zip(events, has_happened, strict=True) if happened])
         self.changed.emit()
 
     def _count(self, events: list[Event]) -> None:
         if events:
-            errors = sum(one.level is Level.ERROR for one in events)
+            errors = sum(event.level is Level.ERROR for event in events)
             self._errors += errors
             self._warnings += len(events) - errors
             self._unseen += events

@@ -20,9 +20,11 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import link_button
 
 _MAX_CHIPS = 6
-_GAP, _PADDING = 8, 12
+_GAP = 8
+_PADDING = 12
 _BAR_HEIGHT = 6
-_MIN_BAR_LINES, _MAX_BAR_LINES = 2, 5
+_MIN_BAR_LINES = 2
+_MAX_BAR_LINES = 5
 """The width of a chip's bar, in heights of a line of text."""
 
 
@@ -45,12 +47,12 @@ class JobChip(QAbstractButton):
             return
         self.job = job
         self.time_left = ""
-        words = job.title
+        text = job.title
         if job.seconds_left is not None:
             self.time_left = format_time_left(job.seconds_left)
-            words = tr("{job}, about {span} left", job=job.title, span=self.time_left)
-        self.setAccessibleName(words)
-        self.setToolTip(tr("{job}. Click to open it.", job=words))
+            text = tr("{job}, about {span} left", job=job.title, span=self.time_left)
+        self.setAccessibleName(text)
+        self.setToolTip(tr("{job}. Click to open it.", job=text))
         self.update()
 
     @property
@@ -62,11 +64,11 @@ class JobChip(QAbstractButton):
     def width_with_bar(self, bar_lines: int) -> int:
         """Return the width in which the whole name fits beside a bar of this length."""
         title = "" if self.job is None else self.job.title
-        words = text_width(self.inks.small, title) + self._time_width()
-        return words + bar_lines * self.inks.line + 2 * (_PADDING + _GAP)
+        text_room = text_width(self.inks.small, title) + self._time_width()
+        return text_room + bar_lines * self.inks.line + 2 * (_PADDING + _GAP)
 
     def _time_width(self) -> int:
-        """A countdown must not change the width every second."""
+        """Return the room for the time left. A countdown must not change it every second."""
         usual = "00 s" if len(self.time_left) <= len("00 s") else "00 min 00 s"
         return max(text_width(self.inks.small, usual), text_width(self.inks.small, self.time_left))
 
@@ -74,18 +76,18 @@ class JobChip(QAbstractButton):
         if self.job is None:
             return
         inks = self.inks
-        whole = QRectF(self.rect())
-        row = whole.adjusted(_PADDING, 0, -_PADDING, 0)
+        area = QRectF(self.rect())
+        row = area.adjusted(_PADDING, 0, -_PADDING, 0)
         bar_right = row.right() - self._time_width() - _GAP
         title_room = bar_right - row.left() - _MIN_BAR_LINES * inks.line - _GAP
         title_width = min(text_width(inks.small, self.job.title), title_room)
         bar_left = row.left() + title_width + _GAP
-        bar = QRectF(bar_left, whole.center().y() - _BAR_HEIGHT / 2, bar_right - bar_left, _BAR_HEIGHT)
+        bar = QRectF(bar_left, area.center().y() - _BAR_HEIGHT / 2, bar_right - bar_left, _BAR_HEIGHT)
         edge = inks.accent if self.hasFocus() or self.underMouse() else inks.border
         with QPainter(self) as painter:
             painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            box(painter, whole, whole.height() / 2, QColor(inks.scheme.blue_band), edge, 1 + self.hasFocus())
-            title_area = QRectF(row.left(), 0, title_width, whole.height())
+            box(painter, area, area.height() / 2, QColor(inks.scheme.blue_band), edge, 1 + self.hasFocus())
+            title_area = QRectF(row.left(), 0, title_width, area.height())
             write(painter, title_area, self.job.title, inks.small, inks.text, LEFT)
             write(painter, row, self.time_left, inks.small, inks.muted, RIGHT)
             box(painter, bar, _BAR_HEIGHT / 2, None if inks.is_contrast else inks.border, inks.border)
@@ -102,7 +104,7 @@ class JobChip(QAbstractButton):
 
 
 class JobChips(QWidget):
-    """The oldest job comes first. Those that don't fit are counted."""
+    """The row of chips, with the oldest job first. Those that don't fit are counted."""
 
     opened = Signal(object)
     """Emitted with the Ref of a task."""
@@ -161,8 +163,8 @@ class JobChips(QWidget):
         self._skip.setToolTip(why_frozen or tr("Runs the simulation as fast as possible until the next job has ended."))
         self._arrange()
 
-    def _open(self, place: int) -> None:
-        job = self._chips[place].job
+    def _open(self, index: int) -> None:
+        job = self._chips[index].job
         if job is not None and job.job is not None:
             self.job_opened.emit(job.job)
         elif job is None or job.task is None:
@@ -183,11 +185,11 @@ class JobChips(QWidget):
         for part, width in parts:
             part.setGeometry(left, (self.height() - height) // 2, width, height)
             left += width + _GAP
-        shown = [part for part, _ in parts]
+        visible = [part for part, _ in parts]
         for part in (*self._chips, self._more, self._skip):
-            if part.hasFocus() and part not in shown:
+            if part.hasFocus() and part not in visible:
                 self.setFocus()  # Qt would pass the focus on to another button, which Space would then press.
-            part.setVisible(part in shown)
+            part.setVisible(part in visible)
 
     def _chip_widths(self) -> list[int]:
         """Return the widths of the chips that fit. Their bars get shorter before one is left out."""

@@ -40,10 +40,13 @@ if TYPE_CHECKING:
 _MAX_ENDED = 100
 """If more tasks end at once, their VMs aren't looked up."""
 
-_MIN_TREE, _MAX_TREE = 240, 480
-_BELOW = 122
+_MIN_TREE_WIDTH = 240
+_MAX_TREE_WIDTH = 480
+_ACTIVITY_HEIGHT = 122
 """Height of three tasks and the heading."""
-_ACROSS, _DOWN, _TREE = "layout/across", "layout/below", "layout/tree"
+_WIDTHS_SETTING = "layout/across"
+_HEIGHT_SETTING = "layout/below"
+_TREE_SETTING = "layout/tree"
 
 
 class LabPanes(QObject):
@@ -74,7 +77,8 @@ class LabPanes(QObject):
         """`home` is the widget in which the window shows them."""
         super().__init__(parent)
         bridge = cluster_view.bridge
-        self.cluster_view, self._context = cluster_view, context
+        self.cluster_view = cluster_view
+        self._context = context
         self.model = TreeModel(cluster_view, self)
         self.area = WorkArea(home)
         self.inventory = TreePane(self.model, self.area.across)
@@ -82,7 +86,8 @@ class LabPanes(QObject):
         self.details = self.page.details
         self.task_model = TaskModel(cluster_view, self)
         self.activity = ActivityPane(self.task_model, cluster_view, self.area.down)
-        self.tasks, self.event_area = self.activity.tasks, self.activity.event_area
+        self.tasks = self.activity.tasks
+        self.event_area = self.activity.event_area
         self.events = self.event_area.pane
         self._unseen = UnseenEvents(bridge, self.event_area)
         self.badge = TipsBadge(cluster_view)
@@ -101,7 +106,7 @@ class LabPanes(QObject):
         self.cluster_view.start()
         self.badge.follow(Refresh(things=True))
         self.activity.chips.refresh()
-        self._count()
+        self._show_counts()
 
     def keep_settings(self) -> None:
         """Save columns, expanded rows and the selection."""
@@ -123,7 +128,9 @@ class LabPanes(QObject):
 
     def stops(self) -> list[tuple[QWidget, QWidget | None]]:
         """Return the panes in the order of F6, with the widget that gets the focus."""
-        header, line, tabs = self.page.header, self.page.status_line, self.details.tabs
+        header = self.page.header
+        line = self.page.status_line
+        tabs = self.details.tabs
         commands = next((button for button in header.commands.buttons if button.isEnabled()), header.commands.more)
         return [
             (self.inventory.line, self.inventory.line),
@@ -193,23 +200,23 @@ class LabPanes(QObject):
         """Stop counting failed tasks once their list is shown."""
         if event.type() is QEvent.Type.Show and self._unseen_failures:
             self._unseen_failures = 0
-            self._count()
+            self._show_counts()
         return super().eventFilter(watched, event)
 
     def _connect(self) -> None:
-        self.inventory.tree.chosen.connect(self._chosen_in_tree)
-        self.details.chosen.connect(self._chosen_in_table)
+        self.inventory.tree.chosen.connect(self._on_tree_selection)
+        self.details.chosen.connect(self._on_table_selection)
         self.details.opened.connect(self._open)
         self.details.tab_wanted.connect(self.show_tab)
         self.details.time_wanted.connect(self.time_wanted)
         self.details.message_wanted.connect(self.message_wanted)
         self.details.what_if_wanted.connect(self._open_what_if)
-        self.details.health.command_wanted.connect(self._give_by_id)
+        self.details.health.command_wanted.connect(self._run_by_id)
         self.inventory.line.textChanged.connect(self.details.overview.show_filter)
         self.details.snapshot_wanted.connect(self.snapshot_wanted)
         self.details.source_chosen.connect(self._correct)
         self.badge.clicked.connect(self._show_tips)
-        self.tasks.chosen.connect(self._chosen_in_tasks)
+        self.tasks.chosen.connect(self._on_task_selection)
         self.tasks.opened.connect(self._open_task)
         self.activity.chips.opened.connect(self._open_task)
         self.activity.chips.job_opened.connect(self._open_job)
@@ -223,11 +230,11 @@ class LabPanes(QObject):
         self.details.overview.cards.migration_wanted.connect(self.dropped)
         for view in (self.inventory.tree, self.details, self.tasks):
             view.menu_wanted.connect(self.menu_wanted)
-        self.page.command_wanted.connect(self._give_on_page)
+        self.page.command_wanted.connect(self._run_on_page)
         self.page.more_wanted.connect(self._open_menu_of_page)
-        self.page.status_line.action_chosen.connect(self._take_way)
+        self.page.status_line.action_chosen.connect(self._on_status_action)
         self.cluster_view.refreshed.connect(self._count_tasks)
-        self._unseen.changed.connect(self._count)
+        self._unseen.changed.connect(self._show_counts)
         self.inventory.tree.page_wanted.connect(self._go_to_page)
 
     def _connect_events(self, area: EventArea) -> None:
@@ -251,7 +258,7 @@ class LabPanes(QObject):
         operations = self.cluster_view.cluster.operations
         if refresh.tasks or refresh.ended_tasks or refresh.replaced or operations is not self._operations:
             self._operations = operations
-            self._count()
+            self._show_counts()
 
     def _correct(self, mark: object) -> None:
         import_named("details.corrections:open_correction")(self._context, mark)
@@ -260,23 +267,23 @@ class LabPanes(QObject):
         self._context.window.run_command("cluster.balance", "tips")
 
     def _open_what_if(self) -> None:
-        self._give_on_page(BY_ID["cluster.what-if"])
+        self._run_on_page(BY_ID["cluster.what-if"])
 
-    def _give_by_id(self, command: str) -> None:
-        self._give_on_page(BY_ID[command])
+    def _run_by_id(self, command: str) -> None:
+        self._run_on_page(BY_ID[command])
 
-    def _give_on_page(self, command: Command) -> None:
-        self._take_page()
+    def _run_on_page(self, command: Command) -> None:
+        self._select_page_object()
         self.command_wanted.emit(command)
 
-    def _open_menu_of_page(self, place: QPoint) -> None:
-        self._take_page()
-        self.menu_wanted.emit(place)
+    def _open_menu_of_page(self, position: QPoint) -> None:
+        self._select_page_object()
+        self.menu_wanted.emit(position)
 
-    def _take_page(self) -> None:
+    def _select_page_object(self) -> None:
         """Select the object in the header instead of table rows, so that commands act on it."""
         self._leave_tables()
-        self._take(self._there(self.page.refs))
+        self._select(self._existing(self.page.refs))
 
     def _leave_tables(self) -> None:
         for view in (*self.details.tables.values(), self.tasks):
@@ -285,7 +292,7 @@ class LabPanes(QObject):
         if self.details.pool is not None:
             self.details.pool.cards.clear_selection()
 
-    def _count(self) -> None:
+    def _show_counts(self) -> None:
         """Show the number of running tasks and the most serious unseen events in the tabs."""
         number = self.task_model.under_way
         tasks = tr("Tasks ({count})", count=f"{number:,}") if number else tr("Tasks")
@@ -316,17 +323,17 @@ class LabPanes(QObject):
     def _open_job(self, job: object) -> None:
         import_named("shell.job_dialogs:open_job")(self._context, job)
 
-    def _take_way(self, way: StatusAction) -> None:
-        if way.command == SHOW_DRAIN:
-            self._open_drain(way.refs[0].node)
-        elif way.command == SHOW_OBJECT:
-            self.reveal(way.refs[0])
-        elif way.command == SHOW_FINDING:
-            self.details.show_finding(way.finding_key)
-        elif way.fix is not None:
-            self._fix(way.fix)
+    def _on_status_action(self, action: StatusAction) -> None:
+        if action.command == SHOW_DRAIN:
+            self._open_drain(action.refs[0].node)
+        elif action.command == SHOW_OBJECT:
+            self.reveal(action.refs[0])
+        elif action.command == SHOW_FINDING:
+            self.details.show_finding(action.finding_key)
+        elif action.fix is not None:
+            self._fix(action.fix)
         else:
-            self.action_chosen.emit(way)
+            self.action_chosen.emit(action)
 
     def _fix(self, fix: HealthFix) -> None:
         submit = partial(self._context.submit, fix.requests, starts_clock=True)
@@ -343,31 +350,33 @@ class LabPanes(QObject):
         if drain is not None:
             self._context.window.open_job(drain)
 
-    def _there(self, refs: tuple[Ref, ...]) -> tuple[Ref, ...]:
+    def _existing(self, refs: tuple[Ref, ...]) -> tuple[Ref, ...]:
         """Return the objects that still exist. Views refresh a few times a second, so they may show deleted ones."""
         return existing_refs(self.cluster_view.cluster, refs)
 
-    def _chosen_in_tree(self, chosen: tuple[Ref, ...]) -> None:
-        refs = self._there(chosen)
-        if (refs and refs[0] != self.details.ref and refs[0].kind in PAGES) or (not self.refs and refs):
-            self.details.show_ref(refs[0])
+    def _on_tree_selection(self, chosen: tuple[Ref, ...]) -> None:
+        refs = self._existing(chosen)
+        if refs:
+            has_other_page = refs[0] != self.details.ref and refs[0].kind in PAGES
+            if has_other_page or not self.refs:
+                self.details.show_ref(refs[0])
         if refs and refs != self.refs:
             self._leave_tables()
         # If a filter hides the selected object, the page keeps showing it.
-        self.page.show_refs(refs or self._there((self.details.ref,)))
-        self._take(refs)
+        self.page.show_refs(refs or self._existing((self.details.ref,)))
+        self._select(refs)
 
-    def _chosen_in_table(self, refs: tuple[Ref, ...]) -> None:
-        self._take(self._there(refs) or self._there(self.inventory.tree.refs()))
+    def _on_table_selection(self, refs: tuple[Ref, ...]) -> None:
+        self._select(self._existing(refs) or self._existing(self.inventory.tree.refs()))
 
-    def _chosen_in_tasks(self, refs: tuple[Ref, ...]) -> None:
+    def _on_task_selection(self, refs: tuple[Ref, ...]) -> None:
         """Select the VM of a finished task, so that the context menu belongs to it."""
-        gone = [ref for ref in refs if not exists(self.cluster_view.cluster, ref)]
-        ended = map(self.task_model.task_of, gone[:_MAX_ENDED])
+        finished = [ref for ref in refs if not exists(self.cluster_view.cluster, ref)]
+        ended = map(self.task_model.task_of, finished[:_MAX_ENDED])
         vms = tuple(vm_ref(task.vm) for task in ended if isinstance(task, Task))
-        self._chosen_in_table((*refs, *dict.fromkeys(vms)))
+        self._on_table_selection((*refs, *dict.fromkeys(vms)))
 
-    def _take(self, refs: tuple[Ref, ...]) -> None:
+    def _select(self, refs: tuple[Ref, ...]) -> None:
         self.refs = refs
         self.chosen.emit(refs)
 
@@ -392,7 +401,8 @@ class WorkArea(QWidget):
 
     def hold(self, inventory: TreePane, page: ObjectPage, activity: ActivityPane) -> None:
         """Arrange the panes."""
-        self._inventory, self._activity = inventory, activity
+        self._inventory = inventory
+        self._activity = activity
         for splitter, first, second in ((self._down, page, activity), (self._across, inventory, self._down)):
             splitter.setChildrenCollapsible(False)
             splitter.setHandleWidth(1)
@@ -407,38 +417,38 @@ class WorkArea(QWidget):
         self._is_fitted = True
         """Whether the user hasn't changed the width of the tree."""
         self._across.splitterMoved.connect(self._note_width)
-        self._open_height = round(remembered_number(_DOWN, _BELOW))
+        self._open_height = round(remembered_number(_HEIGHT_SETTING, _ACTIVITY_HEIGHT))
         activity.closed.connect(self._share_height)
-        inventory.setVisible(remembered_flag(_TREE, True))
+        inventory.setVisible(remembered_flag(_TREE_SETTING, True))
         # Double-clicking the edge of the tree fits it to its names again.
         self._across.handle(1).installEventFilter(self)
 
     def keep_settings(self) -> None:
         """Save the sizes."""
         if self._is_laid_out:
-            remember(_ACROSS, QByteArray() if self._is_fitted else self._across.saveState())
-            remember(_DOWN, self._open_height if self._activity.is_folded else self._down.sizes()[1])
+            remember(_WIDTHS_SETTING, QByteArray() if self._is_fitted else self._across.saveState())
+            remember(_HEIGHT_SETTING, self._open_height if self._activity.is_folded else self._down.sizes()[1])
 
     def reset(self) -> None:
         """Restore the default layout."""
         self.show_tree()
         if self._activity.is_folded:
             self._activity.toggle()
-        self._open_height = _BELOW
+        self._open_height = _ACTIVITY_HEIGHT
         self._first_sizes()
 
     def toggle_tree(self) -> None:
         """Show or hide the tree."""
         self.show_tree(self._inventory.isHidden())
 
-    def show_tree(self, shown: bool = True) -> None:
+    def show_tree(self, is_visible: bool = True) -> None:
         """Show or hide the tree."""
-        self._inventory.setVisible(shown)
-        remember(_TREE, shown)
+        self._inventory.setVisible(is_visible)
+        remember(_TREE_SETTING, is_visible)
 
     def fit_tree(self) -> None:
         """Fit the tree to its longest name, within limits."""
-        width = min(_MAX_TREE, max(round(_MIN_TREE * text_scale(self)), self._inventory.wanted_width()))
+        width = min(_MAX_TREE_WIDTH, max(round(_MIN_TREE_WIDTH * text_scale(self)), self._inventory.wanted_width()))
         self._across.setSizes([width, max(1, self._across.width() - width)])
         self._is_fitted = True
 
@@ -454,7 +464,7 @@ class WorkArea(QWidget):
             return
         self._is_laid_out = True
         self._first_sizes()
-        self._is_fitted = not self._across.restoreState(remembered_bytes(_ACROSS))
+        self._is_fitted = not self._across.restoreState(remembered_bytes(_WIDTHS_SETTING))
 
     def minimumSizeHint(self) -> QSize:
         """Return the size that the panes need."""

@@ -27,7 +27,10 @@ if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView, Refresh
 
 _GAP = 8
-_HEIGHT, _ICON, _MARGIN, _APART = 48, 32, 16, 12
+_HEIGHT = 48
+_ICON_SIZE = 32
+_MARGIN = 16
+_SPACING = 12
 
 
 class ObjectPage(QWidget):
@@ -49,11 +52,11 @@ class ObjectPage(QWidget):
         self.status_line = StatusLine(cluster_view, self)
         self.details.put_below_tabs(self.status_line)
         self.status_line.verdicts.followed.connect(self.details.follow_verdict)
-        self._soon = QTimer(self)
-        self._soon.setObjectName("update header")
-        self._soon.setSingleShot(True)
-        self._soon.setInterval(0)
-        self._soon.timeout.connect(self._renew)
+        self._update_timer = QTimer(self)
+        self._update_timer.setObjectName("update header")
+        self._update_timer.setSingleShot(True)
+        self._update_timer.setInterval(0)
+        self._update_timer.timeout.connect(self._update_commands)
         self.setLayout(vbox(self.header, (self.details, 1), margins=0, spacing=0))
         self._checker.changed.connect(self.header.commands.update_state)
         self.header.commands.given.connect(self.command_wanted)
@@ -74,11 +77,11 @@ class ObjectPage(QWidget):
     def update_commands_soon(self, context: CommandContext) -> None:
         """Check the commands again soon, because the lab has changed or the past is shown."""
         self._context.past = context.past
-        self._soon.start()
+        self._update_timer.start()
 
     def follow(self, refresh: Refresh) -> None:
         """Update after the cluster has changed."""
-        self._context.refs = self._those_there()
+        self._context.refs = self._existing_refs()
         self._checker.look_at(refresh.vms)
         self._refresh()
 
@@ -86,11 +89,13 @@ class ObjectPage(QWidget):
         if self.refs == (Ref(Kind.EVENTS),):
             self._refresh()
 
-    def _those_there(self) -> tuple[Ref, ...]:
+    def _existing_refs(self) -> tuple[Ref, ...]:
         """Return the objects that still exist. The same tuple is returned if all do, so that commands aren't checked
         again."""
-        there = existing_refs(self._cluster_view.cluster, self.refs)
-        return self.refs if len(there) == len(self.refs) else there or (Ref(Kind.CLUSTER),)
+        existing = existing_refs(self._cluster_view.cluster, self.refs)
+        if len(existing) == len(self.refs):
+            return self.refs
+        return existing or (Ref(Kind.CLUSTER),)
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
@@ -104,11 +109,11 @@ class ObjectPage(QWidget):
         else:
             self.header.show_many(self._cluster_view, refs)
         self.status_line.show_ref(refs[0])
-        self._soon.start()
+        self._update_timer.start()
 
-    def _renew(self) -> None:
+    def _update_commands(self) -> None:
         # A VM may have been deleted since the last refresh. Commands aren't checked for it.
-        self._context.refs = self._those_there()
+        self._context.refs = self._existing_refs()
         self._checker.renew()
         self.header.commands.update_state()
 
@@ -121,7 +126,8 @@ class CommandButton(QToolButton):
     ) -> None:
         super().__init__(parent)
         self.data = data
-        self._context, self._checker = context, checker
+        self._context = context
+        self._checker = checker
         self._shown = 0
         self._drawn = ""
         self.setObjectName(f"header {data.commands[0]}")
@@ -141,9 +147,10 @@ class CommandButton(QToolButton):
         first, *other = self.data.commands
         # If several objects need different commands, the first one is shown. A paused node can still be drained.
         is_clear = len(self._context.refs) == 1 or not self._checker.verdict(BY_ID[first]).enabled
-        self._shown = int(bool(other) and is_clear and is_relevant(other[0], first, self._context, self._checker))
+        shows_opposite = bool(other) and is_clear and is_relevant(other[0], first, self._context, self._checker)
+        self._shown = 1 if shows_opposite else 0
         command = BY_ID[self.command].as_offered(self._context)
-        said = self._checker.verdict(command)
+        availability = self._checker.verdict(command)
         title = tr(self.data.titles[self._shown])
         if title != self.accessibleName():
             self.setText(_beside_icon(title))
@@ -151,10 +158,10 @@ class CommandButton(QToolButton):
         if self._drawn != command.icon:
             self._drawn = command.icon
             self.setIcon(icon(command.icon))
-        if said.enabled != self.isEnabled():
-            self.setEnabled(said.enabled)
+        if availability.enabled != self.isEnabled():
+            self.setEnabled(availability.enabled)
         explanation = tr(command.explanation) if command.explanation else title
-        self.setToolTip(explanation if said.enabled else said.reason)
+        self.setToolTip(explanation if availability.enabled else availability.reason)
 
     def dress(self) -> None:
         """Draw the icon in the colors of the scheme, and make room for each title in the current size of text."""
@@ -179,7 +186,8 @@ class CommandRow(QWidget):
 
     def __init__(self, context: CommandContext, checker: AvailabilityChecker, parent: QWidget) -> None:
         super().__init__(parent)
-        self._context, self._checker = context, checker
+        self._context = context
+        self._checker = checker
         self._wanted: tuple[HeaderButton, ...] = ()
         self.buttons: tuple[CommandButton, ...] = ()
         self.more = QToolButton(self)
@@ -208,17 +216,17 @@ class CommandRow(QWidget):
         for button in self.buttons:
             button.hide()
             button.deleteLater()
-        self.buttons = tuple(self._made(one) for one in wanted)
-        for place, button in enumerate(self.buttons):
-            self._row.insertWidget(place, button)
+        self.buttons = tuple(self._new_button(button) for button in wanted)
+        for index, button in enumerate(self.buttons):
+            self._row.insertWidget(index, button)
         self._one_stop.hold((*self.buttons, self.more))
 
-    def _made(self, data: HeaderButton) -> CommandButton:
+    def _new_button(self, data: HeaderButton) -> CommandButton:
         button = CommandButton(data, self._context, self._checker, self)
-        button.clicked.connect(self._give)
+        button.clicked.connect(self._on_clicked)
         return button
 
-    def _give(self) -> None:
+    def _on_clicked(self) -> None:
         button = self.sender()
         if isinstance(button, CommandButton):
             self.given.emit(BY_ID[button.command])
@@ -245,15 +253,15 @@ class CommandRow(QWidget):
         Those with `goes_last` have priority, then the rest from left to right.
         """
         room -= self.more.sizeHint().width()
-        order = sorted(range(len(self.buttons)), key=lambda one: (not self.buttons[one].data.goes_last, one))
-        shown = set()
-        for place in order:
-            room -= self.buttons[place].minimumWidth() + _GAP
+        order = sorted(range(len(self.buttons)), key=lambda index: (not self.buttons[index].data.goes_last, index))
+        fitting = set()
+        for index in order:
+            room -= self.buttons[index].minimumWidth() + _GAP
             if room < 0:
                 break
-            shown.add(place)
-        for place, button in enumerate(self.buttons):
-            button.setVisible(place in shown)
+            fitting.add(index)
+        for index, button in enumerate(self.buttons):
+            button.setVisible(index in fitting)
         self._one_stop.refresh()
 
 
@@ -264,7 +272,7 @@ class ObjectHeader(QWidget):
         super().__init__(parent)
         self.setObjectName("header")
         self._icon = QLabel(self)
-        self._icon.setFixedSize(_ICON, _ICON)
+        self._icon.setFixedSize(_ICON_SIZE, _ICON_SIZE)
         self._name = ElidedLabel(self)
         self._name.setObjectName("header name")
         self._name.setProperty("role", "title")
@@ -276,7 +284,7 @@ class ObjectHeader(QWidget):
         self._state.setTextFormat(Qt.TextFormat.PlainText)
         self.commands = CommandRow(context, checker, self)
         self._drawn: tuple[str, str] | None = None
-        self._said: StateLine | None = None
+        self._state_line: StateLine | None = None
         self._refs: tuple[Ref, ...] = ()
         self._text_width = 0
         """The greatest width that this object's text has needed, so that buttons don't come and go with its state."""
@@ -293,13 +301,12 @@ class ObjectHeader(QWidget):
     def show_many(self, cluster_view: ClusterView, refs: tuple[Ref, ...]) -> None:
         """Show several selected objects."""
         are_vms = all(ref.kind is Kind.VM for ref in refs)
-        one, many = (
-            ("{count} virtual machine", "{count} virtual machines")
-            if are_vms
-            else ("{count} object", "{count} objects")
-        )
-        self._draw(("device-desktop" if are_vms else "list-check", "accent"))
-        self._name.show_message(counted(len(refs), one, many))
+        if are_vms:
+            self._draw(("device-desktop", "accent"))
+            self._name.show_message(counted(len(refs), "{count} virtual machine", "{count} virtual machines"))
+        else:
+            self._draw(("list-check", "accent"))
+            self._name.show_message(counted(len(refs), "{count} object", "{count} objects"))
         name = cell_text(cluster_view, refs[0], 0)
         self._show_state_line(StateLine(tr("The details below are for {name}.", name=name)))
         self.commands.show_buttons(_buttons_of(cluster_view, refs[0].kind, are_several_vms=are_vms))
@@ -307,7 +314,8 @@ class ObjectHeader(QWidget):
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
-        drawn, self._drawn = self._drawn, None
+        drawn = self._drawn
+        self._drawn = None
         if drawn is not None:
             self._draw(drawn)
         self.commands.dress()
@@ -327,34 +335,37 @@ class ObjectHeader(QWidget):
         is_other = refs != self._refs
         width = max(name, state + line, 0 if is_other else self._text_width)
         if is_other or width != self._text_width:
-            self._refs, self._text_width = refs, width
+            self._refs = refs
+            self._text_width = width
             self._fit()
 
     def _fit(self) -> None:
-        self.commands.fit(self.width() - 2 * (_MARGIN + _APART) - _ICON - self._text_width)
+        self.commands.fit(self.width() - 2 * (_MARGIN + _SPACING) - _ICON_SIZE - self._text_width)
         self._row.activate()
 
     def _draw(self, drawn: tuple[str, str]) -> None:
         if drawn != self._drawn:
-            self._icon.setPixmap(pixmap(*drawn, _ICON))
+            self._icon.setPixmap(pixmap(*drawn, _ICON_SIZE))
             self._drawn = drawn
 
-    def _show_state_line(self, said: StateLine) -> None:
-        if said == self._said:
+    def _show_state_line(self, line: StateLine) -> None:
+        if line == self._state_line:
             return
-        if self._said is None or said.tone != self._said.tone:
-            self._state.setProperty("tone", said.tone)
+        if self._state_line is None or line.tone != self._state_line.tone:
+            self._state.setProperty("tone", line.tone)
             self._state.style().unpolish(self._state)
             self._state.style().polish(self._state)
-        self._said = said
-        self._state.setText(said.state)
-        self._state.setVisible(bool(said.state))
-        self._line.show_message(said.rest)
+        self._state_line = line
+        self._state.setText(line.state)
+        self._state.setVisible(bool(line.state))
+        self._line.show_message(line.rest)
 
     def _lay_out(self) -> None:
         line = hbox(self._state, (self._line, 1), spacing=4)
-        words = vbox(self._name, line, spacing=0)
-        self._row = row = hbox(self._icon, (words, 1), self.commands, margins=(_MARGIN, 4, _MARGIN, 2), spacing=_APART)
+        texts = vbox(self._name, line, spacing=0)
+        self._row = row = hbox(
+            self._icon, (texts, 1), self.commands, margins=(_MARGIN, 4, _MARGIN, 2), spacing=_SPACING
+        )
         self.setLayout(row)
         # A larger font makes it taller. The buttons must not keep the window wide.
         self.setMinimumHeight(_HEIGHT)
@@ -500,17 +511,18 @@ def _buttons_of(cluster_view: ClusterView, kind: Kind, *, are_several_vms: bool 
     buttons = SEVERAL_VMS if are_several_vms else _buttons_in_lab(cluster_view, kind)
     if cluster_view.bridge.following is None:
         return buttons
-    buttons = buttons if are_several_vms else _FOLLOWED.get(kind, buttons)
-    return (
-        _REHEARSE,
-        *(button for button in buttons if not BY_ID[button.commands[0]].why_withheld(cluster_view.bridge)),
-    )
+    if not are_several_vms:
+        buttons = _FOLLOWED.get(kind, buttons)
+    offered = (button for button in buttons if not BY_ID[button.commands[0]].why_withheld(cluster_view.bridge))
+    return (_REHEARSE, *offered)
 
 
 def _buttons_in_lab(cluster_view: ClusterView, kind: Kind) -> tuple[HeaderButton, ...]:
     if kind is Kind.CLUSTER and cluster_view.cluster.readings.by_date:
         return _READ_CLUSTER
-    return _WITH_POOL[kind] if kind in _WITH_POOL and cluster_view.cluster.pool.exists else BUTTONS.get(kind, ())
+    if kind in _WITH_POOL and cluster_view.cluster.pool.exists:
+        return _WITH_POOL[kind]
+    return BUTTONS.get(kind, ())
 
 
 SEVERAL_VMS = (

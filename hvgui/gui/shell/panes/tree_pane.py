@@ -39,8 +39,8 @@ _MAX_LISTED_VMS = 200
 """More VMs are found with the filter, not by scrolling."""
 _AROUND_TREE = 116
 """Height of the menu bar, the filter and the time row."""
-_TO_MAKE_VMS = ("new-vm.create", "new-vm.from-template", "file.import-vm")
-_TO_BEGIN = ("file.create-lab", "file.open")
+_NEW_VM_COMMANDS = ("new-vm.create", "new-vm.from-template", "file.import-vm")
+_START_COMMANDS = ("file.create-lab", "file.open")
 
 
 class FilterLine(QLineEdit):
@@ -106,23 +106,23 @@ class TreePane(QWidget):
         self._open_before: list[int] | None = None
         self._chosen_before: tuple[Ref, ...] = ()
         self.line = FilterLine(self)
-        self.new_vm = self._made_button()
-        self._missing = QWidget(self)
-        self._missing.hide()
-        self._said = QLabel(self._missing)
-        self._said.setObjectName("nothing in the tree")
-        self._said.setProperty("role", "muted")
-        self._ways_out = vbox()
-        self._clear = self._way_out(tr("Clear filter"), "clear filter")
+        self.new_vm = self._new_vm_button()
+        self._empty_panel = QWidget(self)
+        self._empty_panel.hide()
+        self._empty_label = QLabel(self._empty_panel)
+        self._empty_label.setObjectName("nothing in the tree")
+        self._empty_label.setProperty("role", "muted")
+        self._empty_buttons = vbox()
+        self._clear = self._add_empty_button(tr("Clear filter"), "clear filter")
         self._clear.clicked.connect(self.line.clear)
-        self._beginnings: list[QPushButton] = []
+        self._start_buttons: list[QPushButton] = []
         self.tree = Tree(model, self)
         self._lay_out()
         self.line.textChanged.connect(self._filter)
         self.line.left.connect(self._go_to_tree)
         model.layoutChanged.connect(self._show_empty_text)
 
-    def _made_button(self) -> QToolButton:
+    def _new_vm_button(self) -> QToolButton:
         button = QToolButton(self)
         button.setObjectName("new vm")
         button.setProperty("role", "command")
@@ -138,31 +138,31 @@ class TreePane(QWidget):
         button.hide()
         return button
 
-    def _way_out(self, title: str, name: str) -> QPushButton:
-        button = QPushButton(title, self._missing)
+    def _add_empty_button(self, title: str, name: str) -> QPushButton:
+        button = QPushButton(title, self._empty_panel)
         button.setObjectName(name)
         button.hide()
-        self._ways_out.addWidget(button, 0, Qt.AlignmentFlag.AlignLeft)
+        self._empty_buttons.addWidget(button, 0, Qt.AlignmentFlag.AlignLeft)
         return button
 
     def _lay_out(self) -> None:
         row = hbox((self.line, 1), self.new_vm, margins=(8, 4, 8, 4), spacing=8)
-        self._missing.setLayout(vbox(self._said, self._ways_out, margins=(8, 0, 8, 8), spacing=4))
-        self.setLayout(vbox(row, self._missing, (self.tree, 1), margins=0, spacing=0))
+        self._empty_panel.setLayout(vbox(self._empty_label, self._empty_buttons, margins=(8, 0, 8, 8), spacing=4))
+        self.setLayout(vbox(row, self._empty_panel, (self.tree, 1), margins=0, spacing=0))
 
     def offer(self, actions: Mapping[str, QAction], is_offered: Callable[[str], bool]) -> None:
         """Add commands to the New VM menu and below an empty tree."""
         menu = QMenu(self.new_vm)
         menu.setObjectName("menu new vm")
         menu.setToolTipsVisible(True)
-        menu.addActions([actions[name] for name in _TO_MAKE_VMS if is_offered(name)])
+        menu.addActions([actions[name] for name in _NEW_VM_COMMANDS if is_offered(name)])
         self.new_vm.setMenu(menu)
         self.line.save.triggered.connect(actions["search.save"].trigger)
         self.new_vm.show()
-        for name in _TO_BEGIN:
-            button = self._way_out(actions[name].text(), f"begin {name}")
+        for name in _START_COMMANDS:
+            button = self._add_empty_button(actions[name].text(), f"begin {name}")
             button.clicked.connect(actions[name].trigger)
-            self._beginnings.append(button)
+            self._start_buttons.append(button)
         self.redraw()
         self._show_empty_text()
 
@@ -175,7 +175,7 @@ class TreePane(QWidget):
     def wanted_width(self) -> int:
         """Return the width that the longest names need."""
         cluster = self._model.cluster_view.cluster
-        names = [one.name for table in (cluster.vms, cluster.nodes, cluster.volumes) for one in table.values()]
+        names = [record.name for table in (cluster.vms, cluster.nodes, cluster.volumes) for record in table.values()]
         longest = sorted(names, key=len, reverse=True)[:_MAX_MEASURED]
         measured = self.tree.fontMetrics().horizontalAdvance
         groups = max(measured(tr(title)) for title, _ in BRANCHES.values())
@@ -188,10 +188,10 @@ class TreePane(QWidget):
         """
         # In another lab, the same number refers to a different object.
         is_same = remembered_text("tree/lab") == self._model.cluster_view.bridge.name
-        kept = [int(key) for key in remembered_list("tree/open") if key.isdecimal() and is_same]
+        remembered = [int(key) for key in remembered_list("tree/open") if key.isdecimal() and is_same]
         around = [tree_key(place_ref(place)) for place in places(self._model.cluster_view.cluster)]
         groups = _keys((Kind.NODES, Kind.VOLUMES, Kind.SERVICES))
-        wanted = kept or [*_keys((Kind.CLUSTER,)), *groups, *around]
+        wanted = remembered or [*_keys((Kind.CLUSTER,)), *groups, *around]
         self.tree.open_at([key for key in wanted if key not in groups])
         # The tree has no size yet, but the window has.
         room = (self.window().height() - _AROUND_TREE) // max(1, self.tree.sizeHintForRow(0)) - 1 - len(groups)
@@ -223,7 +223,8 @@ class TreePane(QWidget):
 
     def _filter(self, text: str) -> None:
         if text.strip() and self._open_before is None:
-            self._open_before, self._chosen_before = self.tree.open_keys(), self.tree.refs()
+            self._open_before = self.tree.open_keys()
+            self._chosen_before = self.tree.refs()
         self._model.set_filter(text)
         self._model.cluster_view.folders.typed = text.strip()
         self.line.show_save()
@@ -252,10 +253,10 @@ class TreePane(QWidget):
         cluster = self._model.cluster_view.cluster
         is_empty = not (cluster.nodes or cluster.vms)
         finds_nothing = bool(self._model.filter_text) and not self._model.finds_anything and not is_empty
-        self._said.setText(tr("No cluster yet") if is_empty else tr("No matches."))
-        self._missing.setVisible(is_empty or finds_nothing)
+        self._empty_label.setText(tr("No cluster yet") if is_empty else tr("No matches."))
+        self._empty_panel.setVisible(is_empty or finds_nothing)
         self._clear.setVisible(finds_nothing)
-        for button in self._beginnings:
+        for button in self._start_buttons:
             button.setVisible(is_empty)
 
     def _go_to_tree(self) -> None:

@@ -58,12 +58,16 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm
 
-_NOBODY: tuple[tuple[VmId, ...], NodeId | None] = ((), None)
+_NO_DRAG: tuple[tuple[VmId, ...], NodeId | None] = ((), None)
 _INSET = 3
 """Space in pixels before the first arrow."""
 _MODIFIERS = Qt.KeyboardModifier.AltModifier | Qt.KeyboardModifier.ControlModifier
 
-_ICON, _MARGIN, _GAP, _BETWEEN, _EDGE = 16, 8, 6, 12, 8
+_ICON_SIZE = 16
+_MARGIN = 8
+_GAP = 6
+_BETWEEN = 12
+_EDGE = 8
 _MIN_HEIGHT = 20
 _MIN_STATE = 48
 """Minimum width for showing the state. Below that there is only the icon."""
@@ -107,9 +111,9 @@ class Tree(QTreeView):
         self.setColumnHidden(1, True)
         self._rows = TreeDelegate(model, self)
         self.setItemDelegate(self._rows)
-        self._dragged_over = _NOBODY
+        self._dragged_over = _NO_DRAG
         self.drop_tip = RichTip(self)
-        self._told: tuple[Ref, ...] = ()
+        self._emitted_refs: tuple[Ref, ...] = ()
         self.selectionModel().selectionChanged.connect(self._emit_chosen)
         # Qt would put this off, and give screen readers the old indexes until then.
         model.layoutChanged.connect(self.doItemsLayout)
@@ -122,10 +126,10 @@ class Tree(QTreeView):
         rows = [row for parent, first, last in spans for row in self._model.rows_below(parent, first, last)]
         current = self.currentIndex()
         rows.sort(key=itemgetter(0))
-        found = [ref_of(key) for _, key in rows]
-        if len({ref.kind for ref in found}) > 1 and self.selectionModel().isSelected(current):
-            found.insert(0, ref_of(self._model.key_at(current)))
-        return tuple(dict.fromkeys(found))
+        refs = [ref_of(key) for _, key in rows]
+        if len({ref.kind for ref in refs}) > 1 and self.selectionModel().isSelected(current):
+            refs.insert(0, ref_of(self._model.key_at(current)))
+        return tuple(dict.fromkeys(refs))
 
     def choose(self, ref: Ref) -> None:
         """Select one object, expand its parents, and scroll to it."""
@@ -159,31 +163,32 @@ class Tree(QTreeView):
 
     def selectAll(self) -> None:
         """Select all visible rows as contiguous ranges."""
-        every, model = QItemSelection(), self._model
+        all_rows = QItemSelection()
+        model = self._model
         for above in (QModelIndex(), *map(model.index_of, self.open_keys())):
             rows = model.rowCount(above)
             if rows:
-                every.select(model.index(0, 0, above), model.index(rows - 1, 1, above))
-        self.selectionModel().select(every, QItemSelectionModel.SelectionFlag.ClearAndSelect)
+                all_rows.select(model.index(0, 0, above), model.index(rows - 1, 1, above))
+        self.selectionModel().select(all_rows, QItemSelectionModel.SelectionFlag.ClearAndSelect)
 
     def open_keys(self) -> list[int]:
         """Return the keys of expanded rows."""
         keys = [tree_key(Ref(Kind.CLUSTER))]
-        found: list[int] = []
+        expanded: list[int] = []
         while keys:
             key = keys.pop()
             index = self._model.index_of(key)
             if index.isValid() and self.isExpanded(index):
-                found.append(key)
-                keys += self._below(key, index)
-        return found
+                expanded.append(key)
+                keys += self._expandable_children(key, index)
+        return expanded
 
-    def _below(self, key: int, index: QModelIndex) -> list[int]:
+    def _expandable_children(self, key: int, index: QModelIndex) -> list[int]:
         """Return the keys that can be expanded. VMs never can, and they come last."""
-        rows = [one for _, one in self._model.rows_below(index, 0, self._model.rowCount(index) - 1)]
-        return (
-            [] if ref_of(key).kind is Kind.NODE else list(takewhile(lambda one: ref_of(one).kind is not Kind.VM, rows))
-        )
+        rows = [child for _, child in self._model.rows_below(index, 0, self._model.rowCount(index) - 1)]
+        if ref_of(key).kind is Kind.NODE:
+            return []
+        return list(takewhile(lambda child: ref_of(child).kind is not Kind.VM, rows))
 
     def open_at(self, keys: list[int]) -> None:
         """Expand the rows with these keys, if they exist."""
@@ -197,15 +202,13 @@ class Tree(QTreeView):
         refs = [ref for ref in self.refs() if ref.kind in (Kind.VM, Kind.FOLDER)]
         if not refs:
             return
-        words = cell_text(self._model.cluster_view, refs[0], 0)
-        if len(refs) > 1:
-            are_vms = all(ref.kind is Kind.VM for ref in refs)
-            words = (
-                counted(len(refs), "{count} virtual machine", "{count} virtual machines")
-                if are_vms
-                else counted(len(refs), "{count} object", "{count} objects")
-            )
-        drag_many(self, refs_as_mime(refs), words)
+        if len(refs) == 1:
+            label = cell_text(self._model.cluster_view, refs[0], 0)
+        elif all(ref.kind is Kind.VM for ref in refs):
+            label = counted(len(refs), "{count} virtual machine", "{count} virtual machines")
+        else:
+            label = counted(len(refs), "{count} object", "{count} objects")
+        drag_many(self, refs_as_mime(refs), label)
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Handle Enter, and leave other keys to the tree."""
@@ -221,9 +224,9 @@ class Tree(QTreeView):
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Open the context menu for the row at this position, or for the selection if it was opened by keyboard."""
-        place = event.globalPos()
+        position = event.globalPos()
         if event.reason() is QContextMenuEvent.Reason.Keyboard:
-            place = self.viewport().mapToGlobal(self.visualRect(self.currentIndex()).bottomLeft())
+            position = self.viewport().mapToGlobal(self.visualRect(self.currentIndex()).bottomLeft())
         else:
             # Qt selects nothing beside a row's arrow or below the last row.
             index = self.indexAt(event.pos())
@@ -231,7 +234,7 @@ class Tree(QTreeView):
             if not self.selectionModel().isSelected(index):
                 self.setCurrentIndex(index)
         self.emit_selection()
-        self.menu_wanted.emit(place)
+        self.menu_wanted.emit(position)
 
     def mousePressEvent(self, event: QMouseEvent) -> None:
         """Emit the selection again when a selected row is clicked, because a table row may have been selected
@@ -242,8 +245,11 @@ class Tree(QTreeView):
 
     def drawRow(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
         """Paint a row in one call, with the selection across the full width. Qt would consult the style sheet."""
-        top, height, left = option.rect.top(), option.rect.height(), self.visualRect(index).left()
-        chosen, width = self.selectionModel().isSelected(index), self.columnWidth(0)
+        top = option.rect.top()
+        height = option.rect.height()
+        left = self.visualRect(index).left()
+        chosen = self.selectionModel().isSelected(index)
+        width = self.columnWidth(0)
         if chosen:
             painter.fillRect(0, top, width, height, ink(colors().selected))
             painter.fillRect(0, top, 3, height, ink(colors().accent))
@@ -257,26 +263,27 @@ class Tree(QTreeView):
     def dragMoveEvent(self, event: QDragMoveEvent) -> None:
         """Show how suitable the node under the pointer is for the dragged VM."""
         super().dragMoveEvent(event)
-        place = event.position().toPoint()
-        over = self._model.dragged_over(event.mimeData(), self.indexAt(place))
+        position = event.position().toPoint()
+        over = self._model.dragged_over(event.mimeData(), self.indexAt(position))
         if over != self._dragged_over:
             self._dragged_over = over
-            self.drop_tip.show_at(self.viewport().mapToGlobal(place), drop_hint(self._model.cluster_view, *over))
+            self.drop_tip.show_at(self.viewport().mapToGlobal(position), drop_hint(self._model.cluster_view, *over))
 
     def dragLeaveEvent(self, event: QDragLeaveEvent) -> None:
         """Hide the hint."""
         super().dragLeaveEvent(event)
-        self._dragged_over = _NOBODY
+        self._dragged_over = _NO_DRAG
         self.drop_tip.hide()
 
     def emit_selection(self) -> None:
         """Emit the selection again although it hasn't changed."""
-        if self._told:
-            self.chosen.emit(self._told)
+        if self._emitted_refs:
+            self.chosen.emit(self._emitted_refs)
 
     def _emit_chosen(self) -> None:
-        refs, before = self.refs(), self._told
-        self._told = refs
+        refs = self.refs()
+        before = self._emitted_refs
+        self._emitted_refs = refs
         # Another order, after a VM has moved, isn't another selection.
         if refs[:1] != before[:1] or len(refs) != len(before) or set(refs) != set(before):
             self.chosen.emit(refs)
@@ -299,12 +306,15 @@ class TreeDelegate(QStyledItemDelegate):
         cells = self._model.row_cells(index)
         if cells is None:
             return
-        (name, state), (left, top, width, height) = cells, area
-        scheme, lettering = colors(), self.lettering
-        first, right = left + _MARGIN, left + width - 1 - _EDGE
+        name, state = cells
+        left, top, width, height = area
+        scheme = colors()
+        lettering = self.lettering
+        first = left + _MARGIN
+        right = left + width - 1 - _EDGE
         if name.icon is not None:
-            name.icon.paint(painter, first, top + (height - _ICON) // 2, _ICON, _ICON)
-        left = first + _ICON + _GAP
+            name.icon.paint(painter, first, top + (height - _ICON_SIZE) // 2, _ICON_SIZE, _ICON_SIZE)
+        left = first + _ICON_SIZE + _GAP
         if right <= left:
             return
         beside = right - left - lettering.width(name.text) - _BETWEEN
@@ -313,18 +323,21 @@ class TreeDelegate(QStyledItemDelegate):
             lettering.write(painter, (right - beside, top, beside, height), state.text, at_right=True, is_name=False)
         painter.setPen(ink(scheme.on_selected if chosen else getattr(scheme, name.tint or "text")))
         lettering.write(painter, (left, top, right - left, height), name.text, at_right=False, is_name=True)
-        done = self._done(index)
+        done = self._done_share(index)
         if done is not None:
             painter.fillRect(first, top + height - 2, right - first, 2, ink(scheme.border))
             painter.fillRect(first, top + height - 2, max(2, round((right - first) * done)), 2, ink(scheme.accent))
 
-    def _done(self, index: Index) -> float | None:
+    def _done_share(self, index: Index) -> float | None:
         """Return the progress of a VM's task, or None if there is none or it is unknown."""
-        view, ref = self._model.cluster_view, self._model.ref_at(index)
+        view = self._model.cluster_view
+        ref = self._model.ref_at(index)
         if ref is None or ref.kind is not Kind.VM:
             return None
         vm = view.cluster.vms.get(ref.vm)
-        task = view.cluster.tasks.get(vm.task) if vm is not None and vm.task is not None else None
+        if vm is None or vm.task is None:
+            return None
+        task = view.cluster.tasks.get(vm.task)
         if task is None or not (task.kind.is_migration or task.id in view.progress):
             return None
         return share_done(view, task)
@@ -338,9 +351,11 @@ def drop_hint(cluster_view: ClusterView, vms: tuple[VmId, ...], node: NodeId | N
     vm = cluster.vms.get(vms[0]) if len(vms) == 1 else None
     if vm is None or node is None or node not in cluster.nodes or node == vm.owner:
         return ""
-    asked = partial(_request, vm.id, runs=vm.state is VmState.RUNNING)
+    request_for = partial(_request, vm.id, runs=vm.state is VmState.RUNNING)
     shares = cpu_shares(cluster_view.sample) if cluster_view.sample is not None else None
-    target = next(one for one in HostRatings(cluster, shares).for_migration(vm, asked) if one.node == node)
+    target = next(
+        rating for rating in HostRatings(cluster, shares).for_migration(vm, request_for) if rating.node == node
+    )
     return why_html(cluster, target)
 
 

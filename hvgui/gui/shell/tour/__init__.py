@@ -1,1 +1,4 @@
-"""The tour of Hyper-V in the two-node test lab: its topics, what they need, and the strip that shows them."""
+"""The tour of Hyper-V in the two-node test lab.
+
+Begin with `topics.py`, which lists its steps. `strip.py` shows them, and `preparation.py` meets their `needs.py`.
+"""

@@ -71,24 +71,26 @@ class MissingObjectError(LookupError):
 
 def vm_named(cluster: Cluster, name: str) -> VirtualMachine:
     """Return a VM of the sample. Raises MissingObjectError."""
-    found = next((vm for vm in cluster.vms.values() if vm.name == name), None)
-    if found is None:
+    vm = next((vm for vm in cluster.vms.values() if vm.name == name), None)
+    if vm is None:
         raise MissingObjectError(name)
-    return found
+    return vm
 
 
 def node_named(cluster: Cluster, name: str) -> Node:
     """Return a node of the sample. Raises MissingObjectError."""
-    found = next((node for node in cluster.nodes.values() if node.name == name), None)
-    if found is None:
+    node = next((node for node in cluster.nodes.values() if node.name == name), None)
+    if node is None:
         raise MissingObjectError(name)
-    return found
+    return node
 
 
 def to_other_node(cluster: Cluster, name: str) -> LiveMigrate:
     """Return the live migration of a VM to the node that doesn't have it."""
-    vm, first = vm_named(cluster, name), node_named(cluster, "NODE1")
-    return LiveMigrate(vm.id, node_named(cluster, "NODE2").id if vm.owner == first.id else first.id, queue=True)
+    vm = vm_named(cluster, name)
+    first = node_named(cluster, "NODE1")
+    target = node_named(cluster, "NODE2") if vm.owner == first.id else first
+    return LiveMigrate(vm.id, target.id, queue=True)
 
 
 def _wait(sentence: str) -> Obstacle:
@@ -97,7 +99,9 @@ def _wait(sentence: str) -> Obstacle:
 
 def _busy(vm: VirtualMachine) -> Obstacle | None:
     is_changing = vm.state in (VmState.STARTING, VmState.STOPPING, VmState.SAVING, VmState.RESTORING)
-    return _wait(tr("{vm} is busy with a task.", vm=vm.name)) if is_changing or vm.task is not None else None
+    if is_changing or vm.task is not None:
+        return _wait(tr("{vm} is busy with a task.", vm=vm.name))
+    return None
 
 
 def _start(vm: VirtualMachine) -> Obstacle | None:
@@ -140,7 +144,9 @@ def nodes_up(cluster: Cluster) -> Obstacle | None:
         if node.state is NodeState.DOWN:
             return Obstacle(sentence, tr("Power on {node}", node=node.name), (PowerOnNode(node.id),))
     late = next((node for node in nodes if not node.is_up), None)
-    return None if late is None else _wait(tr("{node} is {state}.", node=late.name, state=label(late.state)))
+    if late is None:
+        return None
+    return _wait(tr("{node} is {state}.", node=late.name, state=label(late.state)))
 
 
 def link_speed(bytes_per_second: float) -> Need:
@@ -165,12 +171,14 @@ def links_as_fast_as(links: Iterable[Link]) -> Need:
     speeds = {(link.node, link.network): link.bytes_per_second for link in links}
 
     def need(cluster: Cluster) -> Obstacle | None:
-        requests = tuple(
-            SetLinkSpeed(link.node, link.network, speed)
-            for link in cluster.links.values()
-            if (speed := speeds.get((link.node, link.network), link.bytes_per_second)) != link.bytes_per_second
-        )
-        return Obstacle(tr("A link has another speed."), tr("Set it back"), requests) if requests else None
+        requests = []
+        for link in cluster.links.values():
+            speed = speeds.get((link.node, link.network), link.bytes_per_second)
+            if speed != link.bytes_per_second:
+                requests.append(SetLinkSpeed(link.node, link.network, speed))
+        if requests:
+            return Obstacle(tr("A link has another speed."), tr("Set it back"), tuple(requests))
+        return None
 
     return need
 
@@ -179,7 +187,8 @@ def empty(name: str) -> Need:
     """Need a node without running VMs. They are shut down, because the other node can't hold them all."""
 
     def need(cluster: Cluster) -> Obstacle | None:
-        node, sentence = node_named(cluster, name), tr("Virtual machines are running on {node}.", node=name)
+        node = node_named(cluster, name)
+        sentence = tr("Virtual machines are running on {node}.", node=name)
         vms = [cluster.vms[vm] for vm in cluster.vms_on(node.id)]
         steps = [step for vm in vms if vm.state.holds_memory and (step := _shut_down(vm, sentence))]
         if not steps and not cluster.tasks_on(node.id):
@@ -193,7 +202,8 @@ def processor_in(name: str, model: str, sockets: int | None = None) -> Need:
     """Need this model in a node, whose VMs are shut down to replace another. Without `sockets`, any number will do."""
 
     def need(cluster: Cluster) -> Obstacle | None:
-        node, wanted = node_named(cluster, name), PROCESSOR_MODELS[model]
+        node = node_named(cluster, name)
+        wanted = PROCESSOR_MODELS[model]
         if node.processor.model == wanted.name and sockets in (None, node.processor.sockets):
             return None
         sentence = tr(
@@ -225,8 +235,8 @@ def shared_volumes_enabled(cluster: Cluster) -> Obstacle | None:
 
 def free_lun(cluster: Cluster) -> Obstacle | None:
     """Need a LUN that nothing uses."""
-    whole = {disk.lun for vm in cluster.vms.values() for disk in vm.disks}
-    if any(lun.use is LunUse.AVAILABLE and lun.id not in whole for lun in cluster.luns.values()):
+    passed_through = {disk.lun for vm in cluster.vms.values() for disk in vm.disks}
+    if any(lun.use is LunUse.AVAILABLE and lun.id not in passed_through for lun in cluster.luns.values()):
         return None
     taken = {lun.name for lun in cluster.luns.values()}
     name = next(name for number in count(2) if (name := f"LUN Shared {number}") not in taken)
@@ -272,14 +282,17 @@ def room_for(name: str) -> Need:
     """Need memory for a VM on the other node. VMs that the user has added are the first to make room."""
 
     def need(cluster: Cluster) -> Obstacle | None:
-        vm, target = vm_named(cluster, name), cluster.nodes[to_other_node(cluster, name).to]
+        vm = vm_named(cluster, name)
+        target = cluster.nodes[to_other_node(cluster, name).to]
         if cluster.free_bytes_on(target.id) >= vm.memory_bytes:
             return None
-        there = [cluster.vms[other] for other in cluster.vms_on(target.id) if cluster.vms[other].state.holds_memory]
+        residents = [cluster.vms[other] for other in cluster.vms_on(target.id) if cluster.vms[other].state.holds_memory]
         sentence = tr("{node} doesn't have enough free memory for {vm}.", node=target.name, vm=name)
-        if not there:
+        if not residents:
             return Obstacle(sentence)
-        spare = max(there, key=lambda other: (other.name not in _SAMPLE_VMS, other.name != "FS01", other.memory_bytes))
+        spare = max(
+            residents, key=lambda other: (other.name not in _SAMPLE_VMS, other.name != "FS01", other.memory_bytes)
+        )
         return _shut_down(spare, sentence)
 
     return need
@@ -289,8 +302,8 @@ def can_migrate(name: str) -> Need:
     """Need nothing else to prevent a live migration. This comes after the needs that have a remedy."""
 
     def need(cluster: Cluster) -> Obstacle | None:
-        found = blockers(to_other_node(cluster, name).check(cluster))
-        return Obstacle(str(found[0])) if found else None
+        problems = blockers(to_other_node(cluster, name).check(cluster))
+        return Obstacle(str(problems[0])) if problems else None
 
     return need
 
@@ -299,7 +312,8 @@ def running_on(name: str, node: str) -> Need:
     """Need a VM running on this node."""
 
     def need(cluster: Cluster) -> Obstacle | None:
-        vm, target = vm_named(cluster, name), node_named(cluster, node)
+        vm = vm_named(cluster, name)
+        target = node_named(cluster, node)
         if vm.owner == target.id:
             return _start(vm)
         sentence = tr("{vm} isn't on {node}.", vm=name, node=node)
@@ -328,7 +342,9 @@ def may_fail_over(name: str) -> Need:
 def has_video(cluster: Cluster) -> Obstacle | None:
     """Need the client that plays a video from FS01."""
     is_playing = vm_named(cluster, "FS01").clients.video is not None
-    return None if is_playing else Obstacle(tr("No client plays a video from FS01 anymore."))
+    if is_playing:
+        return None
+    return Obstacle(tr("No client plays a video from FS01 anymore."))
 
 
 def compatibility(name: str, *, is_on: bool) -> Need:
@@ -338,8 +354,8 @@ def compatibility(name: str, *, is_on: bool) -> Need:
         vm = vm_named(cluster, name)
         if vm.processor_compatibility == is_on:
             return None
-        words = "Processor compatibility is off for {vm}." if is_on else "Processor compatibility is on for {vm}."
-        sentence = tr(words, vm=name)
+        template = "Processor compatibility is off for {vm}." if is_on else "Processor compatibility is on for {vm}."
+        sentence = tr(template, vm=name)
         change = Obstacle(sentence, requests=(SetProcessors(vm.id, vm.vcpus, vm.scheduling, compatibility=is_on),))
         remedy = tr("Shut it down and turn it on" if is_on else "Shut it down and turn it off")
         return _as_part_of(sentence, remedy, _shut_down(vm, sentence) or change)
@@ -349,16 +365,16 @@ def compatibility(name: str, *, is_on: bool) -> Need:
 
 def uses_newer_instructions(cluster: Cluster) -> Obstacle | None:
     """Need WEB01 as the sample has it: started on NODE2 without processor compatibility."""
-    vm, node = vm_named(cluster, "WEB01"), node_named(cluster, "NODE2")
+    vm = vm_named(cluster, "WEB01")
+    node = node_named(cluster, "NODE2")
     step = compatibility(vm.name, is_on=False)(cluster)
     if step is None and vm.is_running and vm.seen_features == node.processor.features:
         return _busy(vm)
     if step is None and vm.owner != node.id:
         step = _shut_down(vm, "") or Obstacle("", requests=(MoveVm(vm.id, node.id),))
     sentence = tr("WEB01 must have been started on NODE2, without processor compatibility.")
-    return _as_part_of(
-        sentence, tr("Restart it that way"), step or _start(vm) or Obstacle("", "", (ShutDownVm(vm.id),))
-    )
+    step = step or _start(vm) or Obstacle("", "", (ShutDownVm(vm.id),))
+    return _as_part_of(sentence, tr("Restart it that way"), step)
 
 
 def linux_drivers(cluster: Cluster) -> Obstacle | None:
@@ -398,7 +414,8 @@ def _is_data_disk(disk: VirtualDisk) -> bool:
 
 def data_disk_removed(cluster: Cluster) -> Obstacle | None:
     """Need the data disk of FS01 detached. Its file is kept."""
-    vm, disk = vm_named(cluster, "FS01"), data_disk(cluster)
+    vm = vm_named(cluster, "FS01")
+    disk = data_disk(cluster)
     if disk is None:
         return None
     return _busy(vm) or Obstacle(tr("The data disk is attached."), tr("Remove it"), (RemoveDisk(vm.id, disk.slot),))

@@ -26,8 +26,9 @@ def file_server(cluster: Cluster) -> str:
 def disks(cluster: Cluster) -> str:
     """Say how many disks FS01 has."""
     vm = vm_named(cluster, "FS01")
-    one, many = "FS01 is {state}, with {count} disk.", "FS01 is {state}, with {count} disks."
-    return counted(len(vm.disks), one, many, state=label(vm.state))
+    singular = "FS01 is {state}, with {count} disk."
+    plural = "FS01 is {state}, with {count} disks."
+    return counted(len(vm.disks), singular, plural, state=label(vm.state))
 
 
 def data_disk_state(cluster: Cluster) -> str:

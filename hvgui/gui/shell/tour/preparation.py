@@ -39,18 +39,20 @@ class StepPreparation(QObject):
     def __init__(self, step: TourStep, restoring: Iterable[Need], bridge: Bridge, parent: QObject) -> None:
         """`restoring` are the needs that tidy up after the previous topic. They come first, and never ask."""
         super().__init__(parent)
-        self.step, self._bridge = step, bridge
+        self.step = step
+        self._bridge = bridge
         self.obstacle: Obstacle | None = None
         self.is_working = False
         self._has_begun = False
         """Whether the needs were met. What the step then does may undo them for a while."""
-        self._to_restore, self._to_do = deque(restoring), deque(step.does)
+        self._to_restore = deque(restoring)
+        self._to_do = deque(step.does)
         self._allowed_remedy = ""
         self._until_ns: int | None = None
         self._skips = 0
         self._undo_step = object()
         self._is_stopped = False
-        bridge.frame_arrived.connect(self._take_frame)
+        bridge.frame_arrived.connect(self._on_frame)
 
     @property
     def is_restoring(self) -> bool:
@@ -89,7 +91,8 @@ class StepPreparation(QObject):
     def allow(self) -> None:
         """Use the remedy that is offered."""
         if self.obstacle is not None and not self.is_working:
-            self._allowed_remedy, self._skips = self.obstacle.remedy, 0
+            self._allowed_remedy = self.obstacle.remedy
+            self._skips = 0
             self.go_on()
 
     def _obstacle_to_restoring(self) -> Obstacle | None:
@@ -121,10 +124,13 @@ class StepPreparation(QObject):
         refusals = [problem for request in obstacle.requests for problem in blockers(request.check(cluster))]
         if refusals and cluster.tasks:
             return Obstacle(obstacle.sentence, obstacle.remedy)  # Running tasks may be in the way, so they end first.
-        return Obstacle(f"{obstacle.sentence} {refusals[0]}") if refusals else obstacle
+        if refusals:
+            return Obstacle(f"{obstacle.sentence} {refusals[0]}")
+        return obstacle
 
     def _show(self, obstacle: Obstacle | None, *, is_working: bool) -> None:
-        self.obstacle, self.is_working = obstacle, is_working
+        self.obstacle = obstacle
+        self.is_working = is_working
         self.changed.emit()
 
     def _remedy(self, obstacle: Obstacle) -> None:
@@ -142,7 +148,7 @@ class StepPreparation(QObject):
             self._until_ns = self._bridge.time_ns + _SKIP_NS
             self._bridge.session.skip_to(self._until_ns)
 
-    def _take_frame(self, _frame: object) -> None:
+    def _on_frame(self, _frame: object) -> None:
         if self._is_stopped or self._until_ns is None:
             return
         if self._bridge.time_ns < self._until_ns:

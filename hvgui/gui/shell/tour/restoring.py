@@ -41,7 +41,9 @@ def _failover_given_back(before: VirtualMachine) -> Need:
 
     def need(cluster: Cluster) -> Obstacle | None:
         has_failed_over = needs.vm_named(cluster, before.name).failed_over_ns != before.failed_over_ns
-        return needs.may_fail_over(before.name)(cluster) if has_failed_over else None
+        if has_failed_over:
+            return needs.may_fail_over(before.name)(cluster)
+        return None
 
     return need
 

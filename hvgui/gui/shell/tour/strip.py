@@ -93,8 +93,8 @@ class TourStrip(QFrame):
         self.chooser.setMenu(self._menu)
         self.sentence = WrappedLabel(parent=self, name="tour sentence")
         self.note = WrappedLabel(parent=self, name="tour note", role="strong")
-        for words in (self.sentence, self.note):
-            words.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        for label in (self.sentence, self.note):
+            label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
         self.back = push_button(tr("Back"), "tour back", lambda: self.show_topic(self.place - 1), self)
         self.forward = push_button(tr("Next"), "tour next", lambda: self.show_topic(self.place + 1), self)
         self.steps = [
@@ -123,15 +123,16 @@ class TourStrip(QFrame):
         if is_stacked == self._is_stacked:
             return
         self._is_stacked = is_stacked
-        for words, row, place, own_row in (
-            (self.sentence, self._above, 1, 1),
-            (self.note, self._below, len(self.steps) + 1, 3),
-        ):
-            (row if is_stacked else self._rows).removeWidget(words)
-            if is_stacked:
-                self._rows.insertWidget(own_row, words)
-            else:
-                row.insertWidget(place, words, 1)
+        if is_stacked:
+            self._above.removeWidget(self.sentence)
+            self._rows.insertWidget(1, self.sentence)
+            self._below.removeWidget(self.note)
+            self._rows.insertWidget(3, self.note)
+        else:
+            self._rows.removeWidget(self.sentence)
+            self._above.insertWidget(1, self.sentence, 1)
+            self._rows.removeWidget(self.note)
+            self._below.insertWidget(len(self.steps) + 1, self.note, 1)
 
     @property
     def topic(self) -> TourTopic:
@@ -150,13 +151,16 @@ class TourStrip(QFrame):
             bridge.request_accepted.connect(self._note_request)
             bridge.world_replaced.connect(self._stop_preparing)
             bridge.timeline_changed.connect(self._show_buttons)
-            self.place, self._next_place = self._next_place, 0
+            self.place = self._next_place
+            self._next_place = 0
         self.show()
         self.show_topic(self.place)
 
     def end(self) -> None:
         """Forget the lab, which is being closed."""
-        self._is_following, self._speed_before, self._dialogs = False, None, []
+        self._is_following = False
+        self._speed_before = None
+        self._dialogs = []
         self._uncover_soon.stop()
         self._as_found = self._to_restore = None
         self.done_steps.clear()
@@ -168,9 +172,9 @@ class TourStrip(QFrame):
         """Show a topic, and tidy up after the previous one."""
         self._tidy_up()
         self.place = max(0, min(len(TOPICS) - 1, place))
-        words = tr("{number} of {all}: {title}", number=self.place + 1, all=len(TOPICS), title=tr(self.topic.title))
-        self.chooser.setText(escape_mnemonic(words))
-        self.chooser.setAccessibleName(words)
+        title = tr("{number} of {all}: {title}", number=self.place + 1, all=len(TOPICS), title=tr(self.topic.title))
+        self.chooser.setText(escape_mnemonic(title))
+        self.chooser.setAccessibleName(title)
         self.sentence.setText(tr(self.topic.sentence))
         self._stop_preparing()
         if self._to_restore is not None and not self._context.past_reason:
@@ -186,8 +190,13 @@ class TourStrip(QFrame):
     def _tidy_up(self) -> None:
         self._restore_speed()
         self._awaited_steps.clear()
-        self._to_restore, self._as_found = self._to_restore or self._as_found, None
-        dialogs, self._dialogs = self._dialogs, []
+        self._to_restore = self._to_restore or self._as_found
+        self._as_found = None
+        self._close_dialogs()
+
+    def _close_dialogs(self) -> None:
+        dialogs = self._dialogs
+        self._dialogs = []
         for dialog in filter(isValid, dialogs):
             dialog.close()
 
@@ -215,22 +224,26 @@ class TourStrip(QFrame):
     @property
     def obstacle(self) -> Obstacle | None:
         """What keeps the step that was clicked from being shown."""
-        return self._dead_end or (None if self.preparation is None else self.preparation.obstacle)
+        if self._dead_end is not None or self.preparation is None:
+            return self._dead_end
+        return self.preparation.obstacle
 
     def _show_buttons(self, *_: object) -> None:
         if self.isHidden():
             return
-        steps, obstacle, past = self.topic.steps, self.obstacle, self._context.past_reason
+        steps = self.topic.steps
+        obstacle = self.obstacle
+        past = self._context.past_reason
         is_asking = obstacle is not None and not (self.preparation is not None and self.preparation.is_working)
-        coming = None if is_asking else next((step for step in steps if not self._is_over(step)), None)
+        next_step = None if is_asking else next((step for step in steps if not self._is_over(step)), None)
         for button, step in zip(self.steps, steps, strict=False):
             button.setText(escape_mnemonic(tr(step.title)))
-            is_shown = self._is_over(step)
-            button.setIcon(icon("circle-check", "good") if is_shown else QIcon())
-            button.setAccessibleDescription(tr("Done") if is_shown else "")
+            is_done = self._is_over(step)
+            button.setIcon(icon("circle-check", "good") if is_done else QIcon())
+            button.setAccessibleDescription(tr("Done") if is_done else "")
             button.setEnabled(not past)
             button.setToolTip(past)
-            set_role(button, "main" if step is coming else "")
+            set_role(button, "main" if step is next_step else "")
         had_focus = any(button.hasFocus() for button in (*self.steps, self.remedy))
         for number, button in enumerate(self.steps):
             # The remedy takes the place of the buttons, because its sentence needs the room.
@@ -240,11 +253,12 @@ class TourStrip(QFrame):
         self._again.setVisible(not is_asking or bool(obstacle is not None and obstacle.remedy))
         if had_focus and not any(button.hasFocus() for button in self.steps):
             # Qt would pass the focus of a hidden button on to the one that closes the tour.
-            (self.remedy if is_asking else self.steps[0]).setFocus()
+            successor = self.remedy if is_asking else self.steps[0]
+            successor.setFocus()
         if obstacle is not None and is_asking:
             self.remedy.setText(escape_mnemonic(obstacle.remedy or tr("Start over")))
         is_last = self.place == len(TOPICS) - 1
-        set_role(self.forward, "main" if coming is None and not is_asking and not is_last else "")
+        set_role(self.forward, "main" if next_step is None and not is_asking and not is_last else "")
         for button, is_end, reason in (
             (self.back, not self.place, tr("This is the first topic.")),
             (self.forward, is_last, tr("This is the last topic.")),
@@ -261,22 +275,25 @@ class TourStrip(QFrame):
     def _show_note(self, *_: object) -> None:
         if self.isHidden() or not self._context.has_lab:
             return
-        obstacle, note = self.obstacle, self.topic.note
-        if self._context.past_reason:
-            words, tone = self._context.past_reason, "muted"
-        elif self.preparation is not None and self.preparation.is_restoring:
-            words, tone = tr("Putting back what the previous topic has changed..."), "muted"
-        elif self.preparation is not None and self.preparation.is_working:
-            words, tone = tr("Skipping ahead until the lab is ready..."), "muted"
-        elif obstacle is not None:
-            words, tone = obstacle.sentence, "warning"
-        else:
-            try:
-                words, tone = "" if note is None else note(self._context.cluster), ""
-            except MissingObjectError as missing:
-                words, tone = str(missing), "warning"
-        self.note.setText(words)
+        text, tone = self._note_and_tone()
+        self.note.setText(text)
         set_tone(self.note, tone)
+
+    def _note_and_tone(self) -> tuple[str, str]:
+        if self._context.past_reason:
+            return self._context.past_reason, "muted"
+        if self.preparation is not None and self.preparation.is_restoring:
+            return tr("Putting back what the previous topic has changed..."), "muted"
+        if self.preparation is not None and self.preparation.is_working:
+            return tr("Skipping ahead until the lab is ready..."), "muted"
+        if self.obstacle is not None:
+            return self.obstacle.sentence, "warning"
+        note = self.topic.note
+        try:
+            text = "" if note is None else note(self._context.cluster)
+        except MissingObjectError as missing:
+            return str(missing), "warning"
+        return text, ""
 
     # Steps
 
@@ -303,7 +320,8 @@ class TourStrip(QFrame):
 
     def _forget_previous_topic(self) -> None:
         """Close the band about its failure too, which every page would go on showing."""
-        self._to_restore, view = None, self._context.cluster_view
+        self._to_restore = None
+        view = self._context.cluster_view
         if view is not None:
             view.flush()
             if (outage := view.incidents.log.outage) is not None:
@@ -343,12 +361,12 @@ class TourStrip(QFrame):
         self._show_buttons()
 
     def _note_tasks(self, ended: tuple[Task, ...]) -> None:
-        self._tick({task.kind for task in ended if task.state is TaskState.SUCCEEDED})
+        self._mark_done({task.kind for task in ended if task.state is TaskState.SUCCEEDED})
 
     def _note_request(self, submission: Submission) -> None:
-        self._tick({type(submission.request)})
+        self._mark_done({type(submission.request)})
 
-    def _tick(self, happened: set[object]) -> None:
+    def _mark_done(self, happened: set[object]) -> None:
         if done := {step for step in self._awaited_steps if step.is_done_by(happened)}:
             self.done_steps |= done
             self._awaited_steps -= done
@@ -356,11 +374,14 @@ class TourStrip(QFrame):
 
     def _open(self, step: TourStep, subject: Ref) -> str:
         """Show the subject and open what the step names. Return why that isn't possible, or an empty string."""
-        context, window = self._context, self._context.window
+        context = self._context
+        window = self._context.window
         command = "" if step.is_done is not None and step.is_done(context.cluster) else step.command
         known = BY_ID.get(command.partition("#")[0])
-        if known is not None and not (said := verdict(known, context.about((subject,)))).enabled:
-            return said.reason
+        if known is not None:
+            availability = verdict(known, context.about((subject,)))
+            if not availability.enabled:
+                return availability.reason
         if context.cluster_view is not None:
             context.cluster_view.flush()
         window.show_tab(subject if step.page is None else step.page(context.cluster), step.tab)
@@ -374,7 +395,7 @@ class TourStrip(QFrame):
         elif step.request is not None:
             context.submit((step.request(context.cluster),))
         finish_assemblies()
-        self._keep([dialog for dialog in self._open_dialogs() if dialog not in before])
+        self._replace_dialogs([dialog for dialog in self._open_dialogs() if dialog not in before])
         if step.speed and context.bridge is not None:
             self._speed_before = context.bridge.pace.wanted_speed
             context.bridge.session.set_speed(step.speed)
@@ -385,12 +406,11 @@ class TourStrip(QFrame):
         dialogs = self._context.parent.findChildren(QDialog, options=Qt.FindChildOption.FindDirectChildrenOnly)
         return [dialog for dialog in dialogs if dialog.isVisible()]
 
-    def _keep(self, opened: list[QDialog]) -> None:
+    def _replace_dialogs(self, opened: list[QDialog]) -> None:
         """Let new dialogs replace those that the topic opened before."""
         if opened:
-            dialogs, self._dialogs = self._dialogs, opened
-            for dialog in filter(isValid, dialogs):
-                dialog.close()
+            self._close_dialogs()
+            self._dialogs = opened
             self._uncover_soon.start()
 
     def _uncover(self) -> None:

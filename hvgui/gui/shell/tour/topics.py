@@ -47,7 +47,8 @@ class TourStep:
 
     def is_done_by(self, happened: set[object]) -> bool:
         """Return whether the step has waited for one of these kinds of tasks and requests."""
-        return not happened.isdisjoint(self.done_by if isinstance(self.done_by, tuple) else (self.done_by,))
+        awaited = self.done_by if isinstance(self.done_by, tuple) else (self.done_by,)
+        return not happened.isdisjoint(awaited)
 
 
 @dataclass(frozen=True)
@@ -103,12 +104,18 @@ def _movable(name: str) -> tuple[Need, ...]:
     return (needs.nodes_up, _XEON, needs.running(name), needs.room_for(name), needs.can_migrate(name))
 
 
-_FS01, _WEB01, _CLUSTER, _NETWORKS = _vm("FS01"), _vm("WEB01"), _group(Kind.CLUSTER), _group(Kind.NETWORKS)
-_XEON, _OPTERON = needs.processor_in("NODE2", "xeon-x5650"), needs.processor_in("NODE2", "opteron-2435")
-_GIGABIT, _HUNDRED_MEGABIT = needs.link_speed(GIGABIT), needs.link_speed(GIGABIT / 10)
+_FS01 = _vm("FS01")
+_WEB01 = _vm("WEB01")
+_CLUSTER = _group(Kind.CLUSTER)
+_NETWORKS = _group(Kind.NETWORKS)
+_XEON = needs.processor_in("NODE2", "xeon-x5650")
+_OPTERON = needs.processor_in("NODE2", "opteron-2435")
+_GIGABIT = needs.link_speed(GIGABIT)
+_HUNDRED_MEGABIT = needs.link_speed(GIGABIT / 10)
 _FS01_READY = (_GIGABIT, *_movable("FS01"))
 _FS01_AT_HOME = (needs.nodes_up, _GIGABIT, needs.running_on("FS01", "NODE1"))
-_LIVE, _QUICK = TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION
+_LIVE = TaskKind.LIVE_MIGRATION
+_QUICK = TaskKind.QUICK_MIGRATION
 _AT_HOME = tuple(needs.running_on(name, "NODE1") for name in ("FS01", "APP01", "APP02"))
 
 BETWEEN_TOPICS = TourStep("", _CLUSTER, tab="overview")
