@@ -221,7 +221,7 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     overtaken = visible_widget(admin.app, ConfirmStep)._preparing
     confirmation = admin.confirmation()
     admin.qtbot.keyClicks(confirmation.line.control, "Before 'it'")
-    confirmation._take_proposal(overtaken)  # as if the answer for the old name came late
+    confirmation._on_proposal(overtaken)  # as if the answer for the old name came late
     assert confirmation.proposal is None
     admin.send()
     followed.read(1)

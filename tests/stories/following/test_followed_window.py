@@ -149,7 +149,7 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     controls.leave.click()
     assert followed.source.is_closed
     assert followed.window.windowTitle() == "hvgui"
-    followed.window.services.take_dropped(str(recording))
+    followed.window.services.open_dropped(str(recording))
     qtbot.waitUntil(lambda: followed.window.panes is not None)
     assert followed.controls.band.text.startswith(f"Recording: {record.name}, read only. From ")
     assert not followed.cluster.nodes[followed.node(first)].is_up

@@ -98,7 +98,7 @@ def test_window_and_replay_equal_the_simulation_after_a_migration_a_drain_a_sile
 
     recording = followed.session.path
     followed.controls.leave.click()
-    followed.window.services.take_dropped(str(recording))
+    followed.window.services.open_dropped(str(recording))
     qtbot.waitUntil(lambda: followed.window.panes is not None)
     for time_ns, states in list(seen.items())[::3]:
         followed.bridge.session.look_at(time_ns)
