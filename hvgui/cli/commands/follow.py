@@ -52,13 +52,13 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
               hvgui follow OFFICE --check
             It reconnects by itself, and reports trouble on standard error. Ctrl+C and SIGTERM keep the recording.
 
-            JSON keys, with one line for each reading:
+            JSON keys, with one line for each poll:
               time, cluster, simulated
               nodes: list of name, state, answers (whether Hyper-V on the node has answered)
               vms: list of id, name, node, state
               tasks: list of kind, vm, vm_name, node, target, state, started, seconds, blackout_seconds,
                 forecast_seconds, forecast_blackout_seconds; those in progress, and those that have just ended
-              events: list of time, level, code, message; since the reading before
+              events: list of time, level, code, message; since the poll before
             A state that nobody has answered for is "unknown".
 
             JSON keys with --check:
@@ -73,8 +73,8 @@ def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
     add("cluster", nargs="?", metavar="CLUSTER", help="the cluster, or one of its nodes")
     add("--practice", action="store_true", help="follow the simulated practice cluster instead")
     add("--record", type=Path, metavar="FILE.hvrec", help="record to this file; an existing recording is continued")
-    add("--seconds", type=float, metavar="N", help="stop so long after the first reading (default: at Ctrl+C)")
-    add("--json", action="store_true", help="print each reading as a line of JSON, instead of events as text")
+    add("--seconds", type=float, metavar="N", help="stop so long after the first poll (default: at Ctrl+C)")
+    add("--json", action="store_true", help="print each poll as a line of JSON, instead of events as text")
     add("--check", action="store_true", help="only check the connection: send each query once, and list the results")
     add("--anonymize", action="store_true", help="with --check, leave out all names, so that the result can be shared")
     add("--fail", choices=("detail", "access"), help="with --practice --check, let a detail or all access fail")
@@ -239,7 +239,7 @@ class _Following:
         except queue.Empty:
             if count := self._left_out - self._reported_left_out:
                 self._reported_left_out += count
-                print_error(f"the output wasn't taken for a while. Readings that weren't printed: {count:,}.")
+                print_error(f"the output wasn't taken for a while. Polls that weren't printed: {count:,}.")
             return False
         if isinstance(output, list):
             print_lines(output)

@@ -21,7 +21,7 @@ LOG_NAMES = {
 }
 _SOURCES = {
     EvidenceSource.SIMULATION: "the simulation's events",
-    EvidenceSource.READING: "the readings",
+    EvidenceSource.READING: "the polls",
     EvidenceSource.WINDOWS_EVENT: "Windows' logs",
 }
 _LEVEL_NOUNS = {
@@ -36,9 +36,9 @@ _MAX_TOLD_GAPS = 2
 
 
 def evidence_label(evidence: IncidentEvidence) -> str:
-    """Return where a line of evidence comes from: `Reading`, `Event 41 on HOST3` or `Event 1135 on 3 nodes`."""
+    """Return where a line of evidence comes from: `Poll`, `Event 41 on HOST3` or `Event 1135 on 3 nodes`."""
     if evidence.source is EvidenceSource.READING:
-        return "Reading"
+        return "Poll"
     if evidence.source is EvidenceSource.SIMULATION:
         if evidence.event_number:
             return f"Simulated event {evidence.event_number}"
@@ -114,7 +114,7 @@ def quiet_sentence(happened: WhatHappened, moment: MomentText) -> str:
 
 def _what_was_read(happened: WhatHappened, moment: MomentText) -> str:
     if not happened.sources:
-        return "It isn't known what happened, because neither readings nor Windows' logs cover this time."
+        return "It isn't known what happened, because neither polls nor Windows' logs cover this time."
     missing = blind_spot_sentences(happened.blind_spots, moment)
     if len(missing) > _MAX_TOLD_GAPS + 1:
         missing[_MAX_TOLD_GAPS:] = [f"There are {len(missing) - _MAX_TOLD_GAPS:,} more such gaps."]

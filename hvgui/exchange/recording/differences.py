@@ -284,7 +284,7 @@ class Replay:
         stored = self._stored
         if row.key - difference.before_ms != stored.time_ms:
             if difference.version == 1:
-                raise ValueError("the reading before it is missing")
+                raise ValueError("the poll before it is missing")
             # The next rows may repeat loads that only the missing one had.
             stored.vm_codes[:] = _UNKNOWN_CODES
             self.has_missed_rows = True

@@ -121,7 +121,7 @@ class RecordingWriter:
                     self._waiting_bytes += len(row.packed)
             except (ValueError, TypeError, IndexError, OverflowError):
                 _log.exception("can't record a malformed %s", type(item).__name__)
-                self._why_refused = "a reading is malformed. Report this as a fault of hvgui"
+                self._why_refused = "a poll is malformed. Report this as a fault of hvgui"
         self._write()
 
     def close(self) -> None:

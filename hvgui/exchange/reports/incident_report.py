@@ -44,7 +44,7 @@ _ROOM = ChartRoom(SVG_WIDTH, text_width, SVG_LINE_PIXELS)
 _UNKNOWN = "Unknown"
 _SOURCES = {
     EvidenceSource.SIMULATION: "The simulation",
-    EvidenceSource.READING: "Readings of the cluster",
+    EvidenceSource.READING: "Polls of the cluster",
     EvidenceSource.WINDOWS_EVENT: "Windows' event logs",
 }
 _RESULTS = {

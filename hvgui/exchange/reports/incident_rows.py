@@ -125,7 +125,7 @@ def _gap_rows(account: IncidentAccount) -> list[IncidentRow]:
     missing: dict[str, set[tuple[int, int]]] = {}
     for spot in account.blind_spots:
         if spot.kind is BlindSpotKind.NOT_FOLLOWED:
-            title = "Readings"
+            title = "Polls"
         elif spot.node:
             title = f"Log of {spot.node}"
         else:

@@ -5,7 +5,7 @@ An empty text leaves out what can't be measured, such as the clients of a VM.
 
 from __future__ import annotations
 
-_SIMULATED = "Simulated with the last reading."
+_SIMULATED = "Simulated with the last poll."
 _REHEARSE = "Rehearse from here"
 
 FOLLOWED_TEXTS = {
@@ -13,7 +13,7 @@ FOLLOWED_TEXTS = {
     "You are viewing {moment}, and the past can't be changed. Return to the present (Esc), or create a "
     "branch from here.": "You are viewing {moment}. Return to the present (Esc), or select Rehearse from here.",
     "Shows the moment of the previous command, warning or error. The simulation is paused while you view it.": (
-        "Shows the moment of the previous event. Readings go on while you view it."
+        "Shows the moment of the previous event. Polls go on while you view it."
     ),
     "Shows the moment of the next command, warning or error, or the present after the last one.": (
         "Shows the moment of the next event, or the present after the last one."
@@ -43,9 +43,9 @@ FOLLOWED_TEXTS = {
     ),
     # Answers
     "Simulated on a copy of the lab.": _SIMULATED,
-    "Simulating on a copy of the lab.": "Simulating with the last reading.",
-    "Simulating on a copy of the lab...": "Simulating with the last reading...",
-    "Simulating the night on a copy of the lab...": "Simulating the night with the last reading...",
+    "Simulating on a copy of the lab.": "Simulating with the last poll.",
+    "Simulating on a copy of the lab...": "Simulating with the last poll...",
+    "Simulating the night on a copy of the lab...": "Simulating the night with the last poll...",
     "Rehearsing {night} on a copy of the lab...": "Simulating {night}...",
     "Trying it on a copy of the lab...": "Trying it in a simulation...",
     "Trying the options on copies of the lab...": "Trying the options in simulations...",

@@ -56,7 +56,7 @@ def reading_before_outage(past: RecordedPast, account: IncidentAccount) -> Repla
             packed_vms = tuple(msgspec.msgpack.encode(vm) for vm in opening.record.vms)
             local_ns = past.clock.local_time.at(start_ns)
             return ReadingBeforeOutage(replace(opening.record, vms=()), packed_vms, opening.time_ns, start_ns, local_ns)
-    return UnknownMoment("no reading shows it just before the failure")
+    return UnknownMoment("no poll shows it just before the failure")
 
 
 def _is_before(record: ClusterRecord, account: IncidentAccount) -> bool:

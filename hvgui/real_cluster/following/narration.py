@@ -285,7 +285,7 @@ def _end_text(outcome: JobOutcome | DrainOutcome) -> str:
         error = ""
         pause_seconds = None
     if outcome.state is None:
-        return f"{title} is over, but no reading has told how it ended."
+        return f"{title} is over, but no poll has told how it ended."
     took = format_seconds(_seconds(outcome))
     if outcome.state is TaskState.CANCELLED:
         return f"{title} was canceled after {took}."

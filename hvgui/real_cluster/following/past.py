@@ -89,7 +89,7 @@ class RecordedPast:
         recording = self.recording
         reading = recording.reading_at(max(self.clock.in_ms(time_ns), recording.first_ms))
         if reading is None:
-            raise LabError(f"{self._path.name} has no reading of that moment. Select a later one.")
+            raise LabError(f"{self._path.name} has no poll of that moment. Select a later one.")
         full = recording.full_reading_at(reading.time_ms)
         if self._imported is None or self._imported[0] != full.time_ms:
             self._imported = (full.time_ms, self.imported(with_earlier_nodes(full, recording)))

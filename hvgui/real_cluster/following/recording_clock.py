@@ -164,7 +164,7 @@ class RecordingClock:
         if abs(jump_ms) >= 2 * DAY_MS:
             amount = span_text(abs(jump_ms) / DAY_MS)
         direction = "later" if jump_ms > 0 else "earlier"
-        self._remark = f"This computer's clock is {amount} {direction} than {than}. No readings are lost."
+        self._remark = f"This computer's clock is {amount} {direction} than {than}. No polls are lost."
         self._remark_until_ms = self._now_ms + _REMARK_MS
 
 

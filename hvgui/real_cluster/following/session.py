@@ -306,7 +306,7 @@ class FollowedSession(ClusterSession):
             self._fail(str(error))
         except Exception as error:  # noqa: BLE001 - one bad reading must not end the following
             _log.exception("a reading wasn't taken")
-            self._fail(f"A reading was left out after an internal error ({type(error).__name__}: {error}).")
+            self._fail(f"A poll was left out after an internal error ({type(error).__name__}: {error}).")
         for sentence in self._troubles():
             if sentence and sentence not in earlier_troubles:
                 self.on_trouble(sentence)

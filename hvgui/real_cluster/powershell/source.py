@@ -164,7 +164,7 @@ class PowerShellSource:
                 step()
             except Exception as error:  # noqa: BLE001 - one odd answer must not end the following
                 _log.exception("a step of following has failed")
-                sentence = f"A reading was left out after an internal error ({type(error).__name__}: {error})."
+                sentence = f"A poll was left out after an internal error ({type(error).__name__}: {error})."
                 self._report(ConnectionTrouble(TroubleKind.OTHER, sentence))
 
     # The source's thread

@@ -20,9 +20,9 @@ from hvgui.exchange.recording.step_records import (
 from hvgui.real_cluster.following.clock import WindowClock
 from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 
-_SETTLED_LATER = "A later reading settles it. That can take several minutes, because its command may still arrive."
+_SETTLED_LATER = "A later poll settles it. That can take several minutes, because its command may still arrive."
 _SENTENCES = {
-    StepCause.CONFIRMED: "A reading has confirmed it.",
+    StepCause.CONFIRMED: "A poll has confirmed it.",
     StepCause.NOT_SENT: "Nothing was changed.",
     StepCause.ERROR: "Windows reported an error.",
     StepCause.WRONG_RESULT: "Its commands ran, but a check afterward has failed.",
@@ -31,9 +31,9 @@ _SENTENCES = {
     StepCause.VM_FAILED: "The VM or its node failed meanwhile.",
     StepCause.POWERSHELL_ENDED: f"PowerShell ended before it had a result. {_SETTLED_LATER}",
     StepCause.HVGUI_ENDED: f"hvgui ended before it had a result. {_SETTLED_LATER}",
-    StepCause.NO_ANSWER: "A node or the cluster doesn't answer. A later reading settles it.",
+    StepCause.NO_ANSWER: "A node or the cluster doesn't answer. A later poll settles it.",
     StepCause.STOPPED_WAITING: "hvgui was told to stop waiting, which canceled nothing. Check the result yourself.",
-    StepCause.READ_TOO_LATE: "The next reading came too late to tell what it did. Check the result yourself.",
+    StepCause.READ_TOO_LATE: "The next poll came too late to tell what it did. Check the result yourself.",
 }
 _MAY_BE_HALF_DONE = (StepCause.ERROR, StepCause.WRONG_RESULT, StepCause.NO_EFFECT)
 

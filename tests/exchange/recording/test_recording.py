@@ -143,7 +143,7 @@ def test_malformed_reading_is_reported_and_spoils_no_other(path, expect_log):
         recorder.add(first)
         with expect_log("can't record a malformed LightReading"):
             recorder.add(replace(second, vms=(VmReading("x", "X", "N"),)))
-        assert "a reading is malformed" in recorder.why_not_recording
+        assert "a poll is malformed" in recorder.why_not_recording
         recorder.add(third)
         assert recorder.why_not_recording == ""
     with Recording.open(path) as recording:

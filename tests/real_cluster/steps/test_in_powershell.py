@@ -149,7 +149,7 @@ def test_a_node_of_a_pool_is_drained_and_resumed(script, tmp_path):
         carried.gate.allow(carried.session.name)
         for request in (DrainNode(1), ResumeNode(1)):
             carried.send(carried.prepare(request))
-            assert carried.settle().result == "A reading has confirmed it."
+            assert carried.settle().result == "A poll has confirmed it."
             carried.session.read_fully()
             carried.read()
     assert "Clear-StorageMaintenance" in carried.gate.steps[1].sent.commands
@@ -200,7 +200,7 @@ def test_a_failed_vm_is_started(script, tmp_path):
     with contextlib.closing(carried.session):
         carried.gate.allow(carried.session.name)
         carried.send(carried.prepare(StartVm(0)))
-        assert carried.settle().result == "A reading has confirmed it."
+        assert carried.settle().result == "A poll has confirmed it."
 
 
 @pytest.mark.thorough

@@ -83,7 +83,7 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     first, *_, last = _names(followed)
     view, details, controls = followed.panes.cluster_view, followed.panes.details, followed.controls
     assert followed.window.windowTitle() == f"{record.name}: Real cluster - hvgui"
-    assert controls.band.text.startswith(f"Real cluster: {record.name}, read only. Last reading 0 s ago.")
+    assert controls.band.text.startswith(f"Real cluster: {record.name}, read only. Last poll 0 s ago.")
 
     followed.read(60)
     followed.simulated.silence(last)
@@ -123,7 +123,7 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     followed.simulated.lose_connection()
     followed.read(90)
     assert controls.veil.isVisible()
-    assert "Last reading 90 s ago" in controls.band.text
+    assert "Last poll 90 s ago" in controls.band.text
     assert "No connection" in controls.band.text
     assert followed.panes.page.status_line.sentence.startswith("No connection.")
     assert details.overview.cards.size() == cards_size

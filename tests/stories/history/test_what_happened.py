@@ -174,7 +174,7 @@ def test_quiet_night_is_one_sentence_and_older_incidents_stay_reachable(
     morning.panes.details.open_tab("events")
     morning.hear(monkeypatch, replace(night, ended_ns=DAY_NS))
     page = morning.visit()
-    assert morning.sentence == "There is no failure in the readings and Windows' logs since 08:00:00."
+    assert morning.sentence == "There is no failure in the polls and Windows' logs since 08:00:00."
     assert not page.detail.chart.isVisible()
 
     select_object(morning.app, Ref(Kind.NODES))
@@ -230,7 +230,7 @@ def test_outage_of_a_followed_cluster_leads_to_its_recorded_moment(
     followed.read(420, every=15)
     qtbot.waitUntil(lambda: "run again" in morning.sentence)
     assert len(page.detail.chart.rows) == 3
-    assert "Reading" in morning.lines("evidence source")
+    assert "Poll" in morning.lines("evidence source")
     press(qtbot, page, "go to incident")
     qtbot.waitUntil(lambda: followed.bridge.is_in_past)
     assert "NODE1" in morning.sentence

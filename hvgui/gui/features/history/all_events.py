@@ -57,7 +57,7 @@ class AllEventsPage(QWidget):
     def _arrange(self) -> None:
         has_logs = self._view.bridge.account.has_windows_logs()
         shows_logs = has_logs and self.of_windows.isChecked()
-        self.of_hvgui.setText(tr("Seen in the readings"))
+        self.of_hvgui.setText(tr("Seen in the polls"))
         if self._view.bridge.following is None:
             self.of_hvgui.setText(tr("Simulated in this lab"))
         self._choice.setVisible(has_logs)

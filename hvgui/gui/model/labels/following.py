@@ -46,7 +46,7 @@ def following_text(bridge: Bridge, status: FollowingStatus) -> FollowingText:
         return FollowingText(kind_text(status), " ".join(sentences), "")
     if status.progress_text:
         sentences.append(f"{status.progress_text}.")
-    sentences.append(tr("Last reading {age} ago.", age=age_text(bridge.present_ns - (status.read_ns or 0))))
+    sentences.append(tr("Last poll {age} ago.", age=age_text(bridge.present_ns - (status.read_ns or 0))))
     if status.recorded_from_ns is not None and not status.why_not_recording:
         days = (bridge.present_ns - status.recorded_from_ns) / DAY_NS
         if days < 2:

@@ -26,5 +26,5 @@ def step_state(step: CarriedStep) -> tuple[str, Rating]:
 
 
 def step_text(step: CarriedStep) -> str:
-    """Return `Done: Start SQL01. A reading has confirmed it.`"""
+    """Return `Done: Start SQL01. A poll has confirmed it.`"""
     return f"{step_state(step)[0]}: {step.sent.title}. {step.result}"

@@ -77,7 +77,7 @@ class TimeControls(QWidget):
         self.moment.returnPressed.connect(self._go_to_typed)
         is_replay = session.following.is_replay
         self.now = push_button(tr("End") if is_replay else tr("Now"), "now", self.strip.show_present, self)
-        self.now.setToolTip(tr("Shows the last reading (Esc)"))
+        self.now.setToolTip(tr("Shows the last poll (Esc)"))
         keep_space(self.now)
         self.setLayout(hbox(self.clock, (self.strip, 1), self.moment, self.now, margins=0, spacing=8))
         self._bridge.frame_arrived.connect(self._show_clock)
@@ -116,5 +116,5 @@ class TimeControls(QWidget):
         typed_ns = self._typed_ns
         self._typed_ns = None
         if typed_ns is not None and self._past.is_looking and typed_ns - self._bridge.time_ns > MINUTE_NS:
-            template = "There is no reading of {moment}. You see the last one before it."
+            template = "There is no poll of {moment}. You see the last one before it."
             self.message_wanted.emit(tr(template, moment=clock_text(typed_ns)), "info")

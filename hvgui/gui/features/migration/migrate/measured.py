@@ -161,9 +161,9 @@ class MeasuredMigration:
             yield tr("Only live migrations are forecast and have passes.")
             return
         if self.forecast is None and not self.job.is_forecasting:
-            yield tr("It has no forecast, because no reading shortly before its start allowed one.")
+            yield tr("It has no forecast, because no poll shortly before its start allowed one.")
         if not self.has_passes:
-            yield tr("Its passes weren't measured, because no reading had their counters.")
+            yield tr("Its passes weren't measured, because no poll had their counters.")
         if self.outcome.at_once >= _SHARED_FROM and self.is_over:
             yield tr("It shared the link with other migrations.")
         elif self.outcome.at_once >= _SHARED_FROM:

@@ -84,7 +84,7 @@ def _outcome(job: DrainJob, preview: Preview, moves: Sequence[VmMove]) -> Brief:
         return Brief(tr("How long this takes isn't known."))
     moving = sum(move.is_ahead for move in moves)
     if job.goal is Goal.FAIL_BACK and not job.venue.is_simulated:
-        return Brief(tr("The cluster knows which VMs were drained from {nodes}, but no reading does.", nodes=nodes))
+        return Brief(tr("The cluster knows which VMs were drained from {nodes}, but no poll does.", nodes=nodes))
     if job.goal is Goal.FAIL_BACK and moving < len(moves):
         words = "{moving} of {count} VMs will move back to {nodes}."
         return Brief(tr(words, moving=moving, count=len(moves), nodes=nodes), Rating.WARNING)
@@ -131,7 +131,7 @@ def _measured_progress(job: DrainJob, drain: MeasuredDrain, moves: Sequence[VmMo
         )
     progress = progress_text(moves)
     if drain.forecast is None:
-        no_forecast = tr("It has no forecast, because no reading shortly before its start allowed one.")
+        no_forecast = tr("It has no forecast, because no poll shortly before its start allowed one.")
         return brief_of(progress, Rating.IN_PROGRESS, (Remark(Rating.IN_PROGRESS, no_forecast),))
     left_seconds = drain.forecast.seconds - in_seconds(job.bridge.time_ns - drain.operation.asked_ns)
     outlook = tr("It takes longer than the forecast.")
