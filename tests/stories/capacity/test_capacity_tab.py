@@ -13,7 +13,7 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.results.capacity import NewVmSize
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.features.new_lab.readings import ReadingsPage
+from hvgui.gui.features.new_lab.readings_dialog import ReadingsPage
 from hvgui.gui.model.objects import Kind, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.help.context_help import topic_of_page

@@ -24,7 +24,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.gui.features.history.incidents.page import WhatHappenedPage
-from hvgui.gui.features.new_lab.readings import ReadingsPage
+from hvgui.gui.features.new_lab.readings_dialog import ReadingsPage
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.vm_facts import VM_FACTS
 from hvgui.gui.shell.application import Application

@@ -15,7 +15,7 @@ from hvgui.cluster.records.readings import Readings
 from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChange
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.gui.features.new_lab.import_cluster import ChangesPage, ReadBy
-from hvgui.gui.features.new_lab.readings import ReadingsPage
+from hvgui.gui.features.new_lab.readings_dialog import ReadingsPage
 from hvgui.gui.model.labels.pool_states import drives_text, pool_text
 from hvgui.gui.shell.application import Application
 from user_actions import cluster_of, label_text, press, run_command, visible_page, visible_widget

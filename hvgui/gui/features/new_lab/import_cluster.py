@@ -36,7 +36,7 @@ from hvgui.exchange.inventory.collector import (
 from hvgui.exchange.inventory.comparing.changes import ReadingComparison, compare_with_lab
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.vhd.writing import Watch
-from hvgui.gui.features.new_lab.readings import ChangesList, changes_text
+from hvgui.gui.features.new_lab.readings_dialog import ChangesList, changes_text
 from hvgui.gui.style.settings import remembered_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (

@@ -49,7 +49,7 @@ TOPIC_OF_CODE = {
     "features.failures": _FAILURES,
     "features.new_lab": "create-a-lab#Create your own",
     "features.new_lab.import_cluster": "import-your-cluster",
-    "features.new_lab.readings": "import-your-cluster#Read it again later",
+    "features.new_lab.readings_dialog": "import-your-cluster#Read it again later",
     "features.new_lab.import_table": "size-a-cluster",
     "features.new_lab.import_table_columns": "size-a-cluster",
     "features.nodes": _NODES,

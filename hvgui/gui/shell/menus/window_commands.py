@@ -222,7 +222,7 @@ FILE_COMMANDS = (
         "Readings...",
         FILE_MENU,
         icon="calendar-event",
-        run=calls("features.new_lab.readings:open_readings"),
+        run=calls("features.new_lab.readings_dialog:open_readings"),
         reason=no_lab,
         explanation="Shows each time that the real cluster was read, with its totals, changes and findings.",
         followed=False,
