@@ -117,11 +117,7 @@ def program_icon() -> QIcon:
 
 def program_picture(size: int) -> QPixmap:
     """Return the icon as a picture with the resolution of the sharpest screen."""
-    return _draw_program_icon(size, _highest_ratio())
-
-
-def _highest_ratio() -> float:
-    return max((screen.devicePixelRatio() for screen in QGuiApplication.screens()), default=1.0)
+    return _draw_program_icon(size, max(_ratios()))
 
 
 def _draw_program_icon(size: int, ratio: float) -> QPixmap:

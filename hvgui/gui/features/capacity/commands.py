@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from hvgui.gui.commands.command import CLUSTER_MENU, VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.request_commands import no_lab
+from hvgui.gui.commands.request_commands import no_lab, not_one_vm
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.style.translate import tr
 
 
 def _show(context: CommandContext) -> None:
@@ -21,12 +20,6 @@ def _show_more_like(context: CommandContext) -> None:
         if tab.bridge is context.bridge:
             tab.page.answers.choose(like=vm)
     _show(context)
-
-
-def _not_one_vm(context: CommandContext) -> str:
-    if context.one_vm is not None:
-        return ""
-    return tr("Select one virtual machine first.")
 
 
 COMMANDS = (
@@ -49,7 +42,7 @@ VM_COMMANDS = (
         VM,
         "stack-2",
         run=_show_more_like,
-        reason=_not_one_vm,
+        reason=not_one_vm,
         changes=False,
         explanation="Shows how many more virtual machines like this one fit with a node down.",
     ),
