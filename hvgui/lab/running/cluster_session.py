@@ -9,7 +9,6 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, TypeVar
 
@@ -47,7 +46,9 @@ class ClusterSession(QuestionsOnCopies):
 
     def __init__(self, path: Path, name: str, *, is_read_only: bool) -> None:
         super().__init__(ForecastPool(), ThreadPoolExecutor(1, thread_name_prefix="hvgui-figures"))
-        self.path, self.name, self.is_read_only = path, name, is_read_only
+        self.path = path
+        self.name = name
+        self.is_read_only = is_read_only
         self.notice = ""
         """Sentences to show the user at the start. Empty if there are none."""
         self.on_news: Callable[[], object] = lambda: None
@@ -105,10 +106,9 @@ class ClusterSession(QuestionsOnCopies):
     ) -> Future[Forecast]:
         """Forecast what one or more requests would do now. It cancels an older forecast that hasn't begun. `variant`:
         with the VM's disks elsewhere. `at`: with the VM on that node."""
-        from hvgui.lab.forecasts.forecast import reduced_state  # noqa: PLC0415  a lab opens without forecasts
+        from hvgui.lab.forecasts.start_forecast import start_forecast  # noqa: PLC0415  a lab opens without forecasts
 
-        seen = self._ask_world(partial(reduced_state, request=request, variant=variant, at=at))
-        return self._pool.forecast(seen, request)
+        return start_forecast(self._ask_world, self._pool, request, variant, at)
 
     def watch_figures(self) -> Future[BalancingMetrics]:
         """Return the loads that load balancing has measured, or the present ones if it's off."""
@@ -181,58 +181,58 @@ class ClusterSession(QuestionsOnCopies):
 
     def submit(self, request: Request, undo_step: object = None) -> Future[Receipt]:
         """Make a request."""
-        return _refusal()
+        return _refused_future()
 
     def rehearse(self, time_ns: int | None, requests: Sequence[Request]) -> Future[Receipt]:
         """Make requests at a moment."""
-        return _refusal()
+        return _refused_future()
 
     def submit_stages(self, stages: Sequence[Sequence[Request]]) -> Future[Receipt]:
         """Make groups of requests, one after the other."""
-        return _refusal()
+        return _refused_future()
 
     def undo(self) -> Future[Receipt]:
         """Undo the last request."""
-        return _refusal()
+        return _refused_future()
 
     def redo(self) -> Future[Receipt]:
         """Restore the next undone request."""
-        return _refusal()
+        return _refused_future()
 
     def go_on_from_here(self, name: str = "") -> Future[Receipt]:
         """Create a branch at the moment that is shown."""
-        return _refusal()
+        return _refused_future()
 
     def switch_to(self, branch: int) -> Future[Receipt]:
         """Switch to another branch."""
-        return _refusal()
+        return _refused_future()
 
     def rename_branch(self, branch: int, name: str) -> Future[Receipt]:
         """Rename a branch."""
-        return _refusal()
+        return _refused_future()
 
     def delete_branch(self, branch: int) -> Future[Receipt]:
         """Delete a branch."""
-        return _refusal()
+        return _refused_future()
 
     def compare(
         self, branch_a: int, branch_b: int, *, a_ns: int | None = None, b_ns: int | None = None
     ) -> Future[BranchComparison]:
         """Compare two branches."""
-        return _failure()
+        return _failed_future()
 
     def save_as(self, path: Path) -> Future[Path]:
         """Continue in another file."""
-        return _failure()
+        return _failed_future()
 
 
-def _refusal() -> Future[Receipt]:
+def _refused_future() -> Future[Receipt]:
     answer: Future[Receipt] = Future()
     answer.set_result(Receipt(False, (FOLLOWED,)))
     return answer
 
 
-def _failure() -> Future[_T]:
+def _failed_future() -> Future[_T]:
     answer: Future[_T] = Future()
     answer.set_exception(LabError(str(FOLLOWED)))
     return answer

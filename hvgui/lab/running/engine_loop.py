@@ -93,10 +93,10 @@ class EngineLoop:
         self._sink = OutboxSink(outbox, autosave, clock)
         self._pacer = Pacer()
         self._inbox: deque[Callable[[], None]] = deque()
-        self._batch: list[tuple[Future[Receipt], Receipt]] = []
+        self._unsent_receipts: list[tuple[Future[Receipt], Receipt]] = []
         self._share = ProcessorShare(others)
-        self._hear_from = clock()
-        self._progress_at = self._frame_at = clock()
+        self._next_messages_at = clock()
+        self._next_progress_at = self._next_frame_at = clock()
         self._stepping = False
         self._skip_to_ns: int | None = None
         """While stepping: the moment to reach. None: the next event."""
@@ -112,11 +112,11 @@ class EngineLoop:
         """
         self.asked_ns = -1
         """The moment of the last request that was accepted."""
-        self._was_asked = False
+        self._has_new_request = False
         """Whether a request was accepted in this turn. Its answer, and more requests, come before storing moments."""
         self._undo_step: object = None
         """The undo step of the last accepted request, unless another state has been shown since."""
-        self._own_events = 0
+        self._session_event_count = 0
         self.past = UndoHistory(self, carrier, wake)
 
     # Calls from other threads: each is posted, and then run by `turn`
@@ -127,18 +127,18 @@ class EngineLoop:
 
     def submit(self, request: Request, answer: Future[Receipt], undo_step: object = None) -> None:
         """See Session.submit. The answer follows when the request has been saved."""
-        problem = self._in_the_way()
+        problem = self._why_unchangeable()
         if problem is not None:
             resolve_future(answer, Receipt(False, (problem,)))
             return
         # This is the answer if the request crashes the engine.
-        self._batch.append((answer, Receipt(False, (STOPPED,))))
-        self._batch[-1] = (answer, self._apply(request, undo_step))
+        self._unsent_receipts.append((answer, Receipt(False, (STOPPED,))))
+        self._unsent_receipts[-1] = (answer, self._apply(request, undo_step))
 
     def rehearse(self, time_ns: int | None, requests: tuple[Request, ...], answer: Future[Receipt]) -> None:
         """See Session.rehearse."""
         time_ns = self.world.now_ns if time_ns is None else time_ns
-        problem = self._in_the_way() or (TOO_LATE if time_ns < self.world.now_ns else None)
+        problem = self._why_unchangeable() or (TOO_LATE if time_ns < self.world.now_ns else None)
         if problem is not None:
             resolve_future(answer, Receipt(False, (problem,)))
         elif time_ns == self.world.now_ns:
@@ -150,7 +150,7 @@ class EngineLoop:
 
     def submit_stages(self, stages: Sequence[tuple[Request, ...]], answer: Future[Receipt]) -> None:
         """See Session.submit_stages."""
-        if (problem := self._in_the_way()) is not None:
+        if (problem := self._why_unchangeable()) is not None:
             resolve_future(answer, Receipt(False, (problem,)))
             return
         self._end_step()
@@ -162,11 +162,13 @@ class EngineLoop:
         if stages.waiting:
             receipt = self._make_all(stages.waiting.popleft(), stages)
             if receipt.accepted:
-                stages.made, stages.until_ns, self._stepping = receipt, self.world.now_ns + LONGEST_STAGE_NS, True
+                stages.made = receipt
+                stages.until_ns = self.world.now_ns + LONGEST_STAGE_NS
+                self._stepping = True
                 self.autosave.commit(self.world.now_ns)
                 return
             receipt = stages.stopped_by(receipt.problems)
-        self._batch.append((stages.answer, receipt or Receipt(True)))
+        self._unsent_receipts.append((stages.answer, receipt or Receipt(True)))
         self._stages = None
         self._end_step()
 
@@ -179,32 +181,37 @@ class EngineLoop:
         self._sink.skips(0, 0)
 
     def _cancel_rehearsal(self) -> None:
+        reason = STOPPED if self.has_crashed else REHEARSAL_CANCELED
         if self._stages is not None:
-            stages, self._stages, self._stepping = self._stages, None, False
-            resolve_future(stages.answer, stages.stopped_by((STOPPED if self.has_crashed else REHEARSAL_CANCELED,)))
+            stages = self._stages
+            self._stages = None
+            self._stepping = False
+            resolve_future(stages.answer, stages.stopped_by((reason,)))
         if self._rehearsal is not None:
-            (_, answer), self._rehearsal = self._rehearsal, None
-            resolve_future(answer, Receipt(False, (STOPPED if self.has_crashed else REHEARSAL_CANCELED,)))
+            _, answer = self._rehearsal
+            self._rehearsal = None
+            resolve_future(answer, Receipt(False, (reason,)))
 
     def _submit_all(self, requests: Sequence[Request], answer: Future[Receipt]) -> None:
         """Make all of the requests now, as one undo step, or none if any would be refused."""
-        self._batch.append((answer, Receipt(False, (STOPPED,))))
-        self._batch[-1] = (answer, self._make_all(requests, object()))
+        self._unsent_receipts.append((answer, Receipt(False, (STOPPED,))))
+        self._unsent_receipts[-1] = (answer, self._make_all(requests, object()))
 
     def _make_all(self, requests: Sequence[Request], undo_step: object) -> Receipt:
         self.settle()
-        receipt = self._first_refusal(requests)
-        if receipt is None:
-            receipts = [self._apply(request, undo_step) for request in requests]
-            problems = dict.fromkeys(problem for one in receipts for problem in one.problems)
-            receipt = replace(receipts[-1], problems=tuple(problems))
-        return receipt
+        refusal = self._first_refusal(requests)
+        if refusal is not None:
+            return refusal
+        receipts = [self._apply(request, undo_step) for request in requests]
+        problems = dict.fromkeys(problem for receipt in receipts for problem in receipt.problems)
+        return replace(receipts[-1], problems=tuple(problems))
 
     def _first_refusal(self, requests: Sequence[Request]) -> Receipt | None:
         """Try the requests on a fork, because each one is checked against what those before it have done."""
         trial = self.world.fork()
         for request in requests:
-            title, outcome = request.title(trial.cluster), run.apply(trial, request, Silent())
+            title = request.title(trial.cluster)
+            outcome = run.apply(trial, request, Silent())
             if not outcome.accepted:
                 return self._refuse(title, outcome.problems)
             run.advance_to(trial, trial.now_ns, Silent())
@@ -212,15 +219,17 @@ class EngineLoop:
 
     def _refuse(self, title: str, stopped_by: tuple[Problem, ...]) -> Receipt:
         # The world isn't told, because it would record the refusal as an event that no replay could repeat.
-        self._own_event("request-refused", f"Refused: {title}. {stopped_by[0]}", Level.WARNING)
+        self._send_session_event("request-refused", f"Refused: {title}. {stopped_by[0]}", Level.WARNING)
         return Receipt(False, stopped_by)
 
-    def _in_the_way(self) -> Problem | None:
+    def _why_unchangeable(self) -> Problem | None:
         if self.has_crashed:
             return STOPPED
         if self.is_read_only:
             return READ_ONLY
-        return IN_THE_PAST if self.past.past is not None else None
+        if self.past.past is not None:
+            return IN_THE_PAST
+        return None
 
     def _apply(self, request: Request, undo_step: object) -> Receipt:
         self.settle()
@@ -232,23 +241,25 @@ class EngineLoop:
             self._end_step()
         self.past.part_from_undone()
         title = request.title(self.world.cluster)
-        self.asked_ns, self._was_asked = self.world.now_ns, True
-        joins, self._undo_step = undo_step is not None and undo_step is self._undo_step, undo_step
+        self.asked_ns = self.world.now_ns
+        self._has_new_request = True
+        joins = undo_step is not None and undo_step is self._undo_step
+        self._undo_step = undo_step
         before = self.autosave.fork_for_undo(self.world, joins=joins)
         deadline = self._clock() + SLICE_SECONDS
         outcome = run.apply(self.world, request, self._sink, lambda: self._clock() >= deadline)
         number = self.autosave.command(self.world.now_ns, request, title, joins=joins, before=before)
         self.past.asked(number, self.world.now_ns, request, title, joins=joins)
         self._settle_until(deadline)
-        goes_on = outcome.task in self.world.cluster.tasks or outcome.operation is not None
-        needs_time = goes_on or request.acts_over_time
+        is_still_running = outcome.task in self.world.cluster.tasks or outcome.operation is not None
+        needs_time = is_still_running or request.acts_over_time
         return Receipt(True, outcome.problems, outcome.task, number, needs_time, outcome.operation)
 
     def play(self) -> None:
         """Let time pass."""
         if self._stepping:
             self._end_step()
-        if self._may_go_on():
+        if self._prepare_to_advance():
             self._pacer.play(self._clock(), self.world.now_ns)
 
     def play_until(self, latest_ns: int, is_done: Callable[[Cluster], bool]) -> None:
@@ -265,12 +276,12 @@ class EngineLoop:
         else:
             self._advance(latest_ns, lambda: is_done(self.world.cluster))
 
-    def _may_go_on(self) -> bool:
+    def _prepare_to_advance(self) -> bool:
         """Return whether time may pass. Undone requests are first moved to a separate branch."""
         if self.has_crashed:
             return False
         if self.past.past is not None:
-            self._own_event(IN_THE_PAST.code, str(IN_THE_PAST), Level.WARNING)
+            self._send_session_event(IN_THE_PAST.code, str(IN_THE_PAST), Level.WARNING)
             return False
         self.past.part_from_undone()
         return True
@@ -298,12 +309,14 @@ class EngineLoop:
     def step(self) -> None:
         """Continue to the next event as fast as possible, and stop there."""
         self.pause()
-        self._stepping, self._skip_to_ns = self._may_go_on(), None
+        self._stepping = self._prepare_to_advance()
+        self._skip_to_ns = None
 
     def skip_to(self, time_ns: int | None) -> None:
         """See Session.skip_to."""
         self._cancel_rehearsal()
-        self._stepping, self._skip_to_ns = self._may_go_on(), time_ns
+        self._stepping = self._prepare_to_advance()
+        self._skip_to_ns = time_ns
 
     def warm_up(self, time_ns: int) -> None:
         """See Session.warm_up."""
@@ -316,7 +329,7 @@ class EngineLoop:
             return
         try:
             self.settle()
-            answer.set_result(question(self._shown))
+            answer.set_result(question(self._shown_world))
         except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
             answer.set_exception(error)
 
@@ -324,58 +337,61 @@ class EngineLoop:
 
     def turn(self) -> float | None:
         """Do what is due. Returns how many seconds to wait, or None to wait for a message."""
-        began, self._was_asked = self._clock(), False
+        began = self._clock()
+        self._has_new_request = False
         try:
             self.past.arrive()
             if not self.past.is_under_way:
-                self._hear(began)
+                self._handle_messages(began)
             if not self.past.is_under_way:
                 self._let_time_pass(began)
-            self._catch_up_figures()
+            self._send_skipped_sample()
             self._acknowledge()
             self._publish()
-            if not (self.is_amid or self._was_asked or self._inbox):
+            if not (self.is_amid or self._has_new_request or self._inbox):
                 self.autosave.store_moments(self.world)
             if not self.is_amid:
                 self.autosave.keep_up(self.world, is_idle=not (self._pacer.playing or self._stepping))
         except Exception as error:  # noqa: BLE001 - a failure of the engine, whatever it is, must be told
             self._crash(error)
-        self._say_what_failed()
-        return self._rest(began)
+        self._report_save_failure()
+        return self._seconds_to_wait(began)
 
     def is_frame_due(self) -> bool:
         """Return whether to wake the window after this turn, if there is news."""
-        ahead_ns = self._skip_to_ns - self.world.now_ns if self._stepping and self._skip_to_ns is not None else 0
-        if ahead_ns > GRAPHED_SECONDS * NANOSECONDS and self._clock() < self._frame_at:
+        ahead_ns = 0
+        if self._stepping and self._skip_to_ns is not None:
+            ahead_ns = self._skip_to_ns - self.world.now_ns
+        if ahead_ns > GRAPHED_SECONDS * NANOSECONDS and self._clock() < self._next_frame_at:
             return False
-        self._frame_at = self._clock() + SKIP_FRAME_SECONDS
+        self._next_frame_at = self._clock() + SKIP_FRAME_SECONDS
         return True
 
     def begin(self) -> None:
         """Send the first data to the window."""
         self.past.begin()
-        self._show_figures()
+        self._send_sample()
 
     def show(self, opening: Opening) -> None:
         """Show another state."""
         self._undo_step = None
-        self._shown.cluster.drain_changes()
+        self._shown_world.cluster.drain_changes()
         self._outbox.replace_world(opening, self.past.news())
-        self._show_figures()
+        self._send_sample()
 
-    def _catch_up_figures(self) -> None:
+    def _send_skipped_sample(self) -> None:
         """Let the graphs reach the moment at which time stops. At a high speed, most seconds aren't sent."""
-        stands = not (self._pacer.playing or self._stepping or self.is_amid)
-        if self._sink.has_skipped and stands:
+        is_stopped = not (self._pacer.playing or self._stepping or self.is_amid)
+        if self._sink.has_skipped and is_stopped:
             self._sink.has_skipped = False
-            self._outbox.sample(metrics.metrics_sample(self._shown))
+            self._outbox.sample(metrics.metrics_sample(self._shown_world))
 
-    def _show_figures(self) -> None:
+    def _send_sample(self) -> None:
         if self._outbox.takes_next_sample():
-            self._outbox.sample(metrics.metrics_sample(self._shown))
+            self._outbox.sample(metrics.metrics_sample(self._shown_world))
 
     @property
-    def _shown(self) -> World:
+    def _shown_world(self) -> World:
         return self.world if self.past.past is None else self.past.past
 
     def close(self) -> None:
@@ -387,13 +403,14 @@ class EngineLoop:
         finally:
             self.autosave.close(None if self.has_crashed else self.world)
 
-    def _hear(self, began: float) -> None:
-        if began < self._hear_from:
+    def _handle_messages(self, began: float) -> None:
+        """Run the posted messages for at most one slice of time, and then leave other threads a break."""
+        if began < self._next_messages_at:
             return
         while self._inbox and not self.past.is_under_way:
-            worked = self._clock() - began
-            if worked >= SLICE_SECONDS:
-                self._hear_from = began + worked + rest_seconds(worked)
+            worked_seconds = self._clock() - began
+            if worked_seconds >= SLICE_SECONDS:
+                self._next_messages_at = began + worked_seconds + rest_seconds(worked_seconds)
                 return
             self._inbox.popleft()()
 
@@ -418,12 +435,13 @@ class EngineLoop:
         elif until_ns > self.world.now_ns:
             self.autosave.keep_moment(self.world)
         clock, work_clock = self._clock, self._work_clock
-        deadline, started = clock() + SLICE_SECONDS, work_clock()
-        is_there = run.advance_to(self.world, until_ns, self._sink, lambda: clock() >= deadline or is_done())
+        deadline = clock() + SLICE_SECONDS
+        started = work_clock()
+        has_arrived = run.advance_to(self.world, until_ns, self._sink, lambda: clock() >= deadline or is_done())
         self._settle_until(deadline)
-        worked = work_clock() - started
-        self.autosave.worked(worked)
-        self._share.worked(worked, clock(), has_more=not is_there)
+        worked_seconds = work_clock() - started
+        self.autosave.worked(worked_seconds)
+        self._share.worked(worked_seconds, clock(), has_more=not has_arrived)
 
     def _go_to_next_event(self) -> None:
         if self.is_amid:
@@ -433,25 +451,32 @@ class EngineLoop:
             self._wait_for_stage(self._stages)
             return
         if self._skip_to_ns is not None:
-            self._sink.skips(self.world.now_ns, self._skip_to_ns)
-            self._advance(max(self._skip_to_ns, self.world.now_ns))
-            self._sink.skips(0, 0)
-            if self.world.now_ns >= self._skip_to_ns:
-                rehearsal, self._rehearsal = self._rehearsal, None
-                self._end_step()
-                if rehearsal is not None:
-                    self._submit_all(*rehearsal)
+            self._go_on_skipping(self._skip_to_ns)
             return
-        before = self._sink.notable
+        notable_before = self._sink.notable
         target_ns = run.next_notable_ns(self.world)
         if target_ns is None:
             target_ns = (self.world.now_ns // NANOSECONDS + 1) * NANOSECONDS
         self._advance(target_ns)
-        if self.world.now_ns >= target_ns or self._sink.notable > before:
+        if self.world.now_ns >= target_ns or self._sink.notable > notable_before:
             self._end_step()
 
+    def _go_on_skipping(self, target_ns: int) -> None:
+        self._sink.skips(self.world.now_ns, target_ns)
+        self._advance(max(target_ns, self.world.now_ns))
+        self._sink.skips(0, 0)
+        if self.world.now_ns < target_ns:
+            return
+        # It's taken out first, because ending the step would cancel it.
+        rehearsal = self._rehearsal
+        self._rehearsal = None
+        self._end_step()
+        if rehearsal is not None:
+            self._submit_all(*rehearsal)
+
     def _end_step(self) -> None:
-        self._stepping, self._skip_to_ns = False, None
+        self._stepping = False
+        self._skip_to_ns = None
         self._cancel_rehearsal()
         # A clock that is playing keeps its pace from here on.
         self._pacer.set_speed(self._pacer.wanted_speed, self._clock(), self.world.now_ns)
@@ -467,36 +492,37 @@ class EngineLoop:
         self.is_amid = not run.advance_to(self.world, self.world.now_ns, self._sink, lambda: clock() >= deadline)
 
     def _acknowledge(self) -> None:
-        if not self._batch:
+        """Save the requests of this turn, and only then answer them."""
+        if not self._unsent_receipts:
             return
-        batch, self._batch = self._batch, []
-        is_kept = not any(receipt.accepted for _, receipt in batch) or (
-            self.autosave.commit(self.world.now_ns) and self.autosave.is_lasting
-        )
+        batch, self._unsent_receipts = self._unsent_receipts, []
+        is_saved = True
+        if any(receipt.accepted for _, receipt in batch):
+            is_saved = self.autosave.commit(self.world.now_ns) and self.autosave.is_lasting
         for answer, receipt in batch:
-            if receipt.accepted and not is_kept:
+            if receipt.accepted and not is_saved:
                 resolve_future(answer, replace(receipt, command=None, problems=(*receipt.problems, NOT_KEPT)))
             else:
                 resolve_future(answer, receipt)
 
     def _publish(self) -> None:
-        shown = self._shown
-        self._outbox.publish(shown.now_ns, self._pacer.pace(), shown.cluster.drain_changes())
+        world = self._shown_world
+        self._outbox.publish(world.now_ns, self._pacer.pace(), world.cluster.drain_changes())
         timeline = self.past.news()
         if timeline is not None:
             self._outbox.timeline(timeline)
         now = self._clock()
-        if self._pacer.playing and not (self._outbox.wants_progress and now >= self._progress_at):
+        if self._pacer.playing and not (self._outbox.wants_progress and now >= self._next_progress_at):
             return
-        streams = metrics.stream_progress(shown)[:MAX_STREAMS_A_FRAME]
-        self._outbox.progress(metrics.migration_progress(shown), streams)
-        self._progress_at = now + (self._clock() - now) / PROGRESS_SHARE
+        streams = metrics.stream_progress(world)[:MAX_STREAMS_A_FRAME]
+        self._outbox.progress(metrics.migration_progress(world), streams)
+        self._next_progress_at = now + (self._clock() - now) / PROGRESS_SHARE
 
-    def _rest(self, began: float) -> float | None:
+    def _seconds_to_wait(self, began: float) -> float | None:
         if self.past.is_under_way:
             return None
         if self._inbox:
-            return max(0.0, self._hear_from - self._clock())
+            return max(0.0, self._next_messages_at - self._clock())
         has_work = self._pacer.playing or self._stepping or self.is_amid or self.autosave.has_moments_to_store
         if self.has_crashed or not has_work:
             return None
@@ -507,32 +533,34 @@ class EngineLoop:
             return max(GLANCE_SECONDS, self._share.left(now))
         return max(0.0, self._share.left(now), rest_seconds(0.0) - (now - began))
 
-    def _say_what_failed(self) -> None:
+    def _report_save_failure(self) -> None:
         if self.autosave.failure is not None:
             sentence, self.autosave.failure = self.autosave.failure, None
-            self._own_event("lab-file", sentence)
+            self._send_session_event("lab-file", sentence)
 
     def _crash(self, error: Exception) -> None:
         _log.critical("the engine has stopped at %d ns", self.world.now_ns, exc_info=error)
         self.has_crashed = True
         self.pause()
-        batch, self._batch = self._batch, []
+        batch, self._unsent_receipts = self._unsent_receipts, []
         self.autosave.forget_batch()
         for answer, _ in batch:
             resolve_future(answer, Receipt(False, (STOPPED,)))
         report = write_crash_report(error, self._reports, time_ns=self.world.now_ns, seed=self.world.seed)
         where = f" A report is in {report}." if report is not None else ""
-        self._own_event(
+        self._send_session_event(
             "engine-crash",
             f"The simulation has stopped after an internal error ({type(error).__name__}: {error}). Open the lab "
             f"again to continue from its last saved moment.{where}",
         )
         self._outbox.publish(self.world.now_ns, self._pacer.pace(), self.world.cluster.drain_changes())
 
-    def _own_event(self, code: str, message: str, level: Level = Level.ERROR) -> None:
+    def _send_session_event(self, code: str, message: str, level: Level = Level.ERROR) -> None:
         """Create an event of the session itself. Its serial is negative, so it never collides with the world's."""
-        self._own_events += 1
-        self._outbox.event(Event(-self._own_events, self.world.now_ns, level, code, message, details=NO_DETAILS))
+        self._session_event_count += 1
+        self._outbox.event(
+            Event(-self._session_event_count, self.world.now_ns, level, code, message, details=NO_DETAILS)
+        )
 
 
 def write_crash_report(error: BaseException, folder: Path | None, *, time_ns: int, seed: int) -> Path | None:

@@ -35,7 +35,7 @@ SAMPLE_SECONDS = 0.03
 SAMPLE_SHARE = 0.03
 """Maximum share of the wall time for samples. With 8,000 VMs, one sample costs up to 4 ms."""
 SKIPPED_AT_ONCE = 30
-"""So many samples are calculated and saved in about one slice."""
+"""The number of samples that can be calculated and saved in about one slice."""
 _WARM_UP_STEP_SECONDS = 3
 """The interval of samples while a lab warms up. Those that are saved are too few for a graph of three minutes."""
 _GRAPHED_NS = GRAPHED_SECONDS * NANOSECONDS
@@ -79,8 +79,8 @@ class Outbox:
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._pending = _Pending()
-        self._fresh = False
-        self._wanted = True
+        self._has_news = False
+        self._wants_progress = True
         self._time_ns = 0
         self._pace = Pace()
         self._migrations: tuple[MigrationProgress, ...] = ()
@@ -89,40 +89,43 @@ class Outbox:
     @property
     def wants_progress(self) -> bool:
         """Return whether the window has read the last progress, so that new values are needed."""
-        return self._wanted
+        return self._wants_progress
 
     @property
     def has_news(self) -> bool:
         """Return whether `drain` would return a frame."""
-        return self._fresh
+        return self._has_news
 
     def event(self, event: Event) -> None:
         """Send an event. None is ever lost."""
         with self._lock:
             self._pending.events.append(event)
-            self._fresh = True
+            self._has_news = True
 
     def task_ended(self, task: Task) -> None:
         """Send a finished task. None is ever lost."""
         with self._lock:
             self._pending.ended_tasks.append(task)
-            self._fresh = True
+            self._has_news = True
 
     def replace_world(self, opening: Opening, timeline: Timeline | None) -> None:
         """Send another state with its timeline. Older changes are discarded, but not the events of the lab itself."""
         with self._lock:
-            before, self._pending = self._pending, _Pending()
+            before = self._pending
+            self._pending = _Pending()
             self._pending.events = [event for event in before.events if event.serial < 0]
-            self._pending.opening, self._pending.timeline = opening, timeline or before.timeline
-            self._migrations, self._streams = (), ()
+            self._pending.opening = opening
+            self._pending.timeline = timeline or before.timeline
+            self._migrations = ()
+            self._streams = ()
             self._time_ns = opening.time_ns
-            self._fresh = True
+            self._has_news = True
 
     def timeline(self, timeline: Timeline) -> None:
         """Send a changed timeline."""
         with self._lock:
             self._pending.timeline = timeline
-            self._fresh = True
+            self._has_news = True
 
     def takes_next_sample(self) -> bool:
         """Return whether the performance data of the next second is needed."""
@@ -133,37 +136,47 @@ class Outbox:
         """Stop thinning the samples of this frame, because the graphs are going to show all of them."""
         with self._lock:
             if self._pending.most_samples < SAMPLES_AFTER_SKIP:
-                self._pending.most_samples, self._pending.stride = SAMPLES_AFTER_SKIP, 1
+                self._pending.most_samples = SAMPLES_AFTER_SKIP
+                self._pending.stride = 1
 
     def sample(self, sample: MetricsSample) -> None:
         """Send performance data, if `takes_next_sample` was true."""
         with self._lock:
             self._pending.add_sample(sample)
-            self._fresh = True
+            self._has_news = True
 
     def publish(self, time_ns: int, pace: Pace, changes: Changes) -> None:
         """Send the time, its speed and the changes since the last call."""
         with self._lock:
             if changes:
                 self._pending.changes.add(changes)
-            self._fresh = self._fresh or bool(changes) or time_ns != self._time_ns or pace != self._pace
-            self._time_ns, self._pace = time_ns, pace
+            if changes or time_ns != self._time_ns or pace != self._pace:
+                self._has_news = True
+            self._time_ns = time_ns
+            self._pace = pace
 
     def progress(self, migrations: tuple[MigrationProgress, ...], streams: tuple[StreamProgress, ...]) -> None:
         """Send the progress of tasks. It replaces the last one."""
         with self._lock:
-            self._fresh = self._fresh or migrations != self._migrations or streams != self._streams
-            self._migrations, self._streams = migrations, streams
-            self._wanted = False
+            if migrations != self._migrations or streams != self._streams:
+                self._has_news = True
+            self._migrations = migrations
+            self._streams = streams
+            self._wants_progress = False
 
     def drain(self) -> tuple[Frame, ...]:
         """Return everything since the last call as one frame, or nothing if there is nothing new."""
         with self._lock:
-            self._wanted = True
-            if not self._fresh:
+            self._wants_progress = True
+            if not self._has_news:
                 return ()
-            pending, self._pending, self._fresh = self._pending, _Pending(), False
-            time_ns, pace, migrations, streams = self._time_ns, self._pace, self._migrations, self._streams
+            pending = self._pending
+            self._pending = _Pending()
+            self._has_news = False
+            time_ns = self._time_ns
+            pace = self._pace
+            migrations = self._migrations
+            streams = self._streams
         return (
             Frame(
                 time_ns=time_ns,
@@ -187,7 +200,7 @@ class OutboxSink:
         self._outbox = outbox
         self._autosave = autosave
         self._clock = clock
-        self._sample_at = 0.0
+        self._next_sample_at = 0.0
         self.notable = 0
         """Events and ended tasks so far."""
         self.has_skipped = False
@@ -202,7 +215,8 @@ class OutboxSink:
 
     def skips(self, now_ns: int, to_ns: int) -> None:
         """Say where the lab is skipping to. Values that would be thinned out by then aren't calculated at all."""
-        self._ticked_ns, self._skips_to_ns = now_ns, to_ns
+        self._ticked_ns = now_ns
+        self._skips_to_ns = to_ns
 
     def event(self, event: Event) -> None:
         """See Sink.event."""
@@ -220,15 +234,19 @@ class OutboxSink:
         """See Sink. Until the window is ready for another sample, only the seconds that are saved are needed."""
         if self._is_warming_up:
             return _WARM_UP_STEP_SECONDS
-        return 1 if self._clock() >= self._sample_at and not self.samples_at_once else self._kept_seconds()
+        if self._clock() >= self._next_sample_at and not self.samples_at_once:
+            return 1
+        return self._saved_interval_seconds()
 
     @property
     def _ahead_ns(self) -> int:
         """Return how old the latest sample will be when the skip ends. 0: the lab isn't skipping."""
         return max(0, self._skips_to_ns - self._ticked_ns)
 
-    def _kept_seconds(self) -> int:
-        return spacing_seconds(self._ahead_ns) if self._ahead_ns > FINE_AGE_NS else FINE_SECONDS
+    def _saved_interval_seconds(self) -> int:
+        if self._ahead_ns > FINE_AGE_NS:
+            return spacing_seconds(self._ahead_ns)
+        return FINE_SECONDS
 
     @property
     def samples_at_once(self) -> int:
@@ -236,9 +254,9 @@ class OutboxSink:
         ahead_ns = self._ahead_ns
         if not ahead_ns or self._is_warming_up:
             return 0
-        alike_ns = ahead_ns - max(age_ns for age_ns in _SPACING_CHANGES_NS if age_ns < ahead_ns)
+        same_interval_ns = ahead_ns - max(age_ns for age_ns in _SPACING_CHANGES_NS if age_ns < ahead_ns)
         # The sample that `tick` takes at the end of the jump counts too.
-        return max(0, min(SKIPPED_AT_ONCE, alike_ns // NANOSECONDS // self._kept_seconds() - 1))
+        return max(0, min(SKIPPED_AT_ONCE, same_interval_ns // NANOSECONDS // self._saved_interval_seconds() - 1))
 
     def take_skipped(self, samples: list[MetricsSample]) -> None:
         """See SampleSink."""
@@ -256,20 +274,20 @@ class OutboxSink:
     def tick(self, world: World) -> None:
         """See Sink.tick."""
         self._ticked_ns = world.now_ns
-        kept = self._autosave.keeps and is_due(world.now_ns, self._kept_seconds())
+        is_saved = self._autosave.keeps and is_due(world.now_ns, self._saved_interval_seconds())
         now = self._clock()
-        is_graphed = kept and self._ahead_ns <= _GRAPHED_NS
+        is_graphed = is_saved and self._ahead_ns <= _GRAPHED_NS
         if self._is_warming_up and is_due(world.now_ns, _WARM_UP_STEP_SECONDS):
             self._outbox.keep_more_samples()
             is_graphed = True
-        shown = (is_graphed or now >= self._sample_at) and self._outbox.takes_next_sample()
-        self.has_skipped = not shown
-        if not (kept or shown):
+        is_sent = (is_graphed or now >= self._next_sample_at) and self._outbox.takes_next_sample()
+        self.has_skipped = not is_sent
+        if not (is_saved or is_sent):
             return
         sample = metrics.metrics_sample(world)
-        if shown:
+        if is_sent:
             self._outbox.sample(sample)
         self._save(sample)
-        if shown or is_graphed:
-            cost = self._clock() - now
-            self._sample_at = now + max(SAMPLE_SECONDS, cost / SAMPLE_SHARE)
+        if is_sent or is_graphed:
+            cost_seconds = self._clock() - now
+            self._next_sample_at = now + max(SAMPLE_SECONDS, cost_seconds / SAMPLE_SHARE)

@@ -89,16 +89,16 @@ class QuestionsOnCopies(ABC):
 
     @abstractmethod
     def _forked(self) -> Future[World]:
-        """A copy of the world that is shown."""
+        """Return a copy of the world that is shown."""
 
     @abstractmethod
     def _before_outage(self, question: ReplayQuestion) -> Future[ReplaySource]:
-        """What is kept of the time of an outage."""
+        """Return the stored data from which an outage can be replayed."""
 
     def plan(self, wish: Wish, loads: LoadBasis = LoadBasis.USUAL) -> Future[BalancePlan]:
         """Return a plan that balances the cluster. A newer call cancels an older one. The future may have a
         LabError."""
-        return self._long(self._plans, partial(plan_balance_from_state, wish=wish, loads=loads))
+        return self._ask_in_process(self._plans, partial(plan_balance_from_state, wish=wish, loads=loads))
 
     @property
     def plan_fraction(self) -> float | None:
@@ -115,11 +115,11 @@ class QuestionsOnCopies(ABC):
 
     def first_look(self) -> Future[HealthReport]:
         """Return the findings that need no simulated failure. A newer call cancels an older one."""
-        return self._long(self._first_looks, worker_calls.first_look)
+        return self._ask_in_process(self._first_looks, worker_calls.first_look)
 
     def check_health(self) -> Future[HealthReport]:
         """Return the complete health check. Canceling the future ends it, and so does a newer call."""
-        return self._long(self._healths, partial(worker_calls.check_health, lab_file=self.path))
+        return self._ask_in_process(self._healths, partial(worker_calls.check_health, lab_file=self.path))
 
     @property
     def health_fraction(self) -> float | None:
@@ -128,7 +128,7 @@ class QuestionsOnCopies(ABC):
 
     def health_page(self) -> Future[str]:
         """Return the Health report as HTML. It has a check of its own, so that it doesn't cancel `check_health`."""
-        return self._long(self._health_pages, partial(worker_calls.health_page, lab_file=self.path))
+        return self._ask_in_process(self._health_pages, partial(worker_calls.health_page, lab_file=self.path))
 
     @property
     def health_page_fraction(self) -> float | None:
@@ -137,17 +137,19 @@ class QuestionsOnCopies(ABC):
 
     def try_fix(self, finding: HealthFinding) -> Future[FixTrial]:
         """Return the figures before and after a finding's fix. A newer call cancels an older one."""
-        return self._long(self._fixes, partial(worker_calls.try_fix, finding=finding))
+        return self._ask_in_process(self._fixes, partial(worker_calls.try_fix, finding=finding))
 
     def capacity(self, question: CapacityQuestion) -> Future[CapacityReport]:
         """Return the room and the dates. A newer call cancels an older one. The future may have a CapacityError."""
-        return self._long(self._capacities, partial(worker_calls.capacity, question=question))
+        return self._ask_in_process(self._capacities, partial(worker_calls.capacity, question=question))
 
     def capacity_options(
         self, question: CapacityQuestion, wishes: Sequence[OptionWish] = ()
     ) -> Future[tuple[CapacityOption, ...]]:
         """Return the cluster as it is, the proposals and the wishes. Canceling the future or a newer call ends it."""
-        return self._long(self._options, partial(worker_calls.options, question=question, wishes=tuple(wishes)))
+        return self._ask_in_process(
+            self._options, partial(worker_calls.options, question=question, wishes=tuple(wishes))
+        )
 
     @property
     def capacity_options_fraction(self) -> float | None:
@@ -163,7 +165,7 @@ class QuestionsOnCopies(ABC):
 
     def compare_last_night(self) -> Future[NightComparison]:
         """Return the last patch night beside its forecast. Canceling the future ends it, and so does a newer call."""
-        return self._long(self._last_nights, worker_calls.compare_last_night)
+        return self._ask_in_process(self._last_nights, worker_calls.compare_last_night)
 
     def end_planning(self) -> None:
         """Cancel planning, and end the processes that were kept for the next plan."""
@@ -172,54 +174,58 @@ class QuestionsOnCopies(ABC):
 
     def try_case(self, case: WhatIfCase) -> Future[WhatIfOutcome]:
         """Return the result of one case, independently of any analysis. A newer call cancels an older one."""
-        return self._long(self._cases, partial(worker_calls.try_case, case=case))
+        return self._ask_in_process(self._cases, partial(worker_calls.try_case, case=case))
 
     def room_left(self, like: VmId | None = None) -> Future[RoomLeft | None]:
         """Return how many more VMs like the given one fit, by default of the most common size. None: there is no such
         VM, or no node is up."""
-        return self._long(self._rooms, partial(worker_calls.room_left, like=like))
+        return self._ask_in_process(self._rooms, partial(worker_calls.room_left, like=like))
 
     def landings(self) -> Future[dict[VmId, NodeId]]:
         """Return the next node of each VM that will leave a draining, isolated or failed node. A newer call cancels an
         older one."""
-        return self._long(self._landings, worker_calls.destinations)
+        return self._ask_in_process(self._landings, worker_calls.destinations)
 
     def milestones(self) -> Future[Milestones]:
         """Return when drains will end, nodes will join and failed VMs will run again. A newer call cancels an older
         one."""
-        return self._long(self._milestones, worker_calls.milestones)
+        return self._ask_in_process(self._milestones, worker_calls.milestones)
 
     def job_ends(self) -> Future[JobEnds]:
         """Return when the running tasks and operations will end. A newer call cancels an older one."""
-        return self._long(self._job_ends, worker_calls.job_ends)
+        return self._ask_in_process(self._job_ends, worker_calls.job_ends)
 
     def recovery(self, vms: Sequence[VmId]) -> Future[RecoveryForecast]:
         """Return when these VMs will start and run again. The caller cancels an outdated question."""
-        return self._long(LongQuestions(self._pool, self._reader), partial(worker_calls.recovery, vms=tuple(vms)))
+        return self._ask_in_process(
+            LongQuestions(self._pool, self._reader), partial(worker_calls.recovery, vms=tuple(vms))
+        )
 
     def failure_preview(self, requests: Sequence[Request]) -> Future[FailurePreview]:
         """Return what failures would do. The caller cancels an outdated question."""
         work = partial(worker_calls.failure_preview, requests=tuple(requests))
-        return self._long(LongQuestions(self._pool, self._reader), work)
+        return self._ask_in_process(LongQuestions(self._pool, self._reader), work)
 
     def side_by_side(self, question: SideQuestion) -> Future[SideBySide]:
         """Compare the next half minute under two conditions, for example with and without SLAT."""
-        return self._long(self._pairs, partial(worker_calls.side_by_side, question=question))
+        return self._ask_in_process(self._pairs, partial(worker_calls.side_by_side, question=question))
 
     def preview(self, question: PreviewQuestion) -> Future[Preview]:
         """Return the performance data that requests would lead to. Each open dialog has its own preview, so the caller
         cancels the one that it no longer needs."""
-        return self._long(LongQuestions(self._pool, self._reader), partial(worker_calls.preview, question=question))
+        return self._ask_in_process(
+            LongQuestions(self._pool, self._reader), partial(worker_calls.preview, question=question)
+        )
 
     def migration_remedy(self, migrations: Migrations) -> Future[MigrationRemedy | None]:
         """Return what would best spare the clients of these migrations. The caller cancels an outdated question."""
         work = partial(worker_calls.migration_remedy, migrations=migrations)
-        return self._long(LongQuestions(self._pool, self._reader), work)
+        return self._ask_in_process(LongQuestions(self._pool, self._reader), work)
 
     def on_each_release(self, question: MishapQuestion) -> Future[tuple[ReleaseCourse, ...]]:
         """Return what a failure would do to the cluster on each release of Windows Server. A newer call cancels an
         older one."""
-        return self._long(self._releases, partial(worker_calls.releases, question=question))
+        return self._ask_in_process(self._releases, partial(worker_calls.releases, question=question))
 
     @property
     def releases_fraction(self) -> float | None:
@@ -229,13 +235,13 @@ class QuestionsOnCopies(ABC):
     def what_would_have_helped(self, question: ReplayQuestion) -> Future[ReplayAdvice]:
         """Replay an outage with several changes. Canceling the future ends it, and so does a newer call."""
         work = partial(worker_calls.what_would_have_helped, question=question)
-        return self._awaited(self._replays.ask_about(self._before_outage(question), work))
+        return self._track(self._replays.ask_about(self._before_outage(question), work))
 
     def replay_lab(self, question: ReplayQuestion, order: ReplayLabOrder) -> Future[ReplayLab]:
         """Save a new lab in which an outage is about to happen again. The future may have a LabError."""
         path = free_path(labs_folder(), order.name)
         work = partial(worker_calls.replay_lab, question=question, order=order, path=path)
-        return self._awaited(self._replay_labs.ask_about(self._before_outage(question), work))
+        return self._track(self._replay_labs.ask_about(self._before_outage(question), work))
 
     @property
     def replay_fraction(self) -> float:
@@ -247,10 +253,10 @@ class QuestionsOnCopies(ABC):
             if runner is not None:
                 runner.close()
 
-    def _long(self, questions: LongQuestions[_T], work: Work[_T]) -> Future[_T]:
-        return self._awaited(questions.ask(self._forked(), work))
+    def _ask_in_process(self, questions: LongQuestions[_T], work: Work[_T]) -> Future[_T]:
+        return self._track(questions.ask(self._forked(), work))
 
-    def _awaited(self, answer: Future[_T]) -> Future[_T]:
+    def _track(self, answer: Future[_T]) -> Future[_T]:
         self._waiting.add(answer)
         answer.add_done_callback(self._waiting.discard)
         return answer
@@ -264,14 +270,19 @@ class LongQuestions(Generic[_T]):
         self._pool, self._encoder = pool, encoder
         self._newest = NewestOnly()
         self._lock = threading.Lock()
-        self._carried: tuple[Future[_T], RemoteCalculation[_T]] | None = None
+        self._running: tuple[Future[_T], RemoteCalculation[_T]] | None = None
 
     @property
     def fraction(self) -> float | None:
         """Return the progress of the newest question, 0..1. None: unknown, or there is none."""
         with self._lock:
-            carried = self._carried
-        return None if carried is None or carried[0].done() else carried[1].fraction()
+            running = self._running
+        if running is None:
+            return None
+        answer, calculation = running
+        if answer.done():
+            return None
+        return calculation.fraction()
 
     def ask(self, fork: Future[World], work: Work[_T]) -> Future[_T]:
         """Ask a question about a state that is passed later.
@@ -290,12 +301,14 @@ class LongQuestions(Generic[_T]):
 
         def send(done: Future[_Data]) -> None:
             if done.cancelled():
-                _refused(answer, LabError(CLOSED))
+                _fail(answer, LabError(CLOSED))
             elif (error := done.exception()) is not None:
-                _refused(answer, error)
+                _fail(answer, error)
             else:
                 # Starting a process would hold up the thread that has delivered the data.
-                self._tried(answer, lambda: self._encoder.submit(lambda: self._begin(done.result(), work, answer)))
+                self._run_or_fail(
+                    answer, lambda: self._encoder.submit(lambda: self._begin(done.result(), work, answer))
+                )
 
         data.add_done_callback(send)
         return answer
@@ -303,13 +316,14 @@ class LongQuestions(Generic[_T]):
     def _encode(self, fork: Future[World], work: Work[_T], answer: Future[_T]) -> None:
         error = LabError(CLOSED) if fork.cancelled() else fork.exception()
         if error is not None:
-            _refused(answer, error)
+            _fail(answer, error)
             return
-        self._tried(answer, lambda: self._encoder.submit(self._send, fork.result(), work, answer))
+        self._run_or_fail(answer, lambda: self._encoder.submit(self._send, fork.result(), work, answer))
 
     def _send(self, world: World, work: Work[_T], answer: Future[_T]) -> None:
         """Encode the world and submit the question. Runs on the encoder's thread."""
-        duty, data = DutyCycle(), b""
+        duty = DutyCycle()
+        data = b""
         try:
             for data in saved_world.in_pieces(world):  # noqa: B007 - the last piece is the whole
                 if answer.done():
@@ -323,34 +337,35 @@ class LongQuestions(Generic[_T]):
         def begin() -> None:
             if answer.done():
                 return
-            carried = self._pool.beside(work, data)
+            calculation = self._pool.beside(work, data)
             with self._lock:
-                self._carried = (answer, carried)
-            answer.add_done_callback(lambda done: _called_off(carried) if done.cancelled() else None)
-            carried.future.add_done_callback(lambda done: _passed_on(done, answer))
+                self._running = (answer, calculation)
+            answer.add_done_callback(lambda _: _cancel_if_abandoned(answer, calculation))
+            calculation.future.add_done_callback(lambda done: _forward_result(done, answer))
 
-        self._tried(answer, begin)
+        self._run_or_fail(answer, begin)
 
     @staticmethod
-    def _tried(answer: Future[_T], step: Callable[[], object]) -> None:
+    def _run_or_fail(answer: Future[_T], step: Callable[[], object]) -> None:
         try:
             step()
         except (OSError, RuntimeError) as error:  # the lab is being closed, or no process or thread is available
             fail_future(answer, LabError(f"The calculation failed: {error}."))
 
 
-def _called_off(carried: RemoteCalculation[_T]) -> None:
-    carried.cancel()
-    carried.future.cancel()
+def _cancel_if_abandoned(answer: Future[_T], calculation: RemoteCalculation[_T]) -> None:
+    if answer.cancelled():
+        calculation.cancel()
+        calculation.future.cancel()
 
 
-def _passed_on(done: Future[_T], answer: Future[_T]) -> None:
+def _forward_result(done: Future[_T], answer: Future[_T]) -> None:
     error = LabError(CLOSED) if done.cancelled() else done.exception()
     if error is not None:
-        _refused(answer, error)
+        _fail(answer, error)
     else:
         resolve_future(answer, done.result())
 
 
-def _refused(answer: Future[_T], error: BaseException) -> None:
+def _fail(answer: Future[_T], error: BaseException) -> None:
     fail_future(answer, error if isinstance(error, Exception) else LabError(str(error)))

@@ -78,8 +78,9 @@ class Session(ClusterSession):
         earlier: tuple[Event, ...] = (),
     ) -> None:
         super().__init__(path, name, is_read_only=is_read_only)
-        self._wake, self._closing = threading.Event(), threading.Event()
-        self._looks = NewestOnly()
+        self._wake = threading.Event()
+        self._closing = threading.Event()
+        self._newest_look = NewestOnly()
         self._loop = EngineLoop(
             world,
             autosave,
@@ -99,7 +100,7 @@ class Session(ClusterSession):
         self._is_arrangement_kept = True
         self._thread: threading.Thread | None = None
         self._is_closed = False
-        self._takes_turns = False
+        self._is_stepped_manually = False
         """Whether `work` has been called."""
 
     @classmethod
@@ -113,19 +114,19 @@ class Session(ClusterSession):
         name = name or record.name
         world = new_world(record, seed, at_second=at_second)
         if path is not None:
-            return cls._begun(world, path, name=name, seed=seed)
+            return cls._create_at(world, path, name=name, seed=seed)
         for folder in (labs_folder(), Path(tempfile.gettempdir())):
             with contextlib.suppress(LabError):
-                return cls._begun(world, free_path(folder, name), name=name, seed=seed)
+                return cls._create_at(world, free_path(folder, name), name=name, seed=seed)
         raise LabError(
             "Can't create a lab file because neither the data folder nor the temporary folder can be written."
         )
 
     @classmethod
-    def _begun(cls, world: World, path: Path, *, name: str, seed: int) -> Session:
+    def _create_at(cls, world: World, path: Path, *, name: str, seed: int) -> Session:
         path = real_path(path)
-        kept = create_locked(path, world, name=name, seed=seed)
-        return cls(world, Autosave(*kept, time.monotonic, kept_ns=world.now_ns), path=path, name=name)
+        file, lock = create_locked(path, world, name=name, seed=seed)
+        return cls(world, Autosave(file, lock, time.monotonic, kept_ns=world.now_ns), path=path, name=name)
 
     @classmethod
     def open(cls, path: Path) -> Session:
@@ -136,11 +137,11 @@ class Session(ClusterSession):
         path = real_path(path)
         # First, because they may be what fills the disk.
         remove_abandoned_drafts(path.parent)
-        lock, said = lock_for_writing(path)
+        lock, lock_notice = lock_for_writing(path)
         try:
-            before = read_lab(path)
-            world, kept = resume_world(before, path)
-            file = open_for_writing(path, kept) if lock is not None else None
+            stored = read_lab(path)
+            world, resumed = resume_world(stored, path)
+            file = open_for_writing(path, resumed) if lock is not None else None
         except BaseException:
             if lock is not None:
                 lock.release()
@@ -152,18 +153,19 @@ class Session(ClusterSession):
             file if file is not None else copy_into_memory(path),
             None if is_read_only else lock,
             time.monotonic,
-            kept_ns=unchanged_since_ns(kept),
+            kept_ns=unchanged_since_ns(resumed),
         )
         session = cls(
             world,
             autosave,
             path=path,
-            name=kept.name or path.stem,
+            name=resumed.name or path.stem,
             is_read_only=is_read_only,
-            events=tuple(event for event in kept.events if event.serial <= world.last_event),
-            earlier=tuple(event for event in before.earlier if event.serial <= world.last_event),
+            events=tuple(event for event in resumed.events if event.serial <= world.last_event),
+            earlier=tuple(event for event in stored.earlier if event.serial <= world.last_event),
         )
-        session.notice = " ".join(filter(None, (said, continue_with_this_version(autosave, world, before, kept))))
+        version_notice = continue_with_this_version(autosave, world, stored, resumed)
+        session.notice = " ".join(filter(None, (lock_notice, version_notice)))
         return session
 
     def opening(self) -> Opening:
@@ -191,13 +193,13 @@ class Session(ClusterSession):
         nothing left to do."""
         if self._thread is not None or self._is_closed:
             raise RuntimeError("can't step a session manually if it is closed or has its own thread")
-        if not self._takes_turns:
-            self._takes_turns = True
+        if not self._is_stepped_manually:
+            self._is_stepped_manually = True
             self._loop.post(self._loop.begin)
-        rest = self._turn()
-        if rest is None:
+        wait_seconds = self._turn()
+        if wait_seconds is None:
             return False
-        if rest > 0.0 and self._wake.wait(rest):
+        if wait_seconds > 0.0 and self._wake.wait(wait_seconds):
             self._wake.clear()
         return True
 
@@ -222,7 +224,7 @@ class Session(ClusterSession):
         self._post(partial(self._loop.play_until, latest_ns, is_done))
 
     def pause(self) -> None:
-        """Stop time. A skip with hours to go first runs ten more minutes, so that the graphs of those are whole."""
+        """Stop time. A skip with hours to go first runs ten more minutes, so that the graphs have no gap there."""
         self._post(self._loop.pause_with_whole_graphs)
 
     def set_speed(self, speed: float) -> None:
@@ -286,12 +288,14 @@ class Session(ClusterSession):
     def keep_arrangement(self, text: str) -> None:
         """Save the folders and saved searches of the window. For a read-only lab, they are saved when you save it
         elsewhere."""
-        self._arrangement, self._is_arrangement_kept = text, False
+        self._arrangement = text
+        self._is_arrangement_kept = False
         self._post(self._write_arrangement)
 
     def _write_arrangement(self) -> None:
         if not self._is_arrangement_kept:
-            text, self._is_arrangement_kept = self._arrangement, True
+            text = self._arrangement
+            self._is_arrangement_kept = True
             self._loop.autosave.record(lambda file: file.keep_arrangement(text))
 
     def _close_loop(self) -> None:
@@ -310,11 +314,11 @@ class Session(ClusterSession):
         This and the other ways to another moment warn with `calculated-anew` if another version of hvgui simulated it
         and this one comes to other results.
         """
-        return self._asked(self._loop.past.undo)
+        return self._post_to_history(self._loop.past.undo)
 
     def redo(self) -> Future[Receipt]:
         """Restore the next undone request. Refused with `nothing-to-redo` if there is none."""
-        return self._asked(self._loop.past.redo)
+        return self._post_to_history(self._loop.past.redo)
 
     def look_at(self, time_ns: int, branch: int | None = None, *, command: int | None = None) -> Future[None]:
         """Show a moment (ns) of a branch, by default of the current one, without changing anything.
@@ -325,7 +329,7 @@ class Session(ClusterSession):
         The future may hold a LabError. The present waits meanwhile: see `return_to_present`, `go_on_from_here`.
         """
         answer: Future[None] = Future()
-        self._looks.offer(answer)
+        self._newest_look.offer(answer)
         self._post(lambda: self._look(time_ns, branch, command, answer), answer)
         return answer
 
@@ -344,7 +348,7 @@ class Session(ClusterSession):
 
     def return_to_present(self) -> Future[None]:
         """Show the present again."""
-        return self._asked(self._loop.past.return_to_present)
+        return self._post_to_history(self._loop.past.return_to_present)
 
     def go_on_from_here(self, name: str = "") -> Future[Receipt]:
         """Create a branch at the moment that is shown, and switch to it. Nothing is deleted. Without a name, it gets a
@@ -352,49 +356,51 @@ class Session(ClusterSession):
 
         Refused (`not-in-the-past`, `read-only`).
         """
-        return self._asked(partial(self._loop.past.go_on_from_here, name))
+        return self._post_to_history(partial(self._loop.past.go_on_from_here, name))
 
     def switch_to(self, branch: int) -> Future[Receipt]:
         """Switch to another branch. Refused with `no-such-branch` or `read-only`."""
-        return self._asked(partial(self._loop.past.switch_to, branch))
+        return self._post_to_history(partial(self._loop.past.switch_to, branch))
 
     def rename_branch(self, branch: int, name: str) -> Future[Receipt]:
         """Rename a branch. Refused if the name is empty or in use."""
-        return self._asked(partial(self._loop.past.rename_branch, branch, name))
+        return self._post_to_history(partial(self._loop.past.rename_branch, branch, name))
 
     def delete_branch(self, branch: int) -> Future[Receipt]:
         """Delete a branch permanently. Refused if it is the current one or shown (`branch-in-use`), or others begin
         from it (`has-branches`)."""
-        return self._asked(partial(self._loop.past.delete_branch, branch))
+        return self._post_to_history(partial(self._loop.past.delete_branch, branch))
 
     def compare(
         self, branch_a: int, branch_b: int, *, a_ns: int | None = None, b_ns: int | None = None
     ) -> Future[BranchComparison]:
         """Return the differences between two branches, each at a given time or at its end."""
-        return self._asked(partial(self._loop.past.compare, (branch_a, a_ns, branch_b, b_ns)))
+        return self._post_to_history(partial(self._loop.past.compare, (branch_a, a_ns, branch_b, b_ns)))
 
     def figures(self, from_ns: int, to_ns: int, branch: int | None = None) -> Future[FigureHistory]:
         """Return the performance data between two times (ns) for graphs.
 
         By default of the line that is shown, up to the moment that is shown.
         """
-        packed = self._asked(partial(self._loop.past.figures, from_ns, to_ns, branch))
-        return self._unpacked(packed, read_node_metrics)
+        packed = self._post_to_history(partial(self._loop.past.figures, from_ns, to_ns, branch))
+        return self._unpack_later(packed, read_node_metrics)
 
     def vm_figures(self, vm: VmId, from_ns: int, to_ns: int, branch: int | None = None) -> Future[VmFigures]:
         """Return the performance data of one VM between two times (ns)."""
-        packed = self._asked(partial(self._loop.past.figures, from_ns, to_ns, branch, table="vm_sample"))
-        return self._unpacked(packed, partial(read_vm_metrics, vm=vm))
+        packed = self._post_to_history(partial(self._loop.past.figures, from_ns, to_ns, branch, table="vm_sample"))
+        return self._unpack_later(packed, partial(read_vm_metrics, vm=vm))
 
     def memory_by_vm(self, node: NodeId, from_ns: int, to_ns: int) -> Future[MemoryByVm]:
         """Return the memory of each VM on a node between two times (ns)."""
-        packed = self._asked(partial(self._loop.past.figures, from_ns, to_ns, None, table="vm_sample"))
-        return self._unpacked(packed, partial(read_memory_by_vm, node=node))
+        packed = self._post_to_history(partial(self._loop.past.figures, from_ns, to_ns, None, table="vm_sample"))
+        return self._unpack_later(packed, partial(read_memory_by_vm, node=node))
 
     def _before_outage(self, question: ReplayQuestion) -> Future[ReplaySource]:
-        return self._asked(partial(self._loop.past.before_outage, question))
+        return self._post_to_history(partial(self._loop.past.before_outage, question))
 
-    def _unpacked(self, packed: Future[list[PackedMetrics]], read: Callable[[list[PackedMetrics]], _T]) -> Future[_T]:
+    def _unpack_later(
+        self, packed: Future[list[PackedMetrics]], read: Callable[[list[PackedMetrics]], _T]
+    ) -> Future[_T]:
         answer: Future[_T] = Future()
         self._waiting.add(answer)
         answer.add_done_callback(self._waiting.discard)
@@ -417,7 +423,7 @@ class Session(ClusterSession):
         """
         return salvage(path, to, on_progress)
 
-    def _asked(self, step: Callable[[Future[_T]], None]) -> Future[_T]:
+    def _post_to_history(self, step: Callable[[Future[_T]], None]) -> Future[_T]:
         answer: Future[_T] = Future()
         self._post(partial(self._loop.past.ask, step, answer), answer)
         return answer
@@ -445,7 +451,8 @@ class Session(ClusterSession):
         self._loop.autosave.move_to(path, world, name=self.name, seed=world.seed)
         self._is_arrangement_kept = not self._arrangement
         self._write_arrangement()
-        self.path, self.is_read_only = path, False
+        self.path = path
+        self.is_read_only = False
         self._loop.is_read_only = False
         return path
 
@@ -460,23 +467,23 @@ class Session(ClusterSession):
             answer.cancel()
 
     def _turn(self) -> float | None:
-        rest = self._loop.turn()
+        wait_seconds = self._loop.turn()
         if self._outbox.has_news and self._loop.is_frame_due():
             self.on_news()
-        return rest
+        return wait_seconds
 
     def _run(self) -> None:
         """Run the engine thread: take a turn, then wait until the next one is due or a message arrives."""
         self._loop.post(self._loop.begin)
         while not self._closing.is_set():
-            rest = self._turn()
-            if self._wake.wait(rest):
+            wait_seconds = self._turn()
+            if self._wake.wait(wait_seconds):
                 self._wake.clear()
         self._close_loop()
 
 
 def _unpack(packed: Future[list[PackedMetrics]], read: Callable[[list[PackedMetrics]], _T], answer: Future[_T]) -> None:
-    """The second part of `Session.figures` and of `Session.vm_figures`, on a thread of its own."""
+    """Decompress performance data and answer with it. This runs on the reader's thread."""
     if not answer.set_running_or_notify_cancel():
         return
     try:

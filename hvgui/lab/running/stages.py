@@ -13,15 +13,16 @@ from hvgui.requests.core.request import Request
 
 
 class StagesInProgress(msgspec.Struct, eq=False):
-    """It's also the undo step of all its requests."""
+    """Groups of requests that are being made one after the other. The object is also their shared undo step."""
 
     waiting: deque[tuple[Request, ...]]
     answer: Future[Receipt]
     made: Receipt | None = None
-    """That of the last stage that was made."""
+    """The receipt of the last stage that was made."""
     until_ns: int = 0
     """When the next stage begins at the latest."""
 
     def stopped_by(self, problems: tuple[Problem, ...]) -> Receipt:
         """Return the receipt for an early end."""
-        return Receipt(False, problems, command=None if self.made is None else self.made.command)
+        last_command = None if self.made is None else self.made.command
+        return Receipt(False, problems, command=last_command)

@@ -98,13 +98,13 @@ def restore_now(function: Callable[[RestorePoint, Path], _T], kept: RestorePoint
 class _Restore(msgspec.Struct, frozen=True):
     """Another moment that is being restored."""
 
-    kept: RestorePoint
-    carried: RemoteCalculation[RestoredMoment]
-    land: Callable[[_Arrival], None]
+    point: RestorePoint
+    calculation: RemoteCalculation[RestoredMoment]
+    on_restored: Callable[[_RestoredWorld], None]
     fail: Callable[[LabError], None]
 
 
-class _Arrival(msgspec.Struct, frozen=True):
+class _RestoredWorld(msgspec.Struct, frozen=True):
     """Another moment that has been restored."""
 
     world: World
@@ -122,13 +122,13 @@ class UndoHistory:
         self._carrier = carrier
         self._wake = wake
         self._restore_in_progress: _Restore | None = None
-        self._chronicle = TimelineRecorder()
+        self._timeline = TimelineRecorder()
         self.past: World | None = None
         """The past world that is being viewed. The loop's own world is the present."""
-        self._looking: PathMoment | None = None
+        self._viewed_moment: PathMoment | None = None
         self._difference = ""
         """How the past world differs from the stored history. See `RestoredMoment`."""
-        self._is_news = False
+        self._has_timeline_changed = False
 
     @property
     def is_under_way(self) -> bool:
@@ -139,35 +139,37 @@ class UndoHistory:
     def fraction(self) -> float | None:
         """Return the progress of restoring another moment, 0..1. None: unknown. Any thread may call it."""
         restoring = self._restore_in_progress
-        return None if restoring is None else restoring.carried.fraction()
+        return None if restoring is None else restoring.calculation.fraction()
 
     def cancel(self) -> None:
         """Cancel restoring another moment. Any thread may call it."""
         restoring = self._restore_in_progress
         if restoring is not None:
-            restoring.carried.cancel()
+            restoring.calculation.cancel()
 
     def begin(self) -> None:
         """Read the history for the first time."""
-        self._read()
+        self._read_timeline()
 
     def asked(self, number: int | None, time_ns: int, request: Request, title: str, *, joins: bool = False) -> None:
-        """Add a new request to the history."""
+        """Add a new request to the timeline. `number` is None if the lab keeps no history."""
         if number is not None:
-            self._chronicle.add(number, time_ns, title, str(request.__struct_config__.tag), joins=joins)
-            self._is_news = True
+            self._timeline.add(number, time_ns, title, str(request.__struct_config__.tag), joins=joins)
+            self._has_timeline_changed = True
 
     def stands(self) -> None:
         """Update the timeline, because time has stopped."""
-        self._is_news = True
+        self._has_timeline_changed = True
 
     def news(self) -> Timeline | None:
         """Return the timeline if it has changed since the last call."""
-        if not self._is_news:
+        if not self._has_timeline_changed:
             return None
-        self._is_news = False
-        timeline = self._chronicle.timeline(self._loop.world.now_ns, self._looking)
-        return timeline if self.past is None else replace(timeline, calculated_anew=self._difference)
+        self._has_timeline_changed = False
+        timeline = self._timeline.timeline(self._loop.world.now_ns, self._viewed_moment)
+        if self.past is None:
+            return timeline
+        return replace(timeline, calculated_anew=self._difference)
 
     def part_from_undone(self) -> None:
         """Move undone requests to a new branch, because something new happens."""
@@ -176,7 +178,7 @@ class UndoHistory:
             return
         world = self._loop.world
         self._loop.autosave.record(lambda file: file.part(world.last_event))
-        self._settle_down(world)
+        self._continue_on_new_branch(world)
 
     # Requests from the user
 
@@ -190,41 +192,36 @@ class UndoHistory:
 
     def undo(self, answer: Future[Receipt]) -> None:
         """See Session.undo."""
-        self._step(answer, back=True)
+        self._undo_or_redo(answer, back=True)
 
     def redo(self, answer: Future[Receipt]) -> None:
         """See Session.redo."""
-        self._step(answer, back=False)
+        self._undo_or_redo(answer, back=False)
 
-    def _step(self, answer: Future[Receipt], *, back: bool) -> None:
-        lab = self._changeable(answer)
+    def _undo_or_redo(self, answer: Future[Receipt], *, back: bool) -> None:
+        lab = self._lab_to_change(answer)
         if lab is None:
             return
         if self.past is not None:
             send_receipt(answer, Receipt(False, (IN_THE_PAST,)))
             return
         line = branches.branch_path(lab.connection, lab.branch)
-        below, above = branches.neighbor_commands(lab.connection, line, lab.undone or NO_LIMIT)
-        if back:
-            undone = None if below is None else branches.first_of_step(lab.connection, below)
-        elif lab.undone and above is not None:
-            last = branches.last_of_step(lab.connection, line, above)
-            undone = branches.neighbor_commands(lab.connection, line, last + 1)[1] or 0
-        else:
-            undone = None
+        undone = _first_undone_after_undo(lab, line) if back else _first_undone_after_redo(lab, line)
         if undone is None:
-            send_receipt(answer, Receipt(False, (NOTHING_TO_UNDO if back else NOTHING_TO_REDO,)))
+            problem = NOTHING_TO_UNDO if back else NOTHING_TO_REDO
+            send_receipt(answer, Receipt(False, (problem,)))
             return
-        place = branches.before_command(lab.connection, line, undone) if undone else _end(lab, lab.branch)
+        place = branches.before_command(lab.connection, line, undone) if undone else _end_of_branch(lab, lab.branch)
         self._leave_present()
-        land = partial(self._land, write=lambda file: file.set_undone(undone), answer=answer)
-        self._travel(place, land, partial(_refuse, answer))
+        on_restored = partial(self._make_present, write=lambda file: file.set_undone(undone), answer=answer)
+        self._begin_restore(place, on_restored, partial(_refuse, answer))
 
     def look_at(self, time_ns: int, branch: int | None, answer: Future[None], *, command: int | None = None) -> None:
         """See Session.look_at."""
         lab = self._lab
         if lab is None or self._loop.has_crashed:
-            fail_future(answer, LabError(str(STOPPED if self._loop.has_crashed else NOTHING_KEPT)))
+            problem = STOPPED if self._loop.has_crashed else NOTHING_KEPT
+            fail_future(answer, LabError(str(problem)))
             return
         if branch is not None and not branch_exists(lab, branch):
             fail_future(answer, LabError(str(no_such_branch(branch))))
@@ -238,18 +235,20 @@ class UndoHistory:
         if place is None:
             self.return_to_present(answer)
             return
-        self._travel(place, partial(self._land_in_past, place=place, answer=answer), partial(fail_future, answer))
+        self._begin_restore(place, partial(self._view_past, place=place, answer=answer), partial(fail_future, answer))
 
     def return_to_present(self, answer: Future[None]) -> None:
         """See Session.return_to_present."""
         if self.past is not None:
-            self.past = self._looking = None
+            self.past = self._viewed_moment = None
             self._show(self._loop.world)
         resolve_future(answer, None)
 
     def go_on_from_here(self, name: str, answer: Future[Receipt]) -> None:
         """See Session.go_on_from_here."""
-        lab, past, place = self._changeable(answer), self.past, self._looking
+        lab = self._lab_to_change(answer)
+        past = self.past
+        place = self._viewed_moment
         if lab is None:
             return
         if past is None or place is None:
@@ -261,22 +260,22 @@ class UndoHistory:
         if len(line) >= branches.MAX_ANCESTORS or len(branch_marks(lab)) >= branches.MAX_BRANCHES:
             send_receipt(answer, Receipt(False, (TOO_DEEP,)))
             return
-        wanted = name.strip() or f"from {format_clock(place.time_ns)}"
-        is_noted = self._loop.autosave.record(
+        branch_name = name.strip() or f"from {format_clock(place.time_ns)}"
+        is_recorded = self._loop.autosave.record(
             lambda file: file.add_branch(
-                parent=line[0].branch, parent_command=place.last_command, start_ns=place.time_ns, name=wanted
+                parent=line[0].branch, parent_command=place.last_command, start_ns=place.time_ns, name=branch_name
             )
         )
-        if not is_noted:
+        if not is_recorded:
             send_receipt(answer, Receipt(False, (NOTHING_KEPT,)))
             return
-        self._settle_down(past)
+        self._continue_on_new_branch(past)
         self._show(past)
         send_receipt(answer, Receipt(True, calculated_anew(self._difference)))
 
     def switch_to(self, branch: int, answer: Future[Receipt]) -> None:
         """See Session.switch_to."""
-        lab = self._changeable(answer)
+        lab = self._lab_to_change(answer)
         if lab is None:
             return
         if not branch_exists(lab, branch):
@@ -288,12 +287,13 @@ class UndoHistory:
             return
         place = branches.present_of(lab.connection, branch)
         self._leave_present()
-        land = partial(self._land, write=lambda file: file.live(branch), answer=answer)
-        self._travel(place, land, partial(_refuse, answer))
+        on_restored = partial(self._make_present, write=lambda file: file.live(branch), answer=answer)
+        self._begin_restore(place, on_restored, partial(_refuse, answer))
 
     def rename_branch(self, branch: int, name: str, answer: Future[Receipt]) -> None:
         """See Session.rename_branch."""
-        lab, name = self._changeable(answer), name.strip()[: branches.MAX_NAME]
+        lab = self._lab_to_change(answer)
+        name = name.strip()[: branches.MAX_NAME]
         if lab is None:
             return
         problem: Problem | None = None
@@ -303,24 +303,24 @@ class UndoHistory:
             problem = NO_NAME
         elif branches.unique_branch_name(lab.connection, name, but=branch) != name:
             problem = NAME_TAKEN
-        self._rearrange(answer, problem, lambda file: file.rename_branch(branch, name))
+        self._change_branches(answer, problem, lambda file: file.rename_branch(branch, name))
 
     def delete_branch(self, branch: int, answer: Future[Receipt]) -> None:
         """See Session.delete_branch."""
-        lab = self._changeable(answer)
+        lab = self._lab_to_change(answer)
         if lab is None:
             return
         problem: Problem | None = None
         if not branch_exists(lab, branch):
             problem = no_such_branch(branch)
-        elif branch == lab.branch or (self._looking is not None and self._looking.branch == branch):
+        elif branch == lab.branch or (self._viewed_moment is not None and self._viewed_moment.branch == branch):
             problem = BRANCH_IN_USE
         elif branches.has_child_branches(lab.connection, branch):
             problem = HAS_BRANCHES
-        self._rearrange(answer, problem, lambda file: file.delete_branch(branch))
+        self._change_branches(answer, problem, lambda file: file.delete_branch(branch))
 
     def compare(self, asked: tuple[int, int | None, int, int | None], answer: Future[BranchComparison]) -> None:
-        """See Session.compare; `asked`: a branch and a moment, twice."""
+        """See Session.compare. `asked`: the first branch and its time, then the second branch and its time."""
         lab = self._lab
         if lab is None:
             fail_future(answer, LabError(str(NOTHING_KEPT)))
@@ -353,7 +353,7 @@ class UndoHistory:
             check_branch(lab, branch)
             place = PathMoment(branch, NO_LIMIT, NO_LIMIT)
         else:
-            place = self._looking or PathMoment(lab.branch, NO_LIMIT, self._loop.world.now_ns)
+            place = self._viewed_moment or PathMoment(lab.branch, NO_LIMIT, self._loop.world.now_ns)
         resolve_future(
             answer, packed_up_to(lab, place, from_ns, to_ns, present_ns=self._loop.world.now_ns, table=table)
         )
@@ -366,19 +366,19 @@ class UndoHistory:
         if lab is None:
             fail_future(answer, LabError(str(NOTHING_KEPT)))
             return
-        shown = self._looking or branches.present_of(lab.connection, lab.branch)
-        resolve_future(answer, read_before_outage(lab.connection, self._loop.autosave.path, shown, question))
+        shown_moment = self._viewed_moment or branches.present_of(lab.connection, lab.branch)
+        resolve_future(answer, read_before_outage(lab.connection, self._loop.autosave.path, shown_moment, question))
 
     # Restoring another moment
 
     def arrive(self) -> None:
         """Switch to the restored moment, if it's ready."""
         restoring = self._restore_in_progress
-        if restoring is None or not restoring.carried.future.done():
+        if restoring is None or not restoring.calculation.future.done():
             return
         self._restore_in_progress = None
         try:
-            state, difference = restoring.carried.future.result()
+            state, difference = restoring.calculation.future.result()
             world = saved_world.restore(state)
         except LabError as error:
             restoring.fail(error)
@@ -386,9 +386,11 @@ class UndoHistory:
             _log.warning("can't restore a past state: %r", error)
             restoring.fail(LabError(f"Can't show that moment: {error}."))
         else:
-            restoring.land(_Arrival(world, restoring.kept.is_older, difference))
+            restoring.on_restored(_RestoredWorld(world, restoring.point.is_older, difference))
 
-    def _travel(self, place: PathMoment, land: Callable[[_Arrival], None], fail: Callable[[LabError], None]) -> None:
+    def _begin_restore(
+        self, place: PathMoment, on_restored: Callable[[_RestoredWorld], None], fail: Callable[[LabError], None]
+    ) -> None:
         lab = self._lab
         if lab is None:
             fail(LabError(str(NOTHING_KEPT)))
@@ -396,49 +398,53 @@ class UndoHistory:
         path = self._loop.autosave.path
         try:
             with as_lab_errors(path):
-                kept = restore_point_at(lab.connection, place)
-            carried = self._carrier(restored_moment, kept, path)
+                point = restore_point_at(lab.connection, place)
+            calculation = self._carrier(restored_moment, point, path)
         except (LabError, RuntimeError) as error:
             fail(error if isinstance(error, LabError) else LabError(str(error)))
             return
-        self._restore_in_progress = _Restore(kept, carried, land, fail)
-        carried.future.add_done_callback(lambda _: self._wake())
+        self._restore_in_progress = _Restore(point, calculation, on_restored, fail)
+        calculation.future.add_done_callback(lambda _: self._wake())
 
-    def _land(self, arrival: _Arrival, *, write: Callable[[LabFile], object], answer: Future[Receipt]) -> None:
+    def _make_present(
+        self, restored: _RestoredWorld, *, write: Callable[[LabFile], object], answer: Future[Receipt]
+    ) -> None:
         """Make the world the present, if that can be recorded in the lab."""
-        world = arrival.world
+        world = restored.world
         if not self._loop.autosave.record(write):
             send_receipt(answer, Receipt(False, (NOTHING_KEPT,)))
             return
         self._loop.autosave.begin_at(world)
-        if arrival.is_older:  # what this version goes on to simulate begins at a state of its own
+        if restored.is_older:  # what this version goes on to simulate begins at a state of its own
             self._loop.autosave.save_state(world)
-        self._become(world)
+        self._replace_world(world)
         self._show(world)
-        send_receipt(answer, Receipt(True, calculated_anew(arrival.difference)))
+        send_receipt(answer, Receipt(True, calculated_anew(restored.difference)))
 
-    def _land_in_past(self, arrival: _Arrival, *, place: PathMoment, answer: Future[None]) -> None:
-        world, self._difference = arrival.world, arrival.difference
+    def _view_past(self, restored: _RestoredWorld, *, place: PathMoment, answer: Future[None]) -> None:
+        world = restored.world
+        self._difference = restored.difference
         # If the file needs an unreasonably long replay, the world may have stopped at an earlier time.
-        self.past, self._looking = world, replace(place, time_ns=world.now_ns)
+        self.past = world
+        self._viewed_moment = replace(place, time_ns=world.now_ns)
         self._show(world)
         resolve_future(answer, None)
 
-    def _become(self, world: World) -> None:
+    def _replace_world(self, world: World) -> None:
         self._loop.world = world
         self._loop.is_amid = False
-        self.past = self._looking = None
+        self.past = self._viewed_moment = None
 
-    def _settle_down(self, world: World) -> None:
-        """Make the present the point where the lab file has just started a new stretch."""
+    def _continue_on_new_branch(self, world: World) -> None:
+        """Make the world the present, and save it as the first state of the branch that was just begun."""
         self._loop.autosave.begin_at(world)
         self._loop.autosave.save_state(world)
-        self._become(world)
-        self._read()
+        self._replace_world(world)
+        self._read_timeline()
 
     def _show(self, world: World) -> None:
         """Notify observers that the world has been replaced."""
-        self._read()
+        self._read_timeline()
         events, earlier = self._events(world)
         ended = finished_tasks(world, events)
         self._loop.show(Opening(world.cluster.record(), world.now_ns, events, self._loop.name, ended, earlier))
@@ -448,7 +454,7 @@ class UndoHistory:
         lab = self._lab
         if lab is None:
             return (), ()
-        branch = lab.branch if self._looking is None else self._looking.branch
+        branch = lab.branch if self._viewed_moment is None else self._viewed_moment.branch
         try:
             with as_lab_errors(self._loop.autosave.path):
                 line = branches.clip_path(branches.branch_path(lab.connection, branch), until_ns=world.now_ns)
@@ -464,14 +470,18 @@ class UndoHistory:
     def _lab(self) -> LabFile | None:
         return self._loop.autosave.lab
 
-    def _changeable(self, answer: Future[Receipt]) -> LabFile | None:
+    def _lab_to_change(self, answer: Future[Receipt]) -> LabFile | None:
         """Return the lab if its history may be changed. Otherwise answer with the reason."""
-        lab = self._lab
-        problem = STOPPED if self._loop.has_crashed else READ_ONLY if self._loop.is_read_only else NOTHING_KEPT
-        if lab is None or self._loop.has_crashed or self._loop.is_read_only:
-            send_receipt(answer, Receipt(False, (problem,)))
-            return None
-        return lab
+        if self._loop.has_crashed:
+            problem = STOPPED
+        elif self._loop.is_read_only:
+            problem = READ_ONLY
+        elif self._lab is None:
+            problem = NOTHING_KEPT
+        else:
+            return self._lab
+        send_receipt(answer, Receipt(False, (problem,)))
+        return None
 
     def _leave_present(self, *, pause: bool = True) -> None:
         """Save the present, so that it can be returned to."""
@@ -503,26 +513,48 @@ class UndoHistory:
         is_present = place == PathMoment(lab.branch, lab.last_command, self._loop.world.now_ns) and not lab.undone
         return None if is_present else place
 
-    def _rearrange(self, answer: Future[Receipt], problem: Problem | None, write: Callable[[LabFile], object]) -> None:
+    def _change_branches(
+        self, answer: Future[Receipt], problem: Problem | None, write: Callable[[LabFile], object]
+    ) -> None:
         if problem is None and not self._loop.autosave.record(write):
             problem = NOTHING_KEPT
         if problem is not None:
             send_receipt(answer, Receipt(False, (problem,)))
             return
-        self._read()
+        self._read_timeline()
         send_receipt(answer, Receipt(True))
 
-    def _read(self) -> None:
+    def _read_timeline(self) -> None:
         """Read the history for the timeline. Unreadable parts must not stop the lab."""
-        self._is_news = True
+        self._has_timeline_changed = True
         try:
             with as_lab_errors(self._loop.autosave.path):
-                self._chronicle.read(self._lab, self._looking)
+                self._timeline.read(self._lab, self._viewed_moment)
         except LabError as error:
             _log.warning("the timeline can't be read: %s", error)
 
 
-def _end(lab: LabFile, branch: int) -> PathMoment:
+def _first_undone_after_undo(lab: LabFile, line: branches.Line) -> int | None:
+    """Return the first command that is undone after one more undo. None: there is nothing to undo."""
+    last_done, _ = branches.neighbor_commands(lab.connection, line, lab.undone or NO_LIMIT)
+    if last_done is None:
+        return None
+    return branches.first_of_step(lab.connection, last_done)
+
+
+def _first_undone_after_redo(lab: LabFile, line: branches.Line) -> int | None:
+    """Return the first command that is still undone after a redo. 0: none is. None: there is nothing to redo."""
+    if not lab.undone:
+        return None
+    _, first_undone = branches.neighbor_commands(lab.connection, line, lab.undone)
+    if first_undone is None:
+        return None
+    last_redone = branches.last_of_step(lab.connection, line, first_undone)
+    _, next_undone = branches.neighbor_commands(lab.connection, line, last_redone + 1)
+    return next_undone or 0
+
+
+def _end_of_branch(lab: LabFile, branch: int) -> PathMoment:
     line = branches.branch_path(lab.connection, branch)
     return PathMoment(
         branch, branches.last_command_at(lab.connection, line, NO_LIMIT), branches.path_end_ns(lab.connection, line)
@@ -535,5 +567,5 @@ def send_receipt(answer: Future[Receipt], receipt: Receipt) -> None:
 
 
 def _refuse(answer: Future[Receipt], error: LabError) -> None:
-    cancelled = isinstance(error, RestoreCanceledError)
-    send_receipt(answer, Receipt(False, (CANCELLED if cancelled else cannot_restore(error),)))
+    problem = CANCELLED if isinstance(error, RestoreCanceledError) else cannot_restore(error)
+    send_receipt(answer, Receipt(False, (problem,)))

@@ -120,7 +120,7 @@ class SteppedLoop(EngineLoop):
     def take_step(self) -> None:
         if self._pacer.playing:
             self._pacer.until_ns = self.world.now_ns + nanoseconds(_STEP_SECONDS * self._pacer.pace().effective_speed)
-            self._sink._sample_at = 0.0  # It spaces the values for graphs in real time.
+            self._sink._next_sample_at = 0.0  # It spaces the values for graphs in real time.
 
     def turn(self) -> float | None:
         self._is_resting = False

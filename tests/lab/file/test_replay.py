@@ -101,7 +101,7 @@ def test_replaying_the_journal_gives_the_same_world(
             loop.post(partial(loop.submit, request, answer))
             at_ns = loop.world.now_ns
             clock.now += 1e-6
-            loop._hear(clock())
+            loop._handle_messages(clock())
             loop._acknowledge()
             if answer.result(0).accepted:
                 journal.append(LoggedRequest(len(journal) + 1, at_ns, request))
