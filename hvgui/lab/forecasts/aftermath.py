@@ -38,7 +38,8 @@ _MAX_REASONS = 8
 
 def aftermath_of(before: Cluster, after: World, offline: Sequence[VmId] | None = None) -> Aftermath:
     """Compare the VMs that were up with a simulation that has run ahead. `offline`: what a failure's trial names."""
-    cluster, shares = after.cluster, node_cpu_shares(after)
+    cluster = after.cluster
+    shares = node_cpu_shares(after)
     were_up = [cluster.vms[vm.id] for vm in before.vms.values() if not vm.state.is_down and vm.id in cluster.vms]
     if offline is None:
         offline = [vm.id for vm in were_up if is_down(after, vm)]
@@ -64,7 +65,7 @@ def _has_made_room(before: Cluster, after: Cluster, vm: VirtualMachine) -> bool:
 
 def failure_brief(
     trial: FailureTrial,
-    found: Aftermath,
+    aftermath: Aftermath,
     restarts: RestartSummary,
     worse: Assessment,
     failure: Failure | None = None,
@@ -73,36 +74,40 @@ def failure_brief(
     place. The answer then has the color of their verdict."""
     before = trial.before
     verdict = None if failure is None else _verdict(trial, failure)
-    stay_offline = sorted(set(found.offline).difference(found.made_room))
-    condition = " if nothing prevents the start" if restart_warnings(before, trial.recorder.tasks) else ""
-    sentence = _sentence(before, found, restarts, stay_offline, condition)
-    rating = Rating.BAD if found.offline or not found.has_quorum else Rating.GOOD
+    stay_offline = sorted(set(aftermath.offline).difference(aftermath.made_room))
+    condition = ""
+    if restart_warnings(before, trial.recorder.tasks):
+        condition = " if nothing prevents the start"
+    sentence = _sentence(before, aftermath, restarts, stay_offline, condition)
+    rating = Rating.BAD if aftermath.offline or not aftermath.has_quorum else Rating.GOOD
     remarks = [Remark(Rating.IN_PROGRESS, restarts.note)] if restarts.note else []
-    if found.made_room and stay_offline:
-        names = vm_names(before, found.made_room)
+    if aftermath.made_room and stay_offline:
+        names = vm_names(before, aftermath.made_room)
         remarks.append(Remark(Rating.BAD, f"{names} will be stopped to make room for VMs of higher priority."))
-    if displaced := [vm for vm in found.targets if vm in restarts.displaced]:
+    if displaced := [vm for vm in aftermath.targets if vm in restarts.displaced]:
         names = vm_names(before, displaced)
         remarks.append(Remark(Rating.WARNING, f"To make room, {names} will be saved and restored on another node."))
-    remarks += _unclustered(trial, stay_offline)
-    said = [Aspect.UNAVAILABLE] if found.has_quorum else [Aspect.UNAVAILABLE, Aspect.QUORUM]
+    remarks += _unclustered_remarks(trial, stay_offline)
+    covered_aspects = [Aspect.UNAVAILABLE]
+    if not aftermath.has_quorum:
+        covered_aspects.append(Aspect.QUORUM)
     if verdict is not None and not any(before.vms[vm].highly_available for vm in stay_offline):
         # The forecast has the load of this moment, which may be the quietest hour of the week.
-        said.append(Aspect.PROCESSORS)
-        load = verdict.reason(*OF_LOAD)
-        if load and restarts.count and not found.offline and not verdict.reason(ReasonCode.NOT_READ):
-            sentence = f"{_restarts_text(restarts)}{condition}, but {reason_clause(before, load)}."
-            rating = load.code.verdict.rating
-        elif load:
-            remarks.append(Remark(load.code.verdict.rating, f"Afterward, {reason_clause(before, load)}."))
-    remarks += forecast_remarks(worse.without(*said))
-    if verdict is not None and not found.offline and (unread := verdict.reason(ReasonCode.NOT_READ)):
+        covered_aspects.append(Aspect.PROCESSORS)
+        load_reason = verdict.reason(*OF_LOAD)
+        if load_reason and restarts.count and not aftermath.offline and not verdict.reason(ReasonCode.NOT_READ):
+            sentence = f"{_restarts_text(restarts)}{condition}, but {reason_clause(before, load_reason)}."
+            rating = load_reason.code.verdict.rating
+        elif load_reason:
+            remarks.append(Remark(load_reason.code.verdict.rating, f"Afterward, {reason_clause(before, load_reason)}."))
+    remarks += forecast_remarks(worse.without(*covered_aspects))
+    if verdict is not None and not aftermath.offline and (unread := verdict.reason(ReasonCode.NOT_READ)):
         outcome = _restarts_text(restarts) if restarts.count else "the cluster will keep running"
         sentence = f"If the assumed values are right, {outcome}."
         rating = Rating.UNKNOWN
         remarks.insert(0, Remark(Rating.UNKNOWN, f"That isn't known, because {reason_clause(before, unread)}."))
     details = (
-        Detail("Why offline?", _reasons(trial, stay_offline) if found.has_quorum else ()),
+        Detail("Why offline?", _offline_reasons(trial, stay_offline) if aftermath.has_quorum else ()),
         Detail(f"Why {format_seconds(restarts.seconds)}?", restarts.phases),
         rests_on(worse),
     )
@@ -119,50 +124,57 @@ def _verdict(trial: FailureTrial, failure: Failure) -> FailureVerdict:
 
 def _restarts_text(restarts: RestartSummary, kind: str = "") -> str:
     """Return `16 VMs will run again after 5 min 15 s`."""
-    return f"{_vms(restarts.count, kind)} will run again after {format_seconds(restarts.seconds)}"
+    return f"{_vm_count_text(restarts.count, kind)} will run again after {format_seconds(restarts.seconds)}"
 
 
 def _sentence(
-    before: Cluster, found: Aftermath, restarts: RestartSummary, stay_offline: Sequence[VmId], condition: str
+    before: Cluster, aftermath: Aftermath, restarts: RestartSummary, stay_offline: Sequence[VmId], condition: str
 ) -> str:
-    """`condition` follows the promise that VMs run again, if a finding of Health endangers that."""
-    if not found.has_quorum:
-        vms = f", and {_vms(len(found.offline))} will be offline" if found.offline else ""
+    """Return the main sentence. `condition` qualifies the promise that VMs run again, if a finding endangers it."""
+    if not aftermath.has_quorum:
+        vms = f", and {_vm_count_text(len(aftermath.offline))} will be offline" if aftermath.offline else ""
         return f"The cluster will stop because it loses quorum{vms}."
     if stay_offline:
         others = f" {_restarts_text(restarts, 'other ')}{condition}." if restarts.count else ""
-        room = f", and so will {_vms(len(found.made_room))} stopped to make room" if found.made_room else ""
+        room = ""
+        if aftermath.made_room:
+            room = f", and so will {_vm_count_text(len(aftermath.made_room))} stopped to make room"
         return f"{vm_names(before, stay_offline)} will stay offline{room}.{others}"
     if not restarts.count:
-        return "No VM will be restarted." if found.offline else "No VM will be restarted, and none stays offline."
-    if found.made_room:
-        stopped = vm_names(before, found.made_room)
+        return "No VM will be restarted." if aftermath.offline else "No VM will be restarted, and none stays offline."
+    if aftermath.made_room:
+        stopped = vm_names(before, aftermath.made_room)
         return f"{_restarts_text(restarts)}{condition}, but {stopped} will be stopped to make room."
-    if condition:
-        return f"{_restarts_text(restarts)}{condition}."
-    return f"{_restarts_text(restarts)}. None stays offline."
+    assurance = "" if condition else " None stays offline."
+    return f"{_restarts_text(restarts)}{condition}.{assurance}"
 
 
-def _unclustered(trial: FailureTrial, offline: Sequence[VmId]) -> Iterator[Remark]:
-    """Leave out the VMs that lose their storage, because clustering them wouldn't help."""
+def _unclustered_remarks(trial: FailureTrial, offline: Sequence[VmId]) -> Iterator[Remark]:
+    """Yield the remark on unclustered VMs, except those that lose their storage: clustering wouldn't help them."""
     after = trial.world.cluster
-    alone = (after.vms[vm] for vm in offline if not trial.before.vms[vm].highly_available)
-    if vms := [vm.id for vm in alone if not _lacks_storage(after, vm)]:
-        words = "isn't clustered, so no other node restarts it"
-        words = words if len(vms) == 1 else "aren't clustered, so no other node restarts them"
-        yield Remark(Rating.WARNING, f"{vm_names(trial.before, vms)} {words}.")
+    unclustered = (after.vms[vm] for vm in offline if not trial.before.vms[vm].highly_available)
+    vms = [vm.id for vm in unclustered if not _lacks_storage(after, vm)]
+    if not vms:
+        return
+    names = vm_names(trial.before, vms)
+    if len(vms) == 1:
+        yield Remark(Rating.WARNING, f"{names} isn't clustered, so no other node restarts it.")
+    else:
+        yield Remark(Rating.WARNING, f"{names} aren't clustered, so no other node restarts them.")
 
 
 def _lacks_storage(cluster: Cluster, vm: VirtualMachine) -> bool:
     return vm.state is VmState.PAUSED_CRITICAL or any(not san.up for san in sans_of(cluster, vm))
 
 
-def _reasons(trial: FailureTrial, offline: Sequence[VmId]) -> tuple[str, ...]:
+def _offline_reasons(trial: FailureTrial, offline: Sequence[VmId]) -> tuple[str, ...]:
     listed = offline[:_MAX_REASONS]
     lines = [fate.why for fate in trial.fates if fate.vm in listed]
-    rest = len(offline) - len(lines)
-    return (*lines, f"What if lists the other {rest:,}.") if rest else tuple(lines)
+    unlisted_count = len(offline) - len(lines)
+    if unlisted_count:
+        return (*lines, f"What if lists the other {unlisted_count:,}.")
+    return tuple(lines)
 
 
-def _vms(count: int, kind: str = "") -> str:
+def _vm_count_text(count: int, kind: str = "") -> str:
     return f"{count:,} {kind}{'VM' if count == 1 else 'VMs'}"

@@ -37,9 +37,8 @@ def plan_balance(
 ) -> BalancePlan:
     """Return the plan for a running cluster, without changing it. `on_progress` receives the progress."""
     present = present_loads(world)
-    return plan(
-        world.cluster, present if loads is LoadBasis.NOW else usual_loads(world.cluster), wish, on_progress, present
-    )
+    planned_loads = present if loads is LoadBasis.NOW else usual_loads(world.cluster)
+    return plan(world.cluster, planned_loads, wish, on_progress, present)
 
 
 def plan_balance_from_state(data: bytes, on_progress: ProgressCallback, wish: Wish, loads: LoadBasis) -> BalancePlan:

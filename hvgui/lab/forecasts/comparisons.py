@@ -42,7 +42,8 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.sans import FailSan, RestoreSan
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
-CUT_OFF_SECONDS, WITHOUT_STORAGE_SECONDS = 60, 90
+CUT_OFF_SECONDS = 60
+WITHOUT_STORAGE_SECONDS = 90
 MAX_SECONDS = 1_800
 """How long to wait for VMs."""
 _MIN_SECONDS = 30
@@ -55,8 +56,10 @@ BUSY_BYTES_PER_SECOND = 40e6
 
 def compared_releases(record: ClusterRecord | None = None) -> tuple[Profile, ...]:
     """Return the releases that are compared. For a cluster with a pool, those that have Storage Spaces Direct."""
-    least = POOL_FROM if record is not None and record.pool.exists else 0
-    return tuple(one for one in PROFILES.values() if one.name != TEST_LAB and one.functional_level >= least)
+    min_level = POOL_FROM if record is not None and record.pool.exists else 0
+    return tuple(
+        profile for profile in PROFILES.values() if profile.name != TEST_LAB and profile.functional_level >= min_level
+    )
 
 
 def releases_from(
@@ -73,11 +76,11 @@ def releases_from(
         raise LabError(why)
     record = world.cluster.record()
     releases = compared_releases(record)
-    found: list[ReleaseCourse] = []
+    courses: list[ReleaseCourse] = []
     for profile in releases:
-        on_progress(len(found) / len(releases))
-        found.append(simulate_on_release(record, profile, question, world.seed))
-    return tuple(found)
+        on_progress(len(courses) / len(releases))
+        courses.append(simulate_on_release(record, profile, question, world.seed))
+    return tuple(courses)
 
 
 def simulate_on_release(record: ClusterRecord, profile: Profile, question: MishapQuestion, seed: int) -> ReleaseCourse:
@@ -86,22 +89,22 @@ def simulate_on_release(record: ClusterRecord, profile: Profile, question: Misha
     record = replace(on_release(record, profile), load_watch=LoadWatch(), chaos=Chaos())
     world = new_world(record, seed)
     watch = InterruptionWatch(world.cluster.record())
-    told = _Watched(watch)
-    begin, end, end_seconds = _requests(world, question)
-    _ask(world, begin, told)
-    run.advance_to(world, end_seconds * NANOSECONDS, told)
-    _ask(world, end, told)
-    least_ns = (end_seconds + _MIN_SECONDS) * NANOSECONDS
+    recorder = _InterruptionRecorder(watch)
+    begin, end, end_seconds = _failure_requests(world, question)
+    _apply_possible(world, begin, recorder)
+    run.advance_to(world, end_seconds * NANOSECONDS, recorder)
+    _apply_possible(world, end, recorder)
+    earliest_end_ns = (end_seconds + _MIN_SECONDS) * NANOSECONDS
     run.advance_to(
         world,
         MAX_SECONDS * NANOSECONDS,
-        told,
-        lambda: world.now_ns >= least_ns and watch.all_run and not world.cluster.tasks,
+        recorder,
+        lambda: world.now_ns >= earliest_end_ns and watch.all_run and not world.cluster.tasks,
     )
     return ReleaseCourse(profile.title, watch.found(world))
 
 
-class _Watched(Recorder):
+class _InterruptionRecorder(Recorder):
     """Runs the interruption check every second."""
 
     def __init__(self, watch: InterruptionWatch) -> None:
@@ -113,14 +116,16 @@ class _Watched(Recorder):
 
 
 def _why_impossible(world: World, question: MishapQuestion) -> str:
-    begin, _, _ = _requests(world, question)
-    refused = [found[0] for found in (blockers(one.check(world.cluster)) for one in begin) if found]
+    begin, _, _ = _failure_requests(world, question)
     if not begin:
         return "This cluster has no storage system that could fail."
-    return str(refused[0]) if len(refused) == len(begin) else ""
+    refusals = [blockers(request.check(world.cluster)) for request in begin]
+    if all(refusals):
+        return str(refusals[0][0])
+    return ""
 
 
-def _requests(world: World, question: MishapQuestion) -> tuple[list[Request], list[Request], int]:
+def _failure_requests(world: World, question: MishapQuestion) -> tuple[list[Request], list[Request], int]:
     """Return the requests that start and end the failure, and the seconds between them."""
     node, sans = question.node, world.cluster.sans
     if question.mishap is Mishap.NODE_FAILS:
@@ -132,10 +137,10 @@ def _requests(world: World, question: MishapQuestion) -> tuple[list[Request], li
     return [FailSan(san) for san in sans], [RestoreSan(san) for san in sans], WITHOUT_STORAGE_SECONDS
 
 
-def _ask(world: World, requests: list[Request], told: Recorder) -> None:
+def _apply_possible(world: World, requests: list[Request], recorder: Recorder) -> None:
     for request in requests:
         if not blockers(request.check(world.cluster)):
-            run.apply(world, request, told)
+            run.apply(world, request, recorder)
 
 
 def side_by_side_from(data: bytes, on_progress: Callable[[float], None], question: SideQuestion) -> SideBySide:
@@ -147,10 +152,12 @@ def side_by_side_from(data: bytes, on_progress: Callable[[float], None], questio
 
 def side_by_side(world: World, question: SideQuestion) -> SideBySide:
     """Return the comparison, without changing the simulation."""
-    return SideBySide(_course(world.fork(), question, has=True), _course(world.fork(), question, has=False))
+    with_feature = _simulate_side(world.fork(), question, has_feature=True)
+    without_feature = _simulate_side(world.fork(), question, has_feature=False)
+    return SideBySide(with_feature, without_feature)
 
 
-class _Watcher(Recorder):
+class _FiguresRecorder(Recorder):
     """Records the performance data of each second."""
 
     def __init__(self, question: SideQuestion) -> None:
@@ -159,14 +166,15 @@ class _Watcher(Recorder):
         self._rows: list[tuple[float, ...]] = []
 
     def tick(self, world: World) -> None:
-        node, vm = int(self._question.node), self._question.vm
-        sample, guests = metrics_sample(world), world.guests
-        owner, active, vcpus = guests.owner, guests.running, guests.vcpus
-        here = (owner == node) * active * vcpus
-        wanted = float((sample.vm_cpu_wanted_share * here).sum())
-        given = float((sample.vm_cpu_share * here).sum())
-        talk = guests.wanted_now(Use.NETWORK, world.cluster, world.random_key)
-        carried = np.minimum(talk, guests.most_network_bytes_per_second) * active
+        node = int(self._question.node)
+        vm = self._question.vm
+        sample = metrics_sample(world)
+        guests = world.guests
+        vcpus_on_node = (guests.owner == node) * guests.running * guests.vcpus
+        wanted = float((sample.vm_cpu_wanted_share * vcpus_on_node).sum())
+        given = float((sample.vm_cpu_share * vcpus_on_node).sum())
+        wanted_traffic = guests.wanted_now(Use.NETWORK, world.cluster, world.random_key)
+        traffic = np.minimum(wanted_traffic, guests.most_network_bytes_per_second) * guests.running
         self._rows.append(
             (
                 float(sample.node_cpu_share[node]),
@@ -174,7 +182,7 @@ class _Watcher(Recorder):
                 given / wanted if wanted > 0.0 else 1.0,
                 float(sample.node_shadow_bytes[node]),
                 float(sample.vm_iops[vm]) if vm is not None else 0.0,
-                float(carried[vm]) if vm is not None else 0.0,
+                float(traffic[vm]) if vm is not None else 0.0,
             )
         )
 
@@ -184,26 +192,26 @@ class _Watcher(Recorder):
         return SideFigures(*means)
 
 
-def _course(fork: World, question: SideQuestion, *, has: bool) -> SideFigures:
+def _simulate_side(fork: World, question: SideQuestion, *, has_feature: bool) -> SideFigures:
     # No VM may leave the node during the comparison.
     fork.cluster.put(LoadWatch())
-    told = _Watcher(question)
+    recorder = _FiguresRecorder(question)
     if question.is_busy:
-        for vm in _compared(fork, question):
-            run.apply(fork, SetLoad(vm.id, _busy(vm, question.subject)), told)
+        for vm in _compared_vms(fork, question):
+            run.apply(fork, SetLoad(vm.id, _busy_load(vm, question.subject)), recorder)
     if question.subject is SideSubject.SLAT:
         node = fork.cluster.nodes[question.node]
-        node = replace(node, processor=replace(node.processor, slat=has))
+        node = replace(node, processor=replace(node.processor, slat=has_feature))
         fork.cluster.put(node)
         fork.guests.update_nodes(fork.cluster)
     else:
-        for vm in _compared(fork, question):
-            register.keep_vm(fork, replace(vm, guest=replace(vm.guest, integration_components=has)))
-    run.advance_to(fork, fork.now_ns + nanoseconds(SECONDS), told)
-    return told.figures()
+        for vm in _compared_vms(fork, question):
+            register.keep_vm(fork, replace(vm, guest=replace(vm.guest, integration_components=has_feature)))
+    run.advance_to(fork, fork.now_ns + nanoseconds(SECONDS), recorder)
+    return recorder.figures()
 
 
-def _compared(fork: World, question: SideQuestion) -> list[VirtualMachine]:
+def _compared_vms(fork: World, question: SideQuestion) -> list[VirtualMachine]:
     """Return the guests whose load and drivers are set: all on the node, or the selected one."""
     vms = fork.cluster.vms
     if question.vm is not None:
@@ -211,7 +219,7 @@ def _compared(fork: World, question: SideQuestion) -> list[VirtualMachine]:
     return [vms[vm] for vm in fork.cluster.vms_on(question.node) if vms[vm].is_running]
 
 
-def _busy(vm: VirtualMachine, subject: SideSubject) -> Load:
+def _busy_load(vm: VirtualMachine, subject: SideSubject) -> Load:
     if subject is SideSubject.SLAT:
         return replace(vm.load, cpu=LoadCurve(level=1.0))
     return replace(

@@ -34,8 +34,8 @@ def assess_world(world: World) -> Assessment:
 def consequences(before: Cluster, after: World, ended: Iterable[Task] = (), *, failures: bool = True) -> Assessment:
     """Return what is worse in a simulation that has run ahead. `ended`: tasks whose clients count. `failures`: the
     simulation has all VMs, and N-1 capacity is wanted."""
-    found = worsened(before, after.cluster, node_cpu_shares(after), failures=failures)
-    return replace(with_statements(found, lost_clients(before, ended)), assumed=(_NOTHING_ELSE, *found.assumed))
+    worse = worsened(before, after.cluster, node_cpu_shares(after), failures=failures)
+    return replace(with_statements(worse, lost_clients(before, ended)), assumed=(_NOTHING_ELSE, *worse.assumed))
 
 
 class MaintenanceWatch:
@@ -49,7 +49,8 @@ class MaintenanceWatch:
 
     def look(self, world: World) -> None:
         """Assess the cluster once when the nodes of a batch are drained, and once when they are down."""
-        nodes, batch = world.cluster.nodes, world.cluster.maintenance.batch
+        nodes = world.cluster.nodes
+        batch = world.cluster.maintenance.batch
         if self._draining and all(nodes[node].drain is not DrainState.IN_PROGRESS for node in self._draining):
             self._assess(world, self._draining)
             self._draining = ()
@@ -65,26 +66,30 @@ class MaintenanceWatch:
         for task in world.cluster.tasks.values():
             if task.kind.is_migration:
                 cluster.end_task(task.id)
-        for one in world.cluster.nodes.values():
-            if one.is_up and (one.id in batch or one.drain is DrainState.IN_PROGRESS):
-                state = NodeState.PAUSED if one.id in batch else NodeState.UP
-                cluster.put(replace(one, state=state, drain=DrainState.NONE))
+        for node in world.cluster.nodes.values():
+            if node.is_up and (node.id in batch or node.drain is DrainState.IN_PROGRESS):
+                state = NodeState.PAUSED if node.id in batch else NodeState.UP
+                cluster.put(replace(node, state=state, drain=DrainState.NONE))
         # Once it's known to be lost, N-1 capacity needn't be checked for every further node.
-        found = worsened(self._before, cluster, node_cpu_shares(world), failures=Aspect.N_MINUS_1 not in self._worst)
-        for trouble in found.without(Aspect.POOL).troubles:
+        worse = worsened(self._before, cluster, node_cpu_shares(world), failures=Aspect.N_MINUS_1 not in self._worst)
+        for trouble in worse.without(Aspect.POOL).troubles:
             known = self._worst.get(trouble.aspect)
             if known is None or trouble.badness > known.badness:
                 they_are = f"{batch_names(cluster, batch)} {'is' if len(batch) == 1 else 'are'}"
-                self._worst[trouble.aspect] = _at(f"While {they_are} in maintenance", trouble)
+                self._worst[trouble.aspect] = _with_moment(f"While {they_are} in maintenance", trouble)
 
     def added_to(self, at_the_end: Assessment) -> Assessment:
         """Return the problems at the end, together with the worst one of each aspect along the way."""
-        always = (Aspect.POOL, Aspect.CLIENTS)
-        lasting = tuple(one if one.aspect in always else _at("At the end", one) for one in at_the_end.statements)
-        return with_statements(replace(at_the_end, statements=lasting), self._worst.values())
+        statements = []
+        for statement in at_the_end.statements:
+            if statement.aspect in (Aspect.POOL, Aspect.CLIENTS):
+                statements.append(statement)
+            else:
+                statements.append(_with_moment("At the end", statement))
+        return with_statements(replace(at_the_end, statements=tuple(statements)), self._worst.values())
 
 
-def _at(moment: str, statement: Statement) -> Statement:
+def _with_moment(moment: str, statement: Statement) -> Statement:
     return replace(statement, forecast=f"{moment}: {statement.forecast}")
 
 
@@ -92,20 +97,21 @@ class InterruptionWatch:
     """Checks a world for interruptions once a second, or less often while it `is_idle`."""
 
     def __init__(self, record: ClusterRecord, now_ns: int = 0) -> None:
-        ran = [int(vm.id) for vm in record.vms if vm.state is VmState.RUNNING]
-        self._rows = np.array(ran, dtype=np.int64)
+        running_vms = [int(vm.id) for vm in record.vms if vm.state is VmState.RUNNING]
+        self._rows = np.array(running_vms, dtype=np.int64)
         self._seen_ns = now_ns
-        self._down_seconds: Column = np.zeros(len(ran))
-        self._longest_seconds: Column = np.zeros(len(ran))
+        self._down_seconds: Column = np.zeros(len(running_vms))
+        self._longest_seconds: Column = np.zeros(len(running_vms))
 
     def look(self, world: World) -> None:
         """Check the world after some time has passed."""
-        passed, self._seen_ns = min(1.0, in_seconds(world.now_ns - self._seen_ns)), world.now_ns
-        runs = world.guests.running[self._rows] > 0.0
+        passed_seconds = min(1.0, in_seconds(world.now_ns - self._seen_ns))
+        self._seen_ns = world.now_ns
+        is_running = world.guests.running[self._rows] > 0.0
         # Its processors are active again while it boots, but its clients are still waiting.
-        for place in np.flatnonzero((self._down_seconds > 0.0) & runs).tolist():
-            runs[place] = self._is_running(world, int(self._rows[place]))
-        self._down_seconds = np.where(runs, 0.0, self._down_seconds + passed)
+        for index in np.flatnonzero((self._down_seconds > 0.0) & is_running).tolist():
+            is_running[index] = self._is_running(world, int(self._rows[index]))
+        self._down_seconds = np.where(is_running, 0.0, self._down_seconds + passed_seconds)
         self._longest_seconds = np.maximum(self._longest_seconds, self._down_seconds)
 
     @staticmethod

@@ -82,7 +82,8 @@ MAX_SECONDS_FOLLOWED = 8.0
 """The same limit for requests that affect the whole cluster."""
 MODEL_SHARE = 0.05
 """Maximum relative error of the model's durations and bytes in 95 of 100 measured runs."""
-MODEL_BLACKOUT_SHARE, MODEL_BLACKOUT_SECONDS = 0.15, 0.05
+MODEL_BLACKOUT_SHARE = 0.15
+MODEL_BLACKOUT_SECONDS = 0.05
 """The same for blackouts: this share or this many seconds, whichever is more."""
 AFTERMATH_SECONDS = 60.0
 """How long a request that starts no task is followed, to see its effect on tasks in progress."""
@@ -145,14 +146,15 @@ def _nodes_that_matter(cluster: Cluster, request: Asked) -> set[NodeId]:
     Everything except live migration reads and writes the SAN, which all nodes share, so it is always included.
     """
     requests = request if isinstance(request, tuple) else (request,)
-    nodes = {node for one in requests for node in _nodes_named(cluster, one)}
-    apart = list(cluster.tasks.values())
+    nodes = {node for part in requests for node in _nodes_named(cluster, part)}
+    other_tasks = list(cluster.tasks.values())
     while True:
-        joined = [task for task in apart if _takes_part(task, nodes)]
-        if not joined:
+        related_tasks = [task for task in other_tasks if _takes_part(task, nodes)]
+        if not related_tasks:
             return nodes
-        apart = [task for task in apart if not _takes_part(task, nodes)]
-        nodes.update(node for task in joined for node in (task.source, task.target))
+        other_tasks = [task for task in other_tasks if not _takes_part(task, nodes)]
+        for task in related_tasks:
+            nodes.update((task.source, task.target))
 
 
 def _takes_part(task: Task, nodes: AbstractSet[NodeId]) -> bool:
@@ -168,10 +170,13 @@ def _nodes_named(cluster: Cluster, request: Request) -> list[NodeId]:
     if machine is not None and machine.owner in cluster.nodes:
         nodes.append(machine.owner)
     task = cluster.tasks.get(getattr(request, "task", TaskId(-1)))
-    vm = cluster.vms.get(task.vm if task is not None else getattr(request, "vm", VmId(-1)))
+    vm_id = getattr(request, "vm", VmId(-1))
     if task is not None:
         nodes += [task.source, task.target]
-    return [*nodes, vm.owner] if vm is not None else nodes
+        vm_id = task.vm
+    if vm_id in cluster.vms:
+        nodes.append(cluster.vms[vm_id].owner)
+    return nodes
 
 
 def forecast_of(data: bytes, request: Asked, pause: Callable[[], None] | None = None) -> Forecast:
@@ -203,28 +208,22 @@ def forecast(
     if isinstance(request, tuple):
         return forecast_together(world, request, horizon_seconds, pause, clock, is_whole=is_whole)
     began = clock()
-    deadline = began + (MAX_SECONDS_FOLLOWED if affects_whole_cluster(request) else MAX_SECONDS)
-    found: list[ForecastRun] = []
+    max_seconds = MAX_SECONDS_FOLLOWED if affects_whole_cluster(request) else MAX_SECONDS
+    deadline = began + max_seconds
+    results: list[ForecastRun] = []
     nodes = _nodes_that_matter(world.cluster, request)
     for number in range(runs):
-        fork = world.fork() if number == 0 else world.fork(_other_seed(world.seed, number))
+        is_first = number == 0
+        fork = world.fork() if is_first else world.fork(_other_seed(world.seed, number))
         watch = MaintenanceWatch(world.cluster) if isinstance(request, PatchNodes) else None
-        one = _run(fork, request, horizon_seconds, deadline, _watching(watch, fork, pause), clock)
-        if number == 0 and one.accepted:
-            # The forecast of a single task has its own text about clients.
-            worse = consequences(
-                world.cluster, fork, one.ended if affects_whole_cluster(request) else (), failures=is_whole
-            )
-            if isinstance(request, ShutDownCluster):
-                worse = msgspec.structs.replace(worse, statements=worse.about(Aspect.POOL))  # The rest is its purpose.
-            one = msgspec.structs.replace(one, consequences=worse if watch is None else watch.added_to(worse))
-            if one.course is not None and one.course.result != "unfinished":
-                one = replace(one, aftermath=aftermath_of(world.cluster, fork))
+        result = _run_once(fork, request, horizon_seconds, deadline, _between_steps(watch, fork, pause), clock)
+        if is_first and result.accepted:
+            result = _with_consequences(result, request, world.cluster, fork, watch, is_whole=is_whole)
         # A reduced world doesn't know what else is running alongside tasks on other nodes.
-        one = msgspec.structs.replace(one, ended=tuple(task for task in one.ended if _takes_part(task, nodes)))
-        if number == 0 or one.task is not None:
-            found.append(one)
-        if one.task is None or clock() >= deadline:
+        result = replace(result, ended=tuple(task for task in result.ended if _takes_part(task, nodes)))
+        if is_first or result.task is not None:
+            results.append(result)
+        if result.task is None or clock() >= deadline:
             break
 
     def is_late() -> bool:
@@ -232,16 +231,42 @@ def forecast(
             pause()
         return clock() >= deadline
 
-    gain = growth_forecast_text(world, request, is_late) if found[0].accepted else ""
+    gain = growth_forecast_text(world, request, is_late) if results[0].accepted else ""
     snapshots = forecast_snapshot_request(world, request, clock)
-    return _summary(world.cluster, request, found, clock() - began, snapshots, gain=gain)
+    return _summary(world.cluster, request, results, clock() - began, snapshots, gain=gain)
+
+
+def _with_consequences(
+    result: ForecastRun,
+    request: Request,
+    before: Cluster,
+    after: World,
+    watch: MaintenanceWatch | None,
+    *,
+    is_whole: bool,
+) -> ForecastRun:
+    """Add to a run what has become worse in it, and where the VMs are afterward."""
+    # The forecast of a single task has its own text about clients.
+    tasks_with_clients = result.ended if affects_whole_cluster(request) else ()
+    worse = consequences(before, after, tasks_with_clients, failures=is_whole)
+    if isinstance(request, ShutDownCluster):
+        # That everything else stops is its purpose.
+        worse = replace(worse, statements=worse.about(Aspect.POOL))
+    if watch is not None:
+        worse = watch.added_to(worse)
+    result = replace(result, consequences=worse)
+    if result.course is not None and result.course.result != "unfinished":
+        result = replace(result, aftermath=aftermath_of(before, after))
+    return result
 
 
 def _failures_in(asked: Asked) -> tuple[Request, ...]:
-    """Return the requests if they are one failure, and otherwise none. The crashes of several nodes are one."""
+    """Return the requests if they make up a single failure, such as the crashes of several nodes. Otherwise none."""
     if not isinstance(asked, tuple):
         return (asked,) if isinstance(asked, FAILURES) else ()
-    return asked if all(isinstance(request, CrashNode) for request in asked) else ()
+    if all(isinstance(request, CrashNode) for request in asked):
+        return asked
+    return ()
 
 
 def _forecast_failure(
@@ -299,7 +324,7 @@ def failure_in(cluster: Cluster, requests: Sequence[Request]) -> Failure | None:
     return Failure(nodes) if nodes else None
 
 
-def _watching(watch: MaintenanceWatch | None, fork: World, pause: Callable[[], None] | None) -> Callable[[], None]:
+def _between_steps(watch: MaintenanceWatch | None, fork: World, pause: Callable[[], None] | None) -> Callable[[], None]:
     """Return the function to call between the steps of a run."""
 
     def between_steps() -> None:
@@ -315,7 +340,7 @@ def _other_seed(seed: int, number: int) -> int:
     return (seed + number * 0x9E37_79B9) % 2**62
 
 
-def _run(
+def _run_once(
     fork: World,
     request: Request,
     horizon_seconds: float,
@@ -323,70 +348,74 @@ def _run(
     between_steps: Callable[[], None],
     clock: Callable[[], float],
 ) -> ForecastRun:
-    told = recorder_for(fork, request)
-    outcome = run.apply(fork, request, told)
+    recorder = recorder_for(fork, request)
+    outcome = run.apply(fork, request, recorder)
     if not outcome.accepted:
         return ForecastRun(False, outcome.problems, None, False, (), "")
-    follows, began_ns = affects_whole_cluster(request), fork.now_ns
-    long = outcome.task is not None or follows
-    seconds = horizon_seconds if long else min(AFTERMATH_SECONDS, horizon_seconds)
+    is_cluster_wide = affects_whole_cluster(request)
+    began_ns = fork.now_ns
+    takes_time = outcome.task is not None or is_cluster_wide
+    seconds = horizon_seconds if takes_time else min(AFTERMATH_SECONDS, horizon_seconds)
 
     def should_stop() -> bool:
         between_steps()
-        if not follows:
-            return _ended(told.tasks, outcome.task) is not None or clock() >= deadline
+        if not is_cluster_wide:
+            return _find_task(recorder.tasks, outcome.task) is not None or clock() >= deadline
         return is_over(fork, request) or clock() >= deadline
 
-    run.advance_to(fork, fork.now_ns + nanoseconds(seconds), told, should_stop)
+    run.advance_to(fork, fork.now_ns + nanoseconds(seconds), recorder, should_stop)
     return ForecastRun(
         accepted=True,
         problems=outcome.problems,
-        task=_ended(told.tasks, outcome.task),
+        task=_find_task(recorder.tasks, outcome.task),
         begun=outcome.task is not None,
-        ended=tuple(told.tasks),
-        message=told.events[0].message if told.events else "",
-        memory=told.course(),
-        course=cluster_forecast_text(fork, request, began_ns, told.tasks) if follows else None,
+        ended=tuple(recorder.tasks),
+        message=recorder.events[0].message if recorder.events else "",
+        memory=recorder.course(),
+        course=cluster_forecast_text(fork, request, began_ns, recorder.tasks) if is_cluster_wide else None,
         followed_seconds=in_seconds(fork.now_ns - began_ns),
     )
 
 
-def _ended(tasks: Sequence[Task], wanted: TaskId | None) -> Task | None:
-    return next((task for task in tasks if task.id == wanted), None) if wanted is not None else None
+def _find_task(tasks: Sequence[Task], wanted: TaskId | None) -> Task | None:
+    if wanted is not None:
+        return next((task for task in tasks if task.id == wanted), None)
+    return None
 
 
 def _summary(
     cluster: Cluster,
     request: Request,
-    found: Sequence[ForecastRun],
+    runs: Sequence[ForecastRun],
     seconds_of_work: float,
     snapshots: SnapshotForecast | None,
     *,
     gain: str = "",
 ) -> Forecast:
-    first = found[0]
-    tasks = [one.task for one in found if one.task is not None]
+    first = runs[0]
+    tasks = [result.task for result in runs if result.task is not None]
     if first.course is not None:
-        draft = with_time_range(_followed(first, first.course), first.course.time_range)
+        draft = with_time_range(_forecast_of_course(first, first.course), first.course.time_range)
     elif not tasks:
-        result = "refused" if not first.accepted else "unfinished" if first.begun else "succeeded"
-        draft = Forecast(result, first.message, first.problems, tasks=first.ended, converges=result != "unfinished")
+        draft = _forecast_without_task(first)
     else:
-        draft = _of_tasks(cluster, tasks, first)
+        draft = _forecast_of_tasks(cluster, tasks, first)
     draft = msgspec.structs.replace(
         draft, memory=first.memory, snapshots=snapshots, looked_ahead_seconds=first.followed_seconds
     )
     # The sentence on a failure names the VMs that stay offline itself.
-    unsaid = first.consequences.without(Aspect.UNAVAILABLE) if draft.stay_offline else first.consequences
+    unsaid = first.consequences
+    if draft.stay_offline:
+        unsaid = unsaid.without(Aspect.UNAVAILABLE)
     text = gain or describe_forecast(cluster, request, draft)
     brief = first.brief or forecast_brief(text, draft, unsaid)
     if gain and brief.rating is Rating.GOOD and outgrows_pool(cluster, request):
         brief = replace(brief, rating=Rating.WARNING)
-    in_view = restart_warnings(cluster, first.ended)
-    problems = tuple(dict.fromkeys((*in_view, *draft.problems)))
+    warnings = restart_warnings(cluster, first.ended)
+    problems = tuple(dict.fromkeys((*warnings, *draft.problems)))
     if isinstance(request, ShutDownNode) and first.accepted:
-        in_view += critical_warnings(cluster, (request,))
-    brief = with_warnings(brief, in_view)
+        warnings += critical_warnings(cluster, (request,))
+    brief = with_warnings(brief, warnings)
     return replace(
         draft,
         problems=problems,
@@ -398,13 +427,25 @@ def _summary(
     )
 
 
-def _followed(first: ForecastRun, course: ClusterForecast) -> Forecast:
-    took = _widened(_span([course.seconds]), MODEL_SHARE) if course.result != "unfinished" else None
+def _forecast_without_task(first: ForecastRun) -> Forecast:
+    if not first.accepted:
+        result = "refused"
+    elif first.begun:
+        result = "unfinished"
+    else:
+        result = "succeeded"
+    return Forecast(result, first.message, first.problems, tasks=first.ended, converges=result != "unfinished")
+
+
+def _forecast_of_course(first: ForecastRun, course: ClusterForecast) -> Forecast:
+    duration = None
+    if course.result != "unfinished":
+        duration = _widened(_span([course.seconds]), MODEL_SHARE)
     return Forecast(
         course.result,
         course.message or first.message,
         first.problems,
-        duration_seconds=took,
+        duration_seconds=duration,
         tasks=first.ended,
         converges=course.result != "unfinished",
         stay_offline=course.stay_offline,
@@ -412,13 +453,16 @@ def _followed(first: ForecastRun, course: ClusterForecast) -> Forecast:
     )
 
 
-def _of_tasks(cluster: Cluster, tasks: Sequence[Task], first: ForecastRun) -> Forecast:
+def _forecast_of_tasks(cluster: Cluster, tasks: Sequence[Task], first: ForecastRun) -> Forecast:
+    """Return the forecast of a request with one task. `tasks`: how that task has ended in each run."""
     task = tasks[0]
-    results = [one.result for one in tasks if one.result is not None]
+    results = [ended.result for ended in tasks if ended.result is not None]
     outcome = "succeeded" if task.state is TaskState.SUCCEEDED else "failed"
-    duration = _widened(_span([_duration_seconds(one) for one in tasks]), MODEL_SHARE)
+    duration = _widened(_span([_duration_seconds(ended) for ended in tasks]), MODEL_SHARE)
     draft = Forecast(outcome, task.message, first.problems, duration_seconds=duration, tasks=first.ended)
-    time_range = time_range_of(cluster, (task,), duration.middle) if outcome == "succeeded" else None
+    time_range = None
+    if outcome == "succeeded":
+        time_range = time_range_of(cluster, (task,), duration.middle)
     draft = with_time_range(draft, time_range)
     if not results or task.result is None:
         return draft
@@ -444,8 +488,10 @@ def _downtime(kind: TaskKind, runs: Span, duration: Span) -> Span:
 
     Only a live migration's blackout has an error of its own. Other kinds of migration are downtime throughout.
     """
-    error = (MODEL_BLACKOUT_SHARE, MODEL_BLACKOUT_SECONDS) if kind is TaskKind.LIVE_MIGRATION else (MODEL_SHARE, 0.0)
-    span = _widened(runs, *error)
+    if kind is TaskKind.LIVE_MIGRATION:
+        span = _widened(runs, MODEL_BLACKOUT_SHARE, MODEL_BLACKOUT_SECONDS)
+    else:
+        span = _widened(runs, MODEL_SHARE)
     return Span(min(span.middle, duration.middle), min(span.low, duration.low), min(span.high, duration.high))
 
 
@@ -463,11 +509,12 @@ def _widened(span: Span, share: float, at_least: float = 0.0) -> Span:
     """Return the range a bit wider, for what the simulation doesn't know. A value that was always 0 stays 0."""
     if not span.high:
         return span
-    low, high = (max(share * end, at_least) for end in (span.low, span.high))
-    return Span(span.middle, max(0.0, span.low - low), span.high + high)
+    low_margin = max(share * span.low, at_least)
+    high_margin = max(share * span.high, at_least)
+    return Span(span.middle, max(0.0, span.low - low_margin), span.high + high_margin)
 
 
-class _Awaited(Recorder):
+class _TaskTracker(Recorder):
     """Records what happens, and tracks which tasks haven't finished yet."""
 
     def __init__(self) -> None:
@@ -478,7 +525,7 @@ class _Awaited(Recorder):
     def await_task(self, task: TaskId) -> None:
         """Track a task that has started and may already have finished."""
         self.begun.add(task)
-        if all(one.id != task for one in self.tasks):
+        if all(ended.id != task for ended in self.tasks):
             self.left.add(task)
 
     def task_ended(self, task: Task) -> None:
@@ -501,27 +548,31 @@ def forecast_together(
     is_whole: bool = True,
 ) -> Forecast:
     """Return the forecast of all requests together, without changing the simulation. `is_whole`: it has all VMs."""
-    began, told, fork = clock(), _Awaited(), world.fork()
+    began = clock()
+    tracker = _TaskTracker()
+    fork = world.fork()
     problems: list[Problem] = []
     for request in requests:
-        outcome = run.apply(fork, request, told)
+        outcome = run.apply(fork, request, tracker)
         problems += outcome.problems
         if not outcome.accepted:
             why = f"{request.title(fork.cluster)}: {blockers(outcome.problems)[0]}"
             return Forecast("refused", why, tuple(dict.fromkeys(problems)))
         if outcome.task is not None:
-            told.await_task(outcome.task)
-        run.advance_to(fork, fork.now_ns, told)  # as the lab does before it checks the next request
+            tracker.await_task(outcome.task)
+        run.advance_to(fork, fork.now_ns, tracker)  # as the lab does before it checks the next request
 
     def should_stop() -> bool:
         if pause is not None:
             pause()
-        return not told.left or clock() - began >= MAX_COMBINED_SECONDS
+        return not tracker.left or clock() - began >= MAX_COMBINED_SECONDS
 
-    if told.left:
-        run.advance_to(fork, fork.now_ns + nanoseconds(horizon_seconds), told, should_stop)
-    draft = _combined_forecast(world.cluster, told, len(requests), in_seconds(fork.now_ns - world.now_ns), world.now_ns)
-    worse = consequences(world.cluster, fork, told.ended, failures=is_whole)
+    if tracker.left:
+        run.advance_to(fork, fork.now_ns + nanoseconds(horizon_seconds), tracker, should_stop)
+    draft = _combined_forecast(
+        world.cluster, tracker, len(requests), in_seconds(fork.now_ns - world.now_ns), world.now_ns
+    )
+    worse = consequences(world.cluster, fork, tracker.ended, failures=is_whole)
     draft = replace(draft, brief=forecast_brief(draft.message, draft, worse))
     message = " ".join(filter(None, (draft.message, doubt_of(draft.time_range), worse.warning)))
     draft = replace(draft, message=message, consequences=worse)
@@ -529,13 +580,13 @@ def forecast_together(
 
 
 def _combined_forecast(
-    cluster: Cluster, told: _Awaited, count: int, followed_seconds: float, since_ns: int
+    cluster: Cluster, tracker: _TaskTracker, count: int, followed_seconds: float, since_ns: int
 ) -> Forecast:
-    ended = told.ended
+    ended = tracker.ended
     subject = f"All {count}"
     if count == _PAIR:
         subject = "Both"
-    if told.left:
+    if tracker.left:
         text = f"{subject} together will take longer than {format_seconds(followed_seconds)}, the end of the forecast"
         text = f"{text}. {len(ended)} will be complete by then."
         return Forecast("unfinished", text, converges=False, tasks=ended)
@@ -547,6 +598,7 @@ def _combined_forecast(
     text = f"{subject} together will take {duration_text(seconds, time_range)}."
     if failed:
         text = f"{len(failed)} of {count} will fail: {failed[0].message.rstrip('.')}."
-    took = Span(seconds, seconds * (1.0 - SHARE), seconds * (1.0 + SHARE))
-    draft = Forecast("failed" if failed else "succeeded", text, duration_seconds=took, tasks=ended)
+    duration = Span(seconds, seconds * (1.0 - SHARE), seconds * (1.0 + SHARE))
+    result = "failed" if failed else "succeeded"
+    draft = Forecast(result, text, duration_seconds=duration, tasks=ended)
     return with_time_range(draft, time_range)

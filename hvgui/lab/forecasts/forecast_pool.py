@@ -41,11 +41,13 @@ Work = Callable[[bytes, Callable[[float], None]], _T]
 _log = logging.getLogger(__name__)
 
 
-class _Wanted:
+class _Order:
     """A forecast that is waiting for its turn."""
 
     def __init__(self, data: bytes, request: Asked, answer: Future[Forecast]) -> None:
-        self.data, self.request, self.answer = data, request, answer
+        self.data = data
+        self.request = request
+        self.answer = answer
 
 
 class ForecastPool:
@@ -55,8 +57,8 @@ class ForecastPool:
         self._lock = threading.Lock()
         self._executor = executor
         self._created: WorkerPool | None = None
-        self._busy: _Wanted | None = None
-        self._next: _Wanted | None = None
+        self._running: _Order | None = None
+        self._waiting: _Order | None = None
         self._newest: Future[Forecast] | None = None
         self._timer: threading.Timer | None = None
         self._is_closed = False
@@ -87,17 +89,18 @@ class ForecastPool:
             if self._executor is not None or self._timer is not None or self._is_closed:
                 return
             self._timer = threading.Timer(after_seconds, self._warm_up)
-            self._timer.name, self._timer.daemon = "hvgui-forecast-warm-up", True
+            self._timer.name = "hvgui-forecast-warm-up"
+            self._timer.daemon = True
             self._timer.start()
 
     def forecast(self, seen: Future[bytes], request: Asked) -> Future[Forecast]:
-        """Return the forecast for a state that is passed later. It cancels an older one that hasn't begun."""
+        """Return the forecast for the saved state that `seen` will hold. It cancels an older one that hasn't begun."""
         answer: Future[Forecast] = Future()
         with self._lock:
             older, self._newest = self._newest, answer
         if older is not None:
             older.cancel()
-        seen.add_done_callback(lambda done: self._take(done, request, answer))
+        seen.add_done_callback(lambda done: self._enqueue(done, request, answer))
         return answer
 
     def carry(self, function: Callable[..., _T], kept: RestorePoint, path: Path) -> RemoteCalculation[_T]:
@@ -117,7 +120,9 @@ class ForecastPool:
         """Cancel everything and end the processes."""
         with self._lock:
             self._is_closed = True
-            timer, waiting, self._next = self._timer, self._next, None
+            timer = self._timer
+            waiting = self._waiting
+            self._waiting = None
         if timer is not None:
             timer.cancel()
             timer.join()
@@ -126,61 +131,62 @@ class ForecastPool:
         if self._created is not None:
             self._created.shutdown()
 
-    def _take(self, seen: Future[bytes], request: Asked, answer: Future[Forecast]) -> None:
-        error = LabError(CLOSED) if seen.cancelled() else seen.exception()
+    def _enqueue(self, state: Future[bytes], request: Asked, answer: Future[Forecast]) -> None:
+        error = LabError(CLOSED) if state.cancelled() else state.exception()
         if error is not None:
             _fail(answer, error)
             return
         with self._lock:
-            replaced, self._next = self._next, _Wanted(seen.result(), request, answer)
+            replaced = self._waiting
+            self._waiting = _Order(state.result(), request, answer)
         if replaced is not None:
             replaced.answer.cancel()
-        self._go_on()
+        self._start_next()
 
-    def _go_on(self) -> None:
+    def _start_next(self) -> None:
         """Start the waiting forecast, unless one is running."""
         with self._lock:
-            if self._busy is not None or self._next is None or self._is_closed:
+            if self._running is not None or self._waiting is None or self._is_closed:
                 return
-            wanted, self._next = self._next, None
-            if not wanted.answer.set_running_or_notify_cancel():
+            order, self._waiting = self._waiting, None
+            if not order.answer.set_running_or_notify_cancel():
                 return
-            self._busy = wanted
-        self._begin(wanted)
+            self._running = order
+        self._begin(order)
 
-    def _begin(self, wanted: _Wanted) -> None:
+    def _begin(self, order: _Order) -> None:
         from hvgui.lab.forecasts.forecast import forecast_of
         from hvgui.lab.workers.process_pool import between_steps
 
         try:
-            work = self._workers.submit(forecast_of, wanted.data, wanted.request, between_steps)
+            work = self._workers.submit(forecast_of, order.data, order.request, between_steps)
         except (OSError, RuntimeError) as error:
-            self._done(wanted)
-            _fail(wanted.answer, LabError(f"Can't calculate a forecast: {error}."))
+            self._mark_idle(order)
+            _fail(order.answer, LabError(f"Can't calculate a forecast: {error}."))
             return
-        work.add_done_callback(lambda done: self._finish(done, wanted))
+        work.add_done_callback(lambda done: self._finish(done, order))
 
-    def _finish(self, work: Future[Forecast], wanted: _Wanted) -> None:
+    def _finish(self, work: Future[Forecast], order: _Order) -> None:
         error = LabError(CLOSED) if work.cancelled() else work.exception()
-        self._done(wanted)
+        self._mark_idle(order)
         if error is not None:
-            _fail(wanted.answer, error)
+            _fail(order.answer, error)
         else:
-            wanted.answer.set_result(work.result())
-        self._go_on()
+            order.answer.set_result(work.result())
+        self._start_next()
 
-    def _done(self, wanted: _Wanted) -> None:
+    def _mark_idle(self, order: _Order) -> None:
         with self._lock:
-            if self._busy is wanted:
-                self._busy = None
+            if self._running is order:
+                self._running = None
 
     def _warm_up(self) -> None:
         with contextlib.suppress(OSError, RuntimeError):  # the first forecast reports it
             if not self._workers.is_started:  # Otherwise a second process would be wasted.
-                self._workers.submit(_be_warm)
+                self._workers.submit(_import_forecast_modules)
 
 
-def _be_warm() -> None:
+def _import_forecast_modules() -> None:
     """Import what a forecast and the first answer of a plan need."""
     for module in ("forecasts.forecast", "forecasts.balancing", "maintenance.background"):
         import_module(f"hvgui.lab.{module}")

@@ -41,7 +41,7 @@ def describe_forecast(cluster: Cluster, request: Request, forecast: Forecast) ->
         case "failed":
             return will_fail(forecast.message)
         case _:
-            return _good(cluster, request, forecast)
+            return _success_text(cluster, request, forecast)
 
 
 def forecast_brief(text: str, forecast: Forecast, worse: Assessment) -> Brief:
@@ -62,80 +62,85 @@ def forecast_brief(text: str, forecast: Forecast, worse: Assessment) -> Brief:
 
 def will_fail(message: str) -> str:
     """Return the report of a failure in the simulated future as a forecast."""
-    text, found = _FAILED.subn(" will fail", message.rstrip("."), count=1)
-    if found:
+    text, replaced_count = _FAILED.subn(" will fail", message.rstrip("."), count=1)
+    if replaced_count:
         return f"{text}."
     # Any other report may be in the past tense, so it is quoted.
-    return f"Will fail: {text}." if _CANNOT.match(text) else f'Will fail. The forecast ends with "{text}."'
+    if _CANNOT.match(text):
+        return f"Will fail: {text}."
+    return f'Will fail. The forecast ends with "{text}."'
 
 
-def _good(cluster: Cluster, request: Request, forecast: Forecast) -> str:
+def _success_text(cluster: Cluster, request: Request, forecast: Forecast) -> str:
     if forecast.snapshots is not None:
-        course = "Will take effect immediately." if forecast.duration_seconds is None else _course(cluster, forecast)
+        course = "Will take effect immediately."
+        if forecast.duration_seconds is not None:
+            course = _duration_text(cluster, forecast)
         return f"{course} {snapshot_forecast_text(forecast.snapshots)}".rstrip()
     if affects_whole_cluster(request) or isinstance(request, DrainNode | StopClusterService):
         return forecast.message
     if forecast.duration_seconds is None:
         return "Will take effect immediately."
-    return f"{_course(cluster, forecast)} {unmeasured_speed_text(cluster, forecast.tasks)}".rstrip()
+    return f"{_duration_text(cluster, forecast)} {unmeasured_speed_text(cluster, forecast.tasks)}".rstrip()
 
 
-def _course(cluster: Cluster, forecast: Forecast) -> str:
-    duration, blackout = forecast.duration_seconds, forecast.blackout_seconds
+def _duration_text(cluster: Cluster, forecast: Forecast) -> str:
+    duration = forecast.duration_seconds
+    blackout = forecast.blackout_seconds
     if duration is None:
         return forecast.message
     if duration.high < _AT_ONCE_SECONDS:
         return "Will take effect immediately."
-    takes = f"about {_seconds(duration)}" if forecast.time_range is None else forecast.time_range.text
+    time_text = f"about {_seconds_text(duration)}" if forecast.time_range is None else forecast.time_range.text
     if blackout is None or forecast.passes is None:
-        return f"Will take {takes}."
+        return f"Will take {time_text}."
     pause = _blackout_text(cluster, forecast, blackout)
     if not forecast.converges:
         return (
-            f"Won't converge: {_passes(forecast.passes)}, then a blackout of {pause}. Will take "
-            f"{takes}.{_clients(forecast)}"
+            f"Won't converge: {_passes_text(forecast.passes)}, then a blackout of {pause}. Will take "
+            f"{time_text}.{_clients_text(forecast)}"
         )
     parts = [f"blackout of {pause}"]
     if forecast.passes.high > 0:
-        parts.insert(0, _passes(forecast.passes))
+        parts.insert(0, _passes_text(forecast.passes))
     if forecast.sent_bytes is not None and forecast.sent_bytes.high > 0:
-        parts.append(f"{_range(forecast.sent_bytes, format_bytes)} sent")
-    return f"Will take {takes}: {', '.join(parts)}.{_clients(forecast)}"
+        parts.append(f"{_range_text(forecast.sent_bytes, format_bytes)} sent")
+    return f"Will take {time_text}: {', '.join(parts)}.{_clients_text(forecast)}"
 
 
 def _blackout_text(cluster: Cluster, forecast: Forecast, blackout: Span) -> str:
     if not is_imported(cluster):
-        return f"about {_seconds(blackout)}"
+        return f"about {_seconds_text(blackout)}"
     return blackout_text(blackout.middle, forecast.time_range, is_real=True)
 
 
-def _clients(forecast: Forecast) -> str:
-    told = ""
+def _clients_text(forecast: Forecast) -> str:
+    text = ""
     if forecast.streams_stalled:
-        told += f" The video stream will stall for about {format_seconds(forecast.stall_seconds)}."
-    if forecast.connections_lost:
-        connections = (
-            "1 connection will be lost"
-            if forecast.connections_lost == 1
-            else f"{forecast.connections_lost} connections will be lost"
-        )
-        told += f" {connections}."
-    return told
+        text += f" The video stream will stall for about {format_seconds(forecast.stall_seconds)}."
+    if forecast.connections_lost == 1:
+        text += " 1 connection will be lost."
+    elif forecast.connections_lost:
+        text += f" {forecast.connections_lost} connections will be lost."
+    return text
 
 
-def _passes(passes: Span) -> str:
-    low, high = round(passes.low), round(passes.high)
+def _passes_text(passes: Span) -> str:
+    low = round(passes.low)
+    high = round(passes.high)
     if low != high:
         return f"{low} to {high} passes"
     return "1 pass" if high == 1 else f"{high} passes"
 
 
-def _seconds(span: Span) -> str:
-    return _range(span, format_seconds)
+def _seconds_text(span: Span) -> str:
+    return _range_text(span, format_seconds)
 
 
-def _range(span: Span, words: Callable[[float], str]) -> str:
-    middle, low, high = words(span.middle), words(span.low), words(span.high)
+def _range_text(span: Span, format_value: Callable[[float], str]) -> str:
+    middle = format_value(span.middle)
+    low = format_value(span.low)
+    high = format_value(span.high)
     if low == high or span.high - span.low <= SAME_SHARE * span.middle:
         return middle
     return f"{middle} ({low} to {high})"

@@ -24,7 +24,8 @@ def growth_forecast_text(world: World, request: Request, should_stop: Callable[[
     cluster = world.cluster
     if isinstance(request, NodeMemoryRequest):
         node = cluster.nodes[request.node]
-        now, then = format_bytes(node.memory_for_vms_bytes), format_bytes(request.changed(node).memory_for_vms_bytes)
+        now = format_bytes(node.memory_for_vms_bytes)
+        then = format_bytes(request.changed(node).memory_for_vms_bytes)
         return f"{node.name} will have {then} for virtual machines instead of {now}."
     if isinstance(request, ExtendVolume | ExtendLun):
         return extension_text(request.extension(cluster))
@@ -58,10 +59,10 @@ def extension_text(extension: LunExtension) -> str:
     taken = f"Its copies take another {format_bytes(extension.footprint_bytes)} of the pool"
     if extension.in_pool.is_thin:
         return f"{text} {taken} as it fills."
-    found = capacity(after.pool)
-    left = f"{format_bytes(found.free_bytes)} besides the reserve"
-    if not found.free_bytes:
-        left = f"{format_bytes(found.reserve_left_bytes)} of its reserve of {format_bytes(found.reserve_bytes)}"
+    space = capacity(after.pool)
+    left = f"{format_bytes(space.free_bytes)} besides the reserve"
+    if not space.free_bytes:
+        left = f"{format_bytes(space.reserve_left_bytes)} of its reserve of {format_bytes(space.reserve_bytes)}"
     return f"{text} {taken}, which leaves {left}."
 
 
@@ -81,4 +82,6 @@ def _rebalance_text(fork: World, should_stop: Callable[[], bool]) -> str:
     if left := rebalance.seconds_left(fork):
         return f"{start} in an estimated {format_seconds(rounded(left[0]))}."
     is_waiting = fork.cluster.pool.rebalance is not None and fork.now_ns > planned.begins_ns
-    return f"Once all volumes are healthy, {moves}." if is_waiting else f"{start}."
+    if is_waiting:
+        return f"Once all volumes are healthy, {moves}."
+    return f"{start}."

@@ -30,7 +30,8 @@ def real_blackout(cluster: Cluster, task: Task, span: Span, time_range: TimeRang
         low = min(low, span.middle * time_range.low_seconds / time_range.seconds)
         high = max(high, span.middle * time_range.high_seconds / time_range.seconds)
     if task.kind is TaskKind.LIVE_MIGRATION and is_imported(cluster) and span.middle < REAL_BLACKOUT_SECONDS:
-        low, high = 0.0, max(high, REAL_BLACKOUT_SECONDS)
+        low = 0.0
+        high = max(high, REAL_BLACKOUT_SECONDS)
     return Span(span.middle, low, high)
 
 

@@ -55,7 +55,7 @@ class MigrationRemedy(Fix):
 
 
 @dataclass(frozen=True)
-class _Way:
+class _Alternative:
     label: str
     circumstance: str
     migrations: Migrations
@@ -81,75 +81,75 @@ def best_remedy(
 
     # Only the nodes that take part matter, so the work doesn't grow with the cluster.
     world = saved_world.restore(reduced_state(world, migrations))
-    as_asked = _harm_of(world, _Way("", "", migrations), is_late)
-    if as_asked is None or not as_asked.noticed_count:
+    original_harm = _harm_of(world, _Alternative("", "", migrations), is_late)
+    if original_harm is None or not original_harm.noticed_count:
         return None
-    best_way = None
-    least_harm = _Harm(as_asked.noticed_count, _WORTHWHILE_SHARE * as_asked.blackout_seconds)
-    for way in _ways(world, migrations):
-        harm = _harm_of(world, way, is_late)
+    best = None
+    least_harm = _Harm(original_harm.noticed_count, _WORTHWHILE_SHARE * original_harm.blackout_seconds)
+    for alternative in _alternatives(world, migrations):
+        harm = _harm_of(world, alternative, is_late)
         if harm is not None and harm < least_harm:
-            best_way = way
+            best = alternative
             least_harm = harm
         if not least_harm.noticed_count:
             break
-    if best_way is None:
+    if best is None:
         return None
-    return _as_remedy(best_way, least_harm, migrations)
+    return _as_remedy(best, least_harm, migrations)
 
 
-def _as_remedy(way: _Way, harm: _Harm, asked: Migrations) -> MigrationRemedy:
+def _as_remedy(alternative: _Alternative, harm: _Harm, original: Migrations) -> MigrationRemedy:
     instead = None
-    if way.migrations != asked:
-        instead = way.migrations[0]
+    if alternative.migrations != original:
+        instead = alternative.migrations[0]
     return MigrationRemedy(
-        label=way.label,
-        first=way.first,
+        label=alternative.label,
+        first=alternative.first,
         instead=instead,
-        circumstance=way.circumstance,
-        start_ns=way.start_ns,
+        circumstance=alternative.circumstance,
+        start_ns=alternative.start_ns,
         blackout_seconds=harm.blackout_seconds,
         is_noticed=harm.noticed_count > 0,
     )
 
 
-def _harm_of(world: World, way: _Way, is_late: Callable[[], bool]) -> _Harm | None:
+def _harm_of(world: World, alternative: _Alternative, is_late: Callable[[], bool]) -> _Harm | None:
     """Return what clients would notice, or None unless all migrations succeed in time."""
     copy = world.fork()
-    if way.start_ns is not None:
-        run.advance_to(copy, way.start_ns, Unwatched(), is_late)
+    if alternative.start_ns is not None:
+        run.advance_to(copy, alternative.start_ns, Unwatched(), is_late)
     if is_late():
         return None
-    requests = (*way.first, *way.migrations)
+    requests = (*alternative.first, *alternative.migrations)
     question = PreviewQuestion(requests, (), min_seconds=0.0, seconds_after=_VIDEO_RECOVERY_SECONDS)
     final_tasks = {task.vm: task for task in preview(copy, question).tasks}
     moved = [task for task in final_tasks.values() if task.state is TaskState.SUCCEEDED]
-    if len(moved) < len(way.migrations):
+    if len(moved) < len(alternative.migrations):
         return None
     blackouts = [task.result.blackout_seconds for task in moved if task.result is not None]
     return _Harm(sum(map(is_noticed, moved)), max(blackouts, default=0.0))
 
 
-def _ways(world: World, migrations: Migrations) -> Iterator[_Way]:
+def _alternatives(world: World, migrations: Migrations) -> Iterator[_Alternative]:
     """Yield what can be tried, with the least change first."""
     cluster = world.cluster
     live = tuple(request for request in migrations if isinstance(request, LiveMigrate))
     if not live:
-        yield _Way("Use live migration", "With live migration", tuple(map(_as_live, migrations)))
+        yield _Alternative("Use live migration", "With live migration", tuple(map(_as_live, migrations)))
         return
     known_problems = _problem_codes(cluster, live)
     for network in cluster.networks.values():
-        over_it = tuple(replace(request, network=network.id) for request in live)
-        if _problem_codes(cluster, over_it) <= known_problems:
-            yield _Way(f"Use network {network.name}", f"Over {network.name}", over_it)
+        rerouted = tuple(replace(request, network=network.id) for request in live)
+        if _problem_codes(cluster, rerouted) <= known_problems:
+            yield _Alternative(f"Use network {network.name}", f"Over {network.name}", rerouted)
     for transport, name in _TRANSPORTS.items():
         setting = SetMigrationSettings(transport=transport)
         if transport is not transport_of(cluster) and not setting.refusals(cluster):
-            yield _Way(f"Switch to {name}", f"With {name} for all migrations", live, first=(setting,))
+            yield _Alternative(f"Switch to {name}", f"With {name} for all migrations", live, first=(setting,))
     start_ns = _quietest_hour_ns(world, live)
     if start_ns is not None:
         hour = format_time_of_day(start_ns)
-        yield _Way(f"Wait until {hour}", f"At {hour}", live, start_ns=start_ns)
+        yield _Alternative(f"Wait until {hour}", f"At {hour}", live, start_ns=start_ns)
 
 
 def _as_live(request: LiveMigrate | QuickMigrate | MoveVm) -> LiveMigrate:

@@ -72,13 +72,15 @@ _QUIET_SECONDS = 30.0
 _MAX_FAILOVER_SECONDS = 1.5
 MAX_MILESTONE_SECONDS = 4.0
 """Processor time after which the forecast returns what it has found so far."""
-_CODES = frozenset({"node-removed", "quorum-lost", "node-up", "node-waits", "node-on", "hang-recovery", "failed-back"})
+_MILESTONE_CODES = frozenset(
+    {"node-removed", "quorum-lost", "node-up", "node-waits", "node-on", "hang-recovery", "failed-back"}
+)
 
 
 def drains_in(asked: Request | tuple[Request, ...]) -> tuple[Drain, ...]:
     """Return the requests if all of them drain a node, and otherwise none."""
     requests = asked if isinstance(asked, tuple) else (asked,)
-    drains = tuple(one for one in requests if isinstance(one, DrainNode | StopClusterService))
+    drains = tuple(request for request in requests if isinstance(request, DrainNode | StopClusterService))
     return drains if len(drains) == len(requests) else ()
 
 
@@ -89,30 +91,36 @@ def forecast_drain(
     clock: Callable[[], float],
 ) -> Forecast:
     """Return the forecast of one drain, or of several that are requested at once. The simulation isn't changed."""
-    began, told, fork, drains = clock(), Recorder(), world.fork(), drains_in(request)
+    began = clock()
+    recorder = Recorder()
+    fork = world.fork()
+    drains = drains_in(request)
     outcomes = []
     for drain in drains:
-        outcome = run.apply(fork, drain, told)
+        outcome = run.apply(fork, drain, recorder)
         if not outcome.accepted:
-            return Forecast("refused", " ".join(str(one) for one in outcome.problems), outcome.problems)
+            return Forecast("refused", " ".join(str(problem) for problem in outcome.problems), outcome.problems)
         outcomes.append(outcome)
-    deadline, nodes = began + MAX_DRAIN_SECONDS, {drain.node for drain in drains}
+    deadline = began + MAX_DRAIN_SECONDS
+    nodes = {drain.node for drain in drains}
 
     def should_stop() -> bool:
         if pause is not None:
             pause()
         return nodes.isdisjoint(fork.drains) or clock() >= deadline
 
-    run.advance_to(fork, world.now_ns + nanoseconds(HORIZON_SECONDS), told, should_stop)
-    ended = tuple(task for task in told.tasks if task.source in nodes and task.source != task.target)
+    run.advance_to(fork, world.now_ns + nanoseconds(HORIZON_SECONDS), recorder, should_stop)
+    ended = tuple(task for task in recorder.tasks if task.source in nodes and task.source != task.target)
     seconds = in_seconds(fork.now_ns - world.now_ns)
-    results = [_result(fork, outcome.operation) for outcome in outcomes]
-    result = next((one for one in results if one != "succeeded"), "succeeded")
+    results = [_operation_result(fork, outcome.operation) for outcome in outcomes]
+    result = next((drain_result for drain_result in results if drain_result != "succeeded"), "succeeded")
     worse = consequences(world.cluster, fork, ended)
-    left = [text for drain in drains for text in _left_behind(fork, drain, told.events)]
-    time_range = None if result == "unfinished" else time_range_of(world.cluster, ended, seconds)
+    left_behind = [text for drain in drains for text in _left_behind(fork, drain, recorder.events)]
+    time_range = None
+    if result != "unfinished":
+        time_range = time_range_of(world.cluster, ended, seconds)
     text = _result_text(result, seconds, ended, time_range)
-    stays = [Remark(Rating.WARNING, sentence) for sentence in left]
+    stays = [Remark(Rating.WARNING, sentence) for sentence in left_behind]
     drives = _drives_text(world.cluster, fork.cluster)
     notes = [Remark(Rating.IN_PROGRESS, drives)] if drives else []
     gaps = doubts(world.cluster, Question.DRAIN)
@@ -121,15 +129,13 @@ def forecast_drain(
     basis = rests_on(worse)
     if estimate := unmeasured_speed_text(world.cluster, ended):
         basis = Detail(basis.link, (estimate, *basis.lines))
-    brief = brief_of(
-        f"{text.removesuffix('.')}, but not all can leave." if result == "failed" and left else text,
-        RATINGS.get(result, Rating.BAD),
-        (*stays, *forecast_remarks(worse), *notes),
-        (basis,),
-    )
+    headline = text
+    if result == "failed" and left_behind:
+        headline = f"{text.removesuffix('.')}, but not all can leave."
+    brief = brief_of(headline, RATINGS.get(result, Rating.BAD), (*stays, *forecast_remarks(worse), *notes), (basis,))
     draft = Forecast(
         result,
-        " ".join(filter(None, (text, doubt_of(time_range), *unread, *left, worse.warning, drives))),
+        " ".join(filter(None, (text, doubt_of(time_range), *unread, *left_behind, worse.warning, drives))),
         tuple(dict.fromkeys(problem for outcome in outcomes for problem in outcome.problems)),
         duration_seconds=Span(seconds, seconds * (1.0 - SHARE), seconds * (1.0 + SHARE)),
         tasks=ended,
@@ -146,22 +152,25 @@ def _drives_text(before: Cluster, after: Cluster) -> str:
     """Return the sentence that a drain takes drives out of the pool, if it does."""
     if after.pool.drained == before.pool.drained:
         return ""
-    is_assumed = after.profile.drained_drives is DrainedDrives.ASSUMED_OUT
-    are = f"are assumed, for Windows Server {after.profile.title}, to be" if is_assumed else "will be"
-    return f"The node's drives {are} out of the pool until you resume it, and no other node can be drained."
+    verb = "will be"
+    if after.profile.drained_drives is DrainedDrives.ASSUMED_OUT:
+        verb = f"are assumed, for Windows Server {after.profile.title}, to be"
+    return f"The node's drives {verb} out of the pool until you resume it, and no other node can be drained."
 
 
-def _result(fork: World, begun: TaskId | None) -> str:
-    operation = fork.cluster.operations.found(begun) if begun is not None else None
-    return operation.state.value if operation is not None and operation.state.has_ended else "unfinished"
+def _operation_result(fork: World, operation_id: TaskId | None) -> str:
+    operation = fork.cluster.operations.found(operation_id) if operation_id is not None else None
+    if operation is not None and operation.state.has_ended:
+        return operation.state.value
+    return "unfinished"
 
 
 def _left_behind(fork: World, request: Drain, events: Sequence[Event]) -> list[str]:
     """Return texts about the VMs that can't leave the node."""
     codes = ("saved-on-stop", "drain-failed")
-    told = [one for one in events if one.code in codes and one.node == request.node]
-    if not told or isinstance(request, StopClusterService):
-        texts = (f"{one.message.rstrip('.')}." for one in told)
+    reports = [event for event in events if event.code in codes and event.node == request.node]
+    if not reports or isinstance(request, StopClusterService):
+        texts = (f"{event.message.rstrip('.')}." for event in reports)
         return [_STOPS.sub(" will stop ", _SAVED.sub(" will be saved ", text)) for text in texts]
     return stay_lines(fork.cluster, still_there(fork.cluster, request.node), fork.silent_nodes)
 
@@ -181,7 +190,7 @@ def _result_text(result: str, seconds: float, ended: Sequence[Task], time_range:
 
 
 class ClusterForecast(msgspec.Struct, frozen=True):
-    """The result of such a request."""
+    """The result of a request that affects the whole cluster."""
 
     result: str
     """The same values as in a forecast: `succeeded`, `failed` or `unfinished`."""
@@ -190,12 +199,12 @@ class ClusterForecast(msgspec.Struct, frozen=True):
     stay_offline: int = 0
     """VMs that don't run again."""
     restarts: RestartSummary | None = None
-    time_range: TimeRange | None = None
     """Only set for a failure."""
+    time_range: TimeRange | None = None
 
 
 def affects_whole_cluster(request: Request) -> bool:
-    """Return whether a request is of this type."""
+    """Return whether a request is a failure, rolling maintenance or a shutdown, which are followed to their end."""
     return isinstance(request, (*FAILURES, PatchNodes, *_SHUTDOWNS))
 
 
@@ -216,9 +225,9 @@ def cluster_forecast_text(world: World, request: Request, since_ns: int, ended: 
     if isinstance(request, PatchNodes):
         # A VM may move with each of its nodes.
         moved = {task.vm for task in ended if task.kind.is_migration and task.state is TaskState.SUCCEEDED}
-        return _plan(world, seconds, len(moved), time_range_of(world.cluster, ended, seconds))
+        return _patching_forecast(world, seconds, len(moved), time_range_of(world.cluster, ended, seconds))
     if isinstance(request, _SHUTDOWNS):
-        return _shutdown(world, seconds, ended)
+        return _shutdown_forecast(world, seconds, ended)
     # Only programs ask this for a failure. Without the cluster before it, all VMs that wait are counted.
     waiting = [vm for vm in (*world.failed_vms, *world.waiting_for_disk) if vm in world.cluster.vms]
     return _failure_forecast(world, request, since_ns, ended, waiting)
@@ -242,43 +251,48 @@ def _failure_forecast(
     text = _failure_text(world.cluster, restarts, offline)
     if isinstance(request, CrashClusterService) and world.cluster.nodes[request.node].is_up:
         back = f"{world.cluster.nodes[request.node].name} will be back in the cluster after {format_seconds(seconds)}."
-        text, restarts = f"{back} {text}", msgspec.structs.replace(restarts, note=back)
+        text = f"{back} {text}"
+        restarts = msgspec.structs.replace(restarts, note=back)
     return ClusterForecast("succeeded", text, seconds, len(offline), restarts)
 
 
-def _plan(world: World, seconds: float, moved: int, time_range: TimeRange | None) -> ClusterForecast:
+def _patching_forecast(world: World, seconds: float, moved: int, time_range: TimeRange | None) -> ClusterForecast:
     plan = world.cluster.maintenance
     if plan.state is not PlanState.COMPLETED:
         return ClusterForecast("failed", plan.message, seconds)
     nodes = "1 node" if len(plan.done) == 1 else f"{len(plan.done)} nodes"
-    text = f"{nodes} will take {duration_text(seconds, time_range)}. {_vms(moved)} will be moved."
+    text = f"{nodes} will take {duration_text(seconds, time_range)}. {_vm_count_text(moved)} will be moved."
     return ClusterForecast("succeeded", text, seconds, time_range=time_range)
 
 
-def _shutdown(world: World, seconds: float, ended: Sequence[Task]) -> ClusterForecast:
+def _shutdown_forecast(world: World, seconds: float, ended: Sequence[Task]) -> ClusterForecast:
     """Return how long it takes until the power can be turned off, and what becomes of the VMs."""
-    operation = next(one for one in reversed(world.cluster.operations.ended) if one.request.startswith("shut-down"))
+    newest_first = reversed(world.cluster.operations.ended)
+    operation = next(candidate for candidate in newest_first if candidate.request.startswith("shut-down"))
     if operation.state is not TaskState.SUCCEEDED:
         return ClusterForecast("failed", operation.message, seconds)
     moved = {task.vm for task in ended if task.kind.is_migration and task.state is TaskState.SUCCEEDED}
-    told = [f"Will take about {format_seconds(seconds)}."]
+    sentences = [f"Will take about {format_seconds(seconds)}."]
     if moved:
-        told.append(f"{_vms(len(moved))} will be moved.")
+        sentences.append(f"{_vm_count_text(len(moved))} will be moved.")
     if world.failed_vms:
-        told.append(f"{_vms(len(world.failed_vms))} will be offline.")
-    return ClusterForecast("succeeded", " ".join(told), seconds, len(world.failed_vms))
+        sentences.append(f"{_vm_count_text(len(world.failed_vms))} will be offline.")
+    return ClusterForecast("succeeded", " ".join(sentences), seconds, len(world.failed_vms))
 
 
 def _restarts_of(
     world: World, request: Request, ended: Sequence[Task], since_ns: int, seconds: float
 ) -> RestartSummary:
-    back = [task for task in ended if task.kind is TaskKind.FAILOVER and task.state is TaskState.SUCCEEDED]
-    if back:
-        seconds = max(in_seconds((task.ended_ns or since_ns) - since_ns) for task in back)
-    hangs = isinstance(request, HangClusterService)  # The kernel stops such a node before it falls silent.
-    restarted = frozenset(task.vm for task in back)
+    failovers = [task for task in ended if task.kind is TaskKind.FAILOVER and task.state is TaskState.SUCCEEDED]
+    if failovers:
+        seconds = max(in_seconds((task.ended_ns or since_ns) - since_ns) for task in failovers)
+    restarted = frozenset(task.vm for task in failovers)
     saved = {task.vm for task in ended if task.kind is TaskKind.SAVE}
-    return RestartSummary(len(restarted), seconds, () if hangs else _phases(world, back, since_ns), restarted & saved)
+    phases: tuple[str, ...] = ()
+    # The kernel stops a node whose service hangs before it falls silent.
+    if not isinstance(request, HangClusterService):
+        phases = _phases(world, failovers, since_ns)
+    return RestartSummary(len(restarted), seconds, phases, restarted & saved)
 
 
 def _failure_text(cluster: Cluster, restarts: RestartSummary, offline: Sequence[VmId]) -> str:
@@ -286,7 +300,9 @@ def _failure_text(cluster: Cluster, restarts: RestartSummary, offline: Sequence[
     sentences = ["No virtual machines will be restarted."]
     if restarts.count:
         phases = f" ({', '.join(restarts.phases)})" if restarts.phases else ""
-        sentences = [f"{_vms(restarts.count)} will be restarted within {format_seconds(restarts.seconds)}{phases}."]
+        sentences = [
+            f"{_vm_count_text(restarts.count)} will be restarted within {format_seconds(restarts.seconds)}{phases}."
+        ]
     waiting, without_storage = [], []
     for vm in offline:
         if all(san.up for san in sans_of(cluster, cluster.vms[vm])):
@@ -300,23 +316,23 @@ def _failure_text(cluster: Cluster, restarts: RestartSummary, offline: Sequence[
     return " ".join(sentences)
 
 
-def _phases(world: World, back: Sequence[Task], since_ns: int) -> tuple[str, ...]:
+def _phases(world: World, failovers: Sequence[Task], since_ns: int) -> tuple[str, ...]:
     """Return the phases that make up the time until the last VM is running again."""
     rules = world.cluster.profile.failures
-    if not back or not rules.dynamic_witness:
+    if not failovers or not rules.dynamic_witness:
         return ()
-    waits = {task.id: _isolation_seconds(world, task) for task in back}
-    silence = min(in_seconds(task.asked_ns - since_ns) - waits[task.id] for task in back)
-    last = max(back, key=lambda task: task.ended_ns or 0)
+    waits = {task.id: _isolation_seconds(world, task) for task in failovers}
+    silence_seconds = min(in_seconds(task.asked_ns - since_ns) - waits[task.id] for task in failovers)
+    last = max(failovers, key=lambda task: task.ended_ns or 0)
     isolation = waits[last.id]
-    if silence <= 0.0:
+    if silence_seconds <= 0.0:
         return ()
-    parts = [f"{format_seconds(silence)} until the heartbeats time out"]
+    parts = [f"{format_seconds(silence_seconds)} until the heartbeats time out"]
     if isolation:
         parts.append(f"{format_seconds(rules.regroup_seconds)} to regroup")
         parts.append(f"{format_seconds(isolation - rules.regroup_seconds)} while the node is isolated")
-    starting = in_seconds((last.ended_ns or 0) - since_ns) - silence - isolation
-    parts.append(f"{format_seconds(starting)} to start")
+    start_seconds = in_seconds((last.ended_ns or 0) - since_ns) - silence_seconds - isolation
+    parts.append(f"{format_seconds(start_seconds)} to start")
     return tuple(parts)
 
 
@@ -327,49 +343,53 @@ def _isolation_seconds(world: World, task: Task) -> float:
     return in_seconds(isolation_end_ns(world.cluster.profile, 0, seconds))
 
 
-def _vms(count: int) -> str:
+def _vm_count_text(count: int) -> str:
     return "1 virtual machine" if count == 1 else f"{count} virtual machines"
 
 
 def forecast_destinations(world: World, on_progress: Callable[[float], None] = lambda _: None) -> dict[VmId, NodeId]:
     """Return the next node of each VM that will leave its node if no further request is made. The simulation isn't
     changed."""
-    fork, sink, deadline = world.fork(), Silent(), time.process_time() + MAX_DESTINATION_SECONDS
+    fork = world.fork()
+    sink = Silent()
+    deadline = time.process_time() + MAX_DESTINATION_SECONDS
     nodes = [node.id for node in fork.cluster.nodes.values() if node.is_losing_vms]
     waiting = {vm: node for node in nodes for vm in fork.cluster.vms_on(node)}
-    found: dict[VmId, NodeId] = {}
-    busy_ns, end_ns = fork.now_ns, fork.now_ns + nanoseconds(HORIZON_SECONDS)
-    while (
-        waiting and fork.now_ns < min(end_ns, busy_ns + nanoseconds(_QUIET_SECONDS)) and time.process_time() < deadline
-    ):
-        on_progress(len(found) / (len(found) + len(waiting)))
+    destinations: dict[VmId, NodeId] = {}
+    busy_ns = fork.now_ns
+    end_ns = fork.now_ns + nanoseconds(HORIZON_SECONDS)
+    while waiting and time.process_time() < deadline:
+        if fork.now_ns >= min(end_ns, busy_ns + nanoseconds(_QUIET_SECONDS)):
+            break
+        on_progress(len(destinations) / (len(destinations) + len(waiting)))
         run.advance_to(fork, fork.now_ns + NANOSECONDS, sink)
         cluster = fork.cluster
         for vm, node in tuple(waiting.items()):
             record = cluster.vms.get(vm)
             if record is None or record.owner != node:
                 del waiting[vm]
-                found.update({} if record is None else {vm: record.owner})
+                if record is not None:
+                    destinations[vm] = record.owner
             elif record.task is not None or cluster.nodes[node].is_losing_vms:
                 busy_ns = fork.now_ns
-    return found
+    return destinations
 
 
 def destinations_from_state(data: bytes, on_progress: Callable[[float], None]) -> dict[VmId, NodeId]:
-    """Return the landings for a saved state. This runs in a separate process."""
+    """Return the destinations for a saved state. This runs in a separate process."""
     return forecast_destinations(saved_world.restore(data), on_progress)
 
 
-class _Notes(Silent):
+class _MilestoneRecorder(Silent):
     """Keeps the events that end a wait."""
 
     def __init__(self) -> None:
-        self.found = Milestones({}, {})
+        self.milestones = Milestones({}, {})
         self.last_failover_ns: int | None = None
 
     def event(self, event: Event) -> None:
-        if event.code in _CODES and event.node is not None:
-            self.found.nodes.setdefault((event.code, event.node), event.time_ns)
+        if event.code in _MILESTONE_CODES and event.node is not None:
+            self.milestones.nodes.setdefault((event.code, event.node), event.time_ns)
         elif event.code == "failover-succeeded":
             self.last_failover_ns = event.time_ns
 
@@ -377,34 +397,35 @@ class _Notes(Silent):
 def milestones(world: World, on_progress: Callable[[float], None] = lambda _: None) -> Milestones:
     """Return when what is in progress will end if no further request is made. The simulation isn't changed."""
     fork = world.fork()
-    notes = _Notes()
+    recorder = _MilestoneRecorder()
     began = time.process_time()
     draining = {node.id for node in fork.cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS}
-    restarts = has_restarts(fork)
+    is_restarting = has_restarts(fork)
     recovered_ns = None
     end_ns = fork.now_ns + nanoseconds(HORIZON_SECONDS)
     down = _vms_that_are_down(fork.cluster)
     all_run_ns = None
     while fork.now_ns < end_ns:
-        used = time.process_time() - began
-        is_waiting = draining or restarts or fork.returns or nodes_wait(fork)
+        used_seconds = time.process_time() - began
+        is_waiting = draining or is_restarting or fork.returns or nodes_wait(fork)
         # The failover may be minutes away. In a large cluster, the nearer milestones mustn't wait for it.
-        looks_further = down and used < _MAX_FAILOVER_SECONDS and _has_failover_ahead(fork)
-        if used > MAX_MILESTONE_SECONDS or not (is_waiting or looks_further):
+        looks_further = down and used_seconds < _MAX_FAILOVER_SECONDS and _has_failover_ahead(fork)
+        if used_seconds > MAX_MILESTONE_SECONDS or not (is_waiting or looks_further):
             break
-        on_progress(used / MAX_MILESTONE_SECONDS)
-        run.advance_to(fork, fork.now_ns + NANOSECONDS, notes)
-        for node in [one for one in draining if one not in fork.drains]:
+        on_progress(used_seconds / MAX_MILESTONE_SECONDS)
+        run.advance_to(fork, fork.now_ns + NANOSECONDS, recorder)
+        for node in [node for node in draining if node not in fork.drains]:
             draining.remove(node)
-            notes.found.drained_ns[node] = fork.now_ns
-        if restarts and not has_restarts(fork):
-            restarts, recovered_ns = False, notes.last_failover_ns
+            recorder.milestones.drained_ns[node] = fork.now_ns
+        if is_restarting and not has_restarts(fork):
+            is_restarting = False
+            recovered_ns = recorder.last_failover_ns
         if down and all(vm in fork.cluster.vms and fork.cluster.vms[vm].is_running for vm in down):
             down = []
             all_run_ns = fork.now_ns
-            if notes.last_failover_ns is not None and notes.last_failover_ns > fork.now_ns - NANOSECONDS:
-                all_run_ns = notes.last_failover_ns
-    return Milestones(notes.found.nodes, notes.found.drained_ns, recovered_ns, all_run_ns)
+            if recorder.last_failover_ns is not None and recorder.last_failover_ns > fork.now_ns - NANOSECONDS:
+                all_run_ns = recorder.last_failover_ns
+    return Milestones(recorder.milestones.nodes, recorder.milestones.drained_ns, recovered_ns, all_run_ns)
 
 
 def _vms_that_are_down(cluster: Cluster) -> list[VmId]:
@@ -424,7 +445,8 @@ def has_restarts(world: World) -> bool:
 
 def nodes_wait(world: World) -> bool:
     """Return whether a node is about to be removed, to restart or to join."""
-    plan, nodes = world.cluster.maintenance, world.cluster.nodes
+    plan = world.cluster.maintenance
+    nodes = world.cluster.nodes
     is_patched = not all(nodes[node].is_up for node in plan.batch)
     has_trouble = any(nodes[node].service in (ServiceState.HUNG, ServiceState.CRASHED) for node in world.hung_nodes)
     return bool(world.silent_nodes or world.booting_nodes) or has_trouble or is_patched

@@ -51,7 +51,7 @@ class BytesLeft(msgspec.Struct, frozen=True):
 
 
 class CheckpointBytes(msgspec.Struct, frozen=True):
-    """The space that the checkpoints of some VMs take."""
+    """The space that the checkpoints of some VMs occupy."""
 
     vms: tuple[VmId, ...]
 
@@ -131,7 +131,8 @@ class _Recording(Recorder):
         self._metrics = question.metrics
         self._vms = frozenset(question.vms)
         self._begun = begun
-        self._ticks, self._stride = 0, 1
+        self._ticks = 0
+        self._stride = 1
         self.times_ns: list[int] = []
         self.rows: list[list[float]] = []
         self.migration: Task | None = None
@@ -139,21 +140,26 @@ class _Recording(Recorder):
         self.phases: list[tuple[Phase, int]] = []
 
     def note_phase(self, world: World) -> None:
-        task = world.cluster.tasks.get(self.migration.id) if self.migration is not None else None
-        if task is not None and self.migration is not None and task.phase is not self.migration.phase:
-            self.migration = task
-            self.phases.append((task.phase, world.now_ns))
-            if task.phase is Phase.COPYING:  # All passes may fall between two points.
-                self.progress += migration_progress(world, task.id)
+        if self.migration is None:
+            return
+        task = world.cluster.tasks.get(self.migration.id)
+        if task is None or task.phase is self.migration.phase:
+            return
+        self.migration = task
+        self.phases.append((task.phase, world.now_ns))
+        if task.phase is Phase.COPYING:  # All passes may fall between two points.
+            self.progress += migration_progress(world, task.id)
 
     def tick(self, world: World) -> None:
         self._ticks += 1
         if self._ticks % self._stride == 0:
-            self.take(world)
+            self.add_point(world)
         if len(self.rows) > _MAX_POINTS:
-            self.times_ns, self.rows, self._stride = self.times_ns[::2], self.rows[::2], 2 * self._stride
+            self.times_ns = self.times_ns[::2]
+            self.rows = self.rows[::2]
+            self._stride *= 2
 
-    def take(self, world: World) -> None:
+    def add_point(self, world: World) -> None:
         self.times_ns.append(world.now_ns)
         if self.migration is not None:
             self.progress += migration_progress(world, self.migration.id)
@@ -163,12 +169,12 @@ class _Recording(Recorder):
             values = [self._value(world, sample, metric) for metric in self._metrics]
         self.rows.append(values)
 
-    def take_bytes_left(self, world: World) -> None:
+    def note_bytes_left(self, world: World) -> None:
         """Note the start or the end of the writing, both of which may fall between two points."""
         if BytesLeft() not in self._metrics:
             return
         if self.times_ns[-1] != world.now_ns:
-            self.take(world)
+            self.add_point(world)
         self.rows[-1][self._metrics.index(BytesLeft())] = self._bytes_left(world)
 
     def _bytes_left(self, world: World) -> float:
@@ -181,8 +187,11 @@ class _Recording(Recorder):
         if isinstance(metric, CheckpointBytes):
             return metric.value_in(world.cluster)
         if isinstance(metric, DiskMetric):
-            return 0.0 if sample.disks is None else metric.value_in(sample.disks.of(metric.vm))
-        column, row = getattr(sample, metric[0]), metric[1]
+            if sample.disks is None:
+                return 0.0
+            return metric.value_in(sample.disks.of(metric.vm))
+        column = getattr(sample, metric[0])
+        row = metric[1]
         return float(column[row]) if row < len(column) else 0.0
 
 
@@ -201,15 +210,17 @@ def preview(
     if not question.metrics and _empties_nodes(question.requests):
         return _preview_of_emptying(fork, question.requests, pause, clock)
     trial = _Trial(fork, question, pause, clock)
-    at_first = fork.cluster.fork() if question.assesses else None
+    before = fork.cluster.fork() if question.assesses else None
     snapshots = None
     if question.assesses and len(question.requests) == 1:
         snapshots = forecast_snapshot_request(fork, question.requests[0], clock)
     refusals = trial.carry_out()
     if refusals is not None:
-        return Preview(trial.asked_ns, refusals, np.zeros(0), {one: np.zeros(0) for one in question.metrics})
-    duration_seconds = in_seconds(fork.now_ns - trial.asked_ns) if trial.is_complete() else None
-    worse = Assessment() if at_first is None else consequences(at_first, fork)
+        return Preview(trial.asked_ns, refusals, np.zeros(0), {metric: np.zeros(0) for metric in question.metrics})
+    duration_seconds = None
+    if trial.is_complete():
+        duration_seconds = in_seconds(fork.now_ns - trial.asked_ns)
+    worse = Assessment() if before is None else consequences(before, fork)
     if duration_seconds is not None:
         trial.record_until(max(question.min_seconds, duration_seconds + question.seconds_after))
     return msgspec.structs.replace(trial.result(duration_seconds, worse), snapshots=snapshots)
@@ -223,7 +234,8 @@ def _empties_nodes(requests: tuple[Request, ...]) -> bool:
 def _preview_of_emptying(
     world: World, requests: tuple[Request, ...], pause: Callable[[], None], clock: Callable[[], float]
 ) -> Preview:
-    answer = forecast(world, requests[0] if len(requests) == 1 else requests, pause=pause, clock=clock)
+    asked = requests[0] if len(requests) == 1 else requests
+    answer = forecast(world, asked, pause=pause, clock=clock)
     if answer.result == "refused":
         return Preview(world.now_ns, answer.problems, np.zeros(0), {})
     duration_seconds = None
@@ -249,35 +261,43 @@ class _Trial:
         self, fork: World, question: PreviewQuestion, pause: Callable[[], None], clock: Callable[[], float]
     ) -> None:
         self.asked_ns = fork.now_ns
-        self._fork, self._question, self._pause, self._clock = fork, question, pause, clock
+        self._fork = fork
+        self._question = question
+        self._pause = pause
+        self._clock = clock
         self._deadline = clock() + MAX_WORK_SECONDS
-        self._old_vms, self._new_vms = set(fork.cluster.vms), set[VmId]()
+        self._old_vms = set(fork.cluster.vms)
+        self._new_vms = set[VmId]()
         self._begun: set[TaskId] = set(question.awaited)
         self._recording = _Recording(question, self._begun)
-        self._recording.take(fork)
+        self._recording.add_point(fork)
 
     def carry_out(self) -> tuple[Problem, ...] | None:
         """Make all requests and wait for their end. Return why one was refused, or None."""
-        refusals = self._make(self._question.requests)
+        refusals = self._apply_all(self._question.requests)
         if refusals is not None:
             return refusals
-        self._recording.take_bytes_left(self._fork)
+        self._recording.note_bytes_left(self._fork)
         self._follow_migration()
         self._new_vms = self._fork.cluster.vms.keys() - self._old_vms
-        self._complete()
+        self._run_to_completion()
         if self._question.then and self.is_complete():
-            refusals = self._make(self._question.then)
+            refusals = self._apply_all(self._question.then)
             if refusals is None:
-                self._complete()
-        self._recording.take_bytes_left(self._fork)
+                self._run_to_completion()
+        self._recording.note_bytes_left(self._fork)
         return refusals
 
     def is_complete(self) -> bool:
         """Return whether all tasks and operations of the requests have ended."""
-        cluster, begun = self._fork.cluster, self._begun
+        cluster = self._fork.cluster
         # The start of a new VM follows its import as a task of its own.
-        begun.update(one.id for one in cluster.tasks.values() if one.vm in self._new_vms and one.kind is TaskKind.START)
-        return begun.isdisjoint(cluster.tasks) and all(one.id not in begun for one in cluster.operations.running)
+        for task in cluster.tasks.values():
+            if task.vm in self._new_vms and task.kind is TaskKind.START:
+                self._begun.add(task.id)
+        if not self._begun.isdisjoint(cluster.tasks):
+            return False
+        return all(operation.id not in self._begun for operation in cluster.operations.running)
 
     def record_until(self, seconds: float) -> None:
         """Let time pass until so long after the first request."""
@@ -285,7 +305,9 @@ class _Trial:
 
     def result(self, duration_seconds: float | None, worse: Assessment) -> Preview:
         """Return what was recorded."""
-        question, recording, vms = self._question, self._recording, self._fork.cluster.vms.values()
+        question = self._question
+        recording = self._recording
+        vms = self._fork.cluster.vms.values()
         tasks = tuple(task for task in recording.tasks if task.id in self._begun)
         migrations = tuple(task for task in recording.tasks if task.kind.is_migration)
         time_range = None
@@ -311,24 +333,25 @@ class _Trial:
         resumed = {request.node for request in self._question.requests if isinstance(request, ResumeNode)}
         return tuple(task for task in migrations if task.target in resumed)
 
-    def _make(self, requests: tuple[Request, ...]) -> tuple[Problem, ...] | None:
+    def _apply_all(self, requests: tuple[Request, ...]) -> tuple[Problem, ...] | None:
         """Make requests until one is refused, and return why."""
         for request in requests:
             outcome = run.apply(self._fork, request, self._recording)
             if not outcome.accepted:
                 return outcome.problems
-            self._begun.update(one for one in (outcome.task, outcome.operation) if one is not None)
+            self._begun.update(task_id for task_id in (outcome.task, outcome.operation) if task_id is not None)
             run.advance_to(self._fork, self._fork.now_ns, self._recording)  # as the lab does before the next request
         return None
 
     def _follow_migration(self) -> None:
-        cluster, migrating = self._fork.cluster, self._question.migrating
+        cluster = self._fork.cluster
+        migrating = self._question.migrating
         vm = cluster.vms.get(migrating) if migrating is not None else None
         if vm is not None and vm.task in cluster.tasks:
             self._recording.migration = cluster.tasks[vm.task]
             self._begun.add(vm.task)
 
-    def _complete(self) -> None:
+    def _run_to_completion(self) -> None:
         if not self.is_complete():
             horizon_ns = self.asked_ns + nanoseconds(_HORIZON_SECONDS)
             run.advance_to(self._fork, horizon_ns, self._recording, lambda: self._is_late() or self.is_complete())

@@ -27,14 +27,16 @@ def variant_of(record: ClusterRecord, vm: VirtualMachine) -> Variant:
     luns = {disk.lun for disk in vm.disks if disk.lun is not None}
     if shared and not luns:
         return Variant.SHARED_VOLUME
-    others = any(disk.lun in luns for other in record.vms if other.id != vm.id for disk in other.disks)
-    return Variant.OWN_LUN if luns and not shared and not others else Variant.AS_IT_IS
+    is_lun_shared = any(disk.lun in luns for other in record.vms if other.id != vm.id for disk in other.disks)
+    if luns and not shared and not is_lun_shared:
+        return Variant.OWN_LUN
+    return Variant.AS_IT_IS
 
 
 def with_storage(record: ClusterRecord, vm_id: VmId, variant: Variant) -> ClusterRecord:
     """Return the cluster with the VM's disks in the other type of storage. Disks on nodes and pass-through disks stay
     where they are."""
-    vm = next(one for one in record.vms if one.id == vm_id)
+    vm = next(candidate for candidate in record.vms if candidate.id == vm_id)
     if variant is Variant.AS_IT_IS or variant_of(record, vm) is variant or _san_of(record, vm) is None:
         return record
     if variant is Variant.OWN_LUN:
@@ -42,16 +44,16 @@ def with_storage(record: ClusterRecord, vm_id: VmId, variant: Variant) -> Cluste
     return _on_volume(record, vm)
 
 
-def _movable(disk: VirtualDisk) -> bool:
+def _is_movable(disk: VirtualDisk) -> bool:
     return disk.kind is not DiskKind.PHYSICAL and (disk.volume is not None or disk.lun is not None)
 
 
 def _san_of(record: ClusterRecord, vm: VirtualMachine) -> SanId | None:
-    """The SAN of the first disk that can be moved."""
+    """Return the SAN of the first disk that can be moved."""
     volumes = {volume.id: volume.lun for volume in record.volumes}
     luns = {lun.id: lun.san for lun in record.luns}
     for disk in vm.disks:
-        if _movable(disk):
+        if _is_movable(disk):
             lun = volumes[disk.volume] if disk.volume is not None else disk.lun
             return luns[lun] if lun is not None else None
     return None
@@ -61,29 +63,30 @@ def _new_lun(record: ClusterRecord, vm: VirtualMachine, use: LunUse) -> Lun:
     san = _san_of(record, vm)
     if san is None:
         raise ValueError(f"{vm.name} has no disk on a SAN")
-    size = sum(disk.size_bytes for disk in vm.disks if _movable(disk)) + vm.memory.settings.most_bytes + GIB
+    size = sum(disk.size_bytes for disk in vm.disks if _is_movable(disk)) + vm.memory.settings.most_bytes + GIB
     return Lun(LunId(len(record.luns)), f"LUN of {vm.name}", san, size, use, vm.owner)
 
 
-def _placed(
+def _with_disks_moved(
     record: ClusterRecord, vm: VirtualMachine, *, volume: VolumeId | None = None, lun: LunId | None = None
 ) -> tuple[VirtualMachine, ...]:
-    disks = tuple(replace(disk, volume=volume, lun=lun) if _movable(disk) else disk for disk in vm.disks)
-    return tuple(replace(vm, disks=disks) if one.id == vm.id else one for one in record.vms)
+    """Return all VMs, with the movable disks of this one on a volume or a LUN."""
+    disks = tuple(replace(disk, volume=volume, lun=lun) if _is_movable(disk) else disk for disk in vm.disks)
+    return tuple(replace(vm, disks=disks) if other.id == vm.id else other for other in record.vms)
 
 
 def _on_own_lun(record: ClusterRecord, vm: VirtualMachine) -> ClusterRecord:
     lun = _new_lun(record, vm, LunUse.VM)
-    return replace(record, luns=(*record.luns, lun), vms=_placed(record, vm, lun=lun.id))
+    return replace(record, luns=(*record.luns, lun), vms=_with_disks_moved(record, vm, lun=lun.id))
 
 
 def _on_volume(record: ClusterRecord, vm: VirtualMachine) -> ClusterRecord:
     """Move the VM to a volume on the same SAN, creating one if there is none."""
     san = _san_of(record, vm)
     luns = {lun.id: lun for lun in record.luns}
-    there = next((volume for volume in record.volumes if luns[volume.lun].san == san), None)
-    if there is not None:
-        return replace(record, vms=_placed(record, vm, volume=there.id))
+    existing = next((volume for volume in record.volumes if luns[volume.lun].san == san), None)
+    if existing is not None:
+        return replace(record, vms=_with_disks_moved(record, vm, volume=existing.id))
     lun = _new_lun(record, vm, LunUse.SHARED_VOLUME)
     highest = max((volume.id for volume in record.volumes), default=-1)
     number = VolumeId(max(record.last_volume_id, highest) + 1)
@@ -92,5 +95,5 @@ def _on_volume(record: ClusterRecord, vm: VirtualMachine) -> ClusterRecord:
         record,
         luns=(*record.luns, lun),
         volumes=(*record.volumes, volume),
-        vms=_placed(record, vm, volume=volume.id),
+        vms=_with_disks_moved(record, vm, volume=volume.id),
     )

@@ -59,7 +59,8 @@ class MemoryRecorder(Recorder):
         self._times.append(in_seconds(world.now_ns))
         vms = world.cluster.vms
         self._rows.append([vms[vm].assigned_bytes if vm in vms else 0 for vm in self._vms])
-        self._demands.append(float(demand_of(world)[self._vm]) if self._vm is not None else 0.0)
+        demand_bytes = 0.0 if self._vm is None else float(demand_of(world)[self._vm])
+        self._demands.append(demand_bytes)
 
     def course(self) -> MemoryCourse | None:
         """Return the recorded values. None: nothing was recorded."""
@@ -76,22 +77,25 @@ class MemoryRecorder(Recorder):
 
 def recorder_for(world: World, request: Request) -> MemoryRecorder:
     """Return a recorder that records memory if the request changes any."""
-    vm = world.cluster.vms.get(request.vm) if isinstance(request, SetMemory | SetLoad | StartVm) else None
-    return MemoryRecorder(world, None if vm is None else vm.owner, None if vm is None else vm.id)
+    if isinstance(request, SetMemory | SetLoad | StartVm):
+        vm = world.cluster.vms.get(request.vm)
+        if vm is not None:
+            return MemoryRecorder(world, vm.owner, vm.id)
+    return MemoryRecorder(world, None, None)
 
 
 def memory_forecast_text(cluster: Cluster, course: MemoryCourse) -> tuple[tuple[VmId, int, float], ...]:
     """Return which VMs get memory (above 0) or release it, how many bytes, and until when. The largest change comes
     first."""
-    now = np.array([cluster.vms[vm].assigned_bytes if vm in cluster.vms else 0 for vm in course.vms], dtype=np.float64)
-    rows = np.vstack((now[np.newaxis, :], course.assigned_bytes))
-    found = []
+    present_bytes = [cluster.vms[vm].assigned_bytes if vm in cluster.vms else 0 for vm in course.vms]
+    rows = np.vstack((np.array([present_bytes], dtype=np.float64), course.assigned_bytes))
+    changes = []
     for column, vm in enumerate(course.vms):
-        change = int(rows[-1, column] - rows[0, column])
-        if change:
-            moved = np.flatnonzero(np.diff(rows[:, column]))
-            found.append((vm, change, float(course.times_seconds[int(moved[-1])])))
-    return tuple(sorted(found, key=lambda one: (-abs(one[1]), one[0])))
+        change_bytes = int(rows[-1, column] - rows[0, column])
+        if change_bytes:
+            changed_rows = np.flatnonzero(np.diff(rows[:, column]))
+            changes.append((vm, change_bytes, float(course.times_seconds[int(changed_rows[-1])])))
+    return tuple(sorted(changes, key=lambda change: (-abs(change[1]), change[0])))
 
 
 def forecast_snapshot_request(
@@ -104,53 +108,56 @@ def forecast_snapshot_request(
     vm = fork.cluster.vms.get(request.vm)
     if vm is None:
         return None
-    before = _taken_bytes(vm)
-    told = Recorder()
-    if not run.apply(fork, request, told).accepted:
+    before = _used_bytes(vm)
+    recorder = Recorder()
+    if not run.apply(fork, request, recorder).accepted:
         return None
     if isinstance(request, DeleteSnapshot):
-        freed = before - _taken_bytes(fork.cluster.vms[vm.id])
-        return _merging(fork, vm.id, freed, told, clock() + _MAX_SECONDS, clock)
-    takes = isinstance(request, TakeSnapshot) or (isinstance(request, ApplySnapshot) and request.takes_first)
-    written = memory_to_keep(vm, world.cluster) if takes else 0
-    freed = 0 if takes else max(0, before - _taken_bytes(fork.cluster.vms[vm.id]))
+        freed = before - _used_bytes(fork.cluster.vms[vm.id])
+        return _merge_forecast(fork, vm.id, freed, recorder, clock() + _MAX_SECONDS, clock)
+    takes_snapshot = isinstance(request, TakeSnapshot) or (isinstance(request, ApplySnapshot) and request.takes_first)
+    written = memory_to_keep(vm, world.cluster) if takes_snapshot else 0
+    freed = 0 if takes_snapshot else max(0, before - _used_bytes(fork.cluster.vms[vm.id]))
     place = place_of(world.cluster, vm.disks[0]) if vm.disks else None
     return SnapshotForecast(
         written_bytes=written,
         freed_bytes=freed,
         place=place[0] if place is not None else "",
         free_bytes=max(0, place[2] - written + freed) if place is not None else 0,
-        rests=_rests(vm, request),
-        interrupts="" if isinstance(request, TakeSnapshot) else _interrupts(vm),
+        rests=_state_afterward_text(vm, request),
+        interrupts="" if isinstance(request, TakeSnapshot) else _interruption_text(vm),
     )
 
 
-def _rests(vm: VirtualMachine, request: Request) -> str:
+def _state_afterward_text(vm: VirtualMachine, request: Request) -> str:
     if not isinstance(request, ApplySnapshot | RevertVm):
         return ""
     snapshot = request.snapshot if isinstance(request, ApplySnapshot) else vm.current_snapshot
     return f"{vm.name} {rest_after(by_id(vm.snapshots)[snapshot])}"
 
 
-def _interrupts(vm: VirtualMachine) -> str:
+def _interruption_text(vm: VirtualMachine) -> str:
     """Return what the clients of a VM notice when it returns to a snapshot, and so stops running."""
-    count, noticed = vm.clients.connections, []
-    if count:
-        noticed.append(
-            "1 client connection will be lost" if count == 1 else f"{count:,} client connections will be lost"
-        )
+    count = vm.clients.connections
+    noticed = []
+    if count == 1:
+        noticed.append("1 client connection will be lost")
+    elif count:
+        noticed.append(f"{count:,} client connections will be lost")
     if vm.clients.video is not None:
         noticed.append("its video stream will stop" if count else "Its video stream will stop")
-    return f"{', and '.join(noticed)}." if noticed and vm.state.holds_memory else ""
+    if noticed and vm.state.holds_memory:
+        return f"{', and '.join(noticed)}."
+    return ""
 
 
-def _taken_bytes(vm: VirtualMachine) -> int:
+def _used_bytes(vm: VirtualMachine) -> int:
     """Return the total size of a VM's files and those of its snapshots."""
-    return sum(disk.file_bytes for disk in vm.disks) + sum(file_bytes(one) for one in vm.snapshots)
+    return sum(disk.file_bytes for disk in vm.disks) + sum(file_bytes(snapshot) for snapshot in vm.snapshots)
 
 
-def _merging(
-    fork: World, vm_id: VmId, freed: int, told: Recorder, deadline: float, clock: Callable[[], float]
+def _merge_forecast(
+    fork: World, vm_id: VmId, freed: int, recorder: Recorder, deadline: float, clock: Callable[[], float]
 ) -> SnapshotForecast:
     """Simulate the merges that follow, stopping the VM if they are waiting for that."""
     if not deleted(fork.cluster.vms[vm_id].snapshots):
@@ -160,7 +167,7 @@ def _merging(
         problem = why_pending(fork.cluster, fork.cluster.vms[vm_id])
         waits = problem.message if problem is not None else ""
         if problem is not None and problem.code == "not-off":
-            _bring_to_rest(fork, vm_id, told)
+            _turn_off(fork, vm_id, recorder)
     vm = fork.cluster.vms[vm_id]
     if vm.task is None:
         return SnapshotForecast(freed_bytes=freed, merge_waits=waits)
@@ -178,7 +185,7 @@ def _merging(
         return procedure is None or clock() >= deadline
 
     is_over()
-    run.advance_to(fork, fork.now_ns + nanoseconds(_HORIZON_SECONDS), told, is_over)
+    run.advance_to(fork, fork.now_ns + nanoseconds(_HORIZON_SECONDS), recorder, is_over)
     ended = fork.cluster.vms[vm_id].task is None
     return SnapshotForecast(
         freed_bytes=freed,
@@ -189,34 +196,36 @@ def _merging(
     )
 
 
-def _bring_to_rest(fork: World, vm_id: VmId, told: Recorder) -> None:
+def _turn_off(fork: World, vm_id: VmId, recorder: Recorder) -> None:
     """Stop the VM, as a user would have to before its files can be merged."""
     saved = fork.cluster.vms[vm_id].state is VmState.SAVED
-    run.apply(fork, DeleteSavedState(vm_id) if saved else TurnOffVm(vm_id), told)
+    run.apply(fork, DeleteSavedState(vm_id) if saved else TurnOffVm(vm_id), recorder)
 
 
 def snapshot_forecast_text(seen: SnapshotForecast) -> str:
     """Return the forecast as sentences."""
-    found = [one for one in (seen.rests, seen.interrupts) if one]
+    sentences = [text for text in (seen.rests, seen.interrupts) if text]
     if seen.written_bytes:
-        found.append(f"{format_bytes(seen.written_bytes)} of memory will be saved.")
+        sentences.append(f"{format_bytes(seen.written_bytes)} of memory will be saved.")
     if seen.freed_bytes:
-        found.append(f"{format_bytes(seen.freed_bytes)} will be freed immediately.")
+        sentences.append(f"{format_bytes(seen.freed_bytes)} will be freed immediately.")
     if seen.place:
-        found.append(f"{seen.place} will have {format_bytes(seen.free_bytes)} of free space.")
+        sentences.append(f"{seen.place} will have {format_bytes(seen.free_bytes)} of free space.")
     if seen.merge_bytes or seen.merge_waits:
-        found.append(_merge_text(seen))
-    return " ".join(found)
+        sentences.append(_merge_text(seen))
+    return " ".join(sentences)
 
 
-def _merge_text(seen: SnapshotForecast) -> str:
-    when = (
-        f"Its files will be merged later. {seen.merge_waits}"
-        if seen.merge_waits
-        else "Its files will be merged immediately."
-    )
-    if not seen.merge_bytes:
+def _merge_text(snapshots: SnapshotForecast) -> str:
+    when = "Its files will be merged immediately."
+    if snapshots.merge_waits:
+        when = f"Its files will be merged later. {snapshots.merge_waits}"
+    if not snapshots.merge_bytes:
         return when
-    length = f"about {format_seconds(seen.merge_seconds)}" if seen.merge_seconds is not None else "more than a day"
-    frees = f", which will free {format_bytes(seen.merge_freed_bytes)}" if seen.merge_freed_bytes else ""
-    return f"{when} Merging will copy {format_bytes(seen.merge_bytes)} and take {length}{frees}."
+    length = "more than a day"
+    if snapshots.merge_seconds is not None:
+        length = f"about {format_seconds(snapshots.merge_seconds)}"
+    frees = ""
+    if snapshots.merge_freed_bytes:
+        frees = f", which will free {format_bytes(snapshots.merge_freed_bytes)}"
+    return f"{when} Merging will copy {format_bytes(snapshots.merge_bytes)} and take {length}{frees}."
