@@ -50,8 +50,8 @@ def _without_settling(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture(autouse=True)
 def _without_waiting_for_the_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     """No story cuts the power. The tests of the lab file and of atomic writes cover that."""
-    ask = LabWriter._ask
-    monkeypatch.setattr(LabWriter, "_ask", lambda writer, pragma: ask(writer, pragma.replace("= FULL", "= OFF")))
+    ask = LabWriter._pragma
+    monkeypatch.setattr(LabWriter, "_pragma", lambda writer, pragma: ask(writer, pragma.replace("= FULL", "= OFF")))
     monkeypatch.setattr(os, "fsync", lambda _: None)
 
 

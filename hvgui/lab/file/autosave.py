@@ -51,7 +51,7 @@ _FAILURES = (sqlite3.Error, OSError, LabError, ValueError, TypeError, OverflowEr
 _log = logging.getLogger(__name__)
 
 
-class _Making(msgspec.Struct, frozen=True):
+class _StateInProgress(msgspec.Struct, frozen=True):
     """A state that is being saved."""
 
     pieces: Iterator[bytes]
@@ -69,7 +69,7 @@ class _Moment(msgspec.Struct):
     steps: Iterator[None] | None = None
 
 
-class _Rows:
+class _UnsavedRows:
     """Performance data that hasn't been saved yet."""
 
     def __init__(self) -> None:
@@ -79,7 +79,7 @@ class _Rows:
         """The time of the last row. Negative if there is none."""
 
 
-class _Asked(msgspec.Struct, frozen=True):
+class _UnsavedRequest(msgspec.Struct, frozen=True):
     """A request that hasn't been saved yet."""
 
     time_ns: int
@@ -106,13 +106,14 @@ class Autosave:
         """The lab's path, or its last path before its file failed."""
         self._clock = clock
         self._events: list[Event] = []
-        self._batch: list[_Asked] = []
-        self._fine, self._coarse = _Rows(), _Rows()
+        self._unsaved_requests: list[_UnsavedRequest] = []
+        self._fine = _UnsavedRows()
+        self._coarse = _UnsavedRows()
         self._committed_at = self._state_saved_at = clock()
         self._kept_ns = self._saved_state_ns = kept_ns
-        self._commands_behind = 0
-        self._work_behind = 0.0
-        self._making: _Making | None = None
+        self._commands_since_state = 0
+        self._work_seconds_since_state = 0.0
+        self._state_in_progress: _StateInProgress | None = None
         self._moments: deque[_Moment] = deque()
         self._asked_ns: int | None = None
         """The time of the last request, until the moment after it has been kept."""
@@ -155,11 +156,11 @@ class Autosave:
             return
         since_ns = sample.time_ns - self._fine.end_ns if self._fine.end_ns >= 0 else NO_LIMIT
         if is_fine and (metric_chunks.is_due(sample.time_ns) or since_ns >= metric_chunks.FINEST_SECONDS * NANOSECONDS):
-            self._take_row(metric_chunks.FINE_SECONDS, self._fine, sample)
+            self._add_row(metric_chunks.FINE_SECONDS, self._fine, sample)
         if metric_chunks.is_coarse(sample.time_ns):
-            self._take_row(metric_chunks.COARSE_SECONDS, self._coarse, sample)
+            self._add_row(metric_chunks.COARSE_SECONDS, self._coarse, sample)
 
-    def _take_row(self, step_seconds: int, rows: _Rows, sample: MetricsSample) -> None:
+    def _add_row(self, step_seconds: int, rows: _UnsavedRows, sample: MetricsSample) -> None:
         if sample.time_ns <= rows.end_ns:
             return
         rows.end_ns = sample.time_ns
@@ -189,7 +190,7 @@ class Autosave:
 
     def worked(self, seconds: float) -> None:
         """Count how long the simulation has worked."""
-        self._work_behind += seconds
+        self._work_seconds_since_state += seconds
 
     def command(
         self, time_ns: int, request: Request, title: str, *, joins: bool = False, before: World | None = None
@@ -198,13 +199,14 @@ class Autosave:
 
         `joins`: it's undone together with the one before. `before`: what `fork_for_undo` returned before it was made.
         """
-        self._commands_behind += 1
-        self._batch.append(_Asked(time_ns, request, title, joins))
+        self._commands_since_state += 1
+        self._unsaved_requests.append(_UnsavedRequest(time_ns, request, title, joins))
         self._attempt(lambda file: file.add_command(time_ns, request, title, joins=joins))
         # If the lab has moved to memory, the whole batch has been added to the journal there.
         if self._file is None:
             return None
-        number, self._asked_ns = self._file.last_command, time_ns
+        number = self._file.last_command
+        self._asked_ns = time_ns
         waiting = self._moments
         # A click that sends thousands of requests while time passes mustn't wait for a moment after each.
         if joins and len(waiting) >= MAX_WAITING_MOMENTS and not waiting[-1].is_before:
@@ -217,7 +219,7 @@ class Autosave:
 
     def fork_for_undo(self, world: World, *, joins: bool = False) -> World | None:
         """Return the state that undoing the next request leads to, or None if it isn't needed."""
-        return None if joins or self._file is None else _resting_fork(world)
+        return None if joins or self._file is None else _fork_without_caches(world)
 
     @property
     def awaits_moment(self) -> bool:
@@ -228,7 +230,7 @@ class Autosave:
         """Keep the state after the last request, unless that has been done. Its instant must be settled."""
         asked_ns, self._asked_ns = self._asked_ns, None
         if self._file is not None and asked_ns == world.now_ns:
-            self._queue(_Moment(_resting_fork(world), self._file.last_command, is_before=False))
+            self._queue(_Moment(_fork_without_caches(world), self._file.last_command, is_before=False))
 
     @property
     def has_moments_to_store(self) -> bool:
@@ -242,7 +244,7 @@ class Autosave:
             return
         deadline = self._clock() + SLICE_SECONDS
         while self._moments and self._clock() < deadline:
-            self._go_on_storing()
+            self._continue_storing()
         if not self._moments:
             self.commit(world.now_ns)
 
@@ -252,9 +254,9 @@ class Autosave:
 
     def _store_all_but(self, count: int) -> None:
         while len(self._moments) > count:
-            self._go_on_storing()
+            self._continue_storing()
 
-    def _go_on_storing(self) -> None:
+    def _continue_storing(self) -> None:
         """Take one step. If it fails, the moment is stored wherever the lab continues."""
         if self._file is None:
             self._moments.clear()
@@ -282,29 +284,31 @@ class Autosave:
         if self._file is None or not self.commit(None):
             return False
 
-        def written(file: LabFile) -> None:
+        def write_and_commit(file: LabFile) -> None:
             write(file)
             file.commit()
 
-        return self._attempt(written) or (self.keeps and self._attempt(written))
+        # If the first attempt fails, the lab has moved to memory, where the second one can succeed.
+        return self._attempt(write_and_commit) or (self.keeps and self._attempt(write_and_commit))
 
     def keep_present(self, world: World) -> None:
         """Save the present state before going to another moment."""
         self.keep_moment(world)
         self._store_all_but(0)
-        if self._has_moved(world):
+        if self._has_changed(world):
             self.save_state(world)
         else:
             self.commit(world.now_ns)
 
     def begin_at(self, world: World) -> None:
         """Continue with another state of the lab."""
-        self._making = self._thinning = self._asked_ns = None
+        self._state_in_progress = self._thinning = self._asked_ns = None
         self._events.clear()
         self._thinned_ns = 0
-        self._fine, self._coarse = _Rows(), _Rows()
+        self._fine = _UnsavedRows()
+        self._coarse = _UnsavedRows()
         self._kept_ns = world.now_ns
-        self._begin_behind(world.now_ns)
+        self._reset_unsaved_work(world.now_ns)
 
     # Deciding when to write
 
@@ -324,12 +328,12 @@ class Autosave:
         """Write what is due. `is_idle`: nothing will happen for a while."""
         if self._file is None:
             return
-        if self._making is None and self._is_save_due(world):
-            self._making = self._made(in_pieces(world), world)
-        if self._making is not None:
-            self._go_on_making(self._making)
+        if self._state_in_progress is None and self._is_save_due(world):
+            self._state_in_progress = self._begin_state(in_pieces(world), world)
+        if self._state_in_progress is not None:
+            self._continue_state(self._state_in_progress)
         elif self._thinning is not None:
-            self._go_on_thinning(self._thinning)
+            self._continue_thinning(self._thinning)
         if world.now_ns != self._kept_ns and (is_idle or self._clock() - self._committed_at >= COMMIT_SECONDS):
             self.commit(world.now_ns)
 
@@ -339,53 +343,61 @@ class Autosave:
         It isn't possible while requests are undone. The present is then on the way to a state that is already saved,
         and may even be before the start of the branch.
         """
-        self._making = None
+        self._state_in_progress = None
         self.keep_moment(world)
         self._store_all_but(0)
         if self._file is None:
             return False
         if self._file.undone:
             return self.commit(None)
-        is_kept = self._go_on_making(self._made(iter((snapshot(world),)), world))
-        return self.commit(world.now_ns) and is_kept
+        is_saved = self._continue_state(self._begin_state(iter((snapshot(world),)), world))
+        return self.commit(world.now_ns) and is_saved
 
-    def _made(self, pieces: Iterator[bytes], world: World) -> _Making:
+    def _begin_state(self, pieces: Iterator[bytes], world: World) -> _StateInProgress:
         command = self._file.last_command if self._file is not None else 0
-        making = _Making(pieces, world.now_ns, command, self._work_behind)
-        self._begin_behind(world.now_ns)
-        return making
+        state = _StateInProgress(pieces, world.now_ns, command, self._work_seconds_since_state)
+        self._reset_unsaved_work(world.now_ns)
+        return state
 
-    def _begin_behind(self, now_ns: int) -> None:
+    def _reset_unsaved_work(self, now_ns: int) -> None:
         """Restart counting the work since the last saved state from this moment."""
         self._state_saved_at = self._clock()
-        self._saved_state_ns, self._commands_behind, self._work_behind = now_ns, 0, 0.0
+        self._saved_state_ns = now_ns
+        self._commands_since_state = 0
+        self._work_seconds_since_state = 0.0
 
-    def _go_on_making(self, making: _Making) -> bool:
+    def _continue_state(self, state: _StateInProgress) -> bool:
         """Encode the next piece, and write the saved state after the last one. Returns False if writing fails."""
         began = time.thread_time()
-        data = next(making.pieces)
+        data = next(state.pieces)
         if not data:
             return True
-        self._making = None
-        is_kept = self._attempt(lambda file: self._write_saved_state(file, making, data))
+        self._state_in_progress = None
+        is_saved = self._attempt(lambda file: self._write_saved_state(file, state, data))
         self._save_cost_seconds = time.thread_time() - began
-        return is_kept
+        return is_saved
 
     def _begin_thinning(self, now_ns: int) -> None:
         if self._file is None or self._thinning is not None or now_ns - self._thinned_ns < THINNED_EVERY_NS:
             return
-        self._thinning, self._thinned_ns = self._file.thin_samples(now_ns), now_ns
+        self._thinning = self._file.thin_samples(now_ns)
+        self._thinned_ns = now_ns
 
-    def _go_on_thinning(self, thinning: Iterator[bool]) -> None:
+    def _continue_thinning(self, thinning: Iterator[bool]) -> None:
         """Thin the next chunk."""
-        more: list[bool] = []
-        if not self._attempt(lambda _: more.append(next(thinning, False))) or not more[0]:
+        has_more = False
+
+        def thin_chunk(_: LabFile) -> None:
+            nonlocal has_more
+            has_more = next(thinning, False)
+
+        if not self._attempt(thin_chunk) or not has_more:
             self._thinning = None
 
     def forget_batch(self) -> None:
         """Discard what hasn't been committed."""
         self._events.clear()
-        self._batch.clear()
+        self._unsaved_requests.clear()
         self._moments.clear()
         self._asked_ns = None
         self._attempt(LabFile.roll_back)
@@ -402,20 +414,27 @@ class Autosave:
         if lock is None:
             raise LabError(f"Can't save the lab as {path} because {lock_failure_reason(path)}.")
         try:
-            file = self._copied(path, world) if self._file is not None else _fresh(path, world, name=name, seed=seed)
+            if self._file is not None:
+                file = self._copy_file(path, world)
+            else:
+                file = _create_replacing(path, world, name=name, seed=seed)
         except LabError:
             lock.release()
             raise
-        self._leave()
-        self._file, self._lock, self.path, self.failure, self.why_lost = file, lock, path, None, ""
+        self._release_file()
+        self._file = file
+        self._lock = lock
+        self.path = path
+        self.failure = None
+        self.why_lost = ""
 
     def close(self, world: World | None) -> None:
         """Save the present state and close the file."""
-        if world is not None and self._file is not None and (self._has_moved(world) or self.has_moments_to_store):
+        if world is not None and self._file is not None and (self._has_changed(world) or self.has_moments_to_store):
             self.keep_present(world)
-        self._leave()
+        self._release_file()
 
-    def _copied(self, path: Path, world: World) -> LabFile:
+    def _copy_file(self, path: Path, world: World) -> LabFile:
         # If the file fails during this, the lab is copied from memory.
         if not (self.save_state(world) or self.save_state(world)) or self._file is None:
             raise LabError(self.failure or "Can't save the lab.")
@@ -427,15 +446,17 @@ class Autosave:
             why = write_failure_reason(error, path.parent)
             raise LabError(f"Can't save the lab as {path} because {why}.") from error
 
-    def _has_moved(self, world: World) -> bool:
-        return world.now_ns != self._saved_state_ns or self._commands_behind > 0
+    def _has_changed(self, world: World) -> bool:
+        return world.now_ns != self._saved_state_ns or self._commands_since_state > 0
 
     def _is_save_due(self, world: World) -> bool:
         if self._file is not None and self._file.undone:
             return False
-        if self._work_behind >= max(SAVE_STATE_WORK_SECONDS, WORK_PER_SAVE_SECOND * self._save_cost_seconds):
-            return self._has_moved(world)
-        return self._clock() - self._state_saved_at >= SAVE_STATE_SECONDS and self._has_moved(world)
+        if self._work_seconds_since_state >= max(
+            SAVE_STATE_WORK_SECONDS, WORK_PER_SAVE_SECOND * self._save_cost_seconds
+        ):
+            return self._has_changed(world)
+        return self._clock() - self._state_saved_at >= SAVE_STATE_SECONDS and self._has_changed(world)
 
     def _write(self, file: LabFile, now_ns: int | None) -> None:
         # The events of an unfinished instant wait for it, because the lab may go to another moment instead.
@@ -446,11 +467,11 @@ class Autosave:
             file.reach(now_ns)
         file.commit()
         del self._events[: len(due)]
-        self._batch.clear()
+        self._unsaved_requests.clear()
 
-    def _write_saved_state(self, file: LabFile, making: _Making, data: bytes) -> None:
+    def _write_saved_state(self, file: LabFile, state: _StateInProgress, data: bytes) -> None:
         self.flush_samples()
-        file.add_saved_state(making.time_ns, data, command=making.command, work_seconds=making.work_seconds)
+        file.add_saved_state(state.time_ns, data, command=state.command, work_seconds=state.work_seconds)
 
     def _attempt(self, write: Callable[[LabFile], object]) -> bool:
         """Try a write at the current location and return whether it succeeded. If not, the lab continues in memory."""
@@ -462,42 +483,43 @@ class Autosave:
         except _FAILURES as error:
             # A nested write may already have failed. The lab is then in memory already and has to stay there.
             if self._file is file:
-                self._give_up(file, error)
+                self._abandon_file(file, error)
             return False
         return True
 
-    def _give_up(self, file: LabFile, error: Exception) -> None:
+    def _abandon_file(self, file: LabFile, error: Exception) -> None:
         self.why_lost = write_failure_reason(error, file.path.parent)
         memory = None
         if self.goes_on_in_memory:
             _log.warning("the lab continues in memory: %s", error)
-            memory = self._remembered(file) if file.is_lasting else None
-        kept = "The whole lab" if memory is not None else "Its present state, without its past,"
+            memory = self._copy_into_memory(file) if file.is_lasting else None
+        subject = "The whole lab" if memory is not None else "Its present state, without its past,"
         self.failure = (
-            f"Can't write the lab file {file.path} because {self.why_lost}. {kept} is still in memory, and the "
+            f"Can't write the lab file {file.path} because {self.why_lost}. {subject} is still in memory, and the "
             "simulation continues. Save the lab under another name before you close it, or the changes will be "
             "lost."
         )
-        self._leave()
-        self._file, self._kept_ns = memory, -1
+        self._release_file()
+        self._file = memory
+        self._kept_ns = -1
 
-    def _remembered(self, file: LabFile) -> LabFile | None:
+    def _copy_into_memory(self, file: LabFile) -> LabFile | None:
         """Copy the failing file and its pending changes into memory. Returns None if that fails too."""
         try:
             file.roll_back()
             memory = LabFile.in_memory(file.connection, file.path, branch=file.branch)
-            for asked in self._batch:
-                memory.add_command(asked.time_ns, asked.request, asked.title, joins=asked.joins)
+            for unsaved in self._unsaved_requests:
+                memory.add_command(unsaved.time_ns, unsaved.request, unsaved.title, joins=unsaved.joins)
             memory.add_events(self._events)
             memory.commit()
         except _FAILURES as error:
             _log.warning("nothing could be copied from the lab file: %s", error)
             memory = None
         self._events.clear()
-        self._batch.clear()
+        self._unsaved_requests.clear()
         return memory
 
-    def _leave(self) -> None:
+    def _release_file(self) -> None:
         if self._file is not None:
             self._file.close()
         if self._lock is not None:
@@ -507,7 +529,7 @@ class Autosave:
             moment.steps = None
 
 
-def _resting_fork(world: World) -> World:
+def _fork_without_caches(world: World) -> World:
     fork = world.fork()
     fork.drop_caches()
     return fork
@@ -521,7 +543,7 @@ def _forget_samples(file: LabFile, step_seconds: int, end_ns: int) -> None:
     file.forget_samples(step_seconds, end_ns - metric_chunks.FINE_AGE_NS)
 
 
-def _fresh(path: Path, world: World, *, name: str, seed: int) -> LabFile:
+def _create_replacing(path: Path, world: World, *, name: str, seed: int) -> LabFile:
     """Create a file that starts with the current world. An existing file is replaced once the new one is complete."""
     try:
         with locked_draft(path) as draft:

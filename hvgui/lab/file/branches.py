@@ -1,7 +1,7 @@
 """Branches in a lab file: the path of branches that leads to a moment, and creating and deleting them.
 
 A branch shares its parent's history up to the point where it forks. The path to a moment (its line) is therefore a
-chain of stretches, the branch's own first. Command numbers increase along every line.
+chain of segments, the branch's own first. Command numbers increase along every line.
 """
 
 from __future__ import annotations
@@ -54,7 +54,7 @@ class PathMoment(msgspec.Struct, frozen=True):
 
 def branch_path(connection: sqlite3.Connection, branch: int) -> Line:
     """Return the whole line of history of a branch. Raises LabError if branches are invalid."""
-    stretches: list[BranchSegment] = []
+    segments: list[BranchSegment] = []
     seen: set[int] = set()
     number, last_command = branch, NO_LIMIT
     until_ns: int | None = None
@@ -66,32 +66,30 @@ def branch_path(connection: sqlite3.Connection, branch: int) -> Line:
             raise LabError(f"branch {number} is missing.")
         parent, parent_command, start_ns, reached_ns = row
         until_ns = int(reached_ns) if until_ns is None else until_ns
-        stretches.append(BranchSegment(number, int(parent_command), int(start_ns), last_command, until_ns))
+        segments.append(BranchSegment(number, int(parent_command), int(start_ns), last_command, until_ns))
         seen.add(number)
         if parent is None:
-            return tuple(stretches)
+            return tuple(segments)
         if parent in seen:
             raise LabError(f"branch {number} is older than its parent.")
-        number, last_command, until_ns = int(parent), min(last_command, int(parent_command)), int(start_ns)
+        number = int(parent)
+        last_command = min(last_command, int(parent_command))
+        until_ns = int(start_ns)
     raise LabError(f"a branch has more than {MAX_ANCESTORS} ancestors.")
 
 
 def clip_path(line: Line, *, last_command: int = NO_LIMIT, until_ns: int = NO_LIMIT) -> Line:
     """Return the line of history up to a request and a time."""
-    kept = [
-        msgspec.structs.replace(
-            stretch, last_command=min(stretch.last_command, last_command), until_ns=min(stretch.until_ns, until_ns)
-        )
-        for stretch in line[:-1]
-        if stretch.behind_command <= last_command and stretch.start_ns <= until_ns
+    segments = [
+        segment for segment in line[:-1] if segment.behind_command <= last_command and segment.start_ns <= until_ns
     ]
-    first = line[-1]
-    kept.append(
+    segments.append(line[-1])  # The first branch is part of every line.
+    return tuple(
         msgspec.structs.replace(
-            first, last_command=min(first.last_command, last_command), until_ns=min(first.until_ns, until_ns)
+            segment, last_command=min(segment.last_command, last_command), until_ns=min(segment.until_ns, until_ns)
         )
+        for segment in segments
     )
-    return tuple(kept)
 
 
 def undone_from(connection: sqlite3.Connection, branch: int) -> int:
@@ -104,10 +102,10 @@ def undone_from(connection: sqlite3.Connection, branch: int) -> int:
 
 def last_command_at(connection: sqlite3.Connection, line: Line, time_ns: int) -> int:
     """Return the number of the last request up to a time, included. 0: none."""
-    for stretch in clip_path(line, until_ns=time_ns):
+    for segment in clip_path(line, until_ns=time_ns):
         row = connection.execute(
             "SELECT max(number) FROM command WHERE branch = ? AND number <= ? AND time_ns <= ?",
-            (stretch.branch, stretch.last_command, time_ns),
+            (segment.branch, segment.last_command, time_ns),
         ).fetchone()
         if row[0] is not None:
             return int(row[0])
@@ -131,10 +129,10 @@ def path_end_ns(connection: sqlite3.Connection, line: Line) -> int:
 
 def before_command(connection: sqlite3.Connection, line: Line, number: int) -> PathMoment:
     """Return the moment just before a request. Raises LabError if it isn't on the line."""
-    for stretch in line:
+    for segment in line:
         row = connection.execute(
             "SELECT time_ns FROM command WHERE branch = ? AND number = ? AND number <= ?",
-            (stretch.branch, number, stretch.last_command),
+            (segment.branch, number, segment.last_command),
         ).fetchone()
         if row is not None:
             return PathMoment(line[0].branch, number - 1, int(row[0]))
@@ -143,8 +141,8 @@ def before_command(connection: sqlite3.Connection, line: Line, number: int) -> P
 
 def neighbor_commands(connection: sqlite3.Connection, line: Line, number: int) -> tuple[int | None, int | None]:
     """Return the last request before a number, and the first one from that number on."""
-    below = _extreme(connection, line, "max", "number < ?", number)
-    above = _extreme(connection, line, "min", "number >= ?", number)
+    below = _extreme_command(connection, line, "max", "number < ?", number)
+    above = _extreme_command(connection, line, "min", "number >= ?", number)
     return below, above
 
 
@@ -154,7 +152,7 @@ def has_command(connection: sqlite3.Connection, branch: int, number: int) -> boo
 
 
 def first_of_step(connection: sqlite3.Connection, number: int) -> int:
-    """Return the first of the requests that are undone together with this one."""
+    """Return the first request of this request's undo group."""
     row = connection.execute(
         "SELECT first_command FROM undo_step JOIN command ON number = first_command"
         " WHERE command = ? AND first_command < command",
@@ -164,29 +162,29 @@ def first_of_step(connection: sqlite3.Connection, number: int) -> int:
 
 
 def last_of_step(connection: sqlite3.Connection, line: Line, number: int) -> int:
-    """Return the last request on a line of those that are undone together with this one."""
+    """Return the last request of this request's undo group that is on the line."""
     row = connection.execute(
         "SELECT max(command) FROM undo_step WHERE command > ? AND first_command = ?",
         (number, first_of_step(connection, number)),
     ).fetchone()
     if row[0] is None:
         return number
-    return _extreme(connection, line, "max", "number <= ?", int(row[0])) or number
+    return _extreme_command(connection, line, "max", "number <= ?", int(row[0])) or number
 
 
-def _extreme(connection: sqlite3.Connection, line: Line, which: str, where: str, number: int) -> int | None:
-    found = [
-        row[0]
-        for stretch in line
-        for row in connection.execute(
-            f"SELECT {which}(number) FROM command WHERE branch = ? AND number <= ? AND {where}",  # noqa: S608 - ours
-            (stretch.branch, stretch.last_command, number),
-        )
-        if row[0] is not None
-    ]
-    if not found:
+def _extreme_command(
+    connection: sqlite3.Connection, line: Line, aggregate: str, condition: str, number: int
+) -> int | None:
+    """Return the `min` or `max` of the commands on a line that meet an SQL condition on `number`."""
+    query = f"SELECT {aggregate}(number) FROM command WHERE branch = ? AND number <= ? AND {condition}"  # noqa: S608 - ours
+    numbers = []
+    for segment in line:
+        (extreme,) = connection.execute(query, (segment.branch, segment.last_command, number)).fetchone()
+        if extreme is not None:
+            numbers.append(extreme)
+    if not numbers:
         return None
-    return int(max(found) if which == "max" else min(found))
+    return int(max(numbers) if aggregate == "max" else min(numbers))
 
 
 def add_branch(connection: sqlite3.Connection, *, parent: int, parent_command: int, start_ns: int, name: str) -> int:
@@ -214,26 +212,29 @@ def split_off_undone(connection: sqlite3.Connection, branch: int, last_event: in
     continues.
     """
     place = present_of(connection, branch)
-    own = clip_path(branch_path(connection, branch), last_command=place.last_command, until_ns=place.time_ns)[0]
+    present_segment = clip_path(
+        branch_path(connection, branch), last_command=place.last_command, until_ns=place.time_ns
+    )[0]
     first = undone_from(connection, branch)
-    title, name = _title(connection, first), _name(connection, branch)
-    if own.branch == branch:
+    title = _command_title(connection, first)
+    name = _branch_name(connection, branch)
+    if present_segment.branch == branch:
         _move_out(connection, place, last_event, f"before undoing {title}")
         return branch
     connection.execute("UPDATE branch SET undone = 0, name = ? WHERE number = ?", ("", branch))
-    going_on = add_branch(
-        connection, parent=own.branch, parent_command=place.last_command, start_ns=place.time_ns, name=name
+    continuing_branch = add_branch(
+        connection, parent=present_segment.branch, parent_command=place.last_command, start_ns=place.time_ns, name=name
     )
-    before = unique_branch_name(connection, f"before undoing {title}", but=branch)
-    connection.execute("UPDATE branch SET name = ? WHERE number = ?", (before, branch))
-    return going_on
+    undone_name = unique_branch_name(connection, f"before undoing {title}", but=branch)
+    connection.execute("UPDATE branch SET name = ? WHERE number = ?", (undone_name, branch))
+    return continuing_branch
 
 
 def _move_out(connection: sqlite3.Connection, place: PathMoment, last_event: int, name: str) -> None:
     """Move everything after a point of a branch to a new branch that forks there."""
-    branch, behind = place.branch, place.last_command
+    branch, fork_command = place.branch, place.last_command
     reached_ns = path_end_ns(connection, branch_path(connection, branch))
-    moved = add_branch(connection, parent=branch, parent_command=behind, start_ns=place.time_ns, name=name)
+    moved = add_branch(connection, parent=branch, parent_command=fork_command, start_ns=place.time_ns, name=name)
     connection.execute("UPDATE branch SET reached_ns = ? WHERE number = ?", (reached_ns, moved))
     connection.execute(
         "UPDATE branch SET reached_ns = ?, undone = 0 WHERE number = ?",
@@ -241,20 +242,21 @@ def _move_out(connection: sqlite3.Connection, place: PathMoment, last_event: int
     )
     connection.execute(
         "UPDATE branch SET parent = ? WHERE parent = ? AND parent_command > ? AND number <> ?",
-        (moved, branch, behind, moved),
+        (moved, branch, fork_command, moved),
     )
     connection.execute(
         "UPDATE checkpoint SET branch = ? WHERE branch = ? AND command > ?",
-        (moved, branch, behind),
+        (moved, branch, fork_command),
     )
-    _move_commands(connection, branch, moved, behind)
+    _move_commands(connection, branch, moved, fork_command)
     _move_events(connection, branch, moved, last_event)
     _move_samples(connection, branch, moved, place.time_ns)
 
 
-def _move_commands(connection: sqlite3.Connection, branch: int, moved: int, behind: int) -> None:
+def _move_commands(connection: sqlite3.Connection, branch: int, moved: int, fork_command: int) -> None:
     rows = connection.execute(
-        "SELECT number, time_ns, wall, title, request FROM command WHERE branch = ? AND number > ?", (branch, behind)
+        "SELECT number, time_ns, wall, title, request FROM command WHERE branch = ? AND number > ?",
+        (branch, fork_command),
     ).fetchall()
     connection.executemany(
         "UPDATE command SET branch = ?, checksum = ? WHERE number = ?",
@@ -276,18 +278,18 @@ def _move_samples(connection: sqlite3.Connection, branch: int, moved: int, time_
             " WHERE branch = ? AND start_ns <= ? AND end_ns > ?",
             (branch, time_ns, time_ns),
         ).fetchall()
-        question = f"UPDATE {table} SET branch = ? WHERE branch = ? AND start_ns > ?"  # noqa: S608 - names of our own tables
-        connection.execute(question, (moved, branch, time_ns))
+        query = f"UPDATE {table} SET branch = ? WHERE branch = ? AND start_ns > ?"  # noqa: S608 - names of our own tables
+        connection.execute(query, (moved, branch, time_ns))
         for step_seconds, start_ns, count, columns in rows:
             connection.execute(
                 f"DELETE FROM {table} WHERE branch = ? AND step_seconds = ? AND start_ns = ?",  # noqa: S608 - likewise
                 (branch, step_seconds, start_ns),
             )
-            for of, low, high in ((branch, 0, time_ns), (moved, time_ns + 1, NO_LIMIT)):
-                _put_part(connection, of, step_seconds, partial(part_of, columns, count, low, high))
+            for owner, from_ns, to_ns in ((branch, 0, time_ns), (moved, time_ns + 1, NO_LIMIT)):
+                _store_chunk(connection, owner, step_seconds, partial(part_of, columns, count, from_ns, to_ns))
 
 
-def _put_part(
+def _store_chunk(
     connection: sqlite3.Connection,
     branch: int,
     step_seconds: int,
@@ -318,12 +320,12 @@ def has_child_branches(connection: sqlite3.Connection, branch: int) -> bool:
     return connection.execute("SELECT 1 FROM branch WHERE parent = ? LIMIT 1", (branch,)).fetchone() is not None
 
 
-def _title(connection: sqlite3.Connection, number: int) -> str:
+def _command_title(connection: sqlite3.Connection, number: int) -> str:
     row = connection.execute("SELECT title FROM command WHERE number = ?", (number,)).fetchone()
     if row is None:
         raise LabError(f"command {number} is missing.")
     return str(row[0])
 
 
-def _name(connection: sqlite3.Connection, branch: int) -> str:
+def _branch_name(connection: sqlite3.Connection, branch: int) -> str:
     return str(connection.execute("SELECT name FROM branch WHERE number = ?", (branch,)).fetchone()[0])

@@ -62,7 +62,7 @@ def connect_read_only(path: Path) -> Iterator[sqlite3.Connection]:
             # Read the file as it is, without the extra files that SQLite would create (and leave) next to a lab in WAL
             # mode.
             address = alone if is_in_wal_mode(path) else sqlite_uri(path, mode="ro")
-        connection = until_closed.enter_context(contextlib.closing(_probed(address)))
+        connection = until_closed.enter_context(contextlib.closing(_connect_and_probe(address)))
         try:
             yield connection
         except BaseException as error:
@@ -119,7 +119,7 @@ def _with_log(path: Path) -> Iterator[str]:
         # On a full disk, the index can't be rebuilt in its file. SQLite then keeps it in memory if told not to write.
         for address in (sqlite_uri(path, mode="ro"), sqlite_uri(path, mode="ro", readonly_shm="1")):
             try:
-                _probed(address).close()
+                _connect_and_probe(address).close()
             except sqlite3.OperationalError as error:
                 if is_busy(error):
                     raise
@@ -135,7 +135,7 @@ def _with_log(path: Path) -> Iterator[str]:
         yield sqlite_uri(copy, mode="rw")
 
 
-def _probed(address: str) -> sqlite3.Connection:
+def _connect_and_probe(address: str) -> sqlite3.Connection:
     connection = sqlite3.connect(address, uri=True, timeout=BUSY_SECONDS, isolation_level=None)
     try:
         harden(connection)
@@ -153,12 +153,12 @@ class LabWriter:
     def __init__(self, path: Path) -> None:
         self.connection = sqlite3.connect(path, timeout=BUSY_SECONDS, isolation_level=None, check_same_thread=False)
         self._log = path.with_name(f"{path.name}-wal")
-        self._is_log_over = True
+        self._log_restarts = True
         try:
             harden(self.connection)
-            self._has_log = not is_on_network(path) and self._ask("journal_mode = WAL") == "wal"
+            self._has_log = not is_on_network(path) and self._pragma("journal_mode = WAL") == "wal"
             if not self._has_log:
-                self._do_without_log()
+                self._use_rollback_journal()
             self._sync_fully()
         except BaseException:
             self.connection.close()
@@ -168,7 +168,7 @@ class LabWriter:
         """Begin a transaction, unless there is one already."""
         if not self.connection.in_transaction:
             self.connection.execute("BEGIN IMMEDIATE")
-            if self._is_log_over:
+            if self._log_restarts:
                 write_log_mark(self.connection)
 
     def commit(self, *, into_file: bool = False) -> None:
@@ -179,36 +179,36 @@ class LabWriter:
         if not self.connection.in_transaction:
             return
         self.connection.execute("COMMIT")
-        self._is_log_over = False
+        self._log_restarts = False
         if self._has_log and (into_file or self._log.stat().st_size > MAX_LOG_BYTES):
-            self._take_log_in()
+            self._merge_log()
 
-    def _take_log_in(self) -> None:
+    def _merge_log(self) -> None:
         """Merge the log into the file. If that isn't possible now, it can wait, because the log has everything."""
         with contextlib.suppress(sqlite3.OperationalError):
             is_busy, pages, done = self.connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchone()
-            self._is_log_over = not is_busy and pages == done
+            self._log_restarts = not is_busy and pages == done
 
-    def _do_without_log(self) -> None:
+    def _use_rollback_journal(self) -> None:
         """Use SQLite's rollback journal on a network drive. Without shared memory, only one process can read a WAL."""
-        self._ask("locking_mode = EXCLUSIVE")
-        if self._ask("journal_mode = DELETE") != "delete":
+        self._pragma("locking_mode = EXCLUSIVE")
+        if self._pragma("journal_mode = DELETE") != "delete":
             raise sqlite3.OperationalError("its log can't be merged into the file")
-        self._ask("locking_mode = NORMAL")
+        self._pragma("locking_mode = NORMAL")
         # With FULL, a deleted journal could reappear after a power failure and undo the last commit.
-        self._ask("synchronous = EXTRA")
+        self._pragma("synchronous = EXTRA")
 
     def _sync_fully(self) -> None:
         if self._has_log:
-            self._ask("synchronous = FULL")
+            self._pragma("synchronous = FULL")
             # SQLite would merge the log automatically, and we wouldn't know that it restarts.
-            self._ask("wal_autocheckpoint = 0")
-            self._ask("journal_size_limit = 0")
+            self._pragma("wal_autocheckpoint = 0")
+            self._pragma("journal_size_limit = 0")
         # On macOS, a plain fsync leaves the last writes in the drive's cache.
-        self._ask("fullfsync = ON")
-        self._ask("checkpoint_fullfsync = ON")
+        self._pragma("fullfsync = ON")
+        self._pragma("checkpoint_fullfsync = ON")
 
-    def _ask(self, pragma: str) -> str:
+    def _pragma(self, pragma: str) -> str:
         row = self.connection.execute(f"PRAGMA {pragma}").fetchone()
         return "" if row is None else str(row[0])
 
@@ -221,26 +221,26 @@ def write_log_mark(connection: sqlite3.Connection) -> None:
 
 def is_foreign_log(alone: str, with_log: str) -> bool:
     """Return whether the log next to a file belongs to another file, given the URIs without and with the log."""
-    with contextlib.ExitStack() as open_ones:
+    with contextlib.ExitStack() as stack:
         try:
-            whole = open_ones.enter_context(contextlib.closing(_connected(with_log)))
-            file = open_ones.enter_context(contextlib.closing(_connected(alone)))
-            own = _mark_in(file)[0]
+            merged = stack.enter_context(contextlib.closing(_connect(with_log)))
+            file = stack.enter_context(contextlib.closing(_connect(alone)))
+            file_mark = _mark_in(file)[0]
         except (sqlite3.Error, UnicodeError):
             return False  # the file alone can't be read: it is damaged, and the log may repair it
         try:
-            marks = _mark_in(whole)
-            if own != marks[0]:
+            marks = _mark_in(merged)
+            if file_mark != marks[0]:
                 # Another program may have restarted the log between the two reads. Reading again then gives another
                 # result.
-                return own != marks[1] and _mark_in(whole) == marks
+                return file_mark != marks[1] and _mark_in(merged) == marks
         except (sqlite3.Error, UnicodeError):
             return _is_sound(file)
         # Logs of hvgui 0.1 have no mark, so they are judged by the file that results from applying them.
-        return not _is_sound(whole) and _is_sound(file)
+        return not _is_sound(merged) and _is_sound(file)
 
 
-def _connected(address: str) -> sqlite3.Connection:
+def _connect(address: str) -> sqlite3.Connection:
     connection = sqlite3.connect(address, uri=True, timeout=5.0, isolation_level=None)
     try:
         harden(connection)
@@ -309,14 +309,15 @@ def is_share(path: PureWindowsPath) -> bool:
 
 def kinds_in_mountinfo(text: str) -> dict[PurePosixPath, str]:
     """Return the type of file system for each mount folder, from Linux' `/proc/self/mountinfo`."""
-    found: dict[PurePosixPath, str] = {}
+    kinds: dict[PurePosixPath, str] = {}
     for line in text.splitlines():
         before, _, after = line.partition(" - ")
-        cells, kind = before.split(" "), after.split(" ")[0]
+        cells = before.split(" ")
+        kind = after.split(" ")[0]
         if len(cells) > 4:
             folder = re.sub(r"\\([0-7]{3})", lambda code: chr(int(code[1], 8)), cells[4])
-            found[PurePosixPath(folder)] = kind
-    return found
+            kinds[PurePosixPath(folder)] = kind
+    return kinds
 
 
 def kinds_in_mount_list(text: str) -> dict[PurePosixPath, str]:
@@ -327,7 +328,7 @@ def kinds_in_mount_list(text: str) -> dict[PurePosixPath, str]:
 
 def is_remote(kinds: dict[PurePosixPath, str], folder: PurePosixPath) -> bool:
     """Return whether a folder is on a network file system."""
-    mounted = next((one for one in (folder, *folder.parents) if one in kinds), None)
+    mounted = next((ancestor for ancestor in (folder, *folder.parents) if ancestor in kinds), None)
     return mounted is not None and _REMOTE.fullmatch(kinds[mounted].lower()) is not None
 
 

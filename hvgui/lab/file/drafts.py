@@ -91,11 +91,11 @@ def finish_draft(draft: Path) -> None:
     with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as connection:
         harden(connection)
         connection.execute("PRAGMA journal_mode = DELETE")
-        found = connection.execute("PRAGMA quick_check(1)").fetchone()
-    if found != ("ok",):
-        raise LabError(f"{draft} is damaged: {found[0]}.")
-    kept = read_lab(draft)
-    restore_world(kept.at_saved_state(), draft)
+        check_result = connection.execute("PRAGMA quick_check(1)").fetchone()
+    if check_result != ("ok",):
+        raise LabError(f"{draft} is damaged: {check_result[0]}.")
+    point = read_lab(draft)
+    restore_world(point.at_saved_state(), draft)
 
 
 def put_in_place(draft: Path, target: Path) -> None:
@@ -115,7 +115,8 @@ def remove_abandoned_drafts(folder: Path) -> None:
         names = sorted(path.name for path in folder.iterdir())
     except OSError:
         return
-    for name in dict.fromkeys(found[1] for name in names if (found := _DRAFT.fullmatch(name))):
+    matches = filter(None, map(_DRAFT.fullmatch, names))
+    for name in dict.fromkeys(match[1] for match in matches):
         with contextlib.suppress(OSError):
             _remove_if_dead(folder / name)
     for name in names:
@@ -173,15 +174,24 @@ def write_failure_reason(error: Exception, folder: Path) -> str:
     if isinstance(error, OSError):
         if error.errno in _FULL:
             return DISK_IS_FULL
-        return str(error) if error.strerror is None else f"the system reports: {error.strerror.lower()}"
+        if error.strerror is None:
+            return str(error)
+        return f"the system reports: {error.strerror.lower()}"
     if isinstance(error, sqlite3.Error):
-        code = getattr(error, "sqlite_errorcode", 0) & 0xFF
-        if code == sqlite3.SQLITE_FULL or (code == sqlite3.SQLITE_IOERR and _free_bytes(folder) < _ROOM_BYTES):
-            return DISK_IS_FULL
-        if is_write_failure(error):
-            return DISK_REFUSES if code == sqlite3.SQLITE_IOERR else "the file or its folder can't be written"
-        if code in (sqlite3.SQLITE_BUSY, sqlite3.SQLITE_LOCKED):
-            return "another program is using it"
+        return _sqlite_failure_reason(error, folder)
+    return str(error).rstrip(".")
+
+
+def _sqlite_failure_reason(error: sqlite3.Error, folder: Path) -> str:
+    code = getattr(error, "sqlite_errorcode", 0) & 0xFF  # The higher bits only refine the primary code.
+    if code == sqlite3.SQLITE_FULL or (code == sqlite3.SQLITE_IOERR and _free_bytes(folder) < _ROOM_BYTES):
+        return DISK_IS_FULL
+    if is_write_failure(error):
+        if code == sqlite3.SQLITE_IOERR:
+            return DISK_REFUSES
+        return "the file or its folder can't be written"
+    if code in (sqlite3.SQLITE_BUSY, sqlite3.SQLITE_LOCKED):
+        return "another program is using it"
     return str(error).rstrip(".")
 
 

@@ -29,12 +29,14 @@ def row_of(branch: int, event: Event) -> tuple[Cell, ...]:
     cells = (branch, serial, time_ns, int(level), code, message, vm, node, task)
     if details is NO_DETAILS:  # Most events of a storm
         return (*cells, "", checksum(cells))
-    return sealed((*cells, None if details is None else msgspec.json.encode(details).decode()))
+    details_json = None if details is None else msgspec.json.encode(details).decode()
+    return sealed((*cells, details_json))
 
 
 def sealed(cells: Sequence[Cell]) -> tuple[Cell, ...]:
     """Return the cells of an event with their checksum."""
-    return (*cells, checksum(cells if cells[-1] else cells[:-1]))
+    has_details = bool(cells[-1])
+    return (*cells, checksum(cells if has_details else cells[:-1]))
 
 
 def event_of(row: tuple[Any, ...]) -> Event:
@@ -42,9 +44,11 @@ def event_of(row: tuple[Any, ...]) -> Event:
     if sealed(row[:-1])[-1] != row[-1]:
         raise LabError(f"event {row[1]} doesn't match its checksum.")
     event = msgspec.convert(dict(zip(_PLAIN_FIELDS, row[1:-2], strict=True)), Event)
-    if row[-2] is None:
+    details_json = row[-2]
+    if details_json is None:
         return event
-    return msgspec.structs.replace(event, details=_DETAILS.decode(str(row[-2])) if row[-2] else NO_DETAILS)
+    details = _DETAILS.decode(str(details_json)) if details_json else NO_DETAILS
+    return msgspec.structs.replace(event, details=details)
 
 
 def row_from_version_5(row: tuple[Any, ...]) -> tuple[Any, ...]:

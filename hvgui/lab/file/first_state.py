@@ -1,4 +1,4 @@
-"""Takes from a lab's first state what an earlier version didn't keep: its reading, and the cluster as it was read."""
+"""Recovers from a lab's first state what earlier versions didn't store: its reading, and the cluster as it was read."""
 
 from __future__ import annotations
 
@@ -32,9 +32,8 @@ def add_cluster_as_read(cluster: Cluster, path: Path) -> None:
     first = _first_state(path)
     # A program can save a lab at any moment, which is then its first state.
     if first.now_ns == 0:
-        cluster.put(
-            replace(readings, as_read=ClusterAsRead(compress_state(saved_world.snapshot(first)), is_first_state=True))
-        )
+        as_read = ClusterAsRead(compress_state(saved_world.snapshot(first)), is_first_state=True)
+        cluster.put(replace(readings, as_read=as_read))
 
 
 def _first_state(path: Path) -> World:

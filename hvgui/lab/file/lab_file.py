@@ -61,7 +61,7 @@ MAX_WORK_SECONDS = 0.3
 MAX_BYTES = 120 * 1024 * 1024
 """If a branch's saved states are larger than this in total, they may be further apart."""
 
-_GIVEN_UP = 60.0
+_LONGEST_REPLAY_SECONDS = 60.0
 """With more work than this between saved states, going back would take too long, so a large file is preferred."""
 
 
@@ -88,7 +88,7 @@ class LabFile:
         """Number of the last command on the line up to the present; 0 before the first."""
         self.undone = 0
         """The first command on the line that is currently undone. 0: none is."""
-        self._place = _place(path) if is_lasting else None
+        self._file_identity = _file_identity(path) if is_lasting else None
         self._next_command = _free_command_number(connection)
         self._moments = MomentChain(connection)
         self.go_to(branch)
@@ -104,7 +104,7 @@ class LabFile:
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
             with locked_draft(path) as draft:
-                _lay_out(draft, name=name, seed=seed, start_ns=start_ns)
+                _create_empty_lab(draft, name=name, seed=seed, start_ns=start_ns)
                 put_in_place(draft, path)
             return cls.attach(path, branch=1)
         except (OSError, sqlite3.Error) as error:
@@ -139,7 +139,7 @@ class LabFile:
 
     def lies_at(self, path: Path) -> bool:
         """Return whether a path leads to this file."""
-        return self._place is not None and file_exists(path) and _place(path) == self._place
+        return self._file_identity is not None and file_exists(path) and _file_identity(path) == self._file_identity
 
     def add_command(self, time_ns: int, request: Request, title: str, *, joins: bool = False) -> int:
         """Add a request to the journal and return its number. `joins`: it's undone together with the one before."""
@@ -190,11 +190,11 @@ class LabFile:
     def forget_samples(self, step_seconds: int, before_ns: int) -> None:
         """Delete the performance data of the branch before a moment."""
         self._begin()
-        for question in (
+        for query in (
             "DELETE FROM sample WHERE branch = ? AND step_seconds = ? AND end_ns < ?",
             "DELETE FROM vm_sample WHERE branch = ? AND step_seconds = ? AND end_ns < ?",
         ):
-            self.connection.execute(question, (self.branch, step_seconds, before_ns))
+            self.connection.execute(query, (self.branch, step_seconds, before_ns))
 
     def thin_samples(self, now_ns: int) -> Iterator[bool]:
         """Reduce old performance data step by step."""
@@ -205,7 +205,8 @@ class LabFile:
     def go_to(self, branch: int) -> None:
         """Continue at the end of a branch."""
         place = branches.present_of(self.connection, branch)
-        self.branch, self.last_command = branch, place.last_command
+        self.branch = branch
+        self.last_command = place.last_command
         self.undone = branches.undone_from(self.connection, branch)
 
     def live(self, branch: int) -> None:
@@ -251,7 +252,9 @@ class LabFile:
     def arrangement(self) -> str:
         """Return the folders and saved searches of the window. Empty: there are none."""
         row = self.connection.execute("SELECT value FROM lab WHERE key = ?", (_ARRANGEMENT,)).fetchone()
-        return "" if row is None or len(row[0]) > _MAX_ARRANGEMENT_LETTERS else str(row[0])
+        if row is None or len(row[0]) > _MAX_ARRANGEMENT_LETTERS:
+            return ""
+        return str(row[0])
 
     def keep_arrangement(self, text: str) -> None:
         """Save the folders and saved searches of the window. They are the same for all branches."""
@@ -268,7 +271,7 @@ class LabFile:
 
         Raises OSError if the file has been moved or deleted, because anything written then would be lost.
         """
-        if self._place is not None and not self.lies_at(self.path):
+        if self._file_identity is not None and not self.lies_at(self.path):
             raise OSError("it was moved, deleted, or replaced by another program")
         if self._writer is not None:
             self._writer.commit(into_file=into_file)
@@ -322,7 +325,7 @@ class LabFile:
             self.connection.execute("BEGIN IMMEDIATE")
 
 
-def _place(path: Path) -> tuple[int, int]:
+def _file_identity(path: Path) -> tuple[int, int]:
     """Return a value that uniquely identifies the file at a path."""
     status = path.stat()
     return status.st_dev, status.st_ino
@@ -343,7 +346,7 @@ def _note_numpy(connection: sqlite3.Connection) -> None:
         connection.execute("UPDATE lab SET value = ? WHERE key = 'numpy'", (" ".join(known),))
 
 
-def _lay_out(path: Path, *, name: str, seed: int, start_ns: int) -> None:
+def _create_empty_lab(path: Path, *, name: str, seed: int, start_ns: int) -> None:
     facts = {
         "id": uuid.uuid4().hex,
         "name": name,
@@ -366,12 +369,12 @@ def _lay_out(path: Path, *, name: str, seed: int, start_ns: int) -> None:
 
 def _free_command_number(connection: sqlite3.Connection) -> int:
     """Return the number of the next command. The moment of a deleted one may still be needed for its chain."""
-    questions = ("SELECT coalesce(max(number), 0) FROM command", "SELECT coalesce(max(command), 0) FROM moment")
-    return 1 + max(_number(connection, question) for question in questions)
+    queries = ("SELECT coalesce(max(number), 0) FROM command", "SELECT coalesce(max(command), 0) FROM moment")
+    return 1 + max(_query_number(connection, query) for query in queries)
 
 
-def _number(connection: sqlite3.Connection, question: str) -> int:
-    return int(connection.execute(question).fetchone()[0])
+def _query_number(connection: sqlite3.Connection, query: str) -> int:
+    return int(connection.execute(query).fetchone()[0])
 
 
 class SavedStateMark(NamedTuple):
@@ -386,29 +389,28 @@ class SavedStateMark(NamedTuple):
 def superfluous_states(
     states: list[SavedStateMark], max_work_seconds: float = MAX_WORK_SECONDS
 ) -> dict[int, tuple[int, float]]:
-    """Return the numbers of saved states that can be deleted, with the next state and the time that replaying up to it
-    takes.
+    """Return the saved states that can be deleted. Each number maps to the number of the following state, and to the
+    time that replaying up to that one then takes.
 
-    The first one, which is the start of the lab, is always kept.
+    The first state, which is the start of the lab, is always kept.
     """
-    kept = list(states)
-    if not kept:
+    remaining = list(states)
+    if not remaining:
         return {}
-    now_ns = kept[-1].time_ns
-    gone: dict[int, tuple[int, float]] = {}
-    place = 1
-    while place < len(kept) - NEWEST:
-        one, behind = kept[place], kept[place + 1]
-        work_seconds = one.work_seconds + behind.work_seconds
-        if behind.time_ns - kept[place - 1].time_ns < _gap_ns(now_ns - one.time_ns) and (
-            work_seconds < max_work_seconds
-        ):
-            gone[one.number] = (behind.number, work_seconds)
-            kept[place + 1] = behind._replace(work_seconds=work_seconds)
-            del kept[place]
+    now_ns = remaining[-1].time_ns
+    superfluous: dict[int, tuple[int, float]] = {}
+    index = 1
+    while index < len(remaining) - NEWEST:
+        previous, state, following = remaining[index - 1 : index + 2]
+        work_seconds = state.work_seconds + following.work_seconds
+        is_gap_small = following.time_ns - previous.time_ns < _gap_ns(now_ns - state.time_ns)
+        if is_gap_small and work_seconds < max_work_seconds:
+            superfluous[state.number] = (following.number, work_seconds)
+            remaining[index + 1] = following._replace(work_seconds=work_seconds)
+            del remaining[index]
         else:
-            place += 1
-    return gone
+            index += 1
+    return superfluous
 
 
 def _gap_ns(age_ns: int) -> int:
@@ -428,15 +430,17 @@ def thin_saved_states(connection: sqlite3.Connection, branch: int) -> None:
         (branch, last_older_state(connection)),
     )
     marks = [SavedStateMark(*row) for row in rows]
-    for number, (behind, work_seconds) in _superfluous_within(marks, MAX_BYTES).items():
+    for number, (following, work_seconds) in _superfluous_within(marks, MAX_BYTES).items():
         connection.execute("DELETE FROM checkpoint WHERE number = ?", (number,))
-        connection.execute("UPDATE checkpoint SET work_seconds = ? WHERE number = ?", (work_seconds, behind))
+        connection.execute("UPDATE checkpoint SET work_seconds = ? WHERE number = ?", (work_seconds, following))
 
 
 def _superfluous_within(marks: list[SavedStateMark], most_bytes: int) -> dict[int, tuple[int, float]]:
+    """Allow longer and longer replays, until the remaining states fit into `most_bytes`."""
     work_seconds = MAX_WORK_SECONDS
     while True:
-        gone = superfluous_states(marks, work_seconds)
-        if sum(mark.size_bytes for mark in marks if mark.number not in gone) <= most_bytes or work_seconds > _GIVEN_UP:
-            return gone
+        superfluous = superfluous_states(marks, work_seconds)
+        remaining_bytes = sum(mark.size_bytes for mark in marks if mark.number not in superfluous)
+        if remaining_bytes <= most_bytes or work_seconds > _LONGEST_REPLAY_SECONDS:
+            return superfluous
         work_seconds *= 2.0

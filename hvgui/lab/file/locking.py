@@ -24,11 +24,11 @@ def lock_for_writing(path: Path) -> tuple[LabLock | None, str]:
     if lock is None:
         return None, ""
     try:
-        said = _without_foreign_log(path)
+        notice = _set_foreign_log_aside(path)
         # Under another hard link, its lock and its log have different names. SQLite's own lock is on the file itself.
         if path.stat().st_nlink > 1 and is_open(path):
             lock.release()
-            return None, said
+            return None, notice
     except OSError:
         # Another file's log that can't be moved aside would be applied, so the lab is opened read-only without it.
         lock.release()
@@ -36,27 +36,28 @@ def lock_for_writing(path: Path) -> tuple[LabLock | None, str]:
     except BaseException:
         lock.release()
         raise
-    return lock, said
+    return lock, notice
 
 
-def _without_foreign_log(path: Path) -> str:
+def _set_foreign_log_aside(path: Path) -> str:
+    """Rename a log that belongs to another file, and return a notice for the user. Empty: there is no such log."""
     try:
         if not has_foreign_log(path):
             return ""
     except (sqlite3.Error, UnicodeError):  # reading the file reports the reason
         return ""
-    kept: list[str] = []
+    new_names: list[str] = []
     for log in log_paths(path):
         if log.name.endswith("-shm"):
             log.unlink(missing_ok=True)
         elif log.exists():
             aside = log.with_name(log.name + UNUSED)
             log.replace(aside)
-            kept.append(aside.name)
+            new_names.append(aside.name)
     _log.info("found another file's log next to %s", path)
     return (
         f"A log of unsaved changes beside {path.name} belongs to another file, or to this lab before it was "
-        f"replaced. It wasn't applied. It was saved as {' and '.join(kept)}, which you can delete if you don't "
+        f"replaced. It wasn't applied. It was saved as {' and '.join(new_names)}, which you can delete if you don't "
         "need it."
     )
 
@@ -74,10 +75,10 @@ def lock_failure_reason(path: Path) -> str:
     """Return why a lab file can't be locked, as a clause to follow "because", and what to do."""
     if not os.access(path.parent, os.W_OK):
         return "its folder can't be written. Use another folder"
-    other = FileLock.taken(path.with_name(f".{secrets.token_hex(8)}-lock"))
-    if other is None:
+    probe = FileLock.taken(path.with_name(f".{secrets.token_hex(8)}-lock"))
+    if probe is None:
         return "no file can be locked in its folder. Use another folder"
-    other.release()
+    probe.release()
     if not os.path.lexists(lock_path(path)):
         return "this file system doesn't allow its name. Use another name"
     return "it's open in hvgui. Close it there, or use another name"

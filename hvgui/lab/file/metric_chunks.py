@@ -143,7 +143,7 @@ class NodeChunk(TimedRows):
             float(sample.vm_memory_demand_bytes.sum()),
         )
         self.add_row(
-            sample.time_ns, nodes, np.array(vms, dtype="<f4"), [_block(sample, one) for one in MORE_QUANTITIES]
+            sample.time_ns, nodes, np.array(vms, dtype="<f4"), [_block(sample, names) for names in MORE_QUANTITIES]
         )
 
     def add_row(self, time_ns: int, nodes: Rows, vms: Rows, more: Sequence[Rows] = ()) -> None:
@@ -169,8 +169,8 @@ def _block(sample: MetricsSample, names: tuple[str, ...]) -> Rows:
 
 def _stacked(rows: Sequence[Rows]) -> Rows:
     """Return rows of (quantities, objects) as (quantities, rows, objects)."""
-    most = max(row.shape[1] for row in rows)
-    return np.stack([_widened(row, most) for row in rows], axis=1)
+    max_objects = max(row.shape[1] for row in rows)
+    return np.stack([_widened(row, max_objects) for row in rows], axis=1)
 
 
 class NodeChunkValues(msgspec.Struct, frozen=True, eq=False):
@@ -222,12 +222,12 @@ def unpack_node_chunk(columns: bytes, rows: int) -> NodeChunkValues:
         moments.astype(np.int64),
         nodes.reshape(len(NODE_QUANTITIES), rows, -1),
         vms.reshape(len(VM_QUANTITIES), rows),
-        _more_of(_decompressed(rest)[0] if rest else bytes(_OBJECTS.size), rows),
+        _unpack_more_blocks(_decompressed(rest)[0] if rest else bytes(_OBJECTS.size), rows),
     )
 
 
-def _more_of(raw: bytes, rows: int) -> tuple[Rows, ...]:
-    """Raises ValueError."""
+def _unpack_more_blocks(raw: bytes, rows: int) -> tuple[Rows, ...]:
+    """Return the blocks of `MORE_QUANTITIES` in a chunk's second stream. Raises ValueError."""
     if len(raw) < _OBJECTS.size:
         raise ValueError("a block of performance data is incomplete")
     counts = _OBJECTS.unpack_from(raw)
@@ -269,23 +269,25 @@ def _decompressed(columns: bytes) -> tuple[bytes, bytes]:
 
 def join_node_chunks(chunks: Iterable[NodeChunkValues]) -> FigureHistory:
     """Return the values of several chunks as one history."""
-    kept = [chunk for chunk in chunks if len(chunk.time_ns)]
-    if not kept:
-        return _nothing()
-    moments, order = np.unique(np.concatenate([chunk.time_ns for chunk in kept]), return_index=True)
-    by_node = _joined([chunk.nodes for chunk in kept])[:, order]
-    of_all = np.concatenate([chunk.vms for chunk in kept], axis=1)[:, order]
+    filled = [chunk for chunk in chunks if len(chunk.time_ns)]
+    if not filled:
+        return _empty_history()
+    moments, order = np.unique(np.concatenate([chunk.time_ns for chunk in filled]), return_index=True)
+    by_node = _joined([chunk.nodes for chunk in filled])[:, order]
+    of_all = np.concatenate([chunk.vms for chunk in filled], axis=1)[:, order]
     more: dict[str, Rows] = {}
-    for place, names in enumerate(MORE_QUANTITIES):
-        more.update(zip(names, _each(_joined([chunk.more[place] for chunk in kept])[:, order]), strict=True))
-    cpu, memory, sent, received = _each(by_node)
-    vms_cpu, vms_memory, vms_demand = _each(of_all)
+    for index, names in enumerate(MORE_QUANTITIES):
+        more.update(
+            zip(names, _split_quantities(_joined([chunk.more[index] for chunk in filled])[:, order]), strict=True)
+        )
+    cpu, memory, sent, received = _split_quantities(by_node)
+    vms_cpu, vms_memory, vms_demand = _split_quantities(of_all)
     return FigureHistory(moments, cpu, memory, sent, received, vms_cpu, vms_memory, vms_demand, more)
 
 
 def _joined(blocks: Sequence[Rows]) -> Rows:
-    most = max(block.shape[2] for block in blocks)
-    return np.concatenate([_widened(block, most) for block in blocks], axis=1)
+    max_objects = max(block.shape[2] for block in blocks)
+    return np.concatenate([_widened(block, max_objects) for block in blocks], axis=1)
 
 
 def _widened(rows: Rows, nodes: int) -> Rows:
@@ -297,11 +299,11 @@ def _widened(rows: Rows, nodes: int) -> Rows:
     return np.concatenate([rows, absent], axis=-1)
 
 
-def _each(quantities: Rows) -> Sequence[Rows]:
+def _split_quantities(quantities: Rows) -> Sequence[Rows]:
     return [np.ascontiguousarray(quantity) for quantity in quantities]
 
 
-def _nothing() -> FigureHistory:
+def _empty_history() -> FigureHistory:
     rows = np.zeros((0, 0), dtype=np.float32)
     return FigureHistory(np.zeros(0, dtype=np.int64), rows, rows, rows, rows, *(np.zeros(0, dtype=np.float32),) * 3)
 
@@ -336,9 +338,9 @@ class VmChunk(TimedRows):
     def add(self, sample: MetricsSample) -> None:
         """Add the next values."""
         row = np.zeros((len(QUANTITIES), len(sample.vm_cpu_share)))
-        for place, (name, _) in enumerate(QUANTITIES):
+        for index, (name, _) in enumerate(QUANTITIES):
             column = getattr(sample, name)
-            row[place, : len(column)] = column + 1 if place == OWNER else column
+            row[index, : len(column)] = column + 1 if index == OWNER else column
         steps = np.minimum(np.maximum(row / _STEPS, 0.0), 2.0**31 - 1.0)
         self.add_row(sample.time_ns, np.rint(steps).astype(np.int32))
 
@@ -349,7 +351,8 @@ class VmChunk(TimedRows):
 
     def packed(self) -> bytes:
         """Return the chunk as bytes."""
-        quantities, vms = len(self._rows[0]), max(row.shape[1] for row in self._rows)
+        quantities = len(self._rows[0])
+        vms = max(row.shape[1] for row in self._rows)
         cube = np.zeros((len(self._rows), quantities, vms), dtype=np.int32)
         for number, row in enumerate(self._rows):
             cube[number, :, : row.shape[1]] = row
@@ -363,11 +366,11 @@ class VmChunk(TimedRows):
 
 
 def _packed_group(steps: Whole) -> bytes:
-    weights = steps.astype("<i4").reshape(-1, 1).view(np.uint8)
-    return zlib.compress(np.ascontiguousarray(weights.T).tobytes(), 1)
+    bytes_by_value = steps.astype("<i4").reshape(-1, 1).view(np.uint8)
+    return zlib.compress(np.ascontiguousarray(bytes_by_value.T).tobytes(), 1)
 
 
-class _Chunk(msgspec.Struct, frozen=True, eq=False):
+class _OpenVmChunk(msgspec.Struct, frozen=True, eq=False):
     """A chunk's times, and the positions of its groups."""
 
     moments: NDArray[np.int64]
@@ -377,13 +380,13 @@ class _Chunk(msgspec.Struct, frozen=True, eq=False):
     groups: list[memoryview]
 
     def steps_of_group(self, number: int) -> Whole:
-        """(VMs of the group, quantities, rows). Raises ValueError."""
+        """Return the values as (VMs of the group, quantities, rows). Raises ValueError."""
         vms = min(self.group_vms, self.vms - number * self.group_vms)
         shape = (vms, self.quantities, len(self.moments))
         size = 4 * vms * self.quantities * len(self.moments)
         raw = _decompressed_vm_chunk(self.groups[number], size)
-        weights = np.frombuffer(raw, np.uint8).reshape(4, -1).T
-        differences = np.ascontiguousarray(weights).view("<i4").reshape(shape)
+        bytes_by_value = np.frombuffer(raw, np.uint8).reshape(4, -1).T
+        differences = np.ascontiguousarray(bytes_by_value).view("<i4").reshape(shape)
         return np.cumsum(differences, axis=2, dtype=np.int32)
 
 
@@ -398,8 +401,8 @@ def _decompressed_vm_chunk(data: memoryview, size: int) -> bytes:
     return raw
 
 
-def _opened(columns: bytes, rows: int) -> _Chunk:
-    """Raises ValueError."""
+def _open_vm_chunk(columns: bytes, rows: int) -> _OpenVmChunk:
+    """Check the header of a chunk of VMs and find its groups, without decompressing them. Raises ValueError."""
     if not 0 < rows <= MAX_ROWS or len(columns) < _HEADER.size + 8 * rows:
         raise ValueError("a block of VM performance data has no rows")
     quantities, group_vms, vms = _HEADER.unpack_from(columns)
@@ -410,35 +413,38 @@ def _opened(columns: bytes, rows: int) -> _Chunk:
     if (np.diff(moments) <= 0).any():
         raise ValueError("a block of VM performance data isn't in order")
     groups = list(_groups(memoryview(columns), _HEADER.size + 8 * rows))
-    if len(groups) != -(-vms // group_vms):
+    group_count = (vms + group_vms - 1) // group_vms
+    if len(groups) != group_count:
         raise ValueError("a block of VM performance data has an unexpected size")
-    return _Chunk(moments, quantities, group_vms, vms, groups)
+    return _OpenVmChunk(moments, quantities, group_vms, vms, groups)
 
 
-def _groups(columns: memoryview, place: int) -> Iterator[memoryview]:
-    while place < len(columns):
-        if place + _SIZE.size > len(columns):
+def _groups(columns: memoryview, offset: int) -> Iterator[memoryview]:
+    while offset < len(columns):
+        if offset + _SIZE.size > len(columns):
             raise ValueError("a block of VM performance data is incomplete")
-        size = _SIZE.unpack_from(columns, place)[0]
-        place += _SIZE.size
-        if place + size > len(columns):
+        size = _SIZE.unpack_from(columns, offset)[0]
+        offset += _SIZE.size
+        if offset + size > len(columns):
             raise ValueError("a block of VM performance data is incomplete")
-        yield columns[place : place + size]
-        place += size
+        yield columns[offset : offset + size]
+        offset += size
 
 
 def check_vm_chunk(columns: bytes, rows: int) -> None:
     """Check that a chunk can be read. Raises ValueError."""
-    chunk = _opened(columns, rows)
+    chunk = _open_vm_chunk(columns, rows)
     for number in range(len(chunk.groups)):
         chunk.steps_of_group(number)
 
 
 def unpack_vm_chunk(columns: bytes, rows: int) -> tuple[NDArray[np.int64], Whole]:
-    """A chunk's moments, and (VMs, quantities, rows) as whole numbers of their steps. Raises ValueError."""
-    chunk = _opened(columns, rows)
+    """Return a chunk's times, and (VMs, quantities, rows) as whole numbers of their steps. Raises ValueError."""
+    chunk = _open_vm_chunk(columns, rows)
     steps = [chunk.steps_of_group(number) for number in range(len(chunk.groups))]
-    return chunk.moments, np.concatenate(steps) if steps else np.zeros((0, chunk.quantities, rows), dtype=np.int32)
+    if not steps:
+        return chunk.moments, np.zeros((0, chunk.quantities, rows), dtype=np.int32)
+    return chunk.moments, np.concatenate(steps)
 
 
 def vm_chunk_between(columns: bytes, rows: int, from_ns: int, to_ns: int) -> VmChunk:
@@ -453,7 +459,7 @@ def vm_chunk_between(columns: bytes, rows: int, from_ns: int, to_ns: int) -> VmC
 
 def values_of_vm(columns: bytes, rows: int, vm: VmId) -> tuple[NDArray[np.int64], NDArray[np.float64]]:
     """Return the times and values of one VM. Unknown values are NaN. Raises ValueError."""
-    chunk = _opened(columns, rows)
+    chunk = _open_vm_chunk(columns, rows)
     figures = np.full((len(QUANTITIES), rows), np.nan)
     if 0 <= vm < chunk.vms:
         steps = chunk.steps_of_group(vm // chunk.group_vms)[vm % chunk.group_vms]
@@ -478,10 +484,10 @@ def vm_memory_on_node(
 
 def join_vm_chunks(parts: Iterable[tuple[NDArray[np.int64], NDArray[np.float64]]]) -> VmFigures:
     """Return the values of several chunks as one history."""
-    kept = [part for part in parts if len(part[0])]
-    if not kept:
+    filled = [part for part in parts if len(part[0])]
+    if not filled:
         nothing = np.zeros(0)
         return VmFigures(np.zeros(0, dtype=np.int64), *(nothing for _ in QUANTITIES))
-    moments, order = np.unique(np.concatenate([moments for moments, _ in kept]), return_index=True)
-    figures = np.concatenate([columns for _, columns in kept], axis=1)[:, order]
+    moments, order = np.unique(np.concatenate([moments for moments, _ in filled]), return_index=True)
+    figures = np.concatenate([columns for _, columns in filled], axis=1)[:, order]
     return VmFigures(moments, *figures)

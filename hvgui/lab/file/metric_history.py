@@ -48,58 +48,59 @@ def packed_between(
     connection: sqlite3.Connection, line: Line, from_ns: int, to_ns: int, table: Table = "sample"
 ) -> list[PackedMetrics]:
     """Return the compressed data between two times, oldest first."""
-    found: list[PackedMetrics] = []
-    for stretch in reversed(line):
-        is_first = stretch is line[-1]
-        low, high = max(from_ns, 0 if is_first else stretch.start_ns + 1), min(to_ns, stretch.until_ns)
+    chunks: list[PackedMetrics] = []
+    for segment in reversed(line):
+        is_first = segment is line[-1]
+        first_ns = max(from_ns, 0 if is_first else segment.start_ns + 1)
+        last_ns = min(to_ns, segment.until_ns)
         rows = connection.execute(
             f"SELECT columns, rows FROM {table}"  # noqa: S608 - one of two names of ours
             " WHERE branch = ? AND end_ns >= ? AND start_ns <= ? ORDER BY start_ns, step_seconds",
-            (stretch.branch, low, high),
+            (segment.branch, first_ns, last_ns),
         )
-        found += [PackedMetrics(columns, int(count), low, high) for columns, count in rows]
-    return found
+        chunks += [PackedMetrics(columns, int(count), first_ns, last_ns) for columns, count in rows]
+    return chunks
 
 
 def read_node_metrics(packed: list[PackedMetrics]) -> FigureHistory:
     """Return the data of all nodes. Damaged parts are left out and logged."""
-    return metric_chunks.join_node_chunks(_unpacked(packed))
+    return metric_chunks.join_node_chunks(_node_values(packed))
 
 
-def _unpacked(packed: list[PackedMetrics]) -> Iterator[metric_chunks.NodeChunkValues]:
-    for one in packed:
+def _node_values(packed: list[PackedMetrics]) -> Iterator[metric_chunks.NodeChunkValues]:
+    for chunk in packed:
         try:
-            yield metric_chunks.unpack_node_chunk(one.columns, one.rows).between(one.from_ns, one.to_ns)
+            yield metric_chunks.unpack_node_chunk(chunk.columns, chunk.rows).between(chunk.from_ns, chunk.to_ns)
         except ValueError as error:
             _log.warning("a block of performance data was skipped: %s", error)
 
 
 def read_vm_metrics(packed: list[PackedMetrics], vm: VmId) -> VmFigures:
     """Return the data of one VM. Damaged parts are left out and logged."""
-    return metric_chunks.join_vm_chunks(_of_vm(packed, vm))
+    return metric_chunks.join_vm_chunks(_vm_values(packed, vm))
 
 
-def _of_vm(packed: list[PackedMetrics], vm: VmId) -> Iterator[tuple[NDArray[np.int64], NDArray[np.float64]]]:
-    for one in packed:
+def _vm_values(packed: list[PackedMetrics], vm: VmId) -> Iterator[tuple[NDArray[np.int64], NDArray[np.float64]]]:
+    for chunk in packed:
         try:
-            moments, figures = metric_chunks.values_of_vm(one.columns, one.rows, vm)
+            moments, figures = metric_chunks.values_of_vm(chunk.columns, chunk.rows, vm)
         except ValueError as error:
             _log.warning("a block of VM performance data was skipped: %s", error)
             continue
-        wanted = (moments >= one.from_ns) & (moments <= one.to_ns)
+        wanted = (moments >= chunk.from_ns) & (moments <= chunk.to_ns)
         yield moments[wanted], figures[:, wanted]
 
 
 def read_memory_by_vm(packed: list[PackedMetrics], node: NodeId) -> MemoryByVm:
     """Return the memory of each VM on a node. Damaged parts are left out and logged."""
     parts = []
-    for one in packed:
+    for chunk in packed:
         try:
-            moments, by_vm = metric_chunks.vm_memory_on_node(one.columns, one.rows, node)
+            moments, by_vm = metric_chunks.vm_memory_on_node(chunk.columns, chunk.rows, node)
         except ValueError as error:
             _log.warning("a block of VM performance data was skipped: %s", error)
             continue
-        wanted = (moments >= one.from_ns) & (moments <= one.to_ns)
+        wanted = (moments >= chunk.from_ns) & (moments <= chunk.to_ns)
         parts.append((moments[wanted], {vm: values[wanted] for vm, values in by_vm.items()}))
     times_ns = np.unique(np.concatenate([np.zeros(0, dtype=np.int64), *(moments for moments, _ in parts)]))
     places = {vm: place for place, vm in enumerate(sorted({vm for _, by_vm in parts for vm in by_vm}))}
@@ -129,12 +130,12 @@ LEVELS = (
 
 def spacing_seconds(age_ns: int) -> int:
     """Return the interval between values of this age."""
-    found = metric_chunks.COARSE_SECONDS
+    seconds = metric_chunks.COARSE_SECONDS
     for level in LEVELS:
         # Old rows wait until there are enough of them for a chunk.
         if age_ns > level.age_ns:
-            found = level.then_seconds
-    return found
+            seconds = level.then_seconds
+    return seconds
 
 
 def thin_metrics(connection: sqlite3.Connection, begin: Callable[[], None], branch: int, now_ns: int) -> Iterator[bool]:
@@ -142,11 +143,11 @@ def thin_metrics(connection: sqlite3.Connection, begin: Callable[[], None], bran
     commits it."""
     for level in LEVELS:
         for table in ("sample", "vm_sample"):
-            while starts := _come_of_age(connection, table, branch, level, now_ns):
-                yield from _replaced(connection, begin, table, branch, level, starts)
+            while starts := _chunks_to_thin(connection, table, branch, level, now_ns):
+                yield from _replace_by_means(connection, begin, table, branch, level, starts)
 
 
-def _come_of_age(
+def _chunks_to_thin(
     connection: sqlite3.Connection, table: Table, branch: int, level: ThinningLevel, now_ns: int
 ) -> list[int]:
     """Return the start times of the oldest chunks that together fill a chunk of the next level.
@@ -166,7 +167,7 @@ def _come_of_age(
     return []
 
 
-def _replaced(
+def _replace_by_means(
     connection: sqlite3.Connection,
     begin: Callable[[], None],
     table: Table,
@@ -174,6 +175,7 @@ def _replaced(
     level: ThinningLevel,
     starts: list[int],
 ) -> Iterator[bool]:
+    read_columns = _node_columns if table == "sample" else _vm_columns
     means = _Means(level.then_seconds * NANOSECONDS)
     for start_ns in starts:
         row = connection.execute(
@@ -181,7 +183,7 @@ def _replaced(
             (branch, level.step_seconds, start_ns),
         ).fetchone()
         try:
-            means.take(*(_nodes_of(*row) if table == "sample" else _vms_of(*row)))
+            means.add(*read_columns(*row))
         except ValueError as error:
             _log.warning("a block of performance data was lost: %s", error)
         yield True
@@ -190,7 +192,8 @@ def _replaced(
         f"DELETE FROM {table} WHERE branch = ? AND step_seconds = ? AND start_ns = ?",  # noqa: S608 - ours, likewise
         ((branch, level.step_seconds, start_ns) for start_ns in starts),
     )
-    for chunk in means.node_chunks() if table == "sample" else means.vm_chunks():
+    chunks = means.node_chunks() if table == "sample" else means.vm_chunks()
+    for chunk in chunks:
         connection.execute(
             f"INSERT OR REPLACE INTO {table} VALUES (?, ?, ?, ?, ?, ?)",  # noqa: S608 - ours, likewise
             (branch, level.then_seconds, chunk.start_ns, chunk.end_ns, len(chunk), chunk.packed()),
@@ -198,12 +201,13 @@ def _replaced(
     yield True
 
 
-def _nodes_of(columns: bytes, rows: int) -> Columns:
+def _node_columns(columns: bytes, rows: int) -> Columns:
     chunk = metric_chunks.unpack_node_chunk(columns, rows)
-    return chunk.time_ns, tuple(one.swapaxes(0, 1).astype(np.float64) for one in (chunk.nodes, chunk.vms, *chunk.more))
+    blocks = (chunk.nodes, chunk.vms, *chunk.more)
+    return chunk.time_ns, tuple(block.swapaxes(0, 1).astype(np.float64) for block in blocks)
 
 
-def _vms_of(columns: bytes, rows: int) -> Columns:
+def _vm_columns(columns: bytes, rows: int) -> Columns:
     moments, steps = metric_chunks.unpack_vm_chunk(columns, rows)
     vms, quantities, _ = steps.shape
     figures = np.full((rows, max(quantities, len(metric_chunks.QUANTITIES)), vms), np.nan)
@@ -221,12 +225,16 @@ class _Interval:
         self._known: list[NDArray[np.float64]] = []
         self.last_row: list[NDArray[np.float64]] = []
 
-    def take(self, end_ns: int, blocks: tuple[NDArray[np.float64], ...]) -> None:
-        self.end_ns, self.last_row = end_ns, [block[-1].copy() for block in blocks]
+    def add(self, end_ns: int, blocks: tuple[NDArray[np.float64], ...]) -> None:
+        self.end_ns = end_ns
+        self.last_row = [block[-1].copy() for block in blocks]
         sums = [np.nansum(block, axis=0) for block in blocks]
         known = [(~np.isnan(block)).sum(axis=0).astype(np.float64) for block in blocks]
-        self._sums = [_added(*pair) for pair in zip(self._sums, sums, strict=True)] if self._sums else sums
-        self._known = [_added(*pair) for pair in zip(self._known, known, strict=True)] if self._known else known
+        if self._sums:
+            sums = [_padded_sum(old, new) for old, new in zip(self._sums, sums, strict=True)]
+            known = [_padded_sum(old, new) for old, new in zip(self._known, known, strict=True)]
+        self._sums = sums
+        self._known = known
 
     def means(self) -> list[NDArray[np.float64]]:
         """Return the means, with NaN where no value was known."""
@@ -236,11 +244,11 @@ class _Interval:
         ]
 
 
-def _added(one: NDArray[np.float64], other: NDArray[np.float64]) -> NDArray[np.float64]:
+def _padded_sum(first: NDArray[np.float64], second: NDArray[np.float64]) -> NDArray[np.float64]:
     """Add two blocks. Servers, VMs and quantities that are in only one of them keep their values."""
-    size = tuple(max(sides) for sides in zip(one.shape, other.shape, strict=True))
+    size = tuple(max(sides) for sides in zip(first.shape, second.shape, strict=True))
     total = np.zeros(size)
-    for block in (one, other):
+    for block in (first, second):
         total[tuple(slice(0, side) for side in block.shape)] += block
     return total
 
@@ -252,20 +260,20 @@ class _Means:
         self._step_ns = step_ns
         self._intervals: list[_Interval] = []
 
-    def take(self, moments: NDArray[np.int64], blocks: tuple[NDArray[np.float64], ...]) -> None:
+    def add(self, moments: NDArray[np.int64], blocks: tuple[NDArray[np.float64], ...]) -> None:
         numbers = (moments - 1) // self._step_ns
         starts = np.flatnonzero(np.diff(numbers, prepend=numbers[0] - 1)).tolist()
         for start, end in zip(starts, [*starts[1:], len(moments)], strict=True):
             if not self._intervals or self._intervals[-1].number != numbers[start]:
                 self._intervals.append(_Interval(int(numbers[start])))
-            self._intervals[-1].take(int(moments[end - 1]), tuple(block[start:end] for block in blocks))
+            self._intervals[-1].add(int(moments[end - 1]), tuple(block[start:end] for block in blocks))
 
     def node_chunks(self) -> Iterator[metric_chunks.NodeChunk]:
-        """The means as chunks of `sample`."""
+        """Yield the means as chunks of the table `sample`."""
         chunk = metric_chunks.NodeChunk()
-        for one in self._intervals:
-            nodes, vms, *more = (means.astype("<f4") for means in one.means())
-            chunk.add_row(one.end_ns, nodes, vms, more)
+        for interval in self._intervals:
+            nodes, vms, *more = (means.astype("<f4") for means in interval.means())
+            chunk.add_row(interval.end_ns, nodes, vms, more)
             if chunk.is_full:
                 yield chunk
                 chunk = metric_chunks.NodeChunk()
@@ -273,13 +281,14 @@ class _Means:
             yield chunk
 
     def vm_chunks(self) -> Iterator[metric_chunks.VmChunk]:
-        """The means as chunks of `vm_sample`."""
+        """Yield the means as chunks of the table `vm_sample`."""
         chunk = metric_chunks.VmChunk()
-        for one in self._intervals:
-            means, owners = one.means()[0], one.last_row[0][metric_chunks.OWNER]
+        for interval in self._intervals:
+            means = interval.means()[0]
+            owners = interval.last_row[0][metric_chunks.OWNER]
             # Owners can't be averaged. The row is stamped with the interval's end, so it has the owners at that time.
             means[metric_chunks.OWNER] = np.pad(owners, (0, means.shape[1] - len(owners)))
-            chunk.add_row(one.end_ns, np.rint(np.nan_to_num(means)).astype(np.int32))
+            chunk.add_row(interval.end_ns, np.rint(np.nan_to_num(means)).astype(np.int32))
             if chunk.is_full:
                 yield chunk
                 chunk = metric_chunks.VmChunk()

@@ -58,29 +58,36 @@ def moments_of(connection: sqlite3.Connection, command: int) -> dict[bool, Store
 def newest_moment(connection: sqlite3.Connection, line: Line, place: PathMoment) -> StoredMoment | None:
     """Return the last stored moment up to a place. `line` is the whole line of its branch."""
     last, following = branches.neighbor_commands(connection, line, place.last_command + 1)
-    found = None if following is None else moments_of(connection, following).get(True)
-    if found is not None and found.time_ns == place.time_ns:
-        return found
+    if following is not None:
+        before_following = moments_of(connection, following).get(True)
+        if before_following is not None and before_following.time_ns == place.time_ns:
+            return before_following
     if last is None:
         return None
+    after_last = moments_of(connection, last).get(False)
+    if after_last is not None:
+        return after_last
     # Of the commands in one undo step, only the first and the last are certain to have a moment.
-    return moments_of(connection, last).get(False) or (
-        moments_of(connection, branches.first_of_step(connection, last)).get(True)
-    )
+    return moments_of(connection, branches.first_of_step(connection, last)).get(True)
 
 
 class MomentChain:
-    """The state of one row at a time. Going on to a later row of the same chain is quick."""
+    """Reads and writes stored moments. It keeps the last state, so that a later row of the same chain is quick."""
 
     def __init__(self, connection: sqlite3.Connection) -> None:
         self._connection = connection
         self._encoder = PartsEncoder()
         self._parts: list[bytes] = []
-        self._first = self._number = self._new_bytes = 0
+        self._first = 0
+        self._number = 0
+        self._new_bytes = 0
 
     def forget(self) -> None:
         """Forget the state, because rows were deleted or rolled back."""
-        self._parts, self._first, self._number, self._new_bytes = [], 0, 0, 0
+        self._parts = []
+        self._first = 0
+        self._number = 0
+        self._new_bytes = 0
 
     def state_of(self, number: int) -> bytes:
         """Return the saved state of a row. Raises one of `UNREADABLE`."""
@@ -95,7 +102,10 @@ class MomentChain:
         if not 0 <= number - first < MAX_CHAIN_ROWS:
             raise LabError(f"stored moment {number} doesn't belong to a chain.")
         if first != self._first or number < self._number:
-            self._parts, self._first, self._number, self._new_bytes = [], first, first - 1, 0
+            self._parts = []
+            self._first = first
+            self._number = first - 1
+            self._new_bytes = 0
         while self._number < number:
             row = self._row(self._number + 1)
             if row[1] != first or self._new_bytes > MAX_CHAIN_BYTES:
@@ -128,11 +138,16 @@ class MomentChain:
         except UNREADABLE as error:
             _log.warning("a new chain of moments begins: %s", error)
             self.forget()
-        if not self._number or last + 1 - self._first >= MAX_CHAIN_ROWS or self._new_bytes > MAX_CHAIN_BYTES:
-            self._parts, self._first, self._number, self._new_bytes = [], last + 1, last, 0
+        is_chain_full = last + 1 - self._first >= MAX_CHAIN_ROWS or self._new_bytes > MAX_CHAIN_BYTES
+        if not self._number or is_chain_full:
+            self._parts = []
+            self._first = last + 1
+            self._number = last
+            self._new_bytes = 0
         parts = yield from self._encoder.parts_of(world)
         patch, new_bytes = yield from make_patch(self._parts, parts)
-        self._parts, self._number = parts, last + 1
+        self._parts = parts
+        self._number = last + 1
         self._new_bytes += new_bytes
         row = (self._number, self._first, command, int(is_before), len(patch), compress_state(patch))
         return (*row, checksum(row))

@@ -49,36 +49,40 @@ def last_saved_world(path: Path) -> World:
 def continue_with_this_version(autosave: Autosave, world: World, before: RestorePoint, kept: RestorePoint) -> str:
     """Continue the lab with this version, and return a notice for the user.
 
-    What can't be replayed stays on its branch.
+    `before` is the restore point in the file, and `kept` the one that `resume_world` has reached. Commands that can't
+    be replayed stay on their branch.
     """
     if not kept.is_older:
         return ""
-    words = f"This lab was last used with another version of hvgui, up to {format_clock(world.now_ns)}."
+    sentences = [f"This lab was last used with another version of hvgui, up to {format_clock(world.now_ns)}."]
     if kept.difference:
-        words += f" {kept.difference}"
+        sentences.append(kept.difference)
     if (kept.commands, kept.reached_ns) != (before.commands, before.reached_ns):
-        parted = autosave.record(lambda file: _part(file, kept))
-        number = len(before.commands)
-        asked = "The last command, which" if number == 1 else f"The last {number} commands, which"
-        words += f" {asked} this version can't repeat, "
-        words += f"{'was' if number == 1 else 'were'} moved to a separate branch."
-        if parted:
+        has_branched = autosave.record(lambda file: _branch_at_saved_state(file, kept))
+        sentences.append(_moved_commands_text(len(before.commands)))
+        if has_branched:
             autosave.begin_at(world)
     autosave.save_state(world)
-    return words
+    return " ".join(sentences)
 
 
-def _part(file: LabFile, kept: RestorePoint) -> None:
+def _moved_commands_text(count: int) -> str:
+    if count == 1:
+        return "The last command, which this version can't repeat, was moved to a separate branch."
+    return f"The last {count} commands, which this version can't repeat, were moved to a separate branch."
+
+
+def _branch_at_saved_state(file: LabFile, point: RestorePoint) -> None:
     """Create a branch that forks from the current one at the saved state."""
     line = branches.clip_path(
-        branches.branch_path(file.connection, kept.branch),
-        last_command=kept.checkpoint_command,
-        until_ns=kept.checkpoint_ns,
+        branches.branch_path(file.connection, point.branch),
+        last_command=point.checkpoint_command,
+        until_ns=point.checkpoint_ns,
     )
-    name = f"from {format_clock(kept.checkpoint_ns)}"
+    name = f"from {format_clock(point.checkpoint_ns)}"
     file.set_undone(0)
     file.add_branch(
-        parent=line[0].branch, parent_command=kept.checkpoint_command, start_ns=kept.checkpoint_ns, name=name
+        parent=line[0].branch, parent_command=point.checkpoint_command, start_ns=point.checkpoint_ns, name=name
     )
 
 
@@ -100,19 +104,18 @@ class LabHistory(NamedTuple):
 def write_lab_of(world: World, path: Path, *, name: str, history: LabHistory | None = None) -> None:
     """Create a lab file for a simulation. An existing one is replaced. Raises LabError without leaving a file."""
     # A replay finishes the instant before it compares a state, so a request that was just made has to be processed.
-    world, last = world.fork(), Recorder()
-    run.advance_to(world, world.now_ns, last)
+    world = world.fork()
+    recorder = Recorder()
+    run.advance_to(world, world.now_ns, recorder)
     state = snapshot(world) if history else b""
-    with (
-        atomic_lab_write(path) as draft,
-        closing(create_lab_file(draft, history.first if history else world, name=name, seed=world.seed)) as file,
-    ):
+    first = history.first if history else world
+    with atomic_lab_write(path) as draft, closing(create_lab_file(draft, first, name=name, seed=world.seed)) as file:
         if history is None:
             return
         try:
             for command in history.commands:
                 file.add_command(command.time_ns, command.request, command.title)
-            file.add_events((*history.events, *last.events))
+            file.add_events((*history.events, *recorder.events))
             file.add_saved_state(world.now_ns, state)
             file.reach(world.now_ns)
             file.commit(into_file=True)

@@ -22,8 +22,8 @@ _MAX_PARTS = 2**20
 
 class _PatchBlock(msgspec.Struct, array_like=True):
     steps: list[tuple[int, int]]
-    """Each moves ahead or back by some parts of the earlier state. Then a positive number of parts is copied, or one is
-    replaced by a negative number of bytes from `data`."""
+    """Pairs of a move and a count. The move shifts a cursor in the earlier state's parts. A positive count then copies
+    so many parts from there. A negative one replaces one part with so many bytes from `data`."""
     data: bytes = b""
 
 
@@ -34,27 +34,31 @@ def make_patch(before: Sequence[bytes], after: Sequence[bytes]) -> Generator[Non
     """Return the patch and how many bytes of new parts it contains. Yields between steps of work."""
     places = {part: place for place, part in enumerate(before)}
     blocks = [_PatchBlock([])]
-    old, new = bytearray(), bytearray()
-    at = new_bytes = 0
+    old = bytearray()
+    new = bytearray()
+    cursor = new_bytes = 0
     for part in after:
         steps = blocks[-1].steps
-        place = at if at < len(before) and before[at] == part else places.get(part)
-        if place == at and steps and steps[-1][1] > 0:
+        is_unchanged = cursor < len(before) and before[cursor] == part
+        place = cursor if is_unchanged else places.get(part)
+        if place == cursor and steps and steps[-1][1] > 0:
             steps[-1] = (steps[-1][0], steps[-1][1] + 1)
         elif place is not None:
-            steps.append((place - at, 1))
-            at = place
+            steps.append((place - cursor, 1))
+            cursor = place
         else:
             steps.append((0, -len(part)))
-            old += before[at] if at < len(before) else b""
+            if cursor < len(before):
+                old += before[cursor]
             new += part
             new_bytes += len(part)
             if max(len(old), len(new)) >= _BLOCK_BYTES:
                 blocks[-1].data = _compressed(new, old)
                 blocks.append(_PatchBlock([]))
-                old, new = bytearray(), bytearray()
+                old = bytearray()
+                new = bytearray()
                 yield
-        at += 1
+        cursor += 1
     blocks[-1].data = _compressed(new, old)
     return msgspec.msgpack.encode(blocks), new_bytes
 
@@ -70,21 +74,22 @@ def apply_patch(before: Sequence[bytes], patch: bytes) -> tuple[list[bytes], int
     Raises ValueError, zlib.error or msgspec.DecodeError for a patch that is damaged or belongs to another state.
     """
     after: list[bytes] = []
-    at = new_bytes = 0
+    cursor = new_bytes = 0
     for block in _DECODER.decode(patch):
         old = bytearray()
         gaps: list[tuple[int, int]] = []
         for move, count in block.steps:
-            at += move
-            if at < 0 or (count > 0 and at + count > len(before)) or len(after) > _MAX_PARTS:
+            cursor += move
+            if cursor < 0 or (count > 0 and cursor + count > len(before)) or len(after) > _MAX_PARTS:
                 raise ValueError("a state refers to parts that are missing")
             if count > 0:
-                after += before[at : at + count]
+                after += before[cursor : cursor + count]
             else:
-                old += before[at] if at < len(before) and len(old) < _MAX_BLOCK_BYTES else b""
+                if cursor < len(before) and len(old) < _MAX_BLOCK_BYTES:
+                    old += before[cursor]
                 gaps.append((len(after), -count))
                 after.append(b"")
-            at += max(count, 1)
+            cursor += max(count, 1)
         size_bytes = sum(length for _, length in gaps)
         new_bytes += size_bytes
         if size_bytes > _MAX_BLOCK_BYTES or new_bytes > MAX_WORLD_BYTES:

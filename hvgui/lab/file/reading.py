@@ -130,11 +130,11 @@ def read_lab(path: Path) -> RestorePoint:
     with open_for_reading(path) as connection:
         facts = read_description(connection)
         place = branches.present_of(connection, facts.branch)
-        kept = restore_point_at(connection, place)
+        point = restore_point_at(connection, place)
         undone = branches.undone_from(connection, facts.branch)
         line = branches.clip_path(branches.branch_path(connection, facts.branch), until_ns=place.time_ns)
-        earlier = earlier_events(connection, line, kept.events)
-        return msgspec.structs.replace(kept, name=facts.name, undone=undone, earlier=earlier)
+        earlier = earlier_events(connection, line, point.events)
+        return msgspec.structs.replace(point, name=facts.name, undone=undone, earlier=earlier)
 
 
 class LabDescription(msgspec.Struct, frozen=True):
@@ -200,32 +200,37 @@ def as_lab_errors(path: Path) -> Iterator[None]:
 
 def restore_point_at(connection: sqlite3.Connection, place: PathMoment) -> RestorePoint:
     """Return what is needed to restore a moment. Raises LabError, or errors that `as_lab_errors` converts."""
-    whole = branches.branch_path(connection, place.branch)
-    line = branches.clip_path(whole, last_command=place.last_command, until_ns=place.time_ns)
-    kept = restore_point_on_path(connection, line, until_ns=place.time_ns)
-    kept = _from_stored_moment(connection, kept, moments.newest_moment(connection, whole, place)) or kept
-    kept = msgspec.structs.replace(kept, branch=place.branch, last_command=place.last_command)
-    if kept.is_exact:
-        return kept
-    following = branches.neighbor_commands(connection, whole, place.last_command + 1)[1]
-    following_ns = None if following is None else branches.before_command(connection, whole, following).time_ns
+    whole_line = branches.branch_path(connection, place.branch)
+    line = branches.clip_path(whole_line, last_command=place.last_command, until_ns=place.time_ns)
+    point = restore_point_on_path(connection, line, until_ns=place.time_ns)
+    point = _from_stored_moment(connection, point, moments.newest_moment(connection, whole_line, place)) or point
+    point = msgspec.structs.replace(point, branch=place.branch, last_command=place.last_command)
+    if point.is_exact:
+        return point
+    following = branches.neighbor_commands(connection, whole_line, place.last_command + 1)[1]
+    following_ns = None
+    if following is not None:
+        following_ns = branches.before_command(connection, whole_line, following).time_ns
     return msgspec.structs.replace(
-        kept,
-        stored_events=last_events(connection, line, branches.NO_LIMIT, from_ns=kept.checkpoint_ns),
-        has_later_commands=following_ns == kept.reached_ns,
+        point,
+        stored_events=last_events(connection, line, branches.NO_LIMIT, from_ns=point.checkpoint_ns),
+        has_later_commands=following_ns == point.reached_ns,
     )
 
 
 def _from_stored_moment(
-    connection: sqlite3.Connection, kept: RestorePoint, moment: moments.StoredMoment | None
+    connection: sqlite3.Connection, point: RestorePoint, moment: moments.StoredMoment | None
 ) -> RestorePoint | None:
-    """Begin at the moment of a command instead, if that saves replaying or the history of another version."""
-    if moment is None or kept.is_stored:
+    """Return a restore point that begins at a stored moment instead, or None if that gains nothing.
+
+    It gains something if nothing is left to replay, or if less of another version's history has to be replayed.
+    """
+    if moment is None or point.is_stored:
         return None
-    commands = tuple(command for command in kept.commands if command.number > moment.last_command)
-    is_the_place = not commands and moment.time_ns == kept.reached_ns
-    is_newer = kept.checkpoint_ns < moment.time_ns or len(commands) < len(kept.commands)
-    if not (is_the_place or (kept.is_older and is_newer)):
+    commands = tuple(command for command in point.commands if command.number > moment.last_command)
+    is_target = not commands and moment.time_ns == point.reached_ns
+    is_newer = point.checkpoint_ns < moment.time_ns or len(commands) < len(point.commands)
+    if not (is_target or (point.is_older and is_newer)):
         return None
     try:
         world = moments.MomentChain(connection).state_of(moment.number)
@@ -233,7 +238,7 @@ def _from_stored_moment(
         _log.warning("a moment is replayed because it can't be read: %s", error)
         return None
     return msgspec.structs.replace(
-        kept,
+        point,
         world=world,
         checkpoint_ns=moment.time_ns,
         checkpoint_command=moment.last_command,
@@ -269,12 +274,12 @@ def _newest_saved_state(
     connection: sqlite3.Connection, line: Line, last_number: int = branches.NO_LIMIT
 ) -> tuple[int, int, int, bytes]:
     """Return the newest saved state's number, time, last included command, and world as bytes."""
-    for stretch in line:
+    for segment in line:
         row = connection.execute(
             "SELECT number, time_ns, command, size_bytes, world FROM checkpoint"
             " WHERE branch = ? AND command <= ? AND time_ns <= ? AND number <= ?"
             " ORDER BY time_ns DESC, command DESC, number DESC LIMIT 1",
-            (stretch.branch, stretch.last_command, stretch.until_ns, last_number),
+            (segment.branch, segment.last_command, segment.until_ns, last_number),
         ).fetchone()
         if row is not None:
             number, time_ns, command, size_bytes, packed = row
@@ -285,11 +290,11 @@ def _newest_saved_state(
 def commands_of(connection: sqlite3.Connection, line: Line, behind: int, from_ns: int) -> Iterator[LoggedRequest]:
     """Return the requests after a given one. Raises LabError for damaged ones."""
     time_ns = from_ns
-    for stretch in reversed(line):
+    for segment in reversed(line):
         rows = connection.execute(
             "SELECT number, branch, time_ns, wall, title, request, checksum FROM command"
             " WHERE branch = ? AND number > ? AND number <= ? ORDER BY number",
-            (stretch.branch, behind, stretch.last_command),
+            (segment.branch, behind, segment.last_command),
         )
         for row in rows:
             command = command_of(row)
@@ -321,18 +326,19 @@ def last_events(
 ) -> tuple[Event, ...]:
     """Return the last events, oldest first. Raises LabError, msgspec.MsgspecError."""
     events: list[Event] = []
-    for stretch in line:
+    for segment in line:
         rows = connection.execute(
             f"{SELECT_EVENTS} WHERE branch = ? AND time_ns BETWEEN ? AND ? AND serial <= ?"
             " ORDER BY serial DESC LIMIT ?",
-            (stretch.branch, from_ns, stretch.until_ns, last_serial, most - len(events)),
+            (segment.branch, from_ns, segment.until_ns, last_serial, most - len(events)),
         )
         events += [event_of(row) for row in rows]
         if len(events) >= most:
             break
         # After an undo, the parent has gone on at the same time with other events of the same numbers.
-        first = connection.execute("SELECT min(serial) FROM event WHERE branch = ?", (stretch.branch,)).fetchone()[0]
-        last_serial = last_serial if first is None else min(last_serial, int(first) - 1)
+        first = connection.execute("SELECT min(serial) FROM event WHERE branch = ?", (segment.branch,)).fetchone()[0]
+        if first is not None:
+            last_serial = min(last_serial, int(first) - 1)
     return tuple(reversed(events))
 
 
@@ -371,16 +377,16 @@ def _needed_events(connection: sqlite3.Connection, line: Line, before_serial: in
     """Yield the events before a serial that incidents need, newest first."""
     from_serial = before_serial - _SEARCHED_EVENTS
     placeholders = ", ".join("?" * len(NEEDED_CODES))
-    for stretch in line:
+    for segment in line:
         rows = connection.execute(
             f"{SELECT_EVENTS} WHERE branch = ? AND time_ns <= ? AND serial < ? AND serial >= ?"
             f" AND (code IN ({placeholders}) OR instr(details, '\"reason\"')) ORDER BY serial DESC",
-            (stretch.branch, stretch.until_ns, before_serial, from_serial, *NEEDED_CODES),
+            (segment.branch, segment.until_ns, before_serial, from_serial, *NEEDED_CODES),
         )
         with contextlib.closing(rows):
             yield from map(event_of, rows)
         # After an undo, the parent has gone on at the same time with other events of the same numbers.
-        first = connection.execute("SELECT min(serial) FROM event WHERE branch = ?", (stretch.branch,)).fetchone()[0]
+        first = connection.execute("SELECT min(serial) FROM event WHERE branch = ?", (segment.branch,)).fetchone()[0]
         if first is not None:
             before_serial = min(before_serial, int(first))
 
@@ -461,12 +467,12 @@ def finished_tasks(world: World, events: Iterable[Event]) -> tuple[EndedTask, ..
     remembered = ended_by_now(world)
     if len(remembered) >= MAX_ENDED:
         return remembered
-    first = min((one.task.id for one in remembered), default=world.last_task + 1)
-    told = tuple(EndedTask(task) for task in _told_by(events) if task.id < first)
-    return (*told, *remembered)[-MAX_ENDED:]
+    first_remembered = min((ended.task.id for ended in remembered), default=world.last_task + 1)
+    older = tuple(EndedTask(task) for task in _tasks_from_events(events) if task.id < first_remembered)
+    return (*older, *remembered)[-MAX_ENDED:]
 
 
-def _told_by(events: Iterable[Event]) -> Iterable[Task]:
+def _tasks_from_events(events: Iterable[Event]) -> Iterable[Task]:
     began: dict[int, int] = {}
     for event in events:
         if event.task is None or event.vm is None:

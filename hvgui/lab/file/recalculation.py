@@ -39,18 +39,18 @@ class RestoredMoment(NamedTuple):
 
 
 def restored_moment(
-    kept: RestorePoint, path: Path, on_progress: Callable[[float], None] | None = None
+    point: RestorePoint, path: Path, on_progress: Callable[[float], None] | None = None
 ) -> RestoredMoment:
     """Return a moment for another process. Time isn't limited if `on_progress` can cancel. Raises LabError."""
-    if kept.is_stored:
-        return RestoredMoment(kept.world)
+    if point.is_stored:
+        return RestoredMoment(point.world)
     max_seconds = MAX_SECONDS if on_progress is None else float("inf")
-    world, difference = world_at(kept, path, max_seconds=max_seconds, on_progress=on_progress)
+    world, difference = world_at(point, path, max_seconds=max_seconds, on_progress=on_progress)
     return RestoredMoment(saved_world.snapshot(world), difference)
 
 
 def world_at(
-    kept: RestorePoint,
+    point: RestorePoint,
     path: Path,
     *,
     max_seconds: float = MAX_SECONDS,
@@ -60,67 +60,70 @@ def world_at(
 
     Raises DamagedLabError if the file's parts are inconsistent, and any LabError that `on_progress` raises.
     """
-    if kept.is_exact:
-        return restore_world(kept, path, max_seconds=max_seconds, on_progress=on_progress), ""
-    world = restore_world(kept.at_saved_state(), path)
+    if point.is_exact:
+        return restore_world(point, path, max_seconds=max_seconds, on_progress=on_progress), ""
+    world = restore_world(point.at_saved_state(), path)
     deadline = time.thread_time() + max_seconds
 
     def is_late() -> bool:
         if on_progress is not None:
-            on_progress((world.now_ns - kept.checkpoint_ns) / max(1, kept.reached_ns - kept.checkpoint_ns))
+            on_progress((world.now_ns - point.checkpoint_ns) / max(1, point.reached_ns - point.checkpoint_ns))
         return time.thread_time() >= deadline
 
     with as_damage(path):
-        return world, _recalculate(world, kept, is_late)
+        return world, _recalculate(world, point, is_late)
 
 
 class _EventCollector(Recorder):
-    """Needs no particular second, although it can be stopped."""
+    """Collects events. It needs no ticks, so the simulation may jump over quiet seconds."""
 
     every_seconds = 0
 
 
-def _recalculate(world: World, kept: RestorePoint, is_late: Callable[[], bool]) -> str:
-    last_event, collector = world.last_event, _EventCollector()
-    stored = [event for event in kept.stored_events if event.serial > last_event]
+def _recalculate(world: World, point: RestorePoint, is_late: Callable[[], bool]) -> str:
+    last_event = world.last_event
+    collector = _EventCollector()
+    stored = [event for event in point.stored_events if event.serial > last_event]
     refused: list[LoggedRequest] = []
-    for command in kept.commands:
+    for command in point.commands:
         if not run.advance_to(world, command.time_ns, collector, is_late):
             raise LabError(f"replaying up to command {command.number} takes longer than {MAX_SECONDS:.0f} s.")
-        request = _with_task_of_today(command.request, world, stored)
+        request = _with_current_task_id(command.request, world, stored)
         if blockers(request.check(world.cluster)):
             refused.append(command)
         else:
             run.apply(world, request, collector)
         run.advance_to(world, world.now_ns, collector)
-    if not run.advance_to(world, kept.reached_ns, collector, is_late):
+    if not run.advance_to(world, point.reached_ns, collector, is_late):
         run.advance_to(world, world.now_ns, collector)
-    if kept.has_later_commands:
-        stored = _without_later_events(stored, collector.events, kept.reached_ns)
+    if point.has_later_commands:
+        stored = _without_later_events(stored, collector.events, point.reached_ns)
     # What happens next is numbered after the stored history, so that it neither replaces nor hides a part of it.
     world.last_event = stored[-1].serial if stored else last_event
     world.last_task = max([world.last_task, *(event.task for event in stored if event.task is not None)])
-    return _difference(_first_difference_ns(stored, collector.events), refused)
+    return _difference_text(_first_difference_ns(stored, collector.events), refused)
 
 
-def _with_task_of_today(request: Request, world: World, stored: Sequence[Event]) -> Request:
+def _with_current_task_id(request: Request, world: World, stored: Sequence[Event]) -> Request:
     """Find the task that a request cancels by its VM, because versions number their tasks differently."""
     if not isinstance(request, CancelRequest):
         return request
     vm = next((event.vm for event in stored if event.task == request.task and event.vm is not None), None)
     tasks = [task.id for task in world.cluster.tasks.values() if task.vm == vm]
-    return replace(request, task=tasks[0]) if tasks and request.task not in tasks else request
+    if tasks and request.task not in tasks:
+        return replace(request, task=tasks[0])
+    return request
 
 
-def _without_later_events(stored: Sequence[Event], found: Sequence[Event], time_ns: int) -> list[Event]:
-    """Leave out what later commands caused at the same time. Only the number of events now found there can tell."""
+def _without_later_events(stored: Sequence[Event], recalculated: Sequence[Event], time_ns: int) -> list[Event]:
+    """Drop the stored events that later commands caused at the same time, going by the recalculated number."""
     earlier = sum(event.time_ns < time_ns for event in stored)
-    return list(stored[: earlier + sum(event.time_ns == time_ns for event in found)])
+    return list(stored[: earlier + sum(event.time_ns == time_ns for event in recalculated)])
 
 
-def _first_difference_ns(stored: Sequence[Event], found: Sequence[Event]) -> int | None:
+def _first_difference_ns(stored: Sequence[Event], recalculated: Sequence[Event]) -> int | None:
     """Compare what happened to whom and when. The wording and the numbers of tasks don't count."""
-    for old, new in itertools.zip_longest(stored, found):
+    for old, new in itertools.zip_longest(stored, recalculated):
         if old is None or new is None:
             return int((old or new).time_ns)
         is_same = (old.code, old.vm, old.node) == (new.code, new.vm, new.node)
@@ -129,16 +132,19 @@ def _first_difference_ns(stored: Sequence[Event], found: Sequence[Event]) -> int
     return None
 
 
-def _difference(differs_ns: int | None, refused: Sequence[LoggedRequest]) -> str:
-    moments = [*(command.time_ns for command in refused), *(() if differs_ns is None else (differs_ns,))]
+def _difference_text(differs_ns: int | None, refused: Sequence[LoggedRequest]) -> str:
+    moments = [command.time_ns for command in refused]
+    if differs_ns is not None:
+        moments.append(differs_ns)
     if not moments:
         return ""
-    words = (
+    text = (
         "This moment was calculated anew by this version of hvgui, and differs from the stored history from "
         f"{format_clock(min(moments))} on."
     )
     if not refused:
-        return words
+        return text
     others = len(refused) - 1
-    more = f" and {others:,} more command{'' if others == 1 else 's'}" if others else ""
-    return f'{words} It leaves out "{refused[0].title[:_MAX_TITLE]}"{more}, which this version refuses.'
+    noun = "command" if others == 1 else "commands"
+    more = f" and {others:,} more {noun}" if others else ""
+    return f'{text} It leaves out "{refused[0].title[:_MAX_TITLE]}"{more}, which this version refuses.'

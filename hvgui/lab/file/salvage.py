@@ -56,9 +56,9 @@ from hvgui.lab.workers.pacing import wall_time
 
 MAX_ROWS = 10_000_000
 """Maximum per table, because a damaged file may claim any number."""
-_OF_SAMPLES = "branch, step_seconds, start_ns"
+_SAMPLE_KEY = "branch, step_seconds, start_ns"
 _UNREADABLE = (sqlite3.Error, UnicodeError)
-_SENSELESS = (
+_INVALID_DATA = (
     msgspec.MsgspecError,
     LabError,
     zlib.error,
@@ -72,6 +72,9 @@ MAX_SECONDS_A_BRANCH = 2.0
 """Maximum replay time. States are a quarter of a second of engine time apart, so a much later moment means damage."""
 _SHARE_OF_READING = 0.6
 """The approximate share of reading in the total work. The rest is replaying."""
+_FACT_KEYS = frozenset(
+    {"id", "name", "seed", "branch", "created", "numpy", "engine", "older_until", "older_command", "arrangement"}
+)
 Row = tuple[Any, ...]
 ProgressCallback = Callable[[float], None]
 """Called with the progress, 0..1. Raises RestoreCanceledError to cancel."""
@@ -85,10 +88,11 @@ def salvage(path: Path, to: Path, on_progress: ProgressCallback = lambda _: None
     Raises LabError if nothing can be read, the new file can't be written, or `on_progress` raises one to cancel. No
     file is left behind then.
     """
-    path, to = path.absolute(), to.absolute()
+    path = path.absolute()
+    to = to.absolute()
     if to.exists():
         raise LabError(f"{to} already exists. Select another name.")
-    _check(path)
+    _refuse_newer_file(path)
     with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
         copy = Path(folder) / "damaged.hvlab"
         try:
@@ -103,10 +107,10 @@ def salvage(path: Path, to: Path, on_progress: ProgressCallback = lambda _: None
             why = write_failure_reason(error, copy.parent)
             raise LabError(f"Can't copy {path} to recover it because {why}.") from error
         with as_lab_errors(path), contextlib.closing(sqlite3.connect(copy, isolation_level=None)) as source:
-            return _salvaged(source, path, to, on_progress)
+            return _recover(source, path, to, on_progress)
 
 
-def _check(path: Path) -> None:
+def _refuse_newer_file(path: Path) -> None:
     """Accept a header that is ours or is damaged, but not one from a newer hvgui."""
     try:
         check_header(path)
@@ -117,25 +121,25 @@ def _check(path: Path) -> None:
             raise
 
 
-def _salvaged(source: sqlite3.Connection, path: Path, to: Path, on_progress: ProgressCallback) -> Salvage:
+def _recover(source: sqlite3.Connection, path: Path, to: Path, on_progress: ProgressCallback) -> Salvage:
     harden(source)
     # Indexes aren't used, because they may be the damaged part.
     with contextlib.suppress(sqlite3.Error):
         source.execute("PRAGMA query_only = ON")
-    found = _Found(source, path, on_progress)
-    found.read()
+    recovered = _RecoveredRows(source, path, on_progress)
+    recovered.read()
     try:
         with locked_draft(to) as draft:
             with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as target:
-                found.write(target)
-            report = _cut_to_what_replays(draft, found, path, to, on_progress)
+                recovered.write(target)
+            report = _cut_to_what_replays(draft, recovered, path, to, on_progress)
             put_in_place(draft, to)
     except (OSError, sqlite3.Error) as error:
         raise UnwritableLabError(f"Can't write {to} because {write_failure_reason(error, to.parent)}.") from error
     return report
 
 
-class _Found:
+class _RecoveredRows:
     """What could be read, table by table."""
 
     def __init__(self, source: sqlite3.Connection, path: Path, on_progress: ProgressCallback) -> None:
@@ -157,104 +161,96 @@ class _Found:
 
     def read(self) -> None:
         """Read all tables. Raises LabError if no state of a cluster is found."""
-        version, ours = self._tables()
-        self.facts = {
-            str(key): str(value)
-            for key, value in self._rows(ours, "lab", "key, value", lambda row: row)
-            if key
-            in (
-                "id",
-                "name",
-                "seed",
-                "branch",
-                "created",
-                "numpy",
-                "engine",
-                "older_until",
-                "older_command",
-                "arrangement",
-            )
-        }
-        self.states = self._all(ours, "checkpoint", version, None)
+        version, tables = self._layout()
+        facts = self._readable_rows(tables, "lab", "key, value", lambda row: row)
+        self.facts = {str(key): str(value) for key, value in facts if key in _FACT_KEYS}
+        self.states = self._read_table(tables, "checkpoint", version, None)
         if not self.states:
             raise LabError(f"Can't recover {self._path} because it doesn't contain a readable state of the cluster.")
         cluster = _cluster_in(self.states[0]) if version == 1 else None
-        for row in self._all(ours, "branch", version, cluster):
+        for row in self._read_table(tables, "branch", version, cluster):
             self.branches[row[0]] = row
-        self.command_rows = self._all(ours, "command", version, cluster)
+        self.command_rows = self._read_table(tables, "command", version, cluster)
         self.commands = {row[0]: command_of(row) for row in self.command_rows}
-        self.events = self._all(ours, "event", version, cluster)
-        self.samples = self._all(ours, "sample", version, cluster)
+        self.events = self._read_table(tables, "event", version, cluster)
+        self.samples = self._read_table(tables, "sample", version, cluster)
         if "vm_sample" in table_names(version):
-            self.vm_samples = self._all(ours, "vm_sample", version, cluster)
+            self.vm_samples = self._read_table(tables, "vm_sample", version, cluster)
         if "undo_step" in table_names(version):
-            self.undo_steps = self._all(ours, "undo_step", version, cluster)
+            self.undo_steps = self._read_table(tables, "undo_step", version, cluster)
         if "moment" in table_names(version):
-            self.moments = _unbroken(self._all(ours, "moment", version, cluster))
-        self._mend_branches()
+            self.moments = _in_complete_chains(self._read_table(tables, "moment", version, cluster))
+        self._recreate_lost_branches()
 
-    def _all(self, ours: set[str], table: str, version: int, cluster: Cluster | None) -> list[Row]:
+    def _read_table(self, tables: set[str], table: str, version: int, cluster: Cluster | None) -> list[Row]:
         upgrade = upgrades_of_1(cluster)[table] if version == 1 else None
         if table == "event" and 1 < version < FIRST_VERSION_WITH_DETAILS:
             upgrade = row_from_version_5
         check = _CHECKS[table]
-        return list(self._rows(ours, table, "*", check if upgrade is None else lambda row: check(upgrade(row))))
+        if upgrade is None:
+            return list(self._readable_rows(tables, table, "*", check))
+        return list(self._readable_rows(tables, table, "*", lambda row: check(upgrade(row))))
 
-    def _tables(self) -> tuple[int, set[str]]:
+    def _layout(self) -> tuple[int, set[str]]:
         """Return the file's layout version and the tables that match it exactly. No other table is queried."""
         try:
-            there = read_schema(self._source)
+            schema = read_schema(self._source)
         except _UNREADABLE as error:
             raise LabError(f"Can't recover {self._path}: {error}.") from error
-        by_version = {version: there & schema_of_version(version) for version in LAYOUTS}
-        version = max(by_version, key=lambda one: (len(by_version[one]), -one))
+        by_version = {version: schema & schema_of_version(version) for version in LAYOUTS}
+        version = max(by_version, key=lambda candidate: (len(by_version[candidate]), -candidate))
         return version, {name for kind, name, _ in by_version[version] if kind == "table"}
 
-    def _rows(self, ours: set[str], table: str, columns: str, check: Callable[[tuple[Any, ...]], _T]) -> Iterator[_T]:
+    def _readable_rows(
+        self, tables: set[str], table: str, columns: str, check: Callable[[tuple[Any, ...]], _T]
+    ) -> Iterator[_T]:
         """Return a table's readable, valid rows: forward until reading fails, then backward from the end."""
-        if table not in ours:
-            self.lost[table] = self.lost.get(table, 0) + 1
+        if table not in tables:
+            self._count_loss(table)
             return
         self._read_tables += 1
-        order = {"lab": "key", "event": "branch, serial", "sample": _OF_SAMPLES, "vm_sample": _OF_SAMPLES}
-        key = order.get(table, "rowid")
-        seen: set[Any] = set()
+        order = {"lab": "key", "event": "branch, serial", "sample": _SAMPLE_KEY, "vm_sample": _SAMPLE_KEY}
+        key_columns = order.get(table, "rowid").split(", ")
+        seen_keys: set[Any] = set()
         for direction in ("", " DESC"):
-            by = ", ".join(f"{column}{direction}" for column in key.split(", "))
-            broke = False
+            order_by = ", ".join(f"{column}{direction}" for column in key_columns)
+            query = f"SELECT {columns} FROM {table} ORDER BY {order_by} LIMIT {MAX_ROWS}"  # noqa: S608 - our own names
+            is_broken = False
             try:
-                question = f"SELECT {columns} FROM {table} ORDER BY {by} LIMIT {MAX_ROWS}"  # noqa: S608 - our own words
-                for row in self._source.execute(question):
-                    self._on_progress(_SHARE_OF_READING * self._read_tables / (len(_WORDS) + 1))
-                    mark = row[: len(key.split(", "))]
-                    if mark in seen:
+                for row in self._source.execute(query):
+                    self._on_progress(_SHARE_OF_READING * self._read_tables / (len(_CONTENTS_OF_TABLE) + 1))
+                    key = row[: len(key_columns)]
+                    if key in seen_keys:
                         # Backward: the forward pass got this far. Forward: the pages form a cycle.
-                        broke = not direction
+                        is_broken = not direction
                         break
-                    seen.add(mark)
+                    seen_keys.add(key)
                     try:
                         yield check(row)
-                    except (*_SENSELESS, *_UNREADABLE):
-                        self.lost[table] = self.lost.get(table, 0) + 1
+                    except (*_INVALID_DATA, *_UNREADABLE):
+                        self._count_loss(table)
             except _UNREADABLE as error:
                 _log.info("can't read the rest of table %s: %s", table, error)
-                broke = True
-            if not broke:
+                is_broken = True
+            if not is_broken:
                 return
+        self._count_loss(table)
+
+    def _count_loss(self, table: str) -> None:
         self.lost[table] = self.lost.get(table, 0) + 1
 
-    def _mend_branches(self) -> None:
+    def _recreate_lost_branches(self) -> None:
         """Recreate lost branches that rows refer to, each starting at its first saved state."""
         for row in self.states:
             branch, time_ns = row[1], row[2]
             if branch not in self.branches:
-                self.lost["branch"] = self.lost.get("branch", 0) + 1
+                self._count_loss("branch")
                 self.branches[branch] = (branch, None, 0, time_ns, time_ns, 0, f"branch {branch}", wall_time())
         for number, row in list(self.branches.items()):
             if row[1] is not None and row[1] not in self.branches:
                 self.branches[number] = (number, None, 0, *row[3:])
 
-    def lived(self) -> set[int]:
+    def branches_with_data(self) -> set[int]:
         """Return the branches that have data of their own. The others only repeat their parents up to some moment."""
         return {row[1] for row in (*self.command_rows, *self.states)} & self.branches.keys()
 
@@ -262,8 +258,8 @@ class _Found:
         """Write the recovered data into an empty database."""
         target.execute("BEGIN")
         create_tables(target)
-        lived = self.facts.get("branch", "")
-        if not (lived.isdigit() and int(lived) in self.branches):
+        current_branch = self.facts.get("branch", "")
+        if not (current_branch.isdigit() and int(current_branch) in self.branches):
             self.facts["branch"] = str(max(row[1] for row in self.states))
         target.executemany("INSERT INTO lab VALUES (?, ?)", self.facts.items())
         for table, rows in (
@@ -276,129 +272,131 @@ class _Found:
             ("undo_step", self.undo_steps),
         ):
             for row in rows:
-                places = ", ".join("?" * len(row))
-                target.execute(f"INSERT OR IGNORE INTO {table} VALUES ({places})", row)  # noqa: S608 - our own words
+                placeholders = ", ".join("?" * len(row))
+                target.execute(f"INSERT OR IGNORE INTO {table} VALUES ({placeholders})", row)  # noqa: S608 - our own words
         target.execute("COMMIT")
 
 
-def _check_whole(*cells: object) -> None:
+def _check_integers(*cells: object) -> None:
     """Check for integers, because SQLite allows any type in any column. Raises ValueError."""
     if not all(isinstance(cell, int) for cell in cells):
         raise ValueError("a value isn't a number")
 
 
-def _branch(row: tuple[Any, ...]) -> tuple[Any, ...]:
-    number, parent, behind, start_ns, reached_ns, undone, name, created = row
-    _check_whole(number, behind, start_ns, reached_ns, undone, 0 if parent is None else parent)
-    return (number, parent, behind, start_ns, reached_ns, undone, str(name)[:300], str(created)[:40])
+def _checked_branch(row: tuple[Any, ...]) -> tuple[Any, ...]:
+    number, parent, parent_command, start_ns, reached_ns, undone, name, created = row
+    _check_integers(number, parent_command, start_ns, reached_ns, undone, 0 if parent is None else parent)
+    return (number, parent, parent_command, start_ns, reached_ns, undone, str(name)[:300], str(created)[:40])
 
 
-def _command(row: tuple[Any, ...]) -> tuple[Any, ...]:
-    _check_whole(*row[:3])
+def _checked_command(row: tuple[Any, ...]) -> tuple[Any, ...]:
+    _check_integers(*row[:3])
     command_of(row)
     return row
 
 
-def _event(row: tuple[Any, ...]) -> tuple[Any, ...]:
-    _check_whole(*row[:3])
+def _checked_event(row: tuple[Any, ...]) -> tuple[Any, ...]:
+    _check_integers(*row[:3])
     event_of(row)
     return row
 
 
-def _saved_state(row: tuple[Any, ...]) -> tuple[Any, ...]:
+def _checked_saved_state(row: tuple[Any, ...]) -> tuple[Any, ...]:
     number, branch, time_ns, command, _, work_seconds, size_bytes, world = row
-    _check_whole(number, branch, time_ns, command, size_bytes)
+    _check_integers(number, branch, time_ns, command, size_bytes)
     restored = saved_world.restore(decompress_state(world, int(size_bytes)))
     if restored.now_ns != time_ns or not isinstance(work_seconds, float):
         raise ValueError("a state doesn't match the recorded moment")
     return row
 
 
-def _samples(row: tuple[Any, ...]) -> tuple[Any, ...]:
-    _check_whole(*row[:5])
+def _checked_samples(row: tuple[Any, ...]) -> tuple[Any, ...]:
+    _check_integers(*row[:5])
     unpacked_samples(row[5], row[4])
     return row
 
 
-def _vm_samples(row: tuple[Any, ...]) -> tuple[Any, ...]:
-    _check_whole(*row[:5])
+def _checked_vm_samples(row: tuple[Any, ...]) -> tuple[Any, ...]:
+    _check_integers(*row[:5])
     check_vm_samples(row[5], row[4])
     return row
 
 
-def _undo_step(row: Row) -> Row:
-    _check_whole(*row)
+def _checked_undo_step(row: Row) -> Row:
+    _check_integers(*row)
     return row
 
 
-def _moment(row: Row) -> Row:
-    _check_whole(*row[:5])
+def _checked_moment(row: Row) -> Row:
+    _check_integers(*row[:5])
     if not has_valid_checksum(row):
         raise ValueError("a moment doesn't match its checksum")
     return row
 
 
-def _unbroken(moments: list[Row]) -> list[Row]:
+def _in_complete_chains(moments: list[Row]) -> list[Row]:
     """Return the moments whose chain is complete up to them."""
-    kept: dict[int, Row] = {}
+    complete: dict[int, Row] = {}
     for row in sorted(moments, key=lambda row: row[0]):
-        if row[0] == row[1] or row[0] - 1 in kept:
-            kept[row[0]] = row
-    return list(kept.values())
+        number, first_of_chain = row[:2]
+        if number == first_of_chain or number - 1 in complete:
+            complete[number] = row
+    return list(complete.values())
 
 
 def _cluster_in(row: Row) -> Cluster:
-    """The cluster of a saved state that has been checked."""
+    """Return the cluster of a saved state that has been checked."""
     return saved_world.restore(decompress_state(row[7], int(row[6]))).cluster
 
 
 _CHECKS: dict[str, Callable[[Row], Row]] = {
-    "branch": _branch,
-    "command": _command,
-    "event": _event,
-    "checkpoint": _saved_state,
-    "sample": _samples,
-    "vm_sample": _vm_samples,
-    "undo_step": _undo_step,
-    "moment": _moment,
+    "branch": _checked_branch,
+    "command": _checked_command,
+    "event": _checked_event,
+    "checkpoint": _checked_saved_state,
+    "sample": _checked_samples,
+    "vm_sample": _checked_vm_samples,
+    "undo_step": _checked_undo_step,
+    "moment": _checked_moment,
 }
 
 
-def _cut_to_what_replays(draft: Path, found: _Found, path: Path, to: Path, on_progress: ProgressCallback) -> Salvage:
+def _cut_to_what_replays(
+    draft: Path, recovered: _RecoveredRows, path: Path, to: Path, on_progress: ProgressCallback
+) -> Salvage:
     """Replay every branch of the new file, and truncate it where the replay fails."""
-    cut: list[str] = []
+    truncations: list[str] = []
     with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as target:
-        lost_commands = found.lost.get("command", 0)
-        lived = sorted(found.lived())
-        for place, number in enumerate(lived):
-            # The user may also cancel in the middle of a replay.
-            still = partial(
-                _repeat_progress, on_progress, _SHARE_OF_READING + (1.0 - _SHARE_OF_READING) * place / len(lived)
-            )
-            still(0.0)
+        lost_commands = recovered.lost.get("command", 0)
+        numbers = sorted(recovered.branches_with_data())
+        for index, number in enumerate(numbers):
+            fraction = _SHARE_OF_READING + (1.0 - _SHARE_OF_READING) * index / len(numbers)
+            on_progress(fraction)
+            # The progress is repeated during the replay, so that the user can cancel in the middle of it.
+            repeat_progress = partial(_repeat_progress, on_progress, fraction)
             with contextlib.suppress(DamagedLabError):
-                sentence = _cut(target, number, path, still, is_whole=not lost_commands)
+                sentence = _truncate_branch(target, number, path, repeat_progress, is_whole=not lost_commands)
                 if sentence:
-                    cut.append(f"Branch {found.branches[number][6]}: {sentence}")
+                    truncations.append(f"Branch {recovered.branches[number][6]}: {sentence}")
         # Not earlier, because a stored moment would hide that the commands before it can't be replayed.
         target.execute("BEGIN")
-        target.executemany("INSERT INTO moment VALUES (?, ?, ?, ?, ?, ?, ?)", found.moments)
+        target.executemany("INSERT INTO moment VALUES (?, ?, ?, ?, ?, ?, ?)", recovered.moments)
         delete_unused_moments(target)
         target.execute("DELETE FROM undo_step WHERE command NOT IN (SELECT number FROM command)")
         target.execute("COMMIT")
         commands = int(target.execute("SELECT count(*) FROM command").fetchone()[0])
-    kept = read_lab(draft)
+    point = read_lab(draft)
     return Salvage(
         path=path,
         to=to,
-        reached_ns=kept.reached_ns,
+        reached_ns=point.reached_ns,
         commands_read=commands,
-        commands_lost=lost_commands + len(found.command_rows) - commands,
-        events_read=len(found.events),
-        events_lost=found.lost.get("event", 0),
-        checkpoints_read=len(found.states),
-        checkpoints_lost=found.lost.get("checkpoint", 0),
-        sentences=(*_sentences(found), *cut),
+        commands_lost=lost_commands + len(recovered.command_rows) - commands,
+        events_read=len(recovered.events),
+        events_lost=recovered.lost.get("event", 0),
+        checkpoints_read=len(recovered.states),
+        checkpoints_lost=recovered.lost.get("checkpoint", 0),
+        sentences=(*_loss_sentences(recovered), *truncations),
     )
 
 
@@ -406,7 +404,7 @@ def _repeat_progress(on_progress: ProgressCallback, fraction: float, _of_replay:
     on_progress(fraction)
 
 
-def _cut(
+def _truncate_branch(
     target: sqlite3.Connection, branch: int, path: Path, on_progress: ProgressCallback, *, is_whole: bool
 ) -> str | None:
     """Truncate a branch where its replay fails, and return what was lost.
@@ -415,14 +413,13 @@ def _cut(
     """
     place = branches.present_of(target, branch)
     try:
-        kept = restore_point_at(target, place)
-        behind = [command.number for command in kept.commands]
-        if not is_whole and behind != list(range(behind[0], behind[0] + len(behind)) if behind else []):
+        point = restore_point_at(target, place)
+        if not is_whole and _has_gaps([command.number for command in point.commands]):
             raise LabError("a command in between is missing")
-        world_at(kept, path, max_seconds=MAX_SECONDS_A_BRANCH, on_progress=on_progress)
+        world_at(point, path, max_seconds=MAX_SECONDS_A_BRANCH, on_progress=on_progress)
     except RestoreCanceledError:
         raise
-    except (LabError, *_SENSELESS) as error:
+    except (LabError, *_INVALID_DATA) as error:
         state = _last_state(target, branch)
         if state is None:
             raise DamagedLabError(str(error)) from error
@@ -436,6 +433,10 @@ def _cut(
     return None
 
 
+def _has_gaps(numbers: list[int]) -> bool:
+    return any(number != numbers[0] + index for index, number in enumerate(numbers))
+
+
 def _last_state(target: sqlite3.Connection, branch: int) -> tuple[int, int] | None:
     row = target.execute(
         "SELECT time_ns, command FROM checkpoint WHERE branch = ? ORDER BY time_ns DESC, command DESC LIMIT 1",
@@ -444,7 +445,7 @@ def _last_state(target: sqlite3.Connection, branch: int) -> tuple[int, int] | No
     return None if row is None else (int(row[0]), int(row[1]))
 
 
-_WORDS = {
+_CONTENTS_OF_TABLE = {
     "lab": "facts about the lab",
     "branch": "branches",
     "command": "commands",
@@ -457,9 +458,9 @@ _WORDS = {
 }
 
 
-def _sentences(found: _Found) -> list[str]:
+def _loss_sentences(recovered: _RecoveredRows) -> list[str]:
     return [
-        f"At least {count:,} of its {_WORDS[table]} {'was' if count == 1 else 'were'} lost."
-        for table, count in found.lost.items()
+        f"At least {count:,} of its {_CONTENTS_OF_TABLE[table]} {'was' if count == 1 else 'were'} lost."
+        for table, count in recovered.lost.items()
         if count
     ]

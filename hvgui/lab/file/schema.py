@@ -3,7 +3,7 @@
 - `lab`: facts about the lab by key: its id, name, seed, the branch in use, who wrote it.
 - `branch`: a line of history. The first has no parent; another leaves its parent's line behind a command. `undone` is
   the first command of its line that is undone at present; 0: none is.
-- `command`: the journal. Every accepted request, with its words, the branch and the simulated moment it was applied at.
+- `command`: the journal. Every accepted request, with its title, the branch and the simulated moment it was applied at.
 - `event`: what happened, for lists and the timeline (see `event_rows`). Replay gives the same events again.
 - `checkpoint`: the world as of a moment, behind the last command that it contains; `work_seconds` is what the engine
   had worked since the one before.
@@ -122,7 +122,9 @@ LAYOUTS: dict[int, tuple[str, ...]] = {
 
 _HEADER_BYTES = 100
 _MAGIC = b"SQLite format 3\x00"
-_READ_VERSION_AT, _USER_VERSION_AT, _APPLICATION_ID_AT = 19, 60, 68
+_READ_VERSION_AT = 19
+_USER_VERSION_AT = 60
+_APPLICATION_ID_AT = 68
 
 Cell = int | float | str | bytes | None
 
@@ -196,11 +198,12 @@ def check_schema(connection: sqlite3.Connection, path: Path, version: int = VERS
 
     Raises LabError.
     """
-    found, ours = read_schema(connection), schema_of_version(version)
-    if found != ours:
-        strange = sorted({name for _, name, _ in found ^ ours})
+    actual = read_schema(connection)
+    expected = schema_of_version(version)
+    if actual != expected:
+        differing = sorted({name for _, name, _ in actual ^ expected})
         raise ForeignFileError(
-            f"{path} doesn't have the structure of an hvgui lab ({', '.join(strange[:3])}), so it wasn't opened."
+            f"{path} doesn't have the structure of an hvgui lab ({', '.join(differing[:3])}), so it wasn't opened."
         )
 
 
@@ -250,34 +253,38 @@ def decompress_state(data: bytes, size_bytes: int) -> bytes:
 
 def record_engine_version(connection: sqlite3.Connection) -> None:
     """Record that this version continues the lab. Raises sqlite3.Error."""
-    if _number(connection, "engine") != GENERATION:
-        older = {"older_until": last_older_state(connection), "older_command": older_commands(connection)}
-        for key, value in {**FACTS, **{name: str(number) for name, number in older.items()}}.items():
-            connection.execute("INSERT OR REPLACE INTO lab VALUES (?, ?)", (key, value))
+    if _numeric_fact(connection, "engine") == GENERATION:
+        return
+    facts = {
+        **FACTS,
+        "older_until": str(last_older_state(connection)),
+        "older_command": str(older_commands(connection)),
+    }
+    connection.executemany("INSERT OR REPLACE INTO lab VALUES (?, ?)", facts.items())
 
 
 def forget_deleted_older_rows(connection: sqlite3.Connection) -> None:
     """Keep new rows from counting as another version's when they get the numbers of deleted ones."""
     for key, table in (("older_until", "checkpoint"), ("older_command", "command")):
-        question = f"SELECT coalesce(max(number), 0) FROM {table} WHERE number <= ?"  # noqa: S608 - our own names
-        last = connection.execute(question, (_number(connection, key),)).fetchone()[0]
+        query = f"SELECT coalesce(max(number), 0) FROM {table} WHERE number <= ?"  # noqa: S608 - our own names
+        last = connection.execute(query, (_numeric_fact(connection, key),)).fetchone()[0]
         connection.execute("UPDATE lab SET value = ? WHERE key = ?", (str(last), key))
 
 
 def last_older_state(connection: sqlite3.Connection) -> int:
     """Return up to which number saved states come from another version. 0: none. Raises ValueError."""
-    if _number(connection, "engine") == GENERATION:
-        return _number(connection, "older_until")
+    if _numeric_fact(connection, "engine") == GENERATION:
+        return _numeric_fact(connection, "older_until")
     return int(connection.execute("SELECT coalesce(max(number), 0) FROM checkpoint").fetchone()[0])
 
 
 def older_commands(connection: sqlite3.Connection) -> int:
     """Return up to which number requests come from another version. 0: none. Raises ValueError."""
-    if _number(connection, "engine") == GENERATION:
-        return _number(connection, "older_command")
+    if _numeric_fact(connection, "engine") == GENERATION:
+        return _numeric_fact(connection, "older_command")
     return int(connection.execute("SELECT coalesce(max(number), 0) FROM command").fetchone()[0])
 
 
-def _number(connection: sqlite3.Connection, key: str) -> int:
+def _numeric_fact(connection: sqlite3.Connection, key: str) -> int:
     row = connection.execute("SELECT value FROM lab WHERE key = ?", (key,)).fetchone()
     return 0 if row is None else int(str(row[0])[:20])

@@ -64,7 +64,7 @@ def upgrade_file(path: Path) -> Path | None:
     version = check_header(path)
     if version >= VERSION:
         return None
-    backup = _free_backup(path, version)
+    backup = _free_backup_path(path, version)
     try:
         with atomic_write(path) as draft:
             with connect_read_only(path) as old:
@@ -73,7 +73,7 @@ def upgrade_file(path: Path) -> Path | None:
                     _migrate(old, version, new)
                 sync_file(draft)
                 # Not earlier, or every attempt on a disk that is almost full would leave another backup.
-                _copied(old, backup)
+                _write_backup(old, backup)
             # Merge the log into the file. A leftover log would be applied to the file that replaces it.
             with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as replaced:
                 harden(replaced)
@@ -88,19 +88,21 @@ def upgrade_file(path: Path) -> Path | None:
 
 def back_up(path: Path) -> Path:
     """Copy an older lab before it's updated. Raises LabError."""
-    backup = _free_backup(path, check_header(path))
+    backup = _free_backup_path(path, check_header(path))
     with connect_read_only(path) as old:
-        _copied(old, backup)
+        _write_backup(old, backup)
     return backup
 
 
-def _free_backup(path: Path, version: int) -> Path:
+def _free_backup_path(path: Path, version: int) -> Path:
     first = f"{path.name}.before-v{version + 1}"
-    name = unique_name(lambda number: f"{first}-{number}", lambda one: path.with_name(one).exists(), first=first)
+    name = unique_name(
+        lambda number: f"{first}-{number}", lambda candidate: path.with_name(candidate).exists(), first=first
+    )
     return path.with_name(name)
 
 
-def _copied(old: sqlite3.Connection, backup: Path) -> None:
+def _write_backup(old: sqlite3.Connection, backup: Path) -> None:
     with atomic_write(backup) as draft:
         with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as copy:
             old.backup(copy)
@@ -110,10 +112,12 @@ def _copied(old: sqlite3.Connection, backup: Path) -> None:
 
 def _migrate(source: sqlite3.Connection, version: int, target: sqlite3.Connection) -> None:
     """Migrate step by step through in-memory databases. The last step writes to the target."""
-    with contextlib.ExitStack() as between:
+    with contextlib.ExitStack() as stack:
         for step in range(version, VERSION):
             is_last = step + 1 == VERSION
-            into = target if is_last else between.enter_context(contextlib.closing(sqlite3.connect(":memory:")))
+            into = target
+            if not is_last:
+                into = stack.enter_context(contextlib.closing(sqlite3.connect(":memory:")))
             into.execute("BEGIN")
             if is_last:
                 create_tables(into)
@@ -144,15 +148,15 @@ def _from_1_to_2(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
     new.executemany(
         "INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", ((*row, checksum(row)) for row in events)
     )
-    new.executemany("INSERT INTO command VALUES (?, ?, ?, ?, ?, ?, ?)", _titled(old))
-    new.executemany("INSERT INTO sample VALUES (?, ?, ?, ?, ?, ?)", _rechunked(old))
+    new.executemany("INSERT INTO command VALUES (?, ?, ?, ?, ?, ?, ?)", _commands_with_titles(old))
+    new.executemany("INSERT INTO sample VALUES (?, ?, ?, ?, ?, ?)", _converted_samples(old))
 
 
-def _copy_rows(old: sqlite3.Connection, new: sqlite3.Connection, question: str, insertion: str) -> None:
-    new.executemany(insertion, old.execute(question))
+def _copy_rows(old: sqlite3.Connection, new: sqlite3.Connection, query: str, insertion: str) -> None:
+    new.executemany(insertion, old.execute(query))
 
 
-def _titled(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
+def _commands_with_titles(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
     """Return the commands with titles, which use the names in the first saved state of the cluster."""
     cluster = _first_world(old).cluster
     for number, branch, time_ns, wall, request in old.execute(
@@ -169,7 +173,7 @@ def _first_world(old: sqlite3.Connection) -> World:
     return saved_world.restore(decompress_state(row[0], int(row[1])))
 
 
-def _rechunked(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
+def _converted_samples(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
     """Convert the chunks of version 1, which only had node data. Invalid chunks are dropped."""
     for branch, start_ns, rows, columns in old.execute("SELECT branch, start_ns, rows, columns FROM sample"):
         with contextlib.suppress(ValueError):
@@ -218,8 +222,8 @@ def _copy_tables(old: sqlite3.Connection, new: sqlite3.Connection, version: int)
 
 def _copy_table(old: sqlite3.Connection, new: sqlite3.Connection, table: str) -> None:
     rows = old.execute(f"SELECT * FROM {table}")  # noqa: S608 - our own names
-    places = ", ".join("?" * len(rows.description))
-    new.executemany(f"INSERT INTO {table} VALUES ({places})", rows)  # noqa: S608
+    placeholders = ", ".join("?" * len(rows.description))
+    new.executemany(f"INSERT INTO {table} VALUES ({placeholders})", rows)  # noqa: S608
 
 
 STEPS: dict[int, Callable[[sqlite3.Connection, sqlite3.Connection], None]] = {
@@ -236,13 +240,13 @@ STEPS: dict[int, Callable[[sqlite3.Connection, sqlite3.Connection], None]] = {
 
 def title_of(request: bytes, cluster: Cluster | None) -> str:
     """Return a command's title, using the names in a state of the cluster. Raises msgspec.MsgspecError."""
-    asked = msgspec.msgpack.decode(request, type=AnyRequest)
+    decoded = msgspec.msgpack.decode(request, type=AnyRequest)
     if cluster is not None:
         try:
-            return str(asked.title(cluster))
+            return str(decoded.title(cluster))
         except (LookupError, AttributeError):
             pass
-    return str(asked.__struct_config__.tag)
+    return str(decoded.__struct_config__.tag)
 
 
 def upgrades_of_1(cluster: Cluster | None) -> dict[str, Callable[[Row], Row]]:
@@ -252,18 +256,18 @@ def upgrades_of_1(cluster: Cluster | None) -> dict[str, Callable[[Row], Row]]:
     """
     return {
         "branch": lambda row: (*row[:5], 0, *row[5:]),
-        "command": lambda row: _sealed((*row[:4], title_of(row[4], cluster), row[4])),
-        "event": lambda row: row_from_version_5(_sealed(row)),
+        "command": lambda row: _with_checksum((*row[:4], title_of(row[4], cluster), row[4])),
+        "event": lambda row: row_from_version_5(_with_checksum(row)),
         "checkpoint": lambda row: (*row[:5], 0.0, *row[5:]),
-        "sample": _sample,
+        "sample": _converted_sample,
     }
 
 
-def _sealed(row: Row) -> Row:
+def _with_checksum(row: Row) -> Row:
     return (*row, checksum(row))
 
 
-def _sample(row: Row) -> Row:
+def _converted_sample(row: Row) -> Row:
     branch, step_seconds, start_ns, rows, columns = row
     chunk = metric_chunks.node_chunk_from_version_1(columns, rows, start_ns, step_seconds)
     return (branch, metric_chunks.FINE_SECONDS, chunk.start_ns, chunk.end_ns, len(chunk), chunk.packed())
