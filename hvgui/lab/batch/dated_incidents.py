@@ -55,38 +55,39 @@ class DatedIncidents:
         text = text.strip()
         # A bare number could be an hour, a year or a duration.
         if not text.isdigit():
-            for parse in (self._dated_ns, self._ago_ns, self._last_shown_ns):
+            for parse in (self._parse_date, self._parse_age, self._parse_clock_time):
                 with suppress(ValueError, OverflowError):
-                    return self._in_calendar(parse(text))
+                    return self._checked_ns(parse(text))
         if self.clock.calendar.first_day is None:
             raise LabError(f"'{text}' isn't a time of this lab, which has no dates. Use 00:30 or 12h.")
         raise LabError(f"'{text}' isn't a time. Use a format such as 2026-11-28T22:00, 22:00 or 12h.")
 
-    def _in_calendar(self, time_ns: int) -> int:
+    def _checked_ns(self, time_ns: int) -> int:
         """Return the moment. Raises OverflowError or ValueError if it has no date that every system can write."""
         moment = self.clock.calendar.moment(time_ns)
         if moment is not None and moment.year not in _YEARS:
             raise ValueError("the year is out of range")
         return time_ns
 
-    def _dated_ns(self, text: str) -> int:
+    def _parse_date(self, text: str) -> int:
         wanted = datetime.fromisoformat(text)
         time_ns = self.happened.ended_ns
         # The second step corrects for clocks that were set in between.
         for _ in range(2):
-            shown = self.moment(time_ns)
-            if shown is None:
+            current = self.moment(time_ns)
+            if current is None:
                 raise ValueError("the lab has no dates")
-            if wanted.tzinfo is None or shown.tzinfo is None:
+            if wanted.tzinfo is None or current.tzinfo is None:
                 wanted = wanted.replace(tzinfo=None)
-                shown = shown.replace(tzinfo=None)
-            time_ns += (wanted - shown) // timedelta(microseconds=1) * 1000
+                current = current.replace(tzinfo=None)
+            time_ns += (wanted - current) // timedelta(microseconds=1) * 1000
         return time_ns
 
-    def _ago_ns(self, text: str) -> int:
+    def _parse_age(self, text: str) -> int:
         return self.happened.ended_ns - nanoseconds(parse_duration(text))
 
-    def _last_shown_ns(self, text: str) -> int:
+    def _parse_clock_time(self, text: str) -> int:
+        """Return the last moment at which the clock showed a time such as `22:00`, with or without a weekday."""
         calendar = self.clock.calendar
         end_ns = self.clock.local_ns(self.happened.ended_ns)
         period_ns, seconds = WEEK_NS, 0
@@ -105,19 +106,19 @@ class DatedIncidents:
 def incidents_of_lab(cluster: Cluster, happened: WhatHappened) -> DatedIncidents:
     """Return the account of a lab with that lab's clock."""
     clock = IncidentClock(cluster.calendar, utc_offset=utc_offset_of(cluster.collected))
-    return DatedIncidents(cluster.name, happened, clock, partial(_moment, cluster))
+    return DatedIncidents(cluster.name, happened, clock, partial(_moment_in_lab, cluster))
 
 
 def recorded_incidents(path: Path) -> DatedIncidents:
     """Return all incidents of a recording, on the clock that the window has for it. Raises InventoryError."""
     try:
         with Recording.open(path) as recording:
-            return _of_recording(recording)
+            return _incidents_of_recording(recording)
     except RecordingError as error:
         raise InventoryError(str(error)) from None
 
 
-def _of_recording(recording: Recording) -> DatedIncidents:
+def _incidents_of_recording(recording: Recording) -> DatedIncidents:
     full = with_earlier_nodes(recording.full_reading_at(recording.last_ms), recording)
     cluster = Cluster(read_inventory(recording.path, content=full.inventory).record)
     clocks = recording.clock_history()
@@ -140,7 +141,7 @@ def _of_recording(recording: Recording) -> DatedIncidents:
     return DatedIncidents(name, happened, clock, moment, recording.notice, recording.origin.is_practice)
 
 
-def _moment(cluster: Cluster, time_ns: int) -> datetime | None:
+def _moment_in_lab(cluster: Cluster, time_ns: int) -> datetime | None:
     moment = cluster.calendar.moment(time_ns)
     if moment is not None:
         with suppress(ValueError):  # A sample can have dates without ever having been read.

@@ -12,8 +12,8 @@ Columns that may be missing or empty:
 - `pattern` `sequential` (or `cyclic`; the default) or `random`; `policy` `none` (the default) or `force<N>`, stopped
   after N passes; `cap_s`, after how many seconds the run was abandoned
 - `duplicate_pages`, pages of zeros in the guest; `ram_total_bytes`, the guest's memory with its firmware's
-- what was measured: `status` (`completed`, or `cancelled` and other words for a run that did not come through; of a
-  word that says neither, the row is modelled and not judged), `total_time_ms`, `transferred_bytes`,
+- what was measured: `status` (`completed`, or `cancelled` and other words for a run that did not complete; a row with
+  any other word is simulated but not judged), `total_time_ms`, `transferred_bytes`,
   `downtime_events_ms` (else `downtime_reported_ms`), `dirty_sync_count` (passes + 1)
 
 Constants of the rig on which the runs were measured (a QEMU guest over loopback), the same for every row: set-up and
@@ -70,8 +70,8 @@ _PATTERNS = {
     "random": WritePattern.RANDOM,
 }
 
-_THROUGH = {"completed", "complete", "converged", "succeeded", "success", "done", "ok"}
-_NOT_THROUGH = {
+_COMPLETED = {"completed", "complete", "converged", "succeeded", "success", "done", "ok"}
+_NOT_COMPLETED = {
     *("cancelled", "canceled", "cancelling", "aborted", "failed", "error", "stopped", "given up", "active"),
     *("timeout", "timed out", "timed-out", "timed_out", "did not converge", "not converged", "not-converged"),
     *("not_converged", "nonconverged", "non-converged", "diverged"),
@@ -144,7 +144,7 @@ class MeasuredRun(msgspec.Struct, frozen=True):
 
 def read_measured(path: Path) -> tuple[MeasuredRun, ...]:
     """Return all rows of a file. Raises MeasuredError."""
-    return tuple(_runs(path, read_measurement_text(path)))
+    return tuple(_parse_runs(path, read_measurement_text(path)))
 
 
 def read_measurement_text(path: Path) -> str:
@@ -160,7 +160,9 @@ def read_measurement_text(path: Path) -> str:
             raise MeasuredError(f"{path} has {format_bytes(size)}. The maximum for measurements is {most}.")
         content = path.read_bytes()
     except (OSError, ValueError) as error:
-        reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
+        reason = str(error)
+        if isinstance(error, OSError) and error.strerror:
+            reason = error.strerror
         raise MeasuredError(f"Can't read {path}: {reason[:1].lower()}{reason[1:].rstrip('.')}.") from None
     try:
         return as_utf8(content).text
@@ -168,7 +170,7 @@ def read_measurement_text(path: Path) -> str:
         raise MeasuredError(f"Can't read {path}: {error}. Save the file as UTF-8.") from None
 
 
-def _runs(path: Path, text: str) -> Iterator[MeasuredRun]:
+def _parse_runs(path: Path, text: str) -> Iterator[MeasuredRun]:
     try:
         table = read_csv(text)
     except NotCsvError as error:
@@ -177,52 +179,56 @@ def _runs(path: Path, text: str) -> Iterator[MeasuredRun]:
         raise MeasuredError(f"{path} is empty. Its first line must contain the column names.")
     # Title rows may precede the headings. If no heading is recognized, the error says what the first row lacks.
     first = find_heading_row([row.cells for row in table.rows], _NAMES) or 0
-    heads = _checked_heads(path, table.rows[first].line, table.rows[first].cells)
-    style = _style(table, heads, first)
+    headings = _checked_headings(path, table.rows[first].line, table.rows[first].cells)
+    style = _number_style(table, headings, first)
     if first + 1 == len(table.rows):
         raise MeasuredError(f"{path} has column names but no measurements.")
     for row in table.rows[first + 1 :]:
-        yield _Row(path, row.line, heads, row.cells, style).run()
+        yield _Row(path, row.line, headings, row.cells, style).run()
 
 
-def _style(table: CsvTable, heads: list[str], first: int) -> NumberStyle:
+def _number_style(table: CsvTable, headings: list[str], first: int) -> NumberStyle:
     """Detect the number format from the numeric columns."""
-    numbers = [place for place, head in enumerate(heads) if head in _NAMES.values() and head != "run_id"]
-    cells = (row.cells[place] for row in table.rows[first + 1 :] for place in numbers if place < len(row.cells))
+    numeric_columns = [
+        place for place, heading in enumerate(headings) if heading in _NAMES.values() and heading != "run_id"
+    ]
+    cells = (row.cells[place] for row in table.rows[first + 1 :] for place in numeric_columns if place < len(row.cells))
     return NumberStyle(cells, table.separator)
 
 
-def _checked_heads(path: Path, line: int, cells: list[str]) -> list[str]:
-    heads = [_NAMES.get(heading_key(cell), cell.strip()) for cell in cells]
-    for head in heads:
-        if head and heads.count(head) > 1:
-            raise MeasuredError(f"{path}, line {line}: the column '{head}' occurs twice.")
+def _checked_headings(path: Path, line: int, cells: list[str]) -> list[str]:
+    headings = [_NAMES.get(heading_key(cell), cell.strip()) for cell in cells]
+    for heading in headings:
+        if heading and headings.count(heading) > 1:
+            raise MeasuredError(f"{path}, line {line}: the column '{heading}' occurs twice.")
     for needed in _NEEDED:
-        if needed not in heads:
+        if needed not in headings:
             raise MeasuredError(f"{path}, line {line}: the column '{needed}' is missing.")
     for either in _EITHER:
-        if not any(head in heads for head in either):
-            names = " or ".join(f"'{head}'" for head in either)
+        if not any(heading in headings for heading in either):
+            names = " or ".join(f"'{heading}'" for heading in either)
             raise MeasuredError(f"{path}, line {line}: the column {names} is missing.")
-    return heads
+    return headings
 
 
 class _Row:
     """One row's cells by their columns."""
 
-    def __init__(self, path: Path, line: int, heads: list[str], cells: list[str], style: NumberStyle) -> None:
-        self._place, self._style = f"{path}, line {line}", style
-        if len(cells) < len(heads) or any(cell.strip() for cell in cells[len(heads) :]):
-            raise MeasuredError(f"{self._place}: there are {len(cells)} values for {len(heads)} columns.")
-        self._cells = {head: cell.strip() for head, cell in zip(heads, cells, strict=False)}
+    def __init__(self, path: Path, line: int, headings: list[str], cells: list[str], style: NumberStyle) -> None:
+        self._place = f"{path}, line {line}"
+        self._number_style = style
+        if len(cells) < len(headings) or any(cell.strip() for cell in cells[len(headings) :]):
+            raise MeasuredError(f"{self._place}: there are {len(cells)} values for {len(headings)} columns.")
+        self._cells = {heading: cell.strip() for heading, cell in zip(headings, cells, strict=False)}
 
     def run(self) -> MeasuredRun:
-        """The row as a run."""
+        """Return the row as a run. Raises MeasuredError."""
         memory = self._needed("memory_mib", least=1, most=2**30) * MIB
         working_set = self._needed("working_set_mib", most=2**30) * MIB
         if working_set > memory:
             raise self._error("working_set_mib", "is larger than the guest's memory")
-        link, pace = self._rate("link_limit_MBps"), self._rate("max_bandwidth_MBps")
+        link = self._rate("link_limit_MBps")
+        pace = self._rate("max_bandwidth_MBps")
         if not link and not pace:
             raise MeasuredError(f"{self._place}: either 'link_limit_MBps' or 'max_bandwidth_MBps' is required.")
         zero_pages = self._number("duplicate_pages")
@@ -258,7 +264,9 @@ class _Row:
 
     def _completed(self) -> bool | None:
         status = self._cells.get("status", "").lower()
-        return None if status not in _THROUGH | _NOT_THROUGH else status in _THROUGH
+        if status not in _COMPLETED | _NOT_COMPLETED:
+            return None
+        return status in _COMPLETED
 
     def _pattern(self) -> WritePattern:
         pattern = _PATTERNS.get(self._cells.get("pattern", "").lower())
@@ -295,15 +303,15 @@ class _Row:
         if not cell:
             return None
         try:
-            number = self._style.number(cell)
+            number = self._number_style.number(cell)
         except ValueError as error:
             raise self._error(column, str(error)) from None
         if not least <= number <= most:
             raise self._error(column, f"isn't between {least:g} and {most:g}")
         return number
 
-    def _error(self, column: str, what: str) -> MeasuredError:
-        return MeasuredError(f"{self._place}, column '{column}': '{one_line(self._cells[column])[:60]}' {what}.")
+    def _error(self, column: str, complaint: str) -> MeasuredError:
+        return MeasuredError(f"{self._place}, column '{column}': '{one_line(self._cells[column])[:60]}' {complaint}.")
 
 
 class ModelRun(msgspec.Struct, frozen=True):
@@ -320,24 +328,21 @@ class ModelRun(msgspec.Struct, frozen=True):
 def model_runs(measured: MeasuredRun, phases: int = PHASES) -> tuple[ModelRun, ...]:
     """Simulate the migration several times, with the guest at different positions in its memory. Once is enough if that
     doesn't matter."""
-    world = new_world(_record(measured), seed=1)
-    return tuple(_migrated(fork, measured) for fork in _at_phases(world, measured, phases))
+    world = new_world(_rig_cluster(measured), seed=1)
+    return tuple(_simulate_migration(fork, measured) for fork in _at_phases(world, measured, phases))
 
 
 def scattered_runs(measured: MeasuredRun, phases: int = PHASES // 4) -> tuple[ModelRun, ...]:
     """Simulate the migration with slightly slower and faster links."""
-    return tuple(
-        one
-        for factor in (1.0 - SCATTER, 1.0 + SCATTER)
-        for one in model_runs(
-            msgspec.structs.replace(
-                measured,
-                link_bytes_per_second=measured.link_bytes_per_second * factor,
-                pace_bytes_per_second=measured.pace_bytes_per_second * factor,
-            ),
-            phases,
+    runs: list[ModelRun] = []
+    for factor in (1.0 - SCATTER, 1.0 + SCATTER):
+        scattered = msgspec.structs.replace(
+            measured,
+            link_bytes_per_second=measured.link_bytes_per_second * factor,
+            pace_bytes_per_second=measured.pace_bytes_per_second * factor,
         )
-    )
+        runs += model_runs(scattered, phases)
+    return tuple(runs)
 
 
 def _at_phases(world: World, measured: MeasuredRun, phases: int) -> Iterator[World]:
@@ -358,29 +363,29 @@ def _at_phases(world: World, measured: MeasuredRun, phases: int) -> Iterator[Wor
         yield later
 
 
-def _migrated(fork: World, measured: MeasuredRun) -> ModelRun:
+def _simulate_migration(fork: World, measured: MeasuredRun) -> ModelRun:
     sink = Recorder()
     outcome = run.apply(fork, LiveMigrate(vm=VmId(0), to=NodeId(1)), sink)
     if not outcome.accepted:
         raise ValueError(f"{measured.run_id}: {outcome.problems[0]}")
-    limit = measured.given_up_seconds or measured.measured.total_seconds or _LONGEST_SECONDS
-    run.advance_to(fork, fork.now_ns + nanoseconds(limit), sink, lambda: bool(sink.tasks))
-    return _ended(sink.tasks[0]) if sink.tasks else _given_up(fork, limit)
+    limit_seconds = measured.given_up_seconds or measured.measured.total_seconds or _LONGEST_SECONDS
+    run.advance_to(fork, fork.now_ns + nanoseconds(limit_seconds), sink, lambda: bool(sink.tasks))
+    return _completed_run(sink.tasks[0]) if sink.tasks else _abandoned_run(fork, limit_seconds)
 
 
-def _ended(task: Task) -> ModelRun:
+def _completed_run(task: Task) -> ModelRun:
     result = task.result
     if task.state is not TaskState.SUCCEEDED or result is None:
         raise AssertionError(f"an isolated migration ended as {task.state}: {task.message}")
     return ModelRun(True, result.duration_seconds, result.sent_bytes, result.blackout_seconds, result.passes + 1)
 
 
-def _given_up(world: World, limit_seconds: float) -> ModelRun:
+def _abandoned_run(world: World, limit_seconds: float) -> ModelRun:
     (progress,) = migration_progress(world)
     return ModelRun(False, limit_seconds, progress.sent_bytes, None, max(0, progress.pass_number - 1))
 
 
-def _record(measured: MeasuredRun) -> ClusterRecord:
+def _rig_cluster(measured: MeasuredRun) -> ClusterRecord:
     nodes = tuple(
         Node(NodeId(number), name, memory_bytes=4 * measured.memory_bytes, root_reserve_bytes=0)
         for number, name in enumerate(("SOURCE", "TARGET"))
@@ -409,6 +414,7 @@ def _guest(measured: MeasuredRun) -> VirtualMachine:
     memory = measured.memory_bytes // PAGE_BYTES * PAGE_BYTES
     working_set = min(measured.working_set_bytes, memory)
     region = MemoryRegion("working set", working_set, measured.write_bytes_per_second, measured.pattern)
+    regions = (region,) if working_set else ()
     cold_pages = (memory - working_set) // PAGE_BYTES
     zero_share = min(1.0, (measured.zero_pages or 0) / cold_pages) if cold_pages else 0.0
     return VirtualMachine(
@@ -418,7 +424,7 @@ def _guest(measured: MeasuredRun) -> VirtualMachine:
         owner=NodeId(0),
         state=VmState.RUNNING,
         vcpus=1,
-        memory=GuestMemory(MemorySettings(memory), (region,) if working_set else (), zero_share),
+        memory=GuestMemory(MemorySettings(memory), regions, zero_share),
         assigned_bytes=memory,
         load=Load(cpu=LoadCurve(level=0.0)),
     )
@@ -487,33 +493,38 @@ class Comparison(msgspec.Struct, frozen=True):
 def compare_row(measured: MeasuredRun) -> ComparedRow:
     """Simulate one migration and compare it."""
     runs = model_runs(measured)
-    completed = sorted((one for one in runs if one.completed), key=_total)
+    completed = sorted((result for result in runs if result.completed), key=_total)
     converges = 2 * len(completed) >= len(runs)
-    middle = completed[len(completed) // 2] if converges else next(one for one in runs if not one.completed)
-    totals = [one.total_seconds for one in (*runs, *scattered_runs(measured)) if one.completed]
-    found = measured.measured
+    abandoned = [result for result in runs if not result.completed]
+    middle = completed[len(completed) // 2] if converges else abandoned[0]
+    totals = [result.total_seconds for result in (*runs, *scattered_runs(measured)) if result.completed]
+    total_range = None
+    if totals:
+        total_range = ((1 - OWN_ERROR) * min(totals), (1 + OWN_ERROR) * max(totals))
+    values = measured.measured
     row = ComparedRow(
         run_id=measured.run_id,
-        converged_measured=found.completed,
+        converged_measured=values.completed,
         converged_model=converges,
-        total_seconds_measured=found.total_seconds,
+        total_seconds_measured=values.total_seconds,
         total_seconds_model=middle.total_seconds,
-        total_seconds_range=((1 - OWN_ERROR) * min(totals), (1 + OWN_ERROR) * max(totals)) if totals else None,
-        sent_bytes_measured=found.sent_bytes,
+        total_seconds_range=total_range,
+        sent_bytes_measured=values.sent_bytes,
         sent_bytes_model=middle.sent_bytes,
-        blackout_seconds_measured=found.blackout_seconds,
+        blackout_seconds_measured=values.blackout_seconds,
         blackout_seconds_model=middle.blackout_seconds,
-        passes_measured=found.passes,
+        passes_measured=values.passes,
         passes_model=middle.passes,
         lottery=_is_lottery(runs),
         within_tolerance=None,
     )
-    return msgspec.structs.replace(row, within_tolerance=_within(row, limited_by_link(measured)))
+    return msgspec.structs.replace(row, within_tolerance=_is_within_tolerance(row, limited_by_link(measured)))
 
 
 def limited_by_link(measured: MeasuredRun) -> bool:
     """Return whether the network limited the speed, and not the source itself."""
-    pace, link = measured.pace_bytes_per_second, measured.link_bytes_per_second
+    pace = measured.pace_bytes_per_second
+    link = measured.link_bytes_per_second
     return link > 0.0 and not 0.0 < pace < link
 
 
@@ -525,21 +536,20 @@ def summarize_comparison(measured: Sequence[MeasuredRun], rows: Sequence[Compare
     lottery = [row for row in completed if row.lottery and row.total_seconds_measured is not None]
     in_range = sum(_in_range(row) for row in lottery)
     right = sum(row.converged_measured == row.converged_model for row in judged)
-    total = _errors([(row.total_seconds_measured, row.total_seconds_model) for row in completed], TOLERANCE)
-    sent = _errors([(row.sent_bytes_measured, row.sent_bytes_model) for row in completed], TOLERANCE)
-    dark = _errors(
+    total = _relative_errors([(row.total_seconds_measured, row.total_seconds_model) for row in completed], TOLERANCE)
+    sent = _relative_errors([(row.sent_bytes_measured, row.sent_bytes_model) for row in completed], TOLERANCE)
+    blackout = _relative_errors(
         [(row.blackout_seconds_measured, row.blackout_seconds_model) for row in by_link],
         BLACKOUT_TOLERANCE,
         BLACKOUT_TOLERANCE_SECONDS,
     )
-    holds = (
-        right == len(judged)
-        and total.within >= SHARE_WITHIN * total.rows
-        and sent.within >= SHARE_WITHIN * sent.rows
-        and dark.within == dark.rows
-        and in_range == len(lottery)
+    are_verdicts_right = right == len(judged)
+    are_totals_close = total.within >= SHARE_WITHIN * total.rows and sent.within >= SHARE_WITHIN * sent.rows
+    are_blackouts_close = blackout.within == blackout.rows
+    holds = are_verdicts_right and are_totals_close and are_blackouts_close and in_range == len(lottery)
+    summary = Summary(
+        len(rows), len(judged), right, len(completed), total, sent, blackout, len(lottery), in_range, holds
     )
-    summary = Summary(len(rows), len(judged), right, len(completed), total, sent, dark, len(lottery), in_range, holds)
     return Comparison(tuple(rows), summary)
 
 
@@ -552,7 +562,8 @@ def _is_lottery(runs: Sequence[ModelRun]) -> bool:
         return True
     if not runs[0].completed:
         return False
-    totals, sent = [run.total_seconds for run in runs], [float(run.sent_bytes) for run in runs]
+    totals = [run.total_seconds for run in runs]
+    sent = [float(run.sent_bytes) for run in runs]
     return any(max(values) - min(values) > TOLERANCE * max(values) for values in (totals, sent))
 
 
@@ -567,7 +578,7 @@ def _in_range(row: ComparedRow) -> bool:
     return low <= row.total_seconds_measured <= high
 
 
-def _within(row: ComparedRow, by_link: bool) -> bool | None:
+def _is_within_tolerance(row: ComparedRow, by_link: bool) -> bool | None:
     """Return whether the row is within all its tolerances, or None if nothing was measured."""
     if row.converged_measured is None:
         return None
@@ -575,33 +586,36 @@ def _within(row: ComparedRow, by_link: bool) -> bool | None:
         return False
     if not row.converged_model:
         return True
-    close = _close(row.total_seconds_measured, row.total_seconds_model, TOLERANCE) and _close(
-        row.sent_bytes_measured, row.sent_bytes_model, TOLERANCE
+    is_time_close = _is_close(row.total_seconds_measured, row.total_seconds_model, TOLERANCE)
+    is_traffic_close = _is_close(row.sent_bytes_measured, row.sent_bytes_model, TOLERANCE)
+    is_in_range = row.lottery and _in_range(row)
+    if not (is_in_range or (is_time_close and is_traffic_close)):
+        return False
+    return not by_link or _is_close(
+        row.blackout_seconds_measured, row.blackout_seconds_model, BLACKOUT_TOLERANCE, BLACKOUT_TOLERANCE_SECONDS
     )
-    if row.lottery:
-        close = close or _in_range(row)
-    dark = row.blackout_seconds_measured, row.blackout_seconds_model
-    return close and (not by_link or _close(*dark, BLACKOUT_TOLERANCE, BLACKOUT_TOLERANCE_SECONDS))
 
 
-def _close(measured: float | None, model: float | None, share: float, least: float = 0.0) -> bool:
+def _is_close(measured: float | None, model: float | None, share: float, least: float = 0.0) -> bool:
     if measured is None or model is None:
         return True
     return abs(model - measured) <= max(share * measured, least)
 
 
-def _errors(pairs: Sequence[tuple[float | None, float | None]], share: float, least: float = 0.0) -> RelativeErrors:
+def _relative_errors(
+    pairs: Sequence[tuple[float | None, float | None]], share: float, least: float = 0.0
+) -> RelativeErrors:
     known = [(measured, model) for measured, model in pairs if measured and model is not None]
     errors = sorted(model / measured - 1 for measured, model in known)
-    within = sum(_close(measured, model, share, least) for measured, model in known)
+    within = sum(_is_close(measured, model, share, least) for measured, model in known)
     if not errors:
         return RelativeErrors(0, 0, None, None, None, None, None)
-    return RelativeErrors(len(errors), within, **{name: _quantile(errors, at) for name, at in _QUANTILES})
+    return RelativeErrors(len(errors), within, **{name: _quantile(errors, level) for name, level in _QUANTILES})
 
 
-def _quantile(ordered: Sequence[float], at: float) -> float:
+def _quantile(ordered: Sequence[float], level: float) -> float:
     """Return a quantile, interpolating linearly between the two nearest values."""
-    place = at * (len(ordered) - 1)
-    low = int(place)
+    position = level * (len(ordered) - 1)
+    low = int(position)
     high = min(low + 1, len(ordered) - 1)
-    return ordered[low] + (place - low) * (ordered[high] - ordered[low])
+    return ordered[low] + (position - low) * (ordered[high] - ordered[low])

@@ -55,7 +55,9 @@ class PublishedRow(msgspec.Struct, frozen=True, kw_only=True):
     def facts(self) -> dict[str, str]:
         """Return the facts at the beginning of the note."""
         match = _FACTS.match(self.note)
-        pairs = (word.partition("=") for word in (match[1].split() if match else ()))
+        if match is None:
+            return {}
+        pairs = (word.partition("=") for word in match[1].split())
         return {key: value for key, _, value in pairs}
 
 
@@ -70,18 +72,19 @@ def has_published_rows(path: Path) -> bool:
 
 def read_published(path: Path | None = None) -> tuple[PublishedRow, ...]:
     """Return the rows of a file that `has_published_rows`, or else the shipped ones. Raises MeasuredError."""
-    shipped = tuple(_rows(shipped_file(SHIPPED_ROWS)))
+    shipped = tuple(_read_rows(shipped_file(SHIPPED_ROWS)))
     if path is None:
         return shipped
     # Another copy of a row may be from before the model was fitted to it.
     fitted = {(row.id, row.measured) for row in shipped if row.tuned_on == "yes"}
-    rows = _rows(path)
-    return tuple(
-        msgspec.structs.replace(row, tuned_on="yes") if (row.id, row.measured) in fitted else row for row in rows
-    )
+    rows = list(_read_rows(path))
+    for index, row in enumerate(rows):
+        if (row.id, row.measured) in fitted:
+            rows[index] = msgspec.structs.replace(row, tuned_on="yes")
+    return tuple(rows)
 
 
-def _rows(path: Path) -> Iterator[PublishedRow]:
+def _read_rows(path: Path) -> Iterator[PublishedRow]:
     table = read_csv(read_measurement_text(path))
     heading, *rows = table.rows
     columns = [_COLUMNS.get(heading_key(cell), "") for cell in heading.cells]
@@ -93,10 +96,10 @@ def _rows(path: Path) -> Iterator[PublishedRow]:
     numbers = (cell for row in rows for column, cell in zip(columns, row.cells, strict=False) if column in _NUMBERS)
     style = NumberStyle(numbers, table.separator)
     for row in rows:
-        yield _row(f"{path}, line {row.line}", columns, row, style)
+        yield _parse_row(f"{path}, line {row.line}", columns, row, style)
 
 
-def _row(place: str, columns: list[str], row: CsvRow, style: NumberStyle) -> PublishedRow:
+def _parse_row(place: str, columns: list[str], row: CsvRow, style: NumberStyle) -> PublishedRow:
     if len(row.cells) != len(columns):
         raise MeasuredError(f"{place}: there are {len(row.cells)} values for {len(columns)} columns.")
     cells = {column: cell.strip() for column, cell in zip(columns, row.cells, strict=True) if column and cell.strip()}
@@ -106,11 +109,11 @@ def _row(place: str, columns: list[str], row: CsvRow, style: NumberStyle) -> Pub
     values: dict[str, str | float] = dict(cells)
     for column in _NUMBERS:
         if column in cells:
-            values[column] = _number(place, column, cells[column], style)
+            values[column] = _parse_number(place, column, cells[column], style)
     return msgspec.convert(values, PublishedRow)
 
 
-def _number(place: str, column: str, text: str, style: NumberStyle) -> float:
+def _parse_number(place: str, column: str, text: str, style: NumberStyle) -> float:
     try:
         number = style.number(text)
     except ValueError as error:

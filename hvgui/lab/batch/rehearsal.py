@@ -74,24 +74,24 @@ def rehearse(scenario: Scenario, watcher: Watcher | None = None, *, lab: Path | 
     if lab is not None:
         file = LabFile.create(lab, name=scenario.title, seed=scenario.seed)
         autosave = Autosave(file, None, time.monotonic, goes_on_in_memory=False)
-    rehearsing = _Rehearsing(scenario, watcher, autosave)
+    runner = _RehearsalRun(scenario, watcher, autosave)
     try:
-        return _run(rehearsing, scenario)
+        return _run(runner, scenario)
     finally:
         autosave.close(None)
 
 
-def _run(rehearsing: _Rehearsing, scenario: Scenario) -> Rehearsal:
-    rehearsing.keep()
+def _run(runner: _RehearsalRun, scenario: Scenario) -> Rehearsal:
+    runner.save()
     for timed in scenario.requests:
-        rehearsing.wait_until(timed.at_ns)
-        rehearsing.ask(timed)
-    rehearsing.wait_for_end()
-    rehearsing.keep()
-    return rehearsing.finished()
+        runner.wait_until(timed.at_ns)
+        runner.ask(timed)
+    runner.wait_for_end()
+    runner.save()
+    return runner.finished()
 
 
-_ALSO_TOLD = frozenset({"tip-carried-out", "tip-withdrawn", "vm-balanced"})
+_BALANCING_CODES = frozenset({"tip-carried-out", "tip-withdrawn", "vm-balanced"})
 """Automatic actions of load balancing. No request causes them, so they appear in no other row."""
 
 
@@ -99,7 +99,7 @@ _PROGRESS_SECONDS = 3_600
 """The longest time on the lab's clock between two reports of progress."""
 
 
-class _Sink(Recorder):
+class _RehearsalRecorder(Recorder):
     """Keeps the events that are reported at the end. A long rehearsal has millions of others."""
 
     def __init__(self, watcher: Callable[[World], None], is_calm: Callable[[], bool], autosave: Autosave) -> None:
@@ -112,13 +112,13 @@ class _Sink(Recorder):
 
     def event(self, event: Event) -> None:
         self._autosave.event(event)
-        if event.level >= Level.WARNING or event.code in _ALSO_TOLD:
+        if event.level >= Level.WARNING or event.code in _BALANCING_CODES:
             super().event(event)
 
     def task_ended(self, task: Task) -> None:
-        asked = self.waiting.pop(task.id, None)
-        if asked is not None:
-            asked.task = task
+        submitted = self.waiting.pop(task.id, None)
+        if submitted is not None:
+            submitted.task = task
         else:
             self.ended[task.id] = task
 
@@ -134,23 +134,23 @@ class _Sink(Recorder):
         self._watcher(world)
 
 
-class _Rehearsing:
+class _RehearsalRun:
     """A rehearsal in progress."""
 
     def __init__(self, scenario: Scenario, watcher: Watcher | None, autosave: Autosave) -> None:
         self._autosave = autosave
-        self._keeps = autosave.keeps
+        self._is_saved = autosave.keeps
         self._scenario = scenario
         self._watcher = watcher
         self._world = new_world(scenario.record, scenario.seed)
-        self._sink = _Sink(self._tick, self._is_calm, autosave)
+        self._sink = _RehearsalRecorder(self._tick, self._is_calm, autosave)
         self._interruptions = InterruptionWatch(self._world.cluster.record())
-        self._asked: list[SubmittedRequest] = []
-        self._followed: list[SubmittedRequest] = []
+        self._submitted: list[SubmittedRequest] = []
+        self._with_operations: list[SubmittedRequest] = []
         """Requests whose work continues without a task."""
         self._undo_step: tuple[int, type] | None = None
         """The time and kind of the last request. The same request for many VMs is undone as a whole, like a click."""
-        self._makes_no_more = False
+        self._has_made_all_requests = False
         self._is_stuck = False
         """Nothing is in progress and no more requests will be made, so queued requests would wait forever."""
 
@@ -164,52 +164,59 @@ class _Rehearsing:
         self._settle()
         cluster = self._world.cluster
         timed, missing = with_present_ids(timed, cluster)
-        asked = with_current_names(timed, cluster)
-        self._asked.append(asked)
+        submitted = with_current_names(timed, cluster)
+        self._submitted.append(submitted)
         if missing is not None:
             if isinstance(missing, Lun):
-                asked.node = missing.name
+                submitted.node = missing.name
             elif missing.id == getattr(timed.request, "vm", None):
-                asked.vm = missing.name
-            asked.result, asked.message = REFUSED, f"{missing.name} wasn't found in this cluster."
+                submitted.vm = missing.name
+            submitted.result = REFUSED
+            submitted.message = f"{missing.name} wasn't found in this cluster."
             return
         request = request_at_this_moment(timed.request, cluster)
         if request is None:
-            asked.result, asked.message = REFUSED, why_without_target(timed, cluster)
+            submitted.result = REFUSED
+            submitted.message = why_without_target(timed, cluster)
             return
         stopped_by = blockers(request.check(cluster))
         if stopped_by:
-            asked.result, asked.message = REFUSED, problems_text(stopped_by)
+            submitted.result = REFUSED
+            submitted.message = problems_text(stopped_by)
             return
         title = request.title(cluster)
-        asked.request, asked.concerned = request, affected_vms(cluster, request)
+        submitted.request = request
+        submitted.concerned = affected_vms(cluster, request)
         step = (self._world.now_ns, type(request))
-        joins, self._undo_step = step == self._undo_step, step
+        joins = step == self._undo_step
+        self._undo_step = step
         before = self._autosave.fork_for_undo(self._world, joins=joins)
         outcome = run.apply(self._world, request, self._sink)
         self._autosave.command(self._world.now_ns, request, title, joins=joins, before=before)
         self._settle()
-        asked.warnings = tuple(str(problem) for problem in outcome.problems)
+        submitted.warnings = tuple(str(problem) for problem in outcome.problems)
         if outcome.operation is not None:
-            asked.operation = outcome.operation
-            self._followed.append(asked)
-            self._follow()
+            submitted.operation = outcome.operation
+            self._with_operations.append(submitted)
+            self._update_operations()
             return
         if outcome.task is None or isinstance(request, CancelRequest):
-            asked.result, asked.ended_ns = DONE, self._world.now_ns
+            submitted.result = DONE
+            submitted.ended_ns = self._world.now_ns
             return
-        asked.task_id, asked.task = outcome.task, self._sink.ended.pop(outcome.task, None)
-        if asked.task is None:
-            self._sink.waiting[outcome.task] = asked
+        submitted.task_id = outcome.task
+        submitted.task = self._sink.ended.pop(outcome.task, None)
+        if submitted.task is None:
+            self._sink.waiting[outcome.task] = submitted
 
-    def keep(self) -> None:
+    def save(self) -> None:
         """Save the rehearsal as a lab. Raises LabError."""
         self._settle()
-        if self._keeps:
+        if self._is_saved:
             self._autosave.save_state(self._world)
-            self._check_kept()
+            self._check_saved()
 
-    def _check_kept(self) -> None:
+    def _check_saved(self) -> None:
         if self._autosave.why_lost:
             raise LabError(
                 f"Can't write {self._autosave.path} because {self._autosave.why_lost}. The rehearsal stopped at "
@@ -222,39 +229,43 @@ class _Rehearsing:
 
     def wait_for_end(self) -> None:
         """Let time pass up to the end of the scenario."""
-        over: dict[End, Callable[[], bool] | None] = {
-            End.REQUESTS: lambda: not self._under_way or self._is_stuck,
-            End.IDLE: lambda: (not self._under_way and run.is_quiet(self._world)) or self._is_stuck,
+        end_conditions: dict[End, Callable[[], bool] | None] = {
+            End.REQUESTS: lambda: not self._unfinished_count or self._is_stuck,
+            End.IDLE: lambda: (not self._unfinished_count and run.is_quiet(self._world)) or self._is_stuck,
             End.TIME: None,
         }
-        is_over = over[self._scenario.end]
-        self._makes_no_more = True
+        is_over = end_conditions[self._scenario.end]
+        self._has_made_all_requests = True
         if is_over is None or not is_over():
             self._advance(self._scenario.end_ns, is_over)
 
     @property
-    def _under_way(self) -> int:
-        """Return the requests that haven't finished."""
-        return len(self._sink.waiting) + len(self._followed)
+    def _unfinished_count(self) -> int:
+        """Return how many requests haven't finished."""
+        return len(self._sink.waiting) + len(self._with_operations)
 
-    def _follow(self) -> None:
+    def _update_operations(self) -> None:
         """Record the requests that have finished at this moment."""
-        if self._followed:
-            self._followed = [asked for asked in self._followed if not self._has_ended(asked)]
+        if self._with_operations:
+            self._with_operations = [submitted for submitted in self._with_operations if not self._has_ended(submitted)]
 
-    def _has_ended(self, asked: SubmittedRequest) -> bool:
-        running = self._world.cluster.operations.running
-        return all(one.id != asked.operation for one in running) and update_from_operation(asked, self._world.cluster)
+    def _has_ended(self, submitted: SubmittedRequest) -> bool:
+        cluster = self._world.cluster
+        if any(operation.id == submitted.operation for operation in cluster.operations.running):
+            return False
+        return update_from_operation(submitted, cluster)
 
     def _advance(self, until_ns: int, is_over: Callable[[], bool] | None) -> None:
         """Let time pass. If the rehearsal is saved, its state is saved from time to time, so that undo is fast."""
 
-        def looked() -> bool:
-            self._follow()
+        def has_ended() -> bool:
+            self._update_operations()
             return is_over is not None and is_over()
 
-        if not self._keeps:
-            run.advance_to(self._world, until_ns, self._sink, looked if self._followed or is_over else None)
+        if not self._is_saved:
+            # Without a condition to check, the simulation can jump over quiet seconds.
+            condition = has_ended if self._with_operations or is_over else None
+            run.advance_to(self._world, until_ns, self._sink, condition)
             return
         self._autosave.keep_moment(self._world)
         over = False
@@ -263,27 +274,29 @@ class _Rehearsing:
 
             def should_stop(began: float = began) -> bool:
                 nonlocal over
-                over = looked()
+                over = has_ended()
                 return over or time.thread_time() - began >= PIECE_SECONDS
 
             over = run.advance_to(self._world, until_ns, self._sink, should_stop) or over
             self._settle()
             self._autosave.worked(time.thread_time() - began)
             self._autosave.keep_up(self._world, is_idle=False)
-            self._check_kept()
+            self._check_saved()
 
     def finished(self) -> Rehearsal:
         """Return the results. Requests that haven't finished have their present state."""
-        for asked in self._followed:
-            update_from_operation(asked, self._world.cluster)
-        for asked in self._sink.waiting.values():
-            task = None if asked.task_id is None else self._world.cluster.tasks.get(asked.task_id)
+        for submitted in self._with_operations:
+            update_from_operation(submitted, self._world.cluster)
+        for submitted in self._sink.waiting.values():
+            task = None if submitted.task_id is None else self._world.cluster.tasks.get(submitted.task_id)
             if task is not None:
-                asked.message = task_status_text(self._world.cluster, task)
+                submitted.message = task_status_text(self._world.cluster, task)
         return Rehearsal(
             title=self._scenario.title,
             seed=self._scenario.seed,
-            requests=tuple(outcome_of(asked, self._world.cluster, self._sink.ended.values()) for asked in self._asked),
+            requests=tuple(
+                outcome_of(submitted, self._world.cluster, self._sink.ended.values()) for submitted in self._submitted
+            ),
             incidents=tuple(self._sink.events),
             ended_at_seconds=in_seconds(self._world.now_ns),
             world=self._world,
@@ -292,11 +305,11 @@ class _Rehearsing:
 
     def _is_calm(self) -> bool:
         """Return whether seconds may pass unseen: no downtime is being counted, and no end is being awaited."""
-        awaits_end = self._followed or (self._makes_no_more and self._scenario.end is not End.TIME)
+        awaits_end = self._with_operations or (self._has_made_all_requests and self._scenario.end is not End.TIME)
         return not awaits_end and self._interruptions.is_idle(self._world)
 
     def _tick(self, world: World) -> None:
         self._interruptions.look(world)
-        self._is_stuck = self._makes_no_more and run.next_notable_ns(world) is None
+        self._is_stuck = self._has_made_all_requests and run.next_notable_ns(world) is None
         if self._watcher is not None:
-            self._watcher(world.now_ns, len(self._asked) - self._under_way)
+            self._watcher(world.now_ns, len(self._submitted) - self._unfinished_count)

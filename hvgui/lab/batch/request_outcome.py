@@ -98,24 +98,26 @@ def with_current_names(timed: TimedRequest, cluster: Cluster) -> SubmittedReques
     vm: VmId | None = getattr(request, "vm", None)
     to: NodeId | None = getattr(request, "to", None)
     node: NodeId | None = getattr(request, "node", None)
-    source = None if vm is None or to is None or vm not in cluster.vms else cluster.vms[vm].owner
+    source = None
+    if to is not None and vm is not None and vm in cluster.vms:
+        source = cluster.vms[vm].owner
     return SubmittedRequest(
         timed,
-        vm=_vm(cluster, request, vm),
+        vm=_vm_name_of(cluster, request, vm),
         source=None if source is None else node_name(cluster, source),
         to=None if to is None else node_name(cluster, to),
-        node=_object(cluster, request) if node is None else node_name(cluster, node),
+        node=_object_name_of(cluster, request) if node is None else node_name(cluster, node),
     )
 
 
-def _vm(cluster: Cluster, request: object, vm: VmId | None) -> str | None:
+def _vm_name_of(cluster: Cluster, request: object, vm: VmId | None) -> str | None:
     """Return the name of the VM that a request is about or creates. None: there is none."""
     if isinstance(request, NewVm):
         return request.name
     return None if vm is None else vm_name(cluster, vm)
 
 
-def _object(cluster: Cluster, request: object) -> str | None:
+def _object_name_of(cluster: Cluster, request: object) -> str | None:
     """Return the name of a request's object if that is neither a VM nor a node of the lab, and otherwise None."""
     if isinstance(request, _NAMED):
         return request.name
@@ -135,21 +137,23 @@ def task_status_text(cluster: Cluster, task: Task) -> str:
     if task.state is not TaskState.QUEUED:
         return f"{vm.name} is {label(task.phase)}. {task.message}".rstrip()
     checks = (target_problems, memory_problems, storage_problems)
-    found = blockers(tuple(problem for check in checks for problem in check(cluster, vm, task.target)))
-    return f"{vm.name} is {label(task.phase)}. {problems_text(found)}".rstrip()
+    obstacles = blockers(tuple(problem for check in checks for problem in check(cluster, vm, task.target)))
+    return f"{vm.name} is {label(task.phase)}. {problems_text(obstacles)}".rstrip()
 
 
 def update_from_operation(asked: SubmittedRequest, cluster: Cluster) -> bool:
     """Update a request from its operation. Returns True if it has finished."""
-    one = cluster.operations.found(asked.operation) if asked.operation is not None else None
-    if one is None or asked.request is None:
+    operation = cluster.operations.found(asked.operation) if asked.operation is not None else None
+    if operation is None or asked.request is None:
         return True
     if asked.concerned:
         asked.vms = vm_locations(cluster, asked.request, asked.concerned)
-    if one.state.has_ended:
-        asked.result, asked.message, asked.ended_ns = one.state.value, one.message, one.ended_ns
+    if operation.state.has_ended:
+        asked.result = operation.state.value
+        asked.message = operation.message
+        asked.ended_ns = operation.ended_ns
         return True
-    asked.message = waits_for(cluster, one)
+    asked.message = waits_for(cluster, operation)
     return False
 
 
@@ -162,8 +166,8 @@ def outcome_of(asked: SubmittedRequest, cluster: Cluster, ended: Iterable[Task] 
     """Return the result of the request at the end of the rehearsal, in which these tasks have `ended`."""
     task = asked.task
     result = None if task is None else task.result
-    live = task is not None and task.kind is TaskKind.LIVE_MIGRATION
-    through = task is not None and task.state is TaskState.SUCCEEDED
+    is_live = task is not None and task.kind is TaskKind.LIVE_MIGRATION
+    has_succeeded = task is not None and task.state is TaskState.SUCCEEDED
     ended_ns = asked.ended_ns if task is None else task.ended_ns
     return RequestOutcome(
         do=asked.timed.do,
@@ -174,52 +178,53 @@ def outcome_of(asked: SubmittedRequest, cluster: Cluster, ended: Iterable[Task] 
         result=asked.result if task is None else task.state.value,
         message=asked.message if task is None else task.message,
         warnings=asked.warnings,
-        duration_seconds=_duration(asked),
-        passes=result.passes if live and result else None,
+        duration_seconds=_duration_seconds(asked),
+        passes=result.passes if is_live and result else None,
         blackout_seconds=None if result is None else result.blackout_seconds,
         sent_bytes=None if result is None else result.sent_bytes,
-        converged=result.converged if live and through and result else None,
+        converged=result.converged if is_live and has_succeeded and result else None,
         streams_stalled=None if result is None else result.streams_stalled,
         stall_seconds=None if result is None else result.stall_seconds,
         connections_lost=None if result is None else result.connections_lost,
         at_seconds=in_seconds(asked.timed.at_ns),
         ended_at_seconds=None if ended_ns is None else in_seconds(ended_ns),
         vms=asked.vms,
-        network=_network(cluster, task),
+        network=_network_name(cluster, task),
         range_seconds=_range_seconds(asked, cluster, ended),
     )
 
 
-def _range_seconds(asked: SubmittedRequest, cluster: Cluster, ended: Iterable[Task]) -> tuple[float, float] | None:
-    seconds = _duration(asked)
+def _range_seconds(submitted: SubmittedRequest, cluster: Cluster, ended: Iterable[Task]) -> tuple[float, float] | None:
+    seconds = _duration_seconds(submitted)
     if seconds is None or not cluster.sources.origins:
         return None
-    if asked.task is not None:
-        tasks = [asked.task] if asked.task.state is TaskState.SUCCEEDED else []
+    if submitted.task is not None:
+        tasks = [submitted.task] if submitted.task.state is TaskState.SUCCEEDED else []
     else:
-        meanwhile = (task for task in ended if asked.timed.at_ns <= task.asked_ns <= (asked.ended_ns or 0))
-        concerned = set(asked.concerned)
+        meanwhile = (task for task in ended if submitted.timed.at_ns <= task.asked_ns <= (submitted.ended_ns or 0))
+        concerned = set(submitted.concerned)
         tasks = [task for task in meanwhile if task.vm in concerned]
     time_range = time_range_of(cluster, tasks, seconds)
     return None if time_range is None else time_range.ends_seconds
 
 
-def _network(cluster: Cluster, task: Task | None) -> str | None:
-    network = cluster.networks.get(task.network) if task is not None and task.network is not None else None
-    return None if network is None else network.name
+def _network_name(cluster: Cluster, task: Task | None) -> str | None:
+    if task is None or task.network is None or task.network not in cluster.networks:
+        return None
+    return cluster.networks[task.network].name
 
 
-def _duration(asked: SubmittedRequest) -> float | None:
+def _duration_seconds(submitted: SubmittedRequest) -> float | None:
     """Return the duration of a migration as it was measured, or else the time from beginning to end."""
-    task = asked.task
-    if asked.operation is not None and asked.ended_ns is not None:
-        return in_seconds(asked.ended_ns - asked.timed.at_ns)
+    task = submitted.task
+    if submitted.operation is not None and submitted.ended_ns is not None:
+        return in_seconds(submitted.ended_ns - submitted.timed.at_ns)
     if task is None or task.ended_ns is None:
         return None
     if task.result is not None:
         return task.result.duration_seconds
-    begun = task.asked_ns if task.started_ns is None else task.started_ns
-    return in_seconds(task.ended_ns - begun)
+    began_ns = task.asked_ns if task.started_ns is None else task.started_ns
+    return in_seconds(task.ended_ns - began_ns)
 
 
 class VmLocation(msgspec.Struct, frozen=True):
@@ -252,29 +257,31 @@ def affected_vms(cluster: Cluster, request: Request) -> tuple[VmId, ...]:
 
 def vm_locations(cluster: Cluster, request: Request, vms: Sequence[VmId]) -> tuple[VmLocation, ...]:
     """Return where these VMs are, by name. Deleted ones are left out."""
-    left = request.node if isinstance(request, DrainNode | StopClusterService) else None
+    emptied_node = request.node if isinstance(request, DrainNode | StopClusterService) else None
     if isinstance(request, PatchNodes):
         # A plan that succeeded has no current node. One that failed still names it first.
-        left = next(iter(cluster.maintenance.nodes), None)
-    found = []
-    for vm in (cluster.vms[one] for one in vms if one in cluster.vms):
-        reason = why_it_stays(cluster, vm).reason if vm.owner == left else ""
-        found.append(VmLocation(vm.name, node_name(cluster, vm.owner), vm.state.value, reason))
-    return tuple(sorted(found, key=lambda one: one.vm))
+        emptied_node = next(iter(cluster.maintenance.nodes), None)
+    locations = []
+    for vm in (cluster.vms[vm_id] for vm_id in vms if vm_id in cluster.vms):
+        reason = why_it_stays(cluster, vm).reason if vm.owner == emptied_node else ""
+        locations.append(VmLocation(vm.name, node_name(cluster, vm.owner), vm.state.value, reason))
+    return tuple(sorted(locations, key=lambda location: location.vm))
 
 
 def vm_locations_text(found: Sequence[VmLocation]) -> list[str]:
     """Return a sentence for each node with VMs, and for each VM that couldn't leave."""
-    there: dict[tuple[str, str], list[str]] = {}
-    told = []
-    for one in found:
-        if one.reason:
-            then = "" if one.state == VmState.RUNNING.value else f" It is {label(VmState(one.state))}."
-            told.append(f"{one.vm} stayed on {one.node} because {one.reason}.{then}")
-        else:
-            there.setdefault((one.node, one.state), []).append(one.vm)
-    names = (
-        (list_names(vms, 5), "is" if len(vms) == 1 else "are", label(VmState(state)), node)
-        for (node, state), vms in there.items()
-    )
-    return [f"{who} {verb} {state} on {node}." for who, verb, state, node in names] + told
+    names_by_place: dict[tuple[str, str], list[str]] = {}
+    stayed_sentences = []
+    for location in found:
+        if not location.reason:
+            names_by_place.setdefault((location.node, location.state), []).append(location.vm)
+            continue
+        sentence = f"{location.vm} stayed on {location.node} because {location.reason}."
+        if location.state != VmState.RUNNING.value:
+            sentence += f" It is {label(VmState(location.state))}."
+        stayed_sentences.append(sentence)
+    sentences = []
+    for (node, state), names in names_by_place.items():
+        verb = "is" if len(names) == 1 else "are"
+        sentences.append(f"{list_names(names, 5)} {verb} {label(VmState(state))} on {node}.")
+    return sentences + stayed_sentences

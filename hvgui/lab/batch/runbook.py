@@ -47,10 +47,10 @@ def runbook_of(path: Path, watcher: Watcher | None = None, *, until_ns: int = 0)
         )
         parts = history_parts(connection, line)
         rehearsed = day_of_rehearsal(connection, line)
-    found = _runbook(parts, max(place.time_ns, until_ns), watcher)
-    if not found.steps:
+    runbook = _replay_parts(parts, max(place.time_ns, until_ns), watcher)
+    if not runbook.steps:
         raise NoStepsError(f"{path} has no steps for a runbook. Rehearse the changes in it first.")
-    return replace(found, title=facts.name or found.cluster, lab=path.name, rehearsed=rehearsed)
+    return replace(runbook, title=facts.name or runbook.cluster, lab=path.name, rehearsed=rehearsed)
 
 
 def runbook_of_plan(
@@ -70,55 +70,64 @@ def runbook_of_plan(
     `end_ns` is the end of its window. Raises LabError if a request is refused, or if maintenance doesn't complete.
     """
     world = saved_world.restore(state)
-    real = [replace(one, stays_down=(), also_fails=()) if isinstance(one, PatchNodes) else one for one in requests]
-    whole = sum(len(one.meant(world.cluster)) for one in real if isinstance(one, PatchNodes))
+    real_requests = [_without_failures(request) for request in requests]
+    patch_requests = [request for request in real_requests if isinstance(request, PatchNodes)]
+    node_count = sum(len(request.meant(world.cluster)) for request in patch_requests)
 
     def watch(now_ns: float, _until_ns: float, clock: str) -> None:
         if watcher is not None:
-            watcher(len(world.cluster.maintenance.done) if now_ns > start_ns else 0, whole, clock)
+            done_count = len(world.cluster.maintenance.done) if now_ns > start_ns else 0
+            watcher(done_count, node_count, clock)
 
     # Like a runbook of the lab itself, it knows the cluster from now on.
     before = world.cluster.fork()
-    past = RunbookReplay(world, watch, start_ns, before, RealNodes(before))
-    for number, request in enumerate(real):
-        past.ask(LoggedRequest(number, start_ns, request), refusal="is refused")
-    past.finish_maintenance()
+    replay = RunbookReplay(world, watch, start_ns, before, RealNodes(before))
+    for number, request in enumerate(real_requests):
+        replay.ask(LoggedRequest(number, start_ns, request), refusal="is refused")
+    replay.finish_maintenance()
     plan = world.cluster.maintenance
     if plan.state is not PlanState.COMPLETED:
         raise LabError(f"Can't save a runbook because maintenance doesn't complete. {plan.message}".rstrip())
-    steps = with_settings_set_back(list(past.steps()), real, before)
-    found = assembled_runbook(before, world.cluster, steps, past.left_out, past)
-    found = replace(found, title=title or found.cluster, lab=lab, rehearsed=wall_time()[:10])
+    steps = with_settings_set_back(list(replay.steps()), real_requests, before)
+    runbook = assembled_runbook(before, world.cluster, steps, replay.left_out, replay)
+    runbook = replace(runbook, title=title or runbook.cluster, lab=lab, rehearsed=wall_time()[:10])
     if end_ns is None:
-        return found
-    protected = {vm for one in real if isinstance(one, PatchNodes) for vm in one.protected}
-    latest_ns = end_ns - nanoseconds(found.seconds_from(0))
+        return runbook
+    protected = {vm for request in patch_requests for vm in request.protected}
+    latest_ns = end_ns - nanoseconds(runbook.seconds_from(0))
+    start_by = before.calendar.night_time(latest_ns, start_ns) if latest_ns >= start_ns else ""
     return replace(
-        found,
-        start_by=before.calendar.night_time(latest_ns, start_ns) if latest_ns >= start_ns else "",
-        steps=tuple(with_deadline(before.calendar, step, found.steps, start_ns, end_ns) for step in found.steps),
+        runbook,
+        start_by=start_by,
+        steps=tuple(with_deadline(before.calendar, step, runbook.steps, start_ns, end_ns) for step in runbook.steps),
         window=f"{before.calendar.date_and_time(start_ns)} to {before.calendar.date_and_time(end_ns)}",
         window_minutes=max(1, (end_ns - start_ns) // MINUTE_NS),
         protected=tuple(sorted(vm_name(before, vm) for vm in protected)),
     )
 
 
+def _without_failures(request: Request) -> Request:
+    if isinstance(request, PatchNodes):
+        return replace(request, stays_down=(), also_fails=())
+    return request
+
+
 def replay_as_runbook(world: World, commands: Iterable[LoggedRequest], until_ns: int) -> Runbook:
     """Make requests in a world, run it up to a time, and return their runbook. Raises LabError if one is refused."""
-    return _runbook([HistoryPart(world, list(commands), is_older=False)], until_ns, None)
+    return _replay_parts([HistoryPart(world, list(commands), is_older=False)], until_ns, None)
 
 
-def _runbook(parts: list[HistoryPart], until_ns: int, watcher: Watcher | None) -> Runbook:
+def _replay_parts(parts: list[HistoryPart], until_ns: int, watcher: Watcher | None) -> Runbook:
     before = parts[0].world.cluster.fork()  # an upgrade changes the release
     world = parts[-1].world
     ends_ns = [*(part.world.now_ns for part in parts[1:]), max(until_ns, world.now_ns)]
-    found: list[RunbookStep] = []
+    steps: list[RunbookStep] = []
     left_out: list[str] = []
     nodes = RealNodes(before)
     for part, end_ns in zip(parts, ends_ns, strict=True):
-        past = RunbookReplay(part.world, watcher, ends_ns[-1], before, nodes)
-        past.go_through(part, end_ns, continues=part is not parts[-1])
-        found += past.steps()
-        left_out += past.left_out
-    runbook = assembled_runbook(before, world.cluster, found, left_out, past)
-    return replace(runbook, unfinished=tuple(past.unfinished))
+        replay = RunbookReplay(part.world, watcher, ends_ns[-1], before, nodes)
+        replay.go_through(part, end_ns, continues=part is not parts[-1])
+        steps += replay.steps()
+        left_out += replay.left_out
+    runbook = assembled_runbook(before, world.cluster, steps, left_out, replay)
+    return replace(runbook, unfinished=tuple(replay.unfinished))

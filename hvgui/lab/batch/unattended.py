@@ -52,8 +52,8 @@ class UnattendedLab:
         answer = self._session.submit(request, undo_step)
         while not answer.done():
             if not self._session.work() and not answer.done():
-                raise LabError(self._stopped)
-        self._take()
+                raise LabError(self._crash_message)
+        self._apply_frames()
         return answer.result()
 
     def wait_for(self, tasks: Collection[TaskId], watch: Watcher) -> bool:
@@ -80,21 +80,21 @@ class UnattendedLab:
         try:
             while has_work:
                 has_work = self._session.work()
-                self._take()
+                self._apply_frames()
                 watch(self.cluster)
         finally:
             self._session.pause()
         if is_done(self.cluster):
             return True
         if self.now_ns < latest_ns:
-            raise LabError(self._stopped)
+            raise LabError(self._crash_message)
         return False
 
     @property
-    def _stopped(self) -> str:
+    def _crash_message(self) -> str:
         return f"Can't continue {self._session.path} because the simulation has stopped after an error."
 
-    def _take(self) -> None:
+    def _apply_frames(self) -> None:
         if self._session.why_lost:
             raise LabError(f"Can't write {self._session.path} because {self._session.why_lost}.")
         for frame in self._session.drain():
@@ -161,15 +161,15 @@ def apply_balance_plan(lab: UnattendedLab, plan: BalancePlan, watch: MoveWatcher
     outcomes: list[MoveOutcome] = []
     for number in range(1, plan.rounds + 1):
         moves = plan.round_of(number)
-        if any(one.result != TaskState.SUCCEEDED.value for one in outcomes):
+        if any(outcome.result != TaskState.SUCCEEDED.value for outcome in outcomes):
             outcomes += [MoveOutcome(move, "not started") for move in moves]
         else:
-            outcomes += _round(lab, moves, lambda ended: watch(ended, len(plan.moves), lab.now_ns), len(outcomes))
+            outcomes += _run_round(lab, moves, lambda ended: watch(ended, len(plan.moves), lab.now_ns), len(outcomes))
     return tuple(outcomes)
 
 
-def _round(
-    lab: UnattendedLab, moves: tuple[PlannedMove, ...], told: Callable[[int], None], before: int
+def _run_round(
+    lab: UnattendedLab, moves: tuple[PlannedMove, ...], on_progress: Callable[[int], None], ended_before: int
 ) -> list[MoveOutcome]:
     tasks: dict[TaskId, PlannedMove] = {}
     refused: list[MoveOutcome] = []
@@ -182,7 +182,7 @@ def _round(
             refused.append(MoveOutcome(move, "refused", why))
 
     def watch(_: Cluster) -> None:
-        told(before + sum(task in lab.ended for task in tasks))
+        on_progress(ended_before + sum(task in lab.ended for task in tasks))
 
     try:
         lab.wait_for(tasks, watch)

@@ -44,9 +44,9 @@ Watcher = Callable[[int, int, str], None]
 
 MAX_NS = 1_000
 """Times from two numpy versions agree to the microsecond."""
-_SHARE = 1e-9
+_RELATIVE_TOLERANCE = 1e-9
 """The relative difference that is allowed between two numpy versions."""
-_LEAST = 1e-3
+_ABSOLUTE_TOLERANCE = 1e-3
 """The engine's values are bytes and seconds, so differences below a thousandth don't matter."""
 
 _NO_FIGURE = 1e-100
@@ -71,9 +71,9 @@ class BranchVerified(msgspec.Struct, frozen=True):
     @property
     def is_compared(self) -> bool:
         """Return whether any part of the branch could be replayed."""
-        return bool(self.commands or self.checkpoints or self.events) or not (
-            self.older_commands or self.older_checkpoints or self.older_events
-        )
+        has_compared_data = bool(self.commands or self.checkpoints or self.events)
+        has_older_data = bool(self.older_commands or self.older_checkpoints or self.older_events)
+        return has_compared_data or not has_older_data
 
 
 class Verification(msgspec.Struct, frozen=True):
@@ -99,56 +99,60 @@ class _DifferenceError(Exception):
 
 def verify(path: Path, watcher: Watcher | None = None) -> Verification:
     """Replay all branches of a lab and compare them. Raises LabError if the file can't be read."""
-    found: list[BranchVerified] = []
+    results: list[BranchVerified] = []
+    difference = None
     with open_for_reading(path) as connection:
         # Use one consistent view of the file throughout, because the lab may be running in a window at the same time.
         connection.execute("BEGIN")
-        numbers = [
-            (int(number), str(name))
-            for number, name in connection.execute("SELECT number, name FROM branch ORDER BY number")
-        ]
-        if not numbers:
+        rows = connection.execute("SELECT number, name FROM branch ORDER BY number")
+        names = {int(number): str(name) for number, name in rows}
+        if not names:
             raise DamagedLabError(f"{path} is damaged: it has no branch.")
-        other, older = _other_numpy(connection), last_older_state(connection)
-        for place, (number, name) in enumerate(numbers):
+        other_numpy = _other_numpy(connection)
+        older = last_older_state(connection)
+        for index, (number, name) in enumerate(names.items()):
             if watcher is not None:
-                watcher(place, len(numbers), name)
+                watcher(index, len(names), name)
             try:
                 with as_lab_errors(path):
-                    found.append(_Replay(connection, path, number, name, to_the_bit=other is None, older=older).run())
-            except _DifferenceError as difference:
-                return Verification(str(path), False, f"Branch {name}: {difference}", tuple(found), other, bool(older))
+                    replay = _BranchReplay(connection, path, number, name, to_the_bit=other_numpy is None, older=older)
+                    results.append(replay.run())
+            except _DifferenceError as error:
+                difference = f"Branch {name}: {error}"
+                break
             except LabError as error:
-                sentence = f"Branch {name} can't be replayed: {error}"
-                return Verification(str(path), False, sentence, tuple(found), other, bool(older))
-    return Verification(str(path), True, None, tuple(found), other, bool(older))
+                difference = f"Branch {name} can't be replayed: {error}"
+                break
+    return Verification(str(path), difference is None, difference, tuple(results), other_numpy, bool(older))
 
 
 def _other_numpy(connection: sqlite3.Connection) -> str | None:
     row = connection.execute("SELECT value FROM lab WHERE key = 'numpy'").fetchone()
-    others = [one for one in str(row[0])[:200].split() if one != np.__version__] if row is not None else []
-    return ", ".join(others) or None
+    if row is None:
+        return None
+    versions = str(row[0])[:200].split()
+    return ", ".join(version for version in versions if version != np.__version__) or None
 
 
-class _Replay:
+class _BranchReplay:
     """The replay of one branch, from its beginning to its end."""
 
     def __init__(
         self, connection: sqlite3.Connection, path: Path, branch: int, name: str, *, to_the_bit: bool, older: int
     ) -> None:
         self._connection = connection
-        self._older = older
+        self._last_older_state = older
         """The number of the last saved state that another engine has made."""
         self._first_event = 0
         self._to_the_bit = to_the_bit
         self._name = name
-        self._is_other = False
+        self._is_in_older_part = False
         """Whether the replay is in a part that another engine version simulated."""
         self._moments = MomentChain(connection)
         self._line = branches.branch_path(connection, branch)
-        self._own = self._line[0]
+        self._segment = self._line[0]
         self._sink = Recorder()
-        self._world, self._behind = self._beginning(path)
+        self._world, self._last_command_before = self._beginning(path)
         self._commands = 0
         self._states = 0
         self._older_commands = 0
@@ -157,45 +161,48 @@ class _Replay:
     def run(self) -> BranchVerified:
         """Replay the branch. Raises _DifferenceError at the first difference, LabError if a request can't be
         repeated."""
-        commands = commands_of(self._connection, (self._own,), self._behind, self._world.now_ns)
+        commands = commands_of(self._connection, (self._segment,), self._last_command_before, self._world.now_ns)
         waiting: LoggedRequest | None = next(commands, None)
         for number, time_ns, command, size_bytes, packed in self._saved_states():
-            if self._is_other:
+            if self._is_in_older_part:
                 while waiting is not None and waiting.number <= command:
                     self._read_older(waiting)
                     waiting = next(commands, None)
-                self._begin_at(decompress_state(packed, int(size_bytes)), is_other=number <= self._older)
+                self._begin_at(decompress_state(packed, int(size_bytes)), is_other=number <= self._last_older_state)
                 continue
             while waiting is not None and waiting.number <= command:
                 self._apply(waiting)
                 waiting = next(commands, None)
             self._compare(int(time_ns), decompress_state(packed, int(size_bytes)))
             self._states += 1
-        behind = itertools.chain([waiting] if waiting is not None else [], commands)
-        if self._is_other:
-            for one in behind:
-                self._read_older(one)
-            return self._verified()
-        for one in behind:
-            self._apply(one)
-        self._advance(max(self._own.until_ns, self._world.now_ns))
+        remaining = () if waiting is None else itertools.chain([waiting], commands)
+        if self._is_in_older_part:
+            for logged in remaining:
+                self._read_older(logged)
+            return self._result()
+        for logged in remaining:
+            self._apply(logged)
+        self._advance(max(self._segment.until_ns, self._world.now_ns))
         self._compare_events()
-        return self._verified()
+        return self._result()
 
     def _read_older(self, command: LoggedRequest) -> None:
         for moment in moments_of(self._connection, command.number).values():
             self._moments.state_of(moment.number)
         self._older_commands += 1
 
-    def _begin_at(self, kept: bytes, *, is_other: bool) -> None:
+    def _begin_at(self, state: bytes, *, is_other: bool) -> None:
         """Begin at a later state, because an older version of hvgui made everything before it."""
-        self._world, self._sink, self._is_other = saved_world.restore(kept), Recorder(), is_other
+        self._world = saved_world.restore(state)
+        self._sink = Recorder()
+        self._is_in_older_part = is_other
         self._first_event = self._world.last_event + 1
         self._older_states += is_other
 
-    def _verified(self) -> BranchVerified:
+    def _result(self) -> BranchVerified:
+        end_of_older_events = branches.NO_LIMIT if self._is_in_older_part else self._first_event
         return BranchVerified(
-            self._own.branch,
+            self._segment.branch,
             self._name,
             self._commands,
             self._states,
@@ -203,44 +210,46 @@ class _Replay:
             self._world.now_ns,
             self._older_commands,
             self._older_states,
-            sum(1 for _ in self._events(0, branches.NO_LIMIT if self._is_other else self._first_event)),
+            sum(1 for _ in self._events(0, end_of_older_events)),
         )
 
     def _beginning(self, path: Path) -> tuple[World, int]:
         """Return the state at the beginning of the branch, and the last request before it."""
         if len(self._line) > 1:
             parents = branches.clip_path(
-                self._line[1:], last_command=self._own.behind_command, until_ns=self._own.start_ns
+                self._line[1:], last_command=self._segment.behind_command, until_ns=self._segment.start_ns
             )
-            kept = restore_point_on_path(self._connection, parents, until_ns=self._own.start_ns)
-            self._is_other = kept.is_older or self._begins_older()
-            return restore_world(kept.at_saved_state() if kept.is_older else kept, path), self._own.behind_command
+            point = restore_point_on_path(self._connection, parents, until_ns=self._segment.start_ns)
+            self._is_in_older_part = point.is_older or self._begins_older()
+            if point.is_older:
+                point = point.at_saved_state()
+            return restore_world(point, path), self._segment.behind_command
         row = self._connection.execute(
             "SELECT number, command, size_bytes, world FROM checkpoint WHERE branch = ?"
             " ORDER BY time_ns, command, number LIMIT 1",
-            (self._own.branch,),
+            (self._segment.branch,),
         ).fetchone()
         if row is None:
             raise LabError("it doesn't contain a saved cluster state.")
-        self._is_other = int(row[0]) <= self._older
+        self._is_in_older_part = int(row[0]) <= self._last_older_state
         return saved_world.restore(decompress_state(row[3], int(row[2]))), int(row[1])
 
     def _begins_older(self) -> bool:
         """Return whether an older version of hvgui made the beginning of the branch."""
         state, command = (
-            self._connection.execute(question, (self._own.branch,)).fetchone()[0]
-            for question in (
+            self._connection.execute(query, (self._segment.branch,)).fetchone()[0]
+            for query in (
                 "SELECT min(number) FROM checkpoint WHERE branch = ?",
                 "SELECT min(number) FROM command WHERE branch = ?",
             )
         )
-        is_older_state = state is not None and state <= self._older
+        is_older_state = state is not None and state <= self._last_older_state
         return is_older_state or (command is not None and command <= older_commands(self._connection))
 
     def _saved_states(self) -> Iterator[tuple[Any, ...]]:
         # Read one at a time, because a week's states together would use too much memory.
         numbers = self._connection.execute(
-            "SELECT number FROM checkpoint WHERE branch = ? ORDER BY time_ns, command, number", (self._own.branch,)
+            "SELECT number FROM checkpoint WHERE branch = ? ORDER BY time_ns, command, number", (self._segment.branch,)
         ).fetchall()
         for (number,) in numbers:
             yield self._connection.execute(
@@ -270,50 +279,54 @@ class _Replay:
             )
         run.advance_to(self._world, until_ns, self._sink)
 
-    def _compare(self, time_ns: int, kept: bytes) -> None:
+    def _compare(self, time_ns: int, stored: bytes) -> None:
         self._advance(time_ns)
-        difference = state_difference(kept, saved_world.snapshot(self._world), to_the_bit=self._to_the_bit)
+        difference = state_difference(stored, saved_world.snapshot(self._world), to_the_bit=self._to_the_bit)
         if difference is not None:
             raise _DifferenceError(f"at {format_clock(time_ns)}, {difference}")
         if not self._to_the_bit:
             # Continue from the saved state, so that rounding differences don't accumulate over a long lab.
-            self._world = saved_world.restore(kept)
+            self._world = saved_world.restore(stored)
 
     def _compare_events(self) -> None:
-        for one, other in itertools.zip_longest(self._events(self._first_event, branches.NO_LIMIT), self._sink.events):
-            if not same_event(one, other, to_the_bit=self._to_the_bit):
-                raise _DifferenceError(_event_difference(one, other))
+        for stored, replayed in itertools.zip_longest(
+            self._events(self._first_event, branches.NO_LIMIT), self._sink.events
+        ):
+            if not same_event(stored, replayed, to_the_bit=self._to_the_bit):
+                raise _DifferenceError(_event_difference(stored, replayed))
 
     def _events(self, first: int, end: int) -> Iterator[Event]:
         """Return saved events by their numbers. Raises LabError for damaged ones."""
         rows = self._connection.execute(
             f"{SELECT_EVENTS} WHERE branch = ? AND serial >= ? AND serial < ? ORDER BY serial",
-            (self._own.branch, first, end),
+            (self._segment.branch, first, end),
         )
         return (event_of(row) for row in rows)
 
 
-def _event_difference(kept: Event | None, replayed: Event | None) -> str:
-    if kept is None and replayed is not None:
+def _event_difference(stored: Event | None, replayed: Event | None) -> str:
+    if stored is None and replayed is not None:
         return f"the replay has an event at {format_clock(replayed.time_ns)} that isn't in the file: {replayed.message}"
-    if replayed is None and kept is not None:
-        return f"an event at {format_clock(kept.time_ns)} doesn't occur in the replay: {kept.message}"
-    if kept is None or replayed is None:
+    if replayed is None and stored is not None:
+        return f"an event at {format_clock(stored.time_ns)} doesn't occur in the replay: {stored.message}"
+    if stored is None or replayed is None:
         return "there is no event"
     return (
-        f"event {kept.serial} at {format_clock(kept.time_ns)} is '{kept.message}', but in the replay it is "
+        f"event {stored.serial} at {format_clock(stored.time_ns)} is '{stored.message}', but in the replay it is "
         f"'{replayed.message}' at {format_clock(replayed.time_ns)}"
     )
 
 
 def same_event(one: Event | None, other: Event | None, *, to_the_bit: bool) -> bool:
     """Return whether a saved event and a replayed one are the same."""
-    if one is not None and other is not None and one.details is None:
+    if one is None or other is None:
+        return one is other
+    if one.details is None:
         other = msgspec.structs.replace(other, details=None)  # Older file versions didn't store them.
-    if one == other or to_the_bit or one is None or other is None:
+    if to_the_bit:
         return one == other
-    moved = msgspec.structs.replace(other, time_ns=one.time_ns)
-    return abs(one.time_ns - other.time_ns) <= MAX_NS and one == moved
+    at_same_time = msgspec.structs.replace(other, time_ns=one.time_ns)
+    return abs(one.time_ns - other.time_ns) <= MAX_NS and one == at_same_time
 
 
 def state_difference(kept: bytes, replayed: bytes, *, to_the_bit: bool = True) -> str | None:
@@ -327,54 +340,58 @@ def state_difference(kept: bytes, replayed: bytes, *, to_the_bit: bool = True) -
 
 def first_difference(kept: object, replayed: object, *, to_the_bit: bool = True) -> str | None:
     """Return the first difference between two records in words. None: there is none."""
-    alike = _same if to_the_bit else _as_good_as_same
+    alike = _is_equal if to_the_bit else _is_nearly_equal
     return next(_differences(kept, replayed, "state", alike), None)
 
 
-def _differences(one: Any, other: Any, where: str, alike: Alike) -> Iterator[str]:
-    if isinstance(one, msgspec.Struct) and type(one) is type(other):
-        for name in one.__struct_fields__:
-            yield from _differences(getattr(one, name), getattr(other, name), f"{where}.{name}", alike)
-    elif isinstance(one, dict) and isinstance(other, dict):
-        for key in {**one, **other}:
-            yield from _differences(one.get(key), other.get(key), f"{where}.{key}", alike)
-        if one.keys() == other.keys() and list(one) != list(other):
+def _differences(stored: Any, replayed: Any, where: str, alike: Alike) -> Iterator[str]:
+    if isinstance(stored, msgspec.Struct) and type(stored) is type(replayed):
+        for name in stored.__struct_fields__:
+            yield from _differences(getattr(stored, name), getattr(replayed, name), f"{where}.{name}", alike)
+    elif isinstance(stored, dict) and isinstance(replayed, dict):
+        for key in {**stored, **replayed}:
+            yield from _differences(stored.get(key), replayed.get(key), f"{where}.{key}", alike)
+        if stored.keys() == replayed.keys() and list(stored) != list(replayed):
             yield f"{where} is in a different order in the replay."
-    elif isinstance(one, list | tuple) and isinstance(other, list | tuple) and len(one) == len(other):
-        for place, (left, right) in enumerate(zip(one, other, strict=True)):
-            yield from _differences(left, right, f"{where}[{place}]", alike)
-    elif isinstance(one, bytes) and isinstance(other, bytes):
-        if not alike(one, other):
+    elif isinstance(stored, list | tuple) and isinstance(replayed, list | tuple) and len(stored) == len(replayed):
+        for index, (left, right) in enumerate(zip(stored, replayed, strict=True)):
+            yield from _differences(left, right, f"{where}[{index}]", alike)
+    elif isinstance(stored, bytes) and isinstance(replayed, bytes):
+        if not alike(stored, replayed):
             yield f"{where} has different values in the replay."
-    elif type(one) is not type(other) or not alike(one, other):
-        yield f"{where} is {_short(one)}, but {_short(other)} in the replay."
+    elif type(stored) is not type(replayed) or not alike(stored, replayed):
+        yield f"{where} is {_short_repr(stored)}, but {_short_repr(replayed)} in the replay."
 
 
-def _same(one: Any, other: Any) -> bool:
-    return bool(one == other)
+def _is_equal(stored: Any, replayed: Any) -> bool:
+    return bool(stored == replayed)
 
 
-def _as_good_as_same(one: Any, other: Any) -> bool:
-    if isinstance(one, bool | str):
-        return bool(one == other)
-    if isinstance(one, int):
-        return bool(abs(one - other) <= MAX_NS) if abs(one) > MAX_NS else bool(one == other)
-    if isinstance(one, float):
-        return math.isclose(one, other, rel_tol=_SHARE, abs_tol=_LEAST)
-    if isinstance(one, bytes) and one != other:
-        return _columns_alike(one, other)
-    return bool(one == other)
+def _is_nearly_equal(stored: Any, replayed: Any) -> bool:
+    if isinstance(stored, bool | str):
+        return bool(stored == replayed)
+    if isinstance(stored, int):
+        if abs(stored) > MAX_NS:
+            return bool(abs(stored - replayed) <= MAX_NS)
+        return bool(stored == replayed)
+    if isinstance(stored, float):
+        return math.isclose(stored, replayed, rel_tol=_RELATIVE_TOLERANCE, abs_tol=_ABSOLUTE_TOLERANCE)
+    if isinstance(stored, bytes) and stored != replayed:
+        return _columns_alike(stored, replayed)
+    return bool(stored == replayed)
 
 
-def _columns_alike(one: bytes, other: bytes) -> bool:
+def _columns_alike(stored: bytes, replayed: bytes) -> bool:
     """Compare columns, which are encoded as eight bytes per cell and contain either values or times."""
-    if len(one) != len(other) or len(one) % 8:
+    if len(stored) != len(replayed) or len(stored) % 8:
         return False
-    kept, replayed = np.frombuffer(one, "<f8"), np.frombuffer(other, "<f8")
-    if _are_figures(kept) and _are_figures(replayed):
-        return bool(np.allclose(kept, replayed, rtol=_SHARE, atol=_LEAST))
-    moments, again = np.frombuffer(one, "<i8"), np.frombuffer(other, "<i8")
-    return bool((np.abs(moments - again) <= MAX_NS).all())
+    stored_values = np.frombuffer(stored, "<f8")
+    replayed_values = np.frombuffer(replayed, "<f8")
+    if _are_figures(stored_values) and _are_figures(replayed_values):
+        return bool(np.allclose(stored_values, replayed_values, rtol=_RELATIVE_TOLERANCE, atol=_ABSOLUTE_TOLERANCE))
+    stored_ns = np.frombuffer(stored, "<i8")
+    replayed_ns = np.frombuffer(replayed, "<i8")
+    return bool((np.abs(stored_ns - replayed_ns) <= MAX_NS).all())
 
 
 def _are_figures(cells: NDArray[np.float64]) -> bool:
@@ -383,6 +400,6 @@ def _are_figures(cells: NDArray[np.float64]) -> bool:
     return not bool(((sizes > 0.0) & (sizes < _NO_FIGURE)).any())
 
 
-def _short(value: object) -> str:
+def _short_repr(value: object) -> str:
     text = repr(value)
     return text if len(text) <= 60 else f"{text[:57]}..."

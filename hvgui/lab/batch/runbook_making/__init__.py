@@ -1,1 +1,6 @@
-"""The stages between a lab and its runbook: read the history, replay it, time the steps, and assemble them."""
+"""The stages between a lab and its runbook: read the history, replay it, time the steps, and assemble them.
+
+Begin with `replay.py`, which turns the requests from `history.py` into steps. `dependencies.py`, `interruptions.py` and
+`timing.py` add to each step, and `assembling.py` makes the runbook. `real_nodes.py` and `twins.py` track where the real
+cluster will differ from the lab.
+"""

@@ -20,13 +20,16 @@ from hvgui.requests.core.powershell import is_2012, is_2016, quoted
 
 
 def assembled_runbook(
-    before: Cluster, cluster: Cluster, found: list[RunbookStep], left_out: list[str], past: RunbookReplay
+    before: Cluster, cluster: Cluster, replayed_steps: list[RunbookStep], left_out: list[str], replay: RunbookReplay
 ) -> Runbook:
-    """Return the runbook with these steps. `cluster` and `past` are those of the end."""
-    steps = [_renumbered(step, number) for number, step in enumerate(found, start=1)]
-    states = {node.id: past.nodes.state_of(node) for node in cluster.nodes.values()}
-    states |= dict.fromkeys(past.failed_nodes, NodeState.UP)
-    lacking = checks.has_witness(cluster) if past.nodes.lacks_witness else ""
+    """Return the runbook with these steps. `cluster` is the state in which `replay` has ended."""
+    steps = [_renumbered(step, number) for number, step in enumerate(replayed_steps, start=1)]
+    states = {node.id: replay.nodes.state_of(node) for node in cluster.nodes.values()}
+    states |= dict.fromkeys(replay.failed_nodes, NodeState.UP)
+    final_checks = list(_final_checks(cluster, replay.stopped(), states))
+    if replay.nodes.lacks_witness:
+        witness_check = checks.has_witness(cluster)
+        final_checks = [line for line in final_checks if line != witness_check]
     return Runbook(
         title=cluster.name,
         cluster=cluster.name,
@@ -38,18 +41,21 @@ def assembled_runbook(
         inventory=cluster.collected[:10],
         steps=tuple(with_unique_parameters(steps)),
         left_out=tuple(left_out),
-        final_checks=tuple(line for line in _final_checks(cluster, past.stopped(), states) if line != lacking),
+        final_checks=tuple(final_checks),
         final_nodes=tuple(_final_node(cluster, node, states[node.id]) for node in cluster.nodes.values()),
         preflight=tuple(preflight_checks(before, cluster)),
-        weak_drives=tuple(
-            drive_warning(before, drive) + f" (serial number {drive.serial})" * bool(drive.serial)
-            for drive in before.pool.weak_drives
-        ),
+        weak_drives=tuple(_weak_drive_warnings(before)),
     )
 
 
+def _weak_drive_warnings(cluster: Cluster) -> Iterator[str]:
+    for drive in cluster.pool.weak_drives:
+        serial = f" (serial number {drive.serial})" if drive.serial else ""
+        yield drive_warning(cluster, drive) + serial
+
+
 def _renumbered(step: RunbookStep, number: int) -> RunbookStep:
-    """The steps that another version of hvgui made come first, and each part was numbered by itself."""
+    """Return a step with its number in the whole runbook. Each part of the history was numbered by itself."""
     shift = number - step.number
     depends_on = tuple(replace(needed, number=needed.number + shift) for needed in step.depends_on)
     return replace(step, number=number, depends_on=depends_on)
@@ -61,19 +67,17 @@ def _final_checks(cluster: Cluster, stopped: Iterable[VmId], states: Mapping[Nod
     `states` are those of the real nodes. In the lab, they may be down after a simulated failure.
     """
     members = [node for node in cluster.nodes.values() if node.is_member]
-    for state, said in ((NodeState.UP, "Up"), (NodeState.PAUSED, "Paused"), (NodeState.DOWN, "Down")):
+    for state, windows_state in ((NodeState.UP, "Up"), (NodeState.PAUSED, "Paused"), (NodeState.DOWN, "Down")):
         names = [quoted(node.name) for node in members if states[node.id] is state]
         if names:
-            yield f"Assert-Node {', '.join(names)} {said}"
+            yield f"Assert-Node {', '.join(names)} {windows_state}"
     yield from checks.is_healthy(cluster, stopped)
-    if (
-        cluster.pool.exists
-        and heals_by_itself(cluster)
-        and all(states[node] is NodeState.UP for node in cluster.pool.nodes)
-    ):
+    has_healing_pool = cluster.pool.exists and heals_by_itself(cluster)
+    if has_healing_pool and all(states[node] is NodeState.UP for node in cluster.pool.nodes):
         yield from checks.pool_is_repaired(cluster)
 
 
 def _final_node(cluster: Cluster, node: Node, real: NodeState) -> FinalNode:
     vms = tuple(sorted(cluster.vms[vm].name for vm in cluster.vms_on(node.id) if cluster.vms[vm].state.holds_memory))
-    return FinalNode(node.name, node.state.value, vms, "" if real is node.state else real.value)
+    differing_state = "" if real is node.state else real.value
+    return FinalNode(node.name, node.state.value, vms, differing_state)

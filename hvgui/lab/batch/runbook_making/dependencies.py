@@ -23,7 +23,7 @@ _S = TypeVar("_S")
 _MAX_VM_RECORDS = 400_000
 """Limits the memory for the clusters of earlier steps: the last 800 with 500 VMs, and the last 50 with 8,000."""
 _MAX_ON_SAME_OBJECT = 4
-_PASSING_CODES = frozenset({"busy"})
+_TEMPORARY_CODES = frozenset({"busy"})
 """A script waits for each step, so it never meets these."""
 
 
@@ -66,15 +66,15 @@ class DependencyFinder(Generic[_S]):
         return [(self._steps[position], reasons[position]) for position in sorted(reasons)]
 
     def _candidates(self, probe: _Probe, subject: Hashable) -> Iterator[_DoneStep]:
-        """Trying every earlier step for every step would take too long."""
+        """Yield the few earlier steps that are worth trying. Trying all of them for every step would take too long."""
         # A VM's state changes back and forth, so its latest steps come first.
         on_same_object = (done for done in reversed(self._done) if done.subject == subject)
         yield from islice(on_same_object, _MAX_ON_SAME_OBJECT)
         # Any other step can only have ended a problem that was there from the start, such as too little space.
         for code in probe.problems_in(self._done[0].before):
-            place = bisect.bisect_left(self._done, True, key=partial(probe.is_gone_after, code))
-            if place < len(self._done):
-                yield self._done[place]
+            index = bisect.bisect_left(self._done, True, key=partial(probe.is_gone_after, code))
+            if index < len(self._done):
+                yield self._done[index]
 
 
 def _subject_of(request: Request) -> Hashable:
@@ -91,10 +91,10 @@ class _Probe:
         self, request: Request, conditions: Collection[str], before: Cluster, own_codes: Collection[str]
     ) -> None:
         self._request = request
-        self._ignored_codes = _PASSING_CODES.union(own_codes)
+        self._ignored_codes = _TEMPORARY_CODES.union(own_codes)
         self._vm = before.vms.get(getattr(request, "vm", VmId(-1)))
         self._needs_node = self._vm is not None and checks.vm_is(before, self._vm.id, on=self._vm.owner) in conditions
-        self._known: dict[int, dict[str, str]] = {}
+        self._problems_by_cluster: dict[int, dict[str, str]] = {}
 
     def cured_by(self, done: _DoneStep) -> dict[str, str]:
         """Return the problems that a step has ended."""
@@ -107,16 +107,16 @@ class _Probe:
 
     def problems_in(self, cluster: Cluster) -> dict[str, str]:
         """Return the sentences, by their codes, of the problems that the request only has in this cluster."""
-        if id(cluster) not in self._known:
+        if id(cluster) not in self._problems_by_cluster:
             problems = {problem.code: problem.message for problem in self._request.check(cluster)}
             problems |= self._differences(cluster)
-            self._known[id(cluster)] = {
+            self._problems_by_cluster[id(cluster)] = {
                 code: text for code, text in problems.items() if code not in self._ignored_codes
             }
-        return self._known[id(cluster)]
+        return self._problems_by_cluster[id(cluster)]
 
     def _differences(self, cluster: Cluster) -> dict[str, str]:
-        """The script also stops if the VM isn't as in the rehearsal, although the lab may not mind."""
+        """Return how the VM differs from the rehearsal. The script stops for that too, although the lab may not."""
         if self._vm is None or self._vm.id not in cluster.vms:
             return {}
         expected, vm = self._vm, cluster.vms[self._vm.id]

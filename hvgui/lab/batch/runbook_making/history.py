@@ -15,7 +15,7 @@ from hvgui.lab.messages.errors import LabError
 
 
 class HistoryPart(msgspec.Struct):
-    """A stretch of the history: the state that it begins with, and its requests."""
+    """A segment of the history: the state that it begins with, and its requests."""
 
     world: World
     commands: list[LoggedRequest]
@@ -25,30 +25,38 @@ class HistoryPart(msgspec.Struct):
 
 def history_parts(connection: sqlite3.Connection, line: branches.Line) -> list[HistoryPart]:
     """Return the part that another version of hvgui simulated, if any, and this version's part. Raises LabError."""
-    older = last_older_state(connection)
-    starts = [_first_state(connection, line, number) for number in dict.fromkeys((0, older))]
-    lasts = (starts[-1][0] if starts[-1][1] is not None else branches.NO_LIMIT, branches.NO_LIMIT)[-len(starts) :]
+    last_older = last_older_state(connection)
+    starts = [_first_state(connection, line, 0)]
+    last_commands = [branches.NO_LIMIT]
+    if last_older:
+        # The older part ends where this version saved its first state, if it has saved one.
+        own_command, own_state = _first_state(connection, line, last_older)
+        if own_state is not None:
+            starts.append((own_command, own_state))
+            last_commands.insert(0, own_command)
     parts: list[HistoryPart] = []
-    for (behind, packed), last in zip(starts, lasts, strict=True):
-        if packed is not None:
-            world = saved_world.restore(packed)
-            commands = [one for one in commands_of(connection, line, behind, world.now_ns) if one.number <= last]
-            parts.append(HistoryPart(world, commands, is_older=bool(older) and not parts))
+    for (included_command, state), last_command in zip(starts, last_commands, strict=True):
+        if state is None:
+            continue
+        world = saved_world.restore(state)
+        later_commands = commands_of(connection, line, included_command, world.now_ns)
+        commands = [command for command in later_commands if command.number <= last_command]
+        parts.append(HistoryPart(world, commands, is_older=bool(last_older) and not parts))
     if not parts:
         raise LabError("it doesn't contain a saved cluster state.")
     return parts
 
 
 def _first_state(connection: sqlite3.Connection, line: branches.Line, older: int) -> tuple[int, bytes | None]:
-    """Return the first state on a line that this version saved, and the last command that it includes.
+    """Return the last command that a state includes, and that state: the first on the line with a number above `older`.
 
-    `older` is the number of the last state that another version saved.
+    The state is None if there is no such one.
     """
-    for stretch in reversed(line):
+    for segment in reversed(line):
         row = connection.execute(
             "SELECT command, size_bytes, world FROM checkpoint WHERE branch = ? AND number > ? AND command <= ?"
             " AND time_ns <= ? ORDER BY time_ns, command, number LIMIT 1",
-            (stretch.branch, older, stretch.last_command, stretch.until_ns),
+            (segment.branch, older, segment.last_command, segment.until_ns),
         ).fetchone()
         if row is not None:
             return int(row[0]), decompress_state(row[2], int(row[1]))

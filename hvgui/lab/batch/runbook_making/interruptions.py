@@ -17,7 +17,7 @@ from hvgui.requests.vms.memory_and_processors import ResizeVm
 from hvgui.requests.vms.memory_restart import RestartWithMemory
 
 _RESTARTS = (ResetVm, ResizeVm, RestartWithMemory)
-"""Their VM runs before and afterward."""
+"""Requests whose VM runs before and afterward, so that its state doesn't show the interruption."""
 
 
 def with_changes_of_vms(
@@ -27,7 +27,8 @@ def with_changes_of_vms(
     interruptions = []
     restored = []
     for vm_id in vms:
-        old, new = before.vms.get(vm_id), after.vms.get(vm_id)
+        old = before.vms.get(vm_id)
+        new = after.vms.get(vm_id)
         if old is None or new is None:
             continue
         if kind := _interruption_kind(request, old, new):

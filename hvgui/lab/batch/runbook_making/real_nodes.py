@@ -1,4 +1,4 @@
-"""Tells the states of the real nodes from those that only a simulated failure has caused."""
+"""Tracks the states of the real nodes, which differ from the lab's after a simulated failure."""
 
 from __future__ import annotations
 

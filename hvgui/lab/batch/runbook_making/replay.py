@@ -63,7 +63,7 @@ from hvgui.requests.vms.snapshots import DeleteSnapshot, default_name
 
 Watcher = Callable[[float, float, str], None]
 """Called at least every simulated minute with the lab's clock, its end and the clock in words. It may raise to stop."""
-_RESTING = (VmState.OFF, VmState.SAVED)
+_STOPPED_STATES = (VmState.OFF, VmState.SAVED)
 
 _DAY_NS = 86_400 * NANOSECONDS
 _LONGEST_PLAN_NS = 365 * _DAY_NS
@@ -96,13 +96,13 @@ class _ReplayedRequest(msgspec.Struct):
     needs: list[tuple[_ReplayedRequest, str]] = msgspec.field(default_factory=list)
     """The earlier requests that it depends on, each with the reason."""
     number: int = 0
-    """That of its first step, once the steps are listed."""
+    """The number of its first step, once the steps are listed."""
 
 
-class _Open(msgspec.Struct, eq=False):
+class _RunningRequest(msgspec.Struct, eq=False):
     """A request whose work hasn't ended, with the cluster as it was before."""
 
-    asked: _ReplayedRequest
+    replayed: _ReplayedRequest
     request: Request
     before: Cluster
     vm: VmId | None
@@ -112,21 +112,24 @@ class _Open(msgspec.Struct, eq=False):
 class _Maintenance(msgspec.Struct):
     """A maintenance in progress. Its steps depend on what happens in it."""
 
-    asked: _ReplayedRequest
+    replayed: _ReplayedRequest
     request: PatchNodes
     before: Cluster
     stopped: tuple[VmId, ...]
     remarks: tuple[str, ...]
 
 
-class _Witness(Recorder):
+class _ReplayRecorder(Recorder):
     """Records the tasks that finish, and lets the replay look at every second in which one may."""
 
     def __init__(
         self, watcher: Watcher | None, until_ns: int, each_second: Callable[[], None], is_waiting: Callable[[], bool]
     ) -> None:
         super().__init__()
-        self._watcher, self._until_ns, self._each_second, self._is_waiting = watcher, until_ns, each_second, is_waiting
+        self._watcher = watcher
+        self._until_ns = until_ns
+        self._each_second = each_second
+        self._is_waiting = is_waiting
 
     @property
     def every_seconds(self) -> int:
@@ -147,22 +150,23 @@ class RunbookReplay:
 
     def __init__(self, world: World, watcher: Watcher | None, until_ns: int, first: Cluster, nodes: RealNodes) -> None:
         self.nodes = nodes
-        self._world, self._sink = world, _Witness(watcher, until_ns, self._settle, lambda: bool(self._open))
-        self._real = frozenset(first.vms) if first.collected else frozenset()
+        self._world = world
+        self._sink = _ReplayRecorder(watcher, until_ns, self._complete_finished, lambda: bool(self._running))
+        self._real_vms = frozenset(first.vms) if first.collected else frozenset()
         """VMs whose IDs are those of the real cluster."""
         self._placed = {vm.id: vm.owner for vm in first.vms.values()}
         """The nodes of VMs on the real cluster, if certain: they started there, or a step moved them there."""
         self._were_running = {
-            vm.id for vm in (*first.vms.values(), *world.cluster.vms.values()) if vm.state not in _RESTING
+            vm.id for vm in (*first.vms.values(), *world.cluster.vms.values()) if vm.state not in _STOPPED_STATES
         }
-        self._asked: list[_ReplayedRequest] = []
-        self._open: list[_Open] = []
+        self._replayed: list[_ReplayedRequest] = []
+        self._running: list[_RunningRequest] = []
         self._first = first
         self._twins = DisconnectedTwins()
         self._dependencies = DependencyFinder[_ReplayedRequest](first)
-        self._stops: dict[VmId, _Open] = {}
+        self._stops: dict[VmId, _RunningRequest] = {}
         """The request that stopped each VM last."""
-        self._in_turn: dict[VmId, World] = {}
+        self._serial_worlds: dict[VmId, World] = {}
         """For a VM that got a request while it was busy: a copy in which each of its requests waited for the last."""
         self._maintenance: _Maintenance | None = None
         self.left_out: list[str] = []
@@ -197,65 +201,80 @@ class RunbookReplay:
     def ask(self, command: LoggedRequest, refusal: str = "can't be replayed") -> None:
         """Make one request at its time. Raises LabError if it's refused."""
         run.advance_to(self._world, command.time_ns, self._sink)
-        self._settle()
-        cluster, request = self._world.cluster, command.request
-        meant = (request.migration(cluster) if isinstance(request, ImplementTip) else None) or request
-        chosen, meant = meant, with_safe_choice(meant, cluster)
-        vm: VmId | None = getattr(meant, "vm", None)
-        saved = users_of(cluster, meant.volume) if isinstance(meant, LeaveRequest) else ()
-        earlier = [lived.asked for lived in self._open if lived.vm == vm]
-        in_turn = self._when_free(vm)
-        if vm is not None and in_turn is not None and meant.refusals(in_turn.cluster):
-            in_turn = None
-            del self._in_turn[vm]
-        involved = cluster.vms if isinstance(meant, PatchNodes) else (vm, *saved, *(getattr(meant, "vms", None) or ()))
-        before = _as_assumed(self._as_real(in_turn or self._world, *involved), meant)
-        asked = _ReplayedRequest(
-            meant, command.title or request.title(cluster), command.time_ns, self._steps_of(meant, before)
-        )
-        stopped, last_vm = self.stopped() if isinstance(meant, PatchNodes) else (), cluster.last_vm_id
+        self._complete_finished()
+        cluster = self._world.cluster
+        chosen = _with_tip_resolved(command.request, cluster)
+        request = with_safe_choice(chosen, cluster)
+        vm: VmId | None = getattr(request, "vm", None)
+        saved_vms = users_of(cluster, request.volume) if isinstance(request, LeaveRequest) else ()
+        earlier_on_vm = [other.replayed for other in self._running if other.vm == vm]
+        serial_world = self._serial_world_for(request, vm)
+        involved: Iterable[VmId | None] = (vm, *saved_vms, *(getattr(request, "vms", None) or ()))
+        if isinstance(request, PatchNodes):
+            involved = cluster.vms
+        before = _as_assumed(self._as_real(serial_world or self._world, *involved), request)
+        title = command.title or command.request.title(cluster)
+        replayed = _ReplayedRequest(request, title, command.time_ns, self._steps_of(request, before))
+        stopped = self.stopped() if isinstance(request, PatchNodes) else ()
+        last_vm = cluster.last_vm_id
+
+        problems = self._apply(command.request, replayed, refusal)
+        if isinstance(request, DrainNode) and before.nodes[request.node].state is NodeState.UP:
+            replayed.pauses = request.node
+        for earlier in earlier_on_vm:
+            if earlier.seconds_alone is not None and earlier.task not in cluster.tasks:
+                earlier.task = None  # this request has taken over, but the script lets the earlier one finish
+        self._track_placement(request)
+        self.nodes.note(request, before)
+        self._were_running.update(saved_vms)
+        if request is not chosen:
+            self._twins.add(cluster.vms[VmId(cluster.last_vm_id)])
+            problems = request.check(before)
+        self._twins.follow(request, before, cluster)
+
+        remarks = tuple(str(problem) for problem in problems)
+        self._find_needs(replayed, before, problems)
+        if isinstance(request, PatchNodes):
+            self._replayed.append(replayed)
+            self._maintenance = _Maintenance(replayed, request, before, stopped, remarks)
+        elif replayed.steps:
+            replayed.steps[0] = replace(replayed.steps[0], remarks=(*remarks, *replayed.steps[0].remarks))
+            self._replayed.append(replayed)
+            newest_vm = self._world.cluster.last_vm_id
+            affected_vm = VmId(newest_vm) if newest_vm > last_vm else vm
+            running = _RunningRequest(replayed, request, before, affected_vm)
+            self._note_stops(running)
+            if vm is not None and serial_world is not None and affected_vm == vm:
+                self._apply_serially(running, serial_world, vm)
+            else:
+                self._running.append(running)
+        self._complete_finished()
+
+    def _serial_world_for(self, request: Request, vm: VmId | None) -> World | None:
+        """Return the copy in which a request on a busy VM waits for its turn. None: it's free, or refuses then."""
+        world = self._world_when_free(vm)
+        if vm is not None and world is not None and request.refusals(world.cluster):
+            del self._serial_worlds[vm]
+            return None
+        return world
+
+    def _apply(self, request: Request, replayed: _ReplayedRequest, refusal: str) -> tuple[Problem, ...]:
+        """Make a request in the replay, note its task or operation, and return its warnings. Raises LabError."""
         outcome = run.apply(self._world, request, self._sink)
         if not outcome.accepted:
-            raise LabError(f"{asked.title} {refusal}: {blockers(outcome.problems)[0]}")
+            raise LabError(f"{replayed.title} {refusal}: {blockers(outcome.problems)[0]}")
         run.advance_to(self._world, self._world.now_ns, self._sink)
-        asked.task, asked.operation = outcome.task, outcome.operation
-        if isinstance(meant, DrainNode) and before.nodes[meant.node].state is NodeState.UP:
-            asked.pauses = meant.node
-        for lived in earlier:
-            if lived.seconds_alone is not None and lived.task not in cluster.tasks:
-                lived.task = None  # this request has taken over, but the script lets the earlier one finish
-        self._follow(meant)
-        self.nodes.note(meant, before)
-        self._were_running.update(saved)
-        problems = outcome.problems
-        if meant is not chosen:
-            self._twins.add(cluster.vms[VmId(cluster.last_vm_id)])
-            problems = meant.check(before)
-        self._twins.follow(meant, before, cluster)
-        remarks = tuple(str(problem) for problem in problems)
-        self._find_needs(asked, before, problems)
-        if isinstance(meant, PatchNodes):
-            self._asked.append(asked)
-            self._maintenance = _Maintenance(asked, meant, before, stopped, remarks)
-        elif asked.steps:
-            asked.steps[0] = replace(asked.steps[0], remarks=(*remarks, *asked.steps[0].remarks))
-            self._asked.append(asked)
-            made = self._world.cluster.last_vm_id
-            opened = _Open(asked, meant, before, VmId(made) if made > last_vm else vm)
-            self._note_stops(opened)
-            if vm is not None and in_turn is not None and opened.vm == vm:
-                self._make_in_turn(opened, in_turn, vm)
-            else:
-                self._open.append(opened)
-        self._settle()
+        replayed.task = outcome.task
+        replayed.operation = outcome.operation
+        return outcome.problems
 
-    def _find_needs(self, asked: _ReplayedRequest, before: Cluster, warnings: Iterable[Problem]) -> None:
-        if asked.steps or isinstance(asked.request, PatchNodes):
-            conditions = [line for step in asked.steps for line in step.before]
+    def _find_needs(self, replayed: _ReplayedRequest, before: Cluster, warnings: Iterable[Problem]) -> None:
+        if replayed.steps or isinstance(replayed.request, PatchNodes):
+            conditions = [line for step in replayed.steps for line in step.before]
             codes = {problem.code for problem in warnings}
-            asked.needs = self._dependencies.needed_by(asked.request, conditions, before, codes)
+            replayed.needs = self._dependencies.needed_by(replayed.request, conditions, before, codes)
 
-    def _when_free(self, vm: VmId | None) -> World | None:
+    def _world_when_free(self, vm: VmId | None) -> World | None:
         """Return a copy in which the work on a busy VM has ended, and complete its steps. None: the VM is free.
 
         The lab accepts some requests on a busy VM, but the script begins a step only after the one before.
@@ -264,121 +283,130 @@ class RunbookReplay:
             return None
         if not _is_busy(self._world, vm):
             # A checkpoint is gone at once, also if its merge has to wait.
-            deletions = (opened for opened in self._open if isinstance(opened.request, DeleteSnapshot))
-            for opened in [opened for opened in deletions if opened.vm == vm]:
-                self._open.remove(opened)
-                self._complete(opened, self._world)
+            deletions = (running for running in self._running if isinstance(running.request, DeleteSnapshot))
+            for running in [running for running in deletions if running.vm == vm]:
+                self._running.remove(running)
+                self._complete(running, self._world)
             return None
-        if vm not in self._in_turn:
-            world = self._in_turn[vm] = self._world.fork()
+        if vm not in self._serial_worlds:
+            world = self._serial_worlds[vm] = self._world.fork()
             tasks = {task.id: task for task in self._run_until_free(world, vm)}
-            for opened in [opened for opened in self._open if opened.vm == vm]:
-                task = None if opened.asked.task is None else tasks.get(opened.asked.task)
-                began_ns = opened.asked.began_ns if task is None or task.started_ns is None else task.started_ns
-                opened.asked.seconds_alone = in_seconds(world.now_ns - began_ns)
-                self._open.remove(opened)
-                self._complete(opened, world)
-        return self._in_turn[vm]
+            for running in [running for running in self._running if running.vm == vm]:
+                task = None if running.replayed.task is None else tasks.get(running.replayed.task)
+                began_ns = running.replayed.began_ns
+                if task is not None and task.started_ns is not None:
+                    began_ns = task.started_ns
+                running.replayed.seconds_alone = in_seconds(world.now_ns - began_ns)
+                self._running.remove(running)
+                self._complete(running, world)
+        return self._serial_worlds[vm]
 
-    def _make_in_turn(self, opened: _Open, world: World, vm: VmId) -> None:
-        """Make a request again in the copy of `_when_free`, and complete its step."""
+    def _apply_serially(self, running: _RunningRequest, world: World, vm: VmId) -> None:
+        """Make a request again in the copy of `_world_when_free`, and complete its step."""
         began_ns = world.now_ns
-        run.apply(world, opened.request, Silent())
+        run.apply(world, running.request, Silent())
         self._run_until_free(world, vm)
-        opened.asked.seconds_alone = in_seconds(world.now_ns - began_ns)
+        running.replayed.seconds_alone = in_seconds(world.now_ns - began_ns)
         if (machine := world.cluster.vms.get(vm)) is not None:
             # A checkpoint without a name is called after the moment of its request.
-            names = {default_name(machine.name, began_ns): default_name(machine.name, opened.asked.began_ns)}
+            names = {default_name(machine.name, began_ns): default_name(machine.name, running.replayed.began_ns)}
             named = (replace(taken, name=names.get(taken.name, taken.name)) for taken in machine.snapshots)
             world.cluster.put(replace(machine, snapshots=tuple(named)))
-        self._complete(opened, world)
+        self._complete(running, world)
 
     def _run_until_free(self, world: World, vm: VmId) -> list[Task]:
         """Let time pass in a copy until a VM is free, and return the tasks that have ended."""
-        sink = _Witness(None, 0, lambda: self._sink.watch(self._world), lambda: False)
+        sink = _ReplayRecorder(None, 0, lambda: self._sink.watch(self._world), lambda: False)
         run.advance_to(world, world.now_ns, sink)
         if _is_busy(world, vm):
             run.advance_to(world, world.now_ns + _LONGEST_TASK_NS, sink, lambda: not _is_busy(world, vm))
         return sink.tasks
 
-    def _settle_maintenance(self, one: _Maintenance) -> None:
+    def _complete_maintenance(self, maintenance: _Maintenance) -> None:
         """Make the steps of a maintenance that has ended."""
-        asked, plan = one.asked, self._world.cluster.maintenance
-        if failed := (*one.request.stays_down, *one.request.also_fails[1:]):
+        replayed = maintenance.replayed
+        plan = self._world.cluster.maintenance
+        if failed := (*maintenance.request.stays_down, *maintenance.request.also_fails[1:]):
             # The failure has changed its times, and perhaps which VMs it stops.
             self.failed_nodes.update(failed)
-            asked.failed = f"{asked.title}: it was rehearsed with a simulated failure. Save the runbook from its plan."
+            replayed.failed = (
+                f"{replayed.title}: it was rehearsed with a simulated failure. Save the runbook from its plan."
+            )
         elif plan.state is PlanState.COMPLETED and plan.ended_ns is not None:
-            tasks = (task for task in self._sink.tasks if task.asked_ns >= asked.began_ns)
+            tasks = (task for task in self._sink.tasks if task.asked_ns >= replayed.began_ns)
             saved = {task.vm for task in tasks if task.kind is TaskKind.SAVE}
-            parts = list(maintenance_steps(one.request, one.before, one.stopped, plan, saved))
-            asked.steps = [step for *_, step in parts]
-            asked.steps[0] = replace(asked.steps[0], remarks=(*one.remarks, *asked.steps[0].remarks))
-            batches = {batch[0]: batch for batch in one.request.batches(one.before)}
+            parts = list(maintenance_steps(maintenance.request, maintenance.before, maintenance.stopped, plan, saved))
+            replayed.steps = [step for *_, step in parts]
+            replayed.steps[0] = replace(replayed.steps[0], remarks=(*maintenance.remarks, *replayed.steps[0].remarks))
+            batches = {batch[0]: batch for batch in maintenance.request.batches(maintenance.before)}
             starts_ns = [start_of_part_ns(plan, batches[node], part) for node, part, _ in parts]
-            asked.times_ns = spans_between([asked.began_ns, *starts_ns[1:]], plan.ended_ns)
+            replayed.times_ns = spans_between([replayed.began_ns, *starts_ns[1:]], plan.ended_ns)
 
-    def _settle(self) -> None:
+    def _complete_finished(self) -> None:
         """Add result checks to the steps that have finished."""
         if self._maintenance is not None and not self._world.cluster.maintenance.batch:
-            self._settle_maintenance(self._maintenance)
+            self._complete_maintenance(self._maintenance)
             self._maintenance = None
         cluster = self._world.cluster
-        running = {one.id for one in cluster.operations.running} if self._open else set()
-        for one in [one for one in self._open if one.asked.task not in cluster.tasks]:
-            if one.asked.operation in running:
-                continue
-            self._open.remove(one)
-            self._complete(one, self._world)
-        self._in_turn = {vm: world for vm, world in self._in_turn.items() if _is_busy(self._world, vm)}
+        if self._running:
+            operations = {operation.id for operation in cluster.operations.running}
+            without_task = [running for running in self._running if running.replayed.task not in cluster.tasks]
+            for running in without_task:
+                if running.replayed.operation not in operations:
+                    self._running.remove(running)
+                    self._complete(running, self._world)
+        self._serial_worlds = {vm: world for vm, world in self._serial_worlds.items() if _is_busy(self._world, vm)}
 
-    def _complete(self, opened: _Open, world: World) -> None:
+    def _complete(self, running: _RunningRequest, world: World) -> None:
         """Add the checks of what a request has changed in a world."""
-        involved = (opened.vm, *(getattr(opened.request, "vms", None) or ()))
-        steps, after = opened.asked.steps, self._as_real(world, *involved)
-        steps[0] = with_result_checks(steps[0], opened.request, opened.before, after, opened.vm)
-        steps[0] = with_changes_of_vms(steps[0], opened.request, opened.before, after, self._changed_by(opened))
-        self._dependencies.add(opened.asked, opened.request, opened.before, after)
-        self._check_early(opened)
+        involved = (running.vm, *(getattr(running.request, "vms", None) or ()))
+        steps = running.replayed.steps
+        after = self._as_real(world, *involved)
+        steps[0] = with_result_checks(steps[0], running.request, running.before, after, running.vm)
+        steps[0] = with_changes_of_vms(steps[0], running.request, running.before, after, self._changed_by(running))
+        self._dependencies.add(running.replayed, running.request, running.before, after)
+        self._check_early(running)
 
-    def _changed_by(self, opened: _Open) -> Iterable[VmId]:
+    def _changed_by(self, running: _RunningRequest) -> Iterable[VmId]:
         """Return the VMs whose changes during a request are its own work."""
-        if opened.vm is not None:
-            return (opened.vm,)
-        later = takewhile(lambda asked: asked is not opened.asked, reversed(self._asked))
-        of_others = {getattr(asked.request, "vm", None) for asked in later} | {other.vm for other in self._open}
-        return (vm.id for vm in opened.before.vms.values() if vm.id not in of_others and vm.task is None)
+        if running.vm is not None:
+            return (running.vm,)
+        later = takewhile(lambda replayed: replayed is not running.replayed, reversed(self._replayed))
+        of_others = {getattr(replayed.request, "vm", None) for replayed in later} | {
+            other.vm for other in self._running
+        }
+        return (vm.id for vm in running.before.vms.values() if vm.id not in of_others and vm.task is None)
 
-    def _note_stops(self, opened: _Open) -> None:
-        if opened.asked.steps[0].stops_vms:
-            for vm in stopped_by(opened.request, opened.before):
-                self._stops[vm.id] = opened
+    def _note_stops(self, running: _RunningRequest) -> None:
+        if running.replayed.steps[0].stops_vms:
+            for vm in stopped_by(running.request, running.before):
+                self._stops[vm.id] = running
 
-    def _check_early(self, opened: _Open) -> None:
+    def _check_early(self, running: _RunningRequest) -> None:
         """Bring a step's checks forward into the preflight, and to the step that has stopped its VM."""
-        asked, request = opened.asked, opened.request
-        vm = opened.before.vms.get(getattr(request, "vm", VmId(-1)))
-        if vm is None or asked is self._asked[0]:
+        replayed, request = running.replayed, running.request
+        vm = running.before.vms.get(getattr(request, "vm", VmId(-1)))
+        if vm is None or replayed is self._replayed[0]:
             return
-        step = asked.steps[0]
-        asked.steps[0] = replace(step, early=early_checks(request, step, opened.before, self._first))
+        step = replayed.steps[0]
+        replayed.steps[0] = replace(step, early=early_checks(request, step, running.before, self._first))
         stop = self._stops.get(vm.id)
         if stop is not None and not vm.is_running:
-            stop.asked.checks_for_later.append((asked, early_checks(request, step, opened.before, stop.before)))
+            stop.replayed.checks_for_later.append((replayed, early_checks(request, step, running.before, stop.before)))
 
     def _as_real(self, world: World, *vms: VmId | None) -> Cluster:
         """Return a copy of the cluster in which these VMs have no IDs or connections that only exist in the lab."""
-        named = world.cluster.fork()
+        cluster = world.cluster.fork()
         for vm in vms:
-            if vm is not None and vm not in self._real and vm in named.vms:
-                named.put(replace(self._twins.as_real(named.vms[vm]), guid=""))
-        return named
+            if vm is not None and vm not in self._real_vms and vm in cluster.vms:
+                cluster.put(replace(self._twins.as_real(cluster.vms[vm]), guid=""))
+        return cluster
 
     def stopped(self) -> tuple[VmId, ...]:
         """Return the clustered VMs that were running at some time of the rehearsal, and are offline now."""
         vms = self._world.cluster.vms
-        found = (vms[vm] for vm in sorted(self._were_running) if vm in vms)
-        return tuple(vm.id for vm in found if vm.highly_available and checks.state_of(vm) == "Offline")
+        were_running = (vms[vm] for vm in sorted(self._were_running) if vm in vms)
+        return tuple(vm.id for vm in were_running if vm.highly_available and checks.state_of(vm) == "Offline")
 
     def _steps_of(self, request: Request, cluster: Cluster) -> list[RunbookStep]:
         if not self.nodes.needs(request) and (reason := why_no_step(request)):
@@ -389,7 +417,7 @@ class RunbookReplay:
         stopped = self.stopped() if isinstance(request, NodeRequest) else ()
         vm: VmId | None = getattr(request, "vm", None)
         machine = None if vm is None else cluster.vms.get(vm)
-        if machine is not None and machine.state not in _RESTING:
+        if machine is not None and machine.state not in _STOPPED_STATES:
             self._were_running.add(machine.id)
         is_placed = machine is not None and self._placed.get(machine.id) == machine.owner
         step = step_of(request, cluster, is_placed=is_placed, now_ns=self._world.now_ns, stopped=stopped)
@@ -398,7 +426,7 @@ class RunbookReplay:
             return []
         return [step]
 
-    def _follow(self, request: Request) -> None:
+    def _track_placement(self, request: Request) -> None:
         """Record where the VMs will be on the real cluster."""
         if isinstance(request, CHOSEN_BY_CLUSTER):
             self._placed.clear()
@@ -406,90 +434,108 @@ class RunbookReplay:
             self._placed[request.vm] = request.to
 
     def end(self, until_ns: int) -> None:
-        """Replay up to the end, and return how each request finished."""
+        """Replay up to the end, and note how each request has finished."""
         run.advance_to(self._world, until_ns, self._sink)
-        self._settle()
-        for opened in [opened for opened in self._open if isinstance(opened.request, DeleteSnapshot)]:
-            self._when_free(opened.vm)
+        self._complete_finished()
+        for running in [running for running in self._running if isinstance(running.request, DeleteSnapshot)]:
+            self._world_when_free(running.vm)
         tasks = {task.id: task for task in (*self._sink.tasks, *self._world.cluster.tasks.values())}
         operations = self._world.cluster.operations
-        for asked in (one for one in self._asked if not one.failed):
-            task = None if asked.task is None else tasks.get(asked.task)
-            operation = None if asked.operation is None else operations.found(asked.operation)
+        running_operations = {operation.id for operation in operations.running}
+        for replayed in self._replayed:
+            if replayed.failed:
+                continue
+            task = None if replayed.task is None else tasks.get(replayed.task)
+            operation = None if replayed.operation is None else operations.found(replayed.operation)
             # A checkpoint is gone whatever becomes of a merge that has begun, which Hyper-V finishes by itself.
-            is_merge = isinstance(asked.request, DeleteSnapshot) and asked.seconds_alone is not None
+            is_merge = isinstance(replayed.request, DeleteSnapshot) and replayed.seconds_alone is not None
             ended = task or operation
             if ended is not None and ended.state.has_ended:
-                asked.ended_ns = ended.ended_ns
+                replayed.ended_ns = ended.ended_ns
                 if task is not None and task.started_ns is not None:
                     # The script runs one step after the other, so none of them waits in a queue.
-                    asked.began_ns = task.started_ns
+                    replayed.began_ns = task.started_ns
                 if ended.state is not TaskState.SUCCEEDED and not is_merge:
-                    asked.failed = f"{asked.title}: {label(ended.state)} in the rehearsal. {ended.message}".strip()
-            elif not is_merge and (task is not None or asked.operation in {one.id for one in operations.running}):
-                asked.failed = f"{asked.title} hadn't finished at the end of the rehearsal."
-                self.unfinished.append(asked.title)
+                    replayed.failed = (
+                        f"{replayed.title}: {label(ended.state)} in the rehearsal. {ended.message}".strip()
+                    )
+            elif not is_merge and (task is not None or replayed.operation in running_operations):
+                replayed.failed = f"{replayed.title} hadn't finished at the end of the rehearsal."
+                self.unfinished.append(replayed.title)
 
     def steps(self) -> Iterator[RunbookStep]:
         """Return a step for each successful request. `left_out` has the others."""
         merged_ns: dict[VmId, int] = {}
         count = 0
-        for asked in self._asked:
-            self._follow_pause(asked)
-            if isinstance(asked.request, DeleteSnapshot) and asked.ended_ns is not None:
+        for replayed in self._replayed:
+            self._follow_pause(replayed)
+            if isinstance(replayed.request, DeleteSnapshot) and replayed.ended_ns is not None:
                 # Merges that have waited together count only once.
-                earlier_ns = merged_ns.get(asked.request.vm, 0)
-                asked.began_ns = min(max(asked.began_ns, earlier_ns), asked.ended_ns)
-                merged_ns[asked.request.vm] = max(earlier_ns, asked.ended_ns)
-            if asked.failed:
-                self.left_out.append(asked.failed)
+                earlier_ns = merged_ns.get(replayed.request.vm, 0)
+                replayed.began_ns = min(max(replayed.began_ns, earlier_ns), replayed.ended_ns)
+                merged_ns[replayed.request.vm] = max(earlier_ns, replayed.ended_ns)
+            if replayed.failed:
+                self.left_out.append(replayed.failed)
                 continue
-            times_ns = asked.times_ns or [(asked.began_ns, asked.ended_ns or asked.began_ns)] * len(asked.steps)
-            asked.number = count + 1
-            for step, (began_ns, ended_ns) in zip(_numbered(asked), times_ns, strict=True):
+            times_ns = replayed.times_ns or [(replayed.began_ns, replayed.ended_ns or replayed.began_ns)] * len(
+                replayed.steps
+            )
+            replayed.number = count + 1
+            for step, (began_ns, ended_ns) in zip(_numbered(replayed), times_ns, strict=True):
                 count += 1
-                yield self._with_results(_with_checks_for_later(step, asked), asked, began_ns, ended_ns)
+                yield self._with_results(_with_checks_for_later(step, replayed), replayed, began_ns, ended_ns)
 
-    def _with_results(self, step: RunbookStep, asked: _ReplayedRequest, began_ns: int, ended_ns: int) -> RunbookStep:
-        cluster, tasks = self._world.cluster, self._tasks_of(began_ns, ended_ns, asked)
+    def _with_results(self, step: RunbookStep, replayed: _ReplayedRequest, began_ns: int, ended_ns: int) -> RunbookStep:
+        cluster = self._world.cluster
+        tasks = self._tasks_of(began_ns, ended_ns, replayed)
         forecast = forecast_of_tasks(cluster, tasks, in_seconds(ended_ns - began_ns))
-        if asked.seconds_alone is not None:
-            forecast = replace(forecast, seconds=asked.seconds_alone)
-        if isinstance(asked.request, PatchNodes):
+        if replayed.seconds_alone is not None:
+            forecast = replace(forecast, seconds=replayed.seconds_alone)
+        if isinstance(replayed.request, PatchNodes):
             step = with_stops_of_tasks(step, cluster, tasks)
         return with_interruptions_counted(with_forecast(step, forecast))
 
-    def _follow_pause(self, asked: _ReplayedRequest) -> None:
-        """Note the nodes that only a failed drain has paused. That is left out, so their resume is too."""
-        request, unpaused = asked.request, self.nodes.only_paused_in_lab
-        if asked.failed:
-            unpaused.update(() if asked.pauses is None else (asked.pauses,))
+    def _follow_pause(self, replayed: _ReplayedRequest) -> None:
+        """Note the nodes that only a failed drain has paused. The drain is left out, and so is their resume."""
+        request = replayed.request
+        unpaused = self.nodes.only_paused_in_lab
+        if replayed.failed:
+            if replayed.pauses is not None:
+                unpaused.add(replayed.pauses)
         elif isinstance(request, DrainNode | ResumeNode) and request.node in unpaused:
             unpaused.remove(request.node)
-            asked.failed = f"{asked.title}: the drain before it is left out." * isinstance(request, ResumeNode)
+            if isinstance(request, ResumeNode):
+                replayed.failed = f"{replayed.title}: the drain before it is left out."
 
-    def _tasks_of(self, began_ns: int, ended_ns: int, asked: _ReplayedRequest) -> list[Task]:
-        vm = getattr(asked.request, "vm", None)
-        if asked.task is None:
+    def _tasks_of(self, began_ns: int, ended_ns: int, replayed: _ReplayedRequest) -> list[Task]:
+        vm = getattr(replayed.request, "vm", None)
+        if replayed.task is None:
             # Its tasks are those of its time, unless they are another VM's or another request's.
-            of_others = {lived.task for lived in self._asked}
+            of_others = {other.task for other in self._replayed}
             meanwhile = (task for task in self._sink.tasks if is_within(task, began_ns, ended_ns))
             return [task for task in meanwhile if vm in (None, task.vm) and task.id not in of_others]
-        return [task for task in self._sink.tasks if task.id == asked.task]
+        return [task for task in self._sink.tasks if task.id == replayed.task]
 
 
-def _numbered(asked: _ReplayedRequest) -> Iterator[RunbookStep]:
+def _with_tip_resolved(request: Request, cluster: Cluster) -> Request:
+    """Return the migration that a load balancing tip stands for. Other requests are returned as they are."""
+    if isinstance(request, ImplementTip):
+        return request.migration(cluster) or request
+    return request
+
+
+def _numbered(replayed: _ReplayedRequest) -> Iterator[RunbookStep]:
     """Yield the steps of a request with their numbers and dependencies. Those of a maintenance build on each other."""
-    needs = tuple(Dependency(other.number, other.title, reason) for other, reason in asked.needs if other.number)
-    for number, step in enumerate(asked.steps, start=asked.number):
+    needs = tuple(Dependency(other.number, other.title, reason) for other, reason in replayed.needs if other.number)
+    for number, step in enumerate(replayed.steps, start=replayed.number):
         yield replace(step, number=number, depends_on=needs)
         if step.phase is not NightStep.MOVE_BACK:
             needs = (Dependency(number, step.title),)
 
 
-def _with_checks_for_later(step: RunbookStep, asked: _ReplayedRequest) -> RunbookStep:
+def _with_checks_for_later(step: RunbookStep, replayed: _ReplayedRequest) -> RunbookStep:
     before = step.before
-    for later, lines in asked.checks_for_later:
+    for later, lines in replayed.checks_for_later:
         # The parameters of a step only exist while it's part of the script.
         if not later.failed and not later.steps[0].parameters:
             before += lines

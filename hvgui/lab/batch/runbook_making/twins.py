@@ -1,4 +1,4 @@
-"""Copies that a lab connects although nobody chose that. Their runbook leaves them off the real network."""
+"""Keeps copies of VMs off the real network, if the lab has connected them without anyone choosing that."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 
 
 def with_safe_choice(request: Request, cluster: Cluster) -> Request:
-    """Return a request as the runbook makes it. All but such copies are returned as they are."""
+    """Return a request that makes such a copy with its adapters disconnected. Others are returned as they are."""
     if isinstance(request, CloneVm) and not request.has_its_objects(cluster):
         return request
     if isinstance(request, CloneVm | ImportVm) and request.incoming(cluster).is_connected_only_in_lab:
