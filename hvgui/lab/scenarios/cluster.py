@@ -55,12 +55,12 @@ def read_cluster(root: Table, base: ClusterRecord | None, seed: int, platform: P
     record = base or ClusterRecord(name=root.text("title") or "Cluster")
     record = on_release(record, read_profile(root, record.profile))
     adding = base is None
-    nodes = _read_records(root, "node", record.nodes, _node, adding=adding)
-    networks = _read_records(root, "network", record.networks, _network, adding=adding)
+    nodes = _read_records(root, "node", record.nodes, _read_node, adding=adding)
+    networks = _read_records(root, "network", record.networks, _read_network, adding=adding)
     if adding and not networks:
         networks = (Network(NetworkId(0), "LAN"),)
     pool = PoolReader(root, base)
-    sans = _read_records(root, "SAN", pool.sans(record), _san, adding=adding)
+    sans = _read_records(root, "SAN", pool.sans(record), _read_san, adding=adding)
     if adding and not sans:
         sans = (San(SanId(0), "SAN", 400e6),)
     record = msgspec.structs.replace(record, nodes=nodes, networks=networks, sans=sans)
@@ -74,12 +74,12 @@ def read_cluster(root: Table, base: ClusterRecord | None, seed: int, platform: P
     if not record.nodes:
         raise root.error("the cluster has no nodes. Use a 'sample' or an 'inventory', or add a [[node]].")
     record = pool.with_pool(record)
-    for sentence in (*inconsistencies(record), *_on_dead_nodes(record), *_without_gpus(record)):
+    for sentence in (*inconsistencies(record), *_vms_on_down_nodes(record), *_gpu_shortages(record)):
         raise root.error(f"the cluster isn't consistent: {sentence}")
     return record
 
 
-def _on_dead_nodes(record: ClusterRecord) -> Iterator[str]:
+def _vms_on_down_nodes(record: ClusterRecord) -> Iterator[str]:
     down = {node.id: node.name for node in record.nodes if not node.is_up}
     for vm in record.vms:
         if vm.owner in down and vm.state.holds_memory:
@@ -89,8 +89,8 @@ def _on_dead_nodes(record: ClusterRecord) -> Iterator[str]:
             )
 
 
-def _without_gpus(record: ClusterRecord) -> Iterator[str]:
-    """Return the running VMs that need more GPU capacity than their node has."""
+def _gpu_shortages(record: ClusterRecord) -> Iterator[str]:
+    """Yield a sentence for each running VM that needs more GPU capacity than its node has."""
     running = [vm for vm in record.vms if vm.devices and vm.state.holds_memory]
     if not running:
         return
@@ -102,33 +102,33 @@ def _without_gpus(record: ClusterRecord) -> Iterator[str]:
 def _read_records(
     root: Table, kind: str, records: Sequence[R], read: Callable[[Table, int, R | None], R], *, adding: bool
 ) -> tuple[R, ...]:
-    found = list(records)
+    results = list(records)
     tables = root.tables(kind.lower())
-    count = len(found) + sum(bool(adding or table.flag("new")) for table in tables)
-    if count > max(len(found), _MAX_OF_A_KIND):
+    count = len(results) + sum(bool(adding or table.flag("new")) for table in tables)
+    if count > max(len(results), _MAX_OF_A_KIND):
         raise root.error(
             f"the cluster has {count:,} {kind}s, and the maximum is {_MAX_OF_A_KIND}. Remove some of them."
         )
     for table in tables:
         name = table.needed("name", table.text("name"))
         if table.flag("new") or adding:
-            _check_new(table, name, kind, found)
-            found.append(read(table, len(found), None))
+            _check_new(table, name, kind, results)
+            results.append(read(table, len(results), None))
         else:
-            for one in find_matching(table, "name", name, kind, found):
-                found[one.id] = read(table, one.id, one)
+            for match in find_matching(table, "name", name, kind, results):
+                results[match.id] = read(table, match.id, match)
         table.close()
-    return tuple(found)
+    return tuple(results)
 
 
 def _check_new(table: Table, name: str, kind: str, present: Sequence[Named]) -> None:
     if not name.strip() or is_pattern(name):
         raise table.error(f"'{printable_name(name)}' isn't a valid name for a new {kind}.", "name")
-    if any(one.name.casefold() == name.casefold() for one in present):
+    if any(other.name.casefold() == name.casefold() for other in present):
         raise table.error(f"a {kind} named '{printable_name(name)}' already exists.", "name")
 
 
-def _node(table: Table, number: int, before: Node | None) -> Node:
+def _read_node(table: Table, number: int, before: Node | None) -> Node:
     node = before or Node(NodeId(number), table.needed("name", table.text("name")))
     node = with_given_fields(table, node, "memory_bytes", "root_reserve_bytes", "live_migrations", "state")
     node = with_given_fields(
@@ -139,19 +139,19 @@ def _node(table: Table, number: int, before: Node | None) -> Node:
         raise table.error("'system_drive' must be a letter and a colon, such as \"C:\".", "system_drive")
     return msgspec.structs.replace(
         node,
-        processor=_processor(table, node.processor),
+        processor=_read_processor(table, node.processor),
         system_drive=node.system_drive.upper(),
         installation=with_given_fields(table, node.installation, *Installation.__struct_fields__),
     )
 
 
-def _processor(table: Table, before: Processor) -> Processor:
+def _read_processor(table: Table, before: Processor) -> Processor:
     """Read `processor`: a known name, or a table that overrides its `model` or the previous processor."""
     if not table.is_table("processor"):
         return table.choice("processor", PROCESSORS) or before
     inner = table.needed("processor", table.table("processor"))
     written = (inner.text("model") or "").casefold()
-    model = next((one for one in PROCESSOR_MODELS.values() if written in (one.key, one.name.casefold())), None)
+    model = next((known for known in PROCESSOR_MODELS.values() if written in (known.key, known.name.casefold())), None)
     if model is None:
         processor = with_given_fields(inner, before, *Processor.__struct_fields__)
     else:
@@ -161,12 +161,12 @@ def _processor(table: Table, before: Processor) -> Processor:
     return processor
 
 
-def _network(table: Table, number: int, before: Network | None) -> Network:
+def _read_network(table: Table, number: int, before: Network | None) -> Network:
     network = before or Network(NetworkId(number), table.needed("name", table.text("name")))
     return with_given_fields(table, network, "role", "has_gateway", "metric", "address")
 
 
-def _san(table: Table, number: int, before: San | None) -> San:
+def _read_san(table: Table, number: int, before: San | None) -> San:
     if before is not None and before.is_pool:
         raise table.error(
             f"{before.name} is a pool, whose speed follows from its drives. Change it with [pool].", "name"
@@ -182,24 +182,26 @@ def _san(table: Table, number: int, before: San | None) -> San:
 def _read_links(root: Table, record: ClusterRecord) -> tuple[Link, ...]:
     """Connect every node to its existing networks and to new ones, and apply the scenario's changes."""
     links = {link.key: link for link in record.links}
-    tied_nodes, tied_networks = {key[0] for key in links}, {key[1] for key in links}
+    linked_nodes = {key[0] for key in links}
+    linked_networks = {key[1] for key in links}
     for node in record.nodes:
         for network in record.networks:
-            if node.id not in tied_nodes or network.id not in tied_networks:
+            if node.id not in linked_nodes or network.id not in linked_networks:
                 links.setdefault((node.id, network.id), Link(node.id, network.id, adapter=f"{network.name} port"))
     for table in root.tables("link"):
         nodes = find_matching(table, "node", table.text("node") or "*", "node", record.nodes)
         networks = find_matching(table, "network", table.text("network") or "*", "network", record.networks)
-        meant = [key for node in nodes for network in networks if (key := (node.id, network.id)) in links]
-        if not meant:
+        pairs = ((node.id, network.id) for node in nodes for network in networks)
+        keys = [key for key in pairs if key in links]
+        if not keys:
             raise table.error(f"there is no link between {nodes[0].name} and {networks[0].name}.", "node")
-        for key in meant:
-            links[key] = _link(table, links[key])
+        for key in keys:
+            links[key] = _read_link(table, links[key])
         table.close()
     return tuple(links.values())
 
 
-def _link(table: Table, before: Link) -> Link:
+def _read_link(table: Table, before: Link) -> Link:
     speed = link_speed(table) or before.bytes_per_second
     return msgspec.structs.replace(
         with_given_fields(table, before, "latency_seconds", "up", "address"), bytes_per_second=speed
@@ -208,7 +210,8 @@ def _link(table: Table, before: Link) -> Link:
 
 def link_speed(table: Table) -> float | None:
     """Return the speed of a link from `speed`, or from `payload`, which is the speed without protocol overhead."""
-    speed, payload = table.rate("speed"), table.rate("payload")
+    speed = table.rate("speed")
+    payload = table.rate("payload")
     if speed is not None and payload is not None:
         raise table.error("'speed' and 'payload' can't be used together. Remove one of them.", "payload")
     if payload is not None:
@@ -222,11 +225,12 @@ def link_speed(table: Table) -> float | None:
 
 
 def read_profile(root: Table, base: Profile, instead: Profile | None = None) -> Profile:
-    """Return the platform of the scenario. `base`: the cluster's own."""
+    """Return the platform of the scenario. `base`: the cluster's own. `instead` replaces the one that it names."""
     if not root.is_table("profile"):
-        name = root.text("profile")
-        asked = base if name is None else root.choice("profile", PROFILES) or base
-        return instead or asked
+        named = base
+        if root.text("profile") is not None:
+            named = root.choice("profile", PROFILES) or base
+        return instead or named
     table = root.needed("profile", root.table("profile"))
     named = table.choice("base", PROFILES) or base
     named = instead or named
@@ -240,7 +244,7 @@ def read_profile(root: Table, base: Profile, instead: Profile | None = None) -> 
         failures=_overridden(table, named.failures),
     )
     table.close()
-    _check(table, profile)
+    _check_profile(table, profile)
     return profile
 
 
@@ -261,7 +265,7 @@ def _plain_fields(record: msgspec.Struct) -> list[str]:
     return [name for name in names if not isinstance(getattr(record, name), msgspec.Struct)]
 
 
-def _check(table: Table, profile: Profile) -> None:
+def _check_profile(table: Table, profile: Profile) -> None:
     rule = profile.pass_rule
     if rule.stop is StopRule.HYPER_V and rule.max_passes < 1:
         raise table.error("'max_passes' can only be 0 (no limit) with the stop rule 'threshold'.", "max_passes")

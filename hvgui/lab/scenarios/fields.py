@@ -112,7 +112,7 @@ _NAMED = {
     VolumeId: ("Cluster Shared Volume", "volumes"),
 }
 """The kind of object that an ID refers to, and where a cluster stores those records."""
-_WORDS: dict[type[Enum], Mapping[str, Enum]] = {
+_CHOICE_NAMES: dict[type[Enum], Mapping[str, Enum]] = {
     NetworkRole: {role.name.lower().replace("_", " "): role for role in NetworkRole},
     NodeState: {state.value: state for state in (NodeState.UP, NodeState.PAUSED, NodeState.DOWN)},
     Priority: {priority.name.lower().replace("_", " "): priority for priority in Priority},
@@ -137,15 +137,17 @@ def key_of(name: str) -> str:
 
 def choice_names(kind: type[Enum]) -> Mapping[str, Enum]:
     """Return the words with which a scenario writes the values of a choice."""
-    return _WORDS.get(kind) or {str(one.value): one for one in kind}
+    return _CHOICE_NAMES.get(kind) or {str(member.value): member for member in kind}
 
 
 def read_field(table: Table, name: str, kind: Any, cluster: ClusterRecord, key: str = "") -> Any:
     """Return the value of a field. None: it isn't given. Raises ScenarioError."""
     # The VMs that maintenance protects only share the name of an adapter's protected network.
-    key = key or (name if (name, kind) == ("protected", tuple[VmId, ...]) else key_of(name))
+    if (name, kind) == ("protected", tuple[VmId, ...]):
+        key = key or name
+    key = key or key_of(name)
     if NoneType in get_args(kind):
-        kind = next(one for one in get_args(kind) if one is not NoneType)
+        kind = next(alternative for alternative in get_args(kind) if alternative is not NoneType)
     if get_origin(kind) is tuple:
         return _read_several(table, key, get_args(kind)[0], cluster)
     if kind in _NAMED:
@@ -165,8 +167,10 @@ def with_given_fields(table: Table, before: R, *names: str, cluster: ClusterReco
     ScenarioError."""
     kinds = {field.name: field.type for field in msgspec.structs.fields(before)}
     wanted = dict.fromkeys(names, "") | keys
-    read = {name: read_field(table, name, kinds[name], cluster or ClusterRecord(), key) for name, key in wanted.items()}
-    return msgspec.structs.replace(before, **{name: value for name, value in read.items() if value is not None})
+    values = {
+        name: read_field(table, name, kinds[name], cluster or ClusterRecord(), key) for name, key in wanted.items()
+    }
+    return msgspec.structs.replace(before, **{name: value for name, value in values.items() if value is not None})
 
 
 def _read_several(table: Table, key: str, kind: Any, cluster: ClusterRecord) -> tuple[object, ...] | None:
@@ -187,9 +191,9 @@ def _read_several(table: Table, key: str, kind: Any, cluster: ClusterRecord) -> 
 
 
 def _id_of(table: Table, key: str, text: str, kind: Any, cluster: ClusterRecord) -> int:
-    what, records = _NAMED[kind]
-    found: int = find_one(table, key, text, what, getattr(cluster, records)).id
-    return found
+    noun, attribute = _NAMED[kind]
+    record_id: int = find_one(table, key, text, noun, getattr(cluster, attribute)).id
+    return record_id
 
 
 def _read_number(table: Table, name: str, kind: type, key: str) -> float | None:

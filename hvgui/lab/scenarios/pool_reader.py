@@ -44,7 +44,9 @@ class PoolReader:
     """Reads `storage` and `[pool]`. Without either, a cluster keeps the storage that it has."""
 
     def __init__(self, root: Table, base: ClusterRecord | None) -> None:
-        self._root, self._table, self._adding = root, root.table("pool"), base is None
+        self._root = root
+        self._table = root.table("pool")
+        self._adding = base is None
         self._had_pool = base is not None and base.pool.exists
         storage = root.choice("storage", {kind: kind for kind in STORAGE_KINDS})
         if storage == "san" and (self._table is not None or self._had_pool):
@@ -67,7 +69,8 @@ class PoolReader:
             return record
         cluster = ClusterBuilder(record)
         for table in self._table.tables("volume"):
-            name, size = table.needed("name", table.text("name")), table.size("size")
+            name = table.needed("name", table.text("name"))
+            size = table.size("size")
             if size is not None and size < GIB:
                 raise table.error("the 'size' of a volume must be at least 1 GB.", "size")
             if table.flag("new") or self._adding:
@@ -95,26 +98,26 @@ class PoolReader:
         nodes = max(sum(node.is_member for node in record.nodes), 2 if self._had_pool else 0)
         if why := pool_capacity.why_no_pool(record.profile, nodes):
             raise self._error(why)
-        drives = tuple(self._drives(record))
-        record = replace(record, luns=tuple(self._grown(record)))
-        made = with_pool(record, drives)
-        pool = replace(record.pool, drives=drives, volumes=made.pool.volumes, repair_speed=self._repair_speed(record))
+        drives = tuple(self._pool_drives(record))
+        record = replace(record, luns=tuple(self._grown_luns(record)))
+        built = with_pool(record, drives)
+        pool = replace(record.pool, drives=drives, volumes=built.pool.volumes, repair_speed=self._repair_speed(record))
         usual = None if self._table is None else self._table.choice("resiliency", _RESILIENCIES)
-        if usual is not None and (why := pool_capacity.why_unavailable(Cluster(replace(made, vms=())), usual)):
+        if usual is not None and (why := pool_capacity.why_unavailable(Cluster(replace(built, vms=())), usual)):
             raise self._error(why)
         for volume in pool.volumes:
             pool = pool.with_volume(
-                self._volume(replace(made, pool=pool), volume, record.pool.volume(volume.lun), usual)
+                self._with_resiliency(replace(built, pool=pool), volume, record.pool.volume(volume.lun), usual)
             )
         if self._table is not None:
-            pool = self._across_racks(self._table, made, pool)
+            pool = self._across_racks(self._table, built, pool)
             self._table.close()
         if pool != record.pool and not pool_capacity.has_room_for_repair(_all_working(pool)):
-            found = pool_capacity.capacity(pool)
-            sizes = f"{format_bytes(found.footprint_bytes)} with their copies, and don't fit on its drives"
+            space = pool_capacity.capacity(pool)
+            sizes = f"{format_bytes(space.footprint_bytes)} with their copies, and don't fit on its drives"
             raise self._error(f"the volumes of the pool need {sizes}. Use more or larger drives, or smaller volumes.")
-        made = replace(made, pool=pool)
-        return replace(made, sans=(pool_capacity.as_san(Cluster(replace(made, vms=()))), *made.sans[1:]))
+        built = replace(built, pool=pool)
+        return replace(built, sans=(pool_capacity.as_san(Cluster(replace(built, vms=()))), *built.sans[1:]))
 
     def _across_racks(self, table: Table, record: ClusterRecord, pool: StoragePool) -> StoragePool:
         """Read `across_racks`, with which a pool divides its copies between two racks."""
@@ -127,11 +130,14 @@ class PoolReader:
         return replace(pool, volumes=tuple(replace(volume, spans_racks=is_across) for volume in pool.volumes))
 
     def _error(self, sentence: str) -> ScenarioError:
-        return self._root.error(sentence, "storage") if self._table is None else self._table.error(sentence)
+        if self._table is None:
+            return self._root.error(sentence, "storage")
+        return self._table.error(sentence)
 
-    def _drives(self, record: ClusterRecord) -> Iterator[Drive]:
+    def _pool_drives(self, record: ClusterRecord) -> Iterator[Drive]:
         """Return the drives of all nodes. A node that the scenario adds to a pool gets those of its first node."""
-        table, before = self._table, record.pool
+        table = self._table
+        before = record.pool
         members = [node for node in record.nodes if node.is_member]
         usual = replace(HYPERCONVERGED, nodes=len(members))
         if self._had_pool:
@@ -140,7 +146,8 @@ class PoolReader:
         if table is not None and any(table.has(key) for key in _DRIVE_KEYS):
             usual = _read_drives(table, usual, record)
             plans = dict.fromkeys((node.id for node in members), usual)
-        for inner in () if table is None else table.tables("node"):
+        node_tables = () if table is None else table.tables("node")
+        for inner in node_tables:
             for node in find_matching(inner, "name", inner.needed("name", inner.text("name")), "node", members):
                 plans[node.id] = _read_drives(inner, plans.get(node.id, usual), record)
             inner.close()
@@ -148,17 +155,17 @@ class PoolReader:
             if self._had_pool and node.id in self._known_nodes and node.id not in plans:
                 yield from before.drives_of(node.id)
             elif node.is_member:
-                yield from (
-                    replace(drive, node=node.id) for drive in drives_of(replace(plans.get(node.id, usual), nodes=1))
-                )
+                plan = replace(plans.get(node.id, usual), nodes=1)
+                yield from (replace(drive, node=node.id) for drive in drives_of(plan))
 
-    def _grown(self, record: ClusterRecord) -> Iterator[Lun]:
+    def _grown_luns(self, record: ClusterRecord) -> Iterator[Lun]:
         """Return the LUNs, with those of the pool as large as the volumes that VMs have filled."""
         volumes = {volume.lun: volume for volume in record.volumes}
         for lun in record.luns:
             volume = volumes.get(lun.id)
             is_new = lun.id not in self._known_luns
-            if lun.san != _POOL or (self._had_pool and not is_new and (volume is None or volume.share)):
+            was_in_pool = self._had_pool and not is_new
+            if lun.san != _POOL or (was_in_pool and (volume is None or volume.share)):
                 yield lun
             elif lun.use is LunUse.VM or (volume is not None and volume.share):
                 text = (
@@ -171,12 +178,13 @@ class PoolReader:
                 name = lun_name_of(volume.name) if is_new else lun.name
                 yield replace(lun, name=name, size_bytes=max(lun.size_bytes, volume.size_bytes))
 
-    def _volume(
+    def _with_resiliency(
         self, record: ClusterRecord, volume: PoolVolume, before: PoolVolume | None, usual: Resiliency | None
     ) -> PoolVolume:
         """Return a volume with its resiliency: its own, the pool's, the one that it had, or the usual one."""
-        own, share, table = self._resiliencies.get(volume.lun, (None, None, self._table))
-        chosen, size = own or usual, record.luns[volume.lun].size_bytes
+        own_resiliency, share, table = self._resiliencies.get(volume.lun, (None, None, self._table))
+        chosen = own_resiliency or usual
+        size = record.luns[volume.lun].size_bytes
         cluster = Cluster(replace(record, vms=()))
         is_thin = self._thin.get(volume.lun, before is not None and before.is_thin)
         used_bytes = next((other.used_bytes for other in record.volumes if other.lun == volume.lun), 0)
@@ -192,14 +200,14 @@ class PoolReader:
             raise (table or self._root).error(f"{pool_volume_name(cluster, volume.lun)}: {why}", "resiliency")
         footprint = pool_capacity.footprint_bytes(record.pool, volume.resiliency, size, volume.mirror_share)
         volume = replace(volume, footprint_bytes=footprint, thin_factor=0.0, thin_base_bytes=0)
-        return volume.made_thin(footprint / size, used_bytes) if is_thin else volume
+        if is_thin:
+            return volume.made_thin(footprint / size, used_bytes)
+        return volume
 
     def _repair_speed(self, record: ClusterRecord) -> RepairSpeed:
-        speed = (
-            None
-            if self._table is None
-            else self._table.choice("repair_speed", {speed.value: speed for speed in RepairSpeed})
-        )
+        speed = None
+        if self._table is not None:
+            speed = self._table.choice("repair_speed", {member.value: member for member in RepairSpeed})
         if speed is not None and record.profile.functional_level < pool_capacity.REPAIR_SPEED_FROM:
             raise self._error("'repair_speed' can be set from Windows Server 2022 on.")
         return speed or record.pool.repair_speed
@@ -220,26 +228,32 @@ def _new_volume(table: Table, cluster: ClusterBuilder, name: str, size_bytes: in
 
 
 def _change_volume(table: Table, cluster: ClusterBuilder, volume: Volume, size_bytes: int | None) -> None:
-    row, lun = cluster.volumes.index(volume), cluster.luns[volume.lun]
+    row = cluster.volumes.index(volume)
+    lun = cluster.luns[volume.lun]
     if size_bytes is not None:
         if size_bytes < volume.used_bytes:
             raise table.error(
                 f"{volume.name} already holds {format_bytes(volume.used_bytes)}. Use a larger size.", "size"
             )
-        volume, lun = replace(volume, size_bytes=size_bytes), replace(lun, size_bytes=size_bytes)
+        volume = replace(volume, size_bytes=size_bytes)
+        lun = replace(lun, size_bytes=size_bytes)
     if (name := table.text("coordinator")) is not None:
         node = find_one(table, "coordinator", name, "node", cluster.base.nodes).id
-        volume, lun = replace(volume, coordinator=node), replace(lun, owner=node)
+        volume = replace(volume, coordinator=node)
+        lun = replace(lun, owner=node)
     cluster.volumes[row] = with_given_fields(table, volume, "file_system")
     cluster.luns[volume.lun] = lun
 
 
 def _plan_like(plan: LabPlan, drives: tuple[Drive, ...]) -> LabPlan:
     """Return the plan with the drives that a node has."""
-    capacity, cache = ([drive for drive in drives if drive.is_cache is is_cache] for is_cache in (False, True))
+    capacity = [drive for drive in drives if not drive.is_cache]
+    cache = [drive for drive in drives if drive.is_cache]
     if capacity:
         plan = replace(plan, drives=len(capacity), drive_bytes=capacity[0].size_bytes, drive_media=capacity[0].media)
-    return replace(plan, cache_drives=len(cache), cache_bytes=cache[0].size_bytes) if cache else plan
+    if cache:
+        return replace(plan, cache_drives=len(cache), cache_bytes=cache[0].size_bytes)
+    return plan
 
 
 def _read_drives(table: Table, before: LabPlan, record: ClusterRecord) -> LabPlan:

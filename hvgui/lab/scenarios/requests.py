@@ -46,7 +46,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.settings import RenameVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot
 
-_STAYING = {
+_KEPT_IF_OMITTED = {
     "anti_affinity": "anti_affinity",
     "compatibility": "processor_compatibility",
     "minimum_features": "minimum_features",
@@ -57,7 +57,7 @@ _STAYING = {
 """Settings that keep the VM's current value if they are omitted, by request field."""
 
 OnSnapshot = ApplySnapshot | DeleteSnapshot | RenameSnapshot
-_OF_NONE = 0
+_NO_SNAPSHOT_NUMBER = 0
 
 _SLOT = re.compile(r"(IDE|SCSI) (\d{1,3}):(\d{1,3})", re.IGNORECASE)
 _KINDS = {kind.value: kind for kind in (DiskKind.FIXED, DiskKind.DYNAMIC, DiskKind.DIFFERENCING)}
@@ -85,20 +85,19 @@ def read_requests(root: Table, record: ClusterRecord) -> tuple[TimedRequest, ...
 
     Raises ScenarioError for unknown objects.
     """
-    found: list[TimedRequest] = []
-    vms, luns = {vm.id for vm in record.vms}, {lun.id for lun in record.luns}
-    by_moment = sorted(((_moment(table), table) for table in root.tables("request")), key=lambda pair: pair[0])
+    requests: list[TimedRequest] = []
+    initial_vms = {vm.id for vm in record.vms}
+    initial_luns = {lun.id for lun in record.luns}
+    by_moment = sorted(((_read_time_ns(table), table) for table in root.tables("request")), key=lambda pair: pair[0])
     for at_ns, table in by_moment:
         for timed in requests_of(table, record, at_ns):
             lun: LunId | None = getattr(timed.request, "lun", None)
-            made = (
-                *(vm for vm in record.vms if vm.id not in vms and vm.id in vms_of(timed.request)),
-                *(one for one in record.luns if one.id not in luns and one.id == lun),
-            )
-            found.append(msgspec.structs.replace(timed, made=made))
+            new_vms = [vm for vm in record.vms if vm.id not in initial_vms and vm.id in vms_of(timed.request)]
+            new_luns = [other for other in record.luns if other.id not in initial_luns and other.id == lun]
+            requests.append(msgspec.structs.replace(timed, made=(*new_vms, *new_luns)))
             record = with_server_of(with_machine_of(record, timed.request), timed.request)
             record = with_lun_of(record, timed.request)
-    return tuple(found)
+    return tuple(requests)
 
 
 def vms_of(request: Request | CancelOf | NamedSnapshot) -> tuple[VmId, ...]:
@@ -108,7 +107,7 @@ def vms_of(request: Request | CancelOf | NamedSnapshot) -> tuple[VmId, ...]:
     return several if vm is None else (vm, *several)
 
 
-def _moment(table: Table) -> int:
+def _read_time_ns(table: Table) -> int:
     return nanoseconds(table.duration("at") or 0.0)
 
 
@@ -118,64 +117,66 @@ def requests_of(table: Table, record: ClusterRecord, at_ns: int = 0) -> list[Tim
     do = table.needed("do", table.choice("do", names))
     kind = REQUEST_TYPES[do]
     if issubclass(kind, CancelRequest):
-        vms = _vms(table, record)
-        made: list[Request | CancelOf | NamedSnapshot] = [CancelOf(vm.id) for vm in vms]
+        vms = _read_vms(table, record)
+        requests: list[Request | CancelOf | NamedSnapshot] = [CancelOf(vm.id) for vm in vms]
     elif _is_about_vm(kind, table):
-        made = [by_name(_made(kind, table, record, vm), table) for vm in _vms(table, record)]
+        requests = [by_name(_read_request(kind, table, record, vm), table) for vm in _read_vms(table, record)]
     else:
-        made = [_made(kind, table, record, None)]
+        requests = [_read_request(kind, table, record, None)]
     table.close()
-    return [TimedRequest(at_ns, do, request) for request in made]
+    return [TimedRequest(at_ns, do, request) for request in requests]
 
 
 def _is_about_vm(kind: type[Request], table: Table) -> bool:
-    """The preferred site can be that of a VM or, without one, of the cluster."""
+    """Return whether a request names a VM. For some, such as the preferred site, that is optional."""
     return any(field.name == "vm" and (field.required or table.has("vm")) for field in msgspec.structs.fields(kind))
 
 
-def _vms(table: Table, record: ClusterRecord) -> tuple[VirtualMachine, ...]:
+def _read_vms(table: Table, record: ClusterRecord) -> tuple[VirtualMachine, ...]:
     """Return the VMs that `vm` matches. With `from`, only those on that node when the rehearsal begins."""
     name = table.needed("vm", table.text("vm"))
-    found = find_matching(table, "vm", name, "VM", record.vms)
+    matches = find_matching(table, "vm", name, "VM", record.vms)
     source = table.text("from")
     if source is None:
-        return found
+        return matches
     node = find_one(table, "from", source, "node", record.nodes)
-    there = tuple(vm for vm in found if vm.owner == node.id)
-    if not there:
+    on_node = tuple(vm for vm in matches if vm.owner == node.id)
+    if not on_node:
         raise table.error(f"none of these virtual machines is on {node.name} at the start of the rehearsal.", "from")
-    return there
+    return on_node
 
 
-def _made(kind: type[Request], table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> Request:
+def _read_request(kind: type[Request], table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> Request:
     values: dict[str, Any] = {} if vm is None else {"vm": vm.id}
     for field in msgspec.structs.fields(kind):
         if field.name == "vm":
             continue
         reader = reader_of(field.name, field.type)
         value = reader(table, record, vm) if reader else read_field(table, field.name, field.type, record)
-        if value is None and vm is not None and field.name in _STAYING:
-            value = getattr(vm, _STAYING[field.name])
+        if value is None and vm is not None and field.name in _KEPT_IF_OMITTED:
+            value = getattr(vm, _KEPT_IF_OMITTED[field.name])
         if value is not None or field.required:
             values[field.name] = table.needed(key_of(field.name), value)
     return kind(**values)
 
 
-def _repair(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> Request | None:
+def _read_repair(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> Request | None:
     """Read the request that `repair` names. Its keys are in the same table."""
     kind = table.choice("repair", {name: kind for name, kind in REQUEST_TYPES.items() if issubclass(kind, Repair)})
     if kind is None:
         return None
-    return _made(kind, table, record, None)
+    return _read_request(kind, table, record, None)
 
 
-def _queues(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> bool:
+def _read_queue(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> bool:
     """Return whether a migration waits when the nodes are busy: if it says so, or by default if Windows has a queue."""
-    asked = table.flag("queue")
-    return record.profile.features.queues_live_migrations if asked is None else asked
+    queues = table.flag("queue")
+    if queues is None:
+        return record.profile.features.queues_live_migrations
+    return queues
 
 
-def _guid(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> str:
+def _read_guid(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> str:
     """Return the given ID, or derive one from the names, so that the same scenario creates the same VM."""
     written = table.text("guid")
     if written is not None:
@@ -184,38 +185,45 @@ def _guid(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> str
     return str(uuid.uuid5(original, table.text("name") or ""))
 
 
-def _machine(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> VirtualMachine:
+def _read_machine(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> VirtualMachine:
     return _planned_import(table, record).machine
 
 
-def _export(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> ExportFacts:
+def _read_export(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> ExportFacts:
     return _planned_import(table, record).export
 
 
 def _planned_import(table: Table, record: ClusterRecord) -> ImportVm:
     """Read the VM in `folder`, next to the scenario, as it would be imported into the initial cluster."""
     folder = table.needed("folder", table.text("folder"))
-    found = _found(table, folder)
-    volume = table.text("volume")
+    exported_vm = _find_exported_vm(table, folder)
+    volume_name = table.text("volume")
+    node = read_field(table, "node", NodeId, record) or record.nodes[0].id
+    guid = ""
+    if not table.flag("restore"):
+        guid = str(uuid.uuid5(uuid.NAMESPACE_OID, f"{folder} {table.text('name')}"))
+    volume = None
+    if volume_name is not None:
+        volume = find_one(table, "volume", volume_name, "volume", record.volumes).id
     choices = ImportChoices(
-        node=read_field(table, "node", NodeId, record) or record.nodes[0].id,
-        guid="" if table.flag("restore") else str(uuid.uuid5(uuid.NAMESPACE_OID, f"{folder} {table.text('name')}")),
-        volume=None if volume is None else find_one(table, "volume", volume, "volume", record.volumes).id,
+        node=node,
+        guid=guid,
+        volume=volume,
         lun=read_field(table, "lun", LunId, record),
         name=table.text("name") or "",
         generalised=bool(table.flag("generalised")),
         without_memory=bool(table.flag("without_memory")),
     )
     try:
-        return plan_import(found, choices, Cluster(record)).request
+        return plan_import(exported_vm, choices, Cluster(record)).request
     except ImportRefusedError as error:
         raise table.error(str(error), "folder") from None
 
 
-COPY_READERS: dict[str, Reader] = {"guid": _guid, "machine": _machine, "export": _export}
+COPY_READERS: dict[str, Reader] = {"guid": _read_guid, "machine": _read_machine, "export": _read_export}
 
 
-def _volume(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> VolumeId | None:
+def _read_volume(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> VolumeId | None:
     """Return an existing volume, or one that an `add-csv` of the scenario will have created by then."""
     name = table.text("volume")
     if name is None:
@@ -226,7 +234,7 @@ def _volume(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> V
     return find_one(table, "volume", name, "Cluster Shared Volume", record.volumes).id
 
 
-def _slot(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> Slot | None:
+def _read_slot(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> Slot | None:
     text = table.text("slot")
     if text is None:
         return None
@@ -236,63 +244,69 @@ def _slot(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> Slo
     return (Controller(match[1].upper()), int(match[2]), int(match[3]))
 
 
-def _key(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> DiskKey | None:
-    path, owner = table.text("path"), read_field(table, "node", NodeId, record)
+def _read_disk_key(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> DiskKey | None:
+    path = table.text("path")
+    owner = read_field(table, "node", NodeId, record)
     return None if path is None else (owner, path.lower())
 
 
-def _disks(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[DiskToAdd, ...] | None:
+def _read_disks(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[DiskToAdd, ...] | None:
     if not table.has("disks"):
         return None
-    return tuple(_disk(one, record, vm) for one in table.tables("disks"))
+    return tuple(_read_disk(inner, record, vm) for inner in table.tables("disks"))
 
 
-STORAGE_READERS: dict[str, Reader] = {"volume": _volume, "slot": _slot, "key": _key, "disks": _disks}
+STORAGE_READERS: dict[str, Reader] = {
+    "volume": _read_volume,
+    "slot": _read_slot,
+    "key": _read_disk_key,
+    "disks": _read_disks,
+}
 
 
-def _links(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[ServerLink, ...] | None:
+def _read_links(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[ServerLink, ...] | None:
     if not table.has("links"):
         return None
-    found: list[ServerLink] = []
+    links: list[ServerLink] = []
     for inner in table.tables("links"):
         name = inner.needed("network", inner.text("network"))
         network = find_one(inner, "network", name, "network", record.networks)
-        found.append(ServerLink(network.id, link_speed(inner) or GIGABIT))
+        links.append(ServerLink(network.id, link_speed(inner) or GIGABIT))
         inner.close()
-    return tuple(found)
+    return tuple(links)
 
 
-def _paths(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[ServerPath, ...] | None:
+def _read_paths(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[ServerPath, ...] | None:
     if not table.has("paths"):
         return None
-    found: list[ServerPath] = []
+    paths: list[ServerPath] = []
     for inner in table.tables("paths"):
         san = find_one(inner, "san", inner.needed("san", inner.text("san")), "SAN", record.sans)
-        found.append(ServerPath(san.id, inner.rate("speed") or 0.0))
+        paths.append(ServerPath(san.id, inner.rate("speed") or 0.0))
         inner.close()
-    return tuple(found)
+    return tuple(paths)
 
 
-SERVER_READERS: dict[str, Reader] = {"links": _links, "paths": _paths}
+SERVER_READERS: dict[str, Reader] = {"links": _read_links, "paths": _read_paths}
 
 
-def _readings(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> Readings:
+def _read_readings(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> Readings:
     files = table.needed("files", table.texts("files") or None)
-    found = read_more(readings_to_extend(record), (table.path.parent / file for file in files))
-    if found.refused or found.request is None:
-        raise table.error((*found.refused, *found.repeated)[0], "files")
-    return found.request.readings
+    result = read_more(readings_to_extend(record), (table.path.parent / file for file in files))
+    if result.refused or result.request is None:
+        raise table.error((*result.refused, *result.repeated)[0], "files")
+    return result.request.readings
 
 
 READERS: dict[str, Reader] = {
-    "readings": _readings,
+    "readings": _read_readings,
     "bytes_per_second": lambda table, _record, _vm: link_speed(table),
     "clients": lambda table, _record, vm: read_clients(table, Clients() if vm is None else vm.clients),
     "load": lambda table, _record, vm: read_load(table, Load() if vm is None else vm.load),
     "drive_size_bytes": lambda table, _record, _vm: table.drive_size("drive_size", 0),
-    "queue": _queues,
+    "queue": _read_queue,
     "load_watch": lambda table, _record, _vm: read_load_watch(table),
-    "repair": _repair,
+    "repair": _read_repair,
     "snapshot": lambda table, _record, _vm: snapshot_number(table),
     **COPY_READERS,
     **FAILOVER_READERS,
@@ -304,20 +318,20 @@ READERS: dict[str, Reader] = {
 
 
 def reader_of(name: str, kind: object) -> Reader | None:
-    """Return the special reader of a field, if it has one. A volume's resiliency only shares the cluster's name."""
+    """Return the special reader of a field, if it has one. A volume's resiliency isn't read like the cluster's."""
     return None if kind == Resiliency | None else READERS.get(name)
 
 
-def _found(table: Table, folder: str) -> FoundVm:
+def _find_exported_vm(table: Table, folder: str) -> FoundVm:
     try:
-        found = scan_for_vms(table.path.parent / folder)
+        scan = scan_for_vms(table.path.parent / folder)
     except ImportRefusedError as error:
         raise table.error(str(error), "folder") from None
-    if len(found.machines) != 1:
+    if len(scan.machines) != 1:
         raise table.error(
-            f"there are {len(found.machines)} virtual machines in {folder}. Use the folder of a single one.", "folder"
+            f"there are {len(scan.machines)} virtual machines in {folder}. Use the folder of a single one.", "folder"
         )
-    return found.machines[0]
+    return scan.machines[0]
 
 
 def with_machine_of(record: ClusterRecord, request: object) -> ClusterRecord:
@@ -355,28 +369,34 @@ class NamedSnapshot(msgspec.Struct, frozen=True):
         A number that was typed on the command line is text as well.
         """
         vm = cluster.vms.get(self.vm)
-        wanted, there = self.name.casefold(), shown(vm.snapshots if vm is not None else ())
-        found = [one.id for one in there if one.name.casefold() == wanted]
-        found = found or [one.id for one in there if str(one.id) == wanted]
-        return msgspec.structs.replace(self.request, snapshot=found[-1]) if found else None
+        wanted = self.name.casefold()
+        snapshots = shown(vm.snapshots if vm is not None else ())
+        matches = [snapshot.id for snapshot in snapshots if snapshot.name.casefold() == wanted]
+        if not matches:
+            matches = [snapshot.id for snapshot in snapshots if str(snapshot.id) == wanted]
+        if not matches:
+            return None
+        return msgspec.structs.replace(self.request, snapshot=matches[-1])
 
     def why_not(self, cluster: Cluster) -> str:
         """Return a message that there is no such snapshot, listing the existing ones."""
         vm = cluster.vms.get(self.vm)
-        names = [f"'{one.name}'" for one in shown(vm.snapshots if vm is not None else ())]
-        there = f"it has {', '.join(names[-5:])}" if names else "it has none"
-        what = in_terms_of(cluster.profile, "snapshot")
-        return f"{vm_name(cluster, self.vm)} has no {what} '{self.name}' at this moment: {there}."
+        names = [f"'{snapshot.name}'" for snapshot in shown(vm.snapshots if vm is not None else ())]
+        existing = f"it has {', '.join(names[-5:])}" if names else "it has none"
+        noun = in_terms_of(cluster.profile, "snapshot")
+        return f"{vm_name(cluster, self.vm)} has no {noun} '{self.name}' at this moment: {existing}."
 
 
 def snapshot_number(table: Table) -> int | None:
     """Return `snapshot` if it's a number, or else a placeholder for its name."""
-    return _OF_NONE if table.is_a_text("snapshot") else table.whole("snapshot", 1, 1_000_000)
+    if table.is_a_text("snapshot"):
+        return _NO_SNAPSHOT_NUMBER
+    return table.whole("snapshot", 1, 1_000_000)
 
 
 def by_name(request: Request, table: Table) -> Request | NamedSnapshot:
     """Return the request, or one that finds its snapshot by name."""
-    if not isinstance(request, OnSnapshot) or request.snapshot != _OF_NONE:
+    if not isinstance(request, OnSnapshot) or request.snapshot != _NO_SNAPSHOT_NUMBER:
         return request
     name = table.needed("snapshot", table.text("snapshot")).strip()
     if not name:
@@ -388,16 +408,16 @@ def _volume_to_come(record: ClusterRecord, name: str) -> VolumeId:
     """Predict a future volume. IDs are assigned in order, and names use the lowest free number."""
     taken = {volume.name.casefold() for volume in record.volumes}
     number = int(name[len("volume") :])
-    before = sum(f"volume{one}" not in taken for one in range(1, number))
-    return VolumeId(max(record.last_volume_id, max((one.id for one in record.volumes), default=-1)) + 1 + before)
+    free_before = sum(f"volume{lower}" not in taken for lower in range(1, number))
+    highest_id = max((volume.id for volume in record.volumes), default=-1)
+    return VolumeId(max(record.last_volume_id, highest_id) + 1 + free_before)
 
 
 def with_lun_of(record: ClusterRecord, request: object) -> ClusterRecord:
-    """Return the cluster with the LUN or volume that a request creates, so that later requests can name
-    it."""
+    """Return the cluster with the LUN or volume that a request creates, so that later requests can name it."""
     if isinstance(request, CreateVolume) and not blockers(request.check(cluster := Cluster(record))):
-        for one in request.records(cluster):
-            cluster.put(one)
+        for new_record in request.records(cluster):
+            cluster.put(new_record)
         return cluster.record()
     if not isinstance(request, CreateLun) or blockers(request.check(Cluster(record))):
         return record
@@ -405,24 +425,24 @@ def with_lun_of(record: ClusterRecord, request: object) -> ClusterRecord:
     return replace(record, luns=(*record.luns, Lun(number, request.name.strip(), request.san, request.size_bytes)))
 
 
-def _disk(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> DiskToAdd:
-    slot = _slot(table, record, vm)
+def _read_disk(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> DiskToAdd:
+    slot = _read_slot(table, record, vm)
     if table.has("kind"):
-        made = _new(table, record, vm, slot)
+        disk = _read_new_disk(table, record, vm, slot)
     elif table.has("path"):
-        made = ExistingDisk(table.needed("path", _key(table, record, vm)), slot, bool(table.flag("shared")))
+        disk = ExistingDisk(table.needed("path", _read_disk_key(table, record, vm)), slot, bool(table.flag("shared")))
     else:
-        made = PassThroughDisk(table.needed("lun", read_field(table, "lun", LunId, record)), slot)
+        disk = PassThroughDisk(table.needed("lun", read_field(table, "lun", LunId, record)), slot)
     table.close()
-    return made
+    return disk
 
 
-def _new(table: Table, record: ClusterRecord, vm: VirtualMachine | None, slot: Slot | None) -> DiskToAdd:
+def _read_new_disk(table: Table, record: ClusterRecord, vm: VirtualMachine | None, slot: Slot | None) -> DiskToAdd:
     return NewDisk(
         kind=table.needed("kind", table.choice("kind", _KINDS)),
         name=table.needed("name", table.text("name")),
         size_bytes=table.size("size") or 0,
-        volume=_volume(table, record, vm),
+        volume=_read_volume(table, record, vm),
         lun=read_field(table, "lun", LunId, record),
         local_node=read_field(table, "node", NodeId, record),
         parent=table.text("parent") or "",
@@ -438,8 +458,8 @@ def with_server_of(record: ClusterRecord, request: object) -> ClusterRecord:
         return record
     cluster = Cluster(record)
     if not blockers(request.check(cluster)):
-        for one in request.records(cluster):
-            cluster.put(one)
+        for new_record in request.records(cluster):
+            cluster.put(new_record)
     return cluster.record()
 
 
@@ -466,27 +486,28 @@ def with_present_ids(timed: TimedRequest, cluster: Cluster) -> tuple[TimedReques
     doesn't exist. The IDs differ from the expected ones if an earlier request was refused.
     """
     changed: dict[str, object] = {}
-    for one in timed.made:
-        present = _present(one, cluster)
+    for expected in timed.made:
+        present = _present_id(expected, cluster)
         if present is None:
-            return timed, one
-        for field in ("vm", "vms") if isinstance(one, VirtualMachine) else ("lun",):
+            return timed, expected
+        fields = ("vm", "vms") if isinstance(expected, VirtualMachine) else ("lun",)
+        for field in fields:
             before = getattr(timed.request, field, None)
-            if before == one.id:
+            if before == expected.id:
                 changed[field] = present
             elif isinstance(before, tuple):
                 # Rebuilt from the names, so that no ID is replaced twice.
                 several = changed.setdefault(field, list(before))
                 if isinstance(several, list):
-                    several[before.index(one.id)] = present
+                    several[before.index(expected.id)] = present
     values = {field: tuple(value) if isinstance(value, list) else value for field, value in changed.items()}
     return replace(timed, request=replace(timed.request, **values)), None
 
 
-def _present(one: VirtualMachine | Lun, cluster: Cluster) -> VmId | LunId | None:
-    if isinstance(one, VirtualMachine):
-        return next((vm.id for vm in cluster.vms.values() if vm.guid == one.guid), None)
-    return next((lun.id for lun in cluster.luns.values() if lun.name == one.name), None)
+def _present_id(expected: VirtualMachine | Lun, cluster: Cluster) -> VmId | LunId | None:
+    if isinstance(expected, VirtualMachine):
+        return next((vm.id for vm in cluster.vms.values() if vm.guid == expected.guid), None)
+    return next((lun.id for lun in cluster.luns.values() if lun.name == expected.name), None)
 
 
 def request_at_this_moment(request: Request | CancelOf | NamedSnapshot, cluster: Cluster) -> Request | None:
@@ -504,12 +525,12 @@ def why_without_target(timed: TimedRequest, cluster: Cluster) -> str:
     """Return why a request has no target at this moment, as a sentence."""
     if isinstance(timed.request, NamedSnapshot):
         return timed.request.why_not(cluster)
-    doing = {
+    states = {
         "cancel-add-disks": "isn't creating disks",
         "cancel-memory-change": "isn't restarting for new memory settings",
         "cancel-expand-disk": "isn't expanding a disk",
         "cancel-snapshot": in_terms_of(cluster.profile, "isn't taking or merging snapshots"),
     }
     vm = vm_name(cluster, getattr(timed.request, "vm", VmId(-1)))
-    now = doing.get(timed.do, "isn't migrating")
-    return f"{vm} {now} at this moment."
+    state = states.get(timed.do, "isn't migrating")
+    return f"{vm} {state} at this moment."

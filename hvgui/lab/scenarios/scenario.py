@@ -56,9 +56,9 @@ def read_scenario(path: Path, platform: Profile | None = None) -> Scenario:
     seed = root.whole("seed", 0, 2**63 - 1)
     if seed is None:
         seed = 1
-    record = read_cluster(root, _base(root, seed), seed, platform)
+    record = read_cluster(root, _read_base_cluster(root, seed), seed, platform)
     requests = read_requests(root, record)
-    end, end_ns = _end(root)
+    end, end_ns = _read_end(root)
     scenario = Scenario(root.text("title") or path.stem, seed, record, requests, end, end_ns)
     root.close()
     if requests and requests[-1].at_ns > end_ns:
@@ -66,20 +66,20 @@ def read_scenario(path: Path, platform: Profile | None = None) -> Scenario:
     return scenario
 
 
-def _base(root: Table, seed: int) -> ClusterRecord | None:
-    name, inventory = root.text("sample"), root.text("inventory")
+def _read_base_cluster(root: Table, seed: int) -> ClusterRecord | None:
+    name = root.text("sample")
+    inventory = root.text("inventory")
     if name is not None and inventory is not None:
         raise root.error("'sample' and 'inventory' can't be used together. Remove one of them.", "inventory")
     if inventory is not None:
-        return _imported(root, inventory)
+        return _read_inventory(root, inventory)
     if name is None:
         return None
-    return load_sample(
-        root.needed("sample", root.choice("sample", {one: one for one in names_with_editions()})), seed
-    ).record
+    samples = {sample: sample for sample in names_with_editions()}
+    return load_sample(root.needed("sample", root.choice("sample", samples)), seed).record
 
 
-def _imported(root: Table, inventory: str) -> ClusterRecord:
+def _read_inventory(root: Table, inventory: str) -> ClusterRecord:
     """Read the cluster from an inventory next to the scenario. `hvgui inventory` reports its findings."""
     try:
         return import_inventory(root.path.parent / inventory).record
@@ -87,11 +87,11 @@ def _imported(root: Table, inventory: str) -> ClusterRecord:
         raise root.error(f"can't use the inventory: {error}", "inventory") from None
 
 
-def _end(root: Table) -> tuple[End, int]:
+def _read_end(root: Table) -> tuple[End, int]:
     at_most = root.duration("at_most")
-    last = nanoseconds(_DAY_SECONDS if at_most is None else at_most)
+    latest_ns = nanoseconds(_DAY_SECONDS if at_most is None else at_most)
     if not root.has("end"):
-        return End.REQUESTS, last
+        return End.REQUESTS, latest_ns
     if root.is_text("end", WHEN_IDLE):
-        return End.IDLE, last
+        return End.IDLE, latest_ns
     return End.TIME, nanoseconds(root.needed("end", root.duration("end")))

@@ -57,7 +57,9 @@ def read_toml(path: Path) -> Table:
             )
         return Table(tomllib.loads(text), "", ScenarioText(path, text))
     except (tomllib.TOMLDecodeError, RecursionError) as error:
-        reason = "its tables are nested too deeply" if isinstance(error, RecursionError) else _lower(str(error))
+        reason = _as_clause(str(error))
+        if isinstance(error, RecursionError):
+            reason = "its tables are nested too deeply"
         other_kind = wrong_file_message(path, FileKind.SCENARIO)
         raise ScenarioError(other_kind or f"{path} isn't valid TOML: {reason}.") from None
 
@@ -70,12 +72,15 @@ def _read_text(path: Path) -> str:
         if not stat.S_ISREG(status.st_mode):
             raise ScenarioError(f"{path} isn't a scenario file.")
         if status.st_size > LARGEST_SCENARIO_BYTES:
-            size, most = format_bytes(status.st_size), format_bytes(LARGEST_SCENARIO_BYTES)
+            size = format_bytes(status.st_size)
+            most = format_bytes(LARGEST_SCENARIO_BYTES)
             raise ScenarioError(f"{path} has {size}. The maximum for a scenario is {most}.")
         content = path.read_bytes()
     except (OSError, ValueError) as error:
-        reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
-        raise ScenarioError(f"Can't read {path}: {_lower(reason)}.") from None
+        reason = str(error)
+        if isinstance(error, OSError) and error.strerror:
+            reason = error.strerror
+        raise ScenarioError(f"Can't read {path}: {_as_clause(reason)}.") from None
     try:
         return as_utf8(content).text
     except DamagedTextError as error:
@@ -125,7 +130,7 @@ class Table:
         self._number = number
         self._inner = inner
         """The path from the written table to this nested one, for example `regions 2`. Its first word is a key."""
-        self._asked: dict[str, None] = {}
+        self._read_keys: dict[str, None] = {}
 
     @property
     def path(self) -> Path:
@@ -138,8 +143,10 @@ class Table:
         place = [str(self.path)]
         if line is not None:
             place.append(f"line {line}")
-        if self._header:
-            place.append(f"{self._header} {self._number}" if self._header.startswith("[[") else self._header)
+        if self._header.startswith("[["):
+            place.append(f"{self._header} {self._number}")
+        elif self._header:
+            place.append(self._header)
         if self._inner:
             place.append(self._inner)
         return ScenarioError(f"{', '.join(place)}: {sentence}")
@@ -147,14 +154,14 @@ class Table:
     def close(self) -> None:
         """Raise an error for the first key that wasn't read, because it's unknown."""
         for key in self._values:
-            if key not in self._asked:
-                near = difflib.get_close_matches(key, self._asked, 1, 0.5)
-                hint = f"did you mean '{near[0]}'?" if near else f"valid keys: {', '.join(self._asked)}."
-                raise self.error(f"{_short(key)} isn't a valid key here; {hint}", key)
+            if key not in self._read_keys:
+                near = difflib.get_close_matches(key, self._read_keys, 1, 0.5)
+                hint = f"did you mean '{near[0]}'?" if near else f"valid keys: {', '.join(self._read_keys)}."
+                raise self.error(f"{_short_text(key)} isn't a valid key here; {hint}", key)
 
     def has(self, key: str) -> bool:
         """Return whether a key is given."""
-        self._asked[key] = None
+        self._read_keys[key] = None
         return key in self._values
 
     def keys(self) -> tuple[str, ...]:
@@ -174,17 +181,17 @@ class Table:
         value = self._value(key)
         if value is None or isinstance(value, str):
             return value
-        raise self._wrong(key, value, 'a string in quotes, such as "NODE1"')
+        raise self._type_error(key, value, 'a string in quotes, such as "NODE1"')
 
     def texts(self, key: str) -> tuple[str, ...] | None:
         """Return a list of texts. A single text counts as a list."""
         value = self._value(key)
         if value is None:
             return None
-        found = value if isinstance(value, list) else [value]
-        texts = tuple(one for one in found if isinstance(one, str))
-        if len(texts) != len(found):
-            raise self._wrong(key, value, 'a list of strings, such as ["NODE1", "NODE2"]')
+        items = value if isinstance(value, list) else [value]
+        texts = tuple(item for item in items if isinstance(item, str))
+        if len(texts) != len(items):
+            raise self._type_error(key, value, 'a list of strings, such as ["NODE1", "NODE2"]')
         return texts
 
     def text_lists(self, key: str) -> tuple[tuple[str, ...], ...] | None:
@@ -192,18 +199,16 @@ class Table:
         value = self._value(key)
         if value is None:
             return None
-        lists: list[object] = value if isinstance(value, list) else [value]
-        found = [[text for text in one if isinstance(text, str)] if isinstance(one, list) else None for one in lists]
-        if found != lists:
-            raise self._wrong(key, value, 'a list of lists of strings, such as [["NODE1"], ["NODE2", "NODE3"]]')
-        return tuple(tuple(one) for one in found if one is not None)
+        if not isinstance(value, list) or not all(map(_is_list_of_texts, value)):
+            raise self._type_error(key, value, 'a list of lists of strings, such as [["NODE1"], ["NODE2", "NODE3"]]')
+        return tuple(tuple(texts) for texts in value)
 
     def flag(self, key: str) -> bool | None:
         """Return a boolean."""
         value = self._value(key)
         if value is None or isinstance(value, bool):
             return value
-        raise self._wrong(key, value, "true or false")
+        raise self._type_error(key, value, "true or false")
 
     def whole(self, key: str, least: int = 0, most: int = 2**31) -> int | None:
         """Return a whole number."""
@@ -211,7 +216,7 @@ class Table:
         if value is None:
             return None
         if isinstance(value, bool) or not isinstance(value, int) or not least <= value <= most:
-            raise self._wrong(key, value, f"a whole number from {least} to {most}")
+            raise self._type_error(key, value, f"a whole number from {least} to {most}")
         return value
 
     def number(self, key: str, least: float = 0.0, most: float = 1e15) -> float | None:
@@ -220,7 +225,7 @@ class Table:
         if value is None:
             return None
         if isinstance(value, bool) or not isinstance(value, int | float) or not least <= value <= most:
-            raise self._wrong(key, value, f"a number from {least:g} to {most:g}")
+            raise self._type_error(key, value, f"a number from {least:g} to {most:g}")
         return float(value)
 
     def numbers(self, key: str) -> tuple[float, ...] | None:
@@ -228,13 +233,10 @@ class Table:
         value = self._value(key)
         if value is None:
             return None
-        found = value if isinstance(value, list) else [value]
-        numbers = [
-            one for one in found if isinstance(one, int | float) and not isinstance(one, bool) and 0 <= one < 1e15
-        ]
-        if len(numbers) != len(found):
-            raise self._wrong(key, value, "a list of numbers, none below 0")
-        return tuple(float(one) for one in numbers)
+        items = value if isinstance(value, list) else [value]
+        if not all(map(_is_usable_number, items)):
+            raise self._type_error(key, value, "a list of numbers, none below 0")
+        return tuple(float(item) for item in items)
 
     def choice(self, key: str, choices: Mapping[str, T]) -> T | None:
         """Return one of the given words."""
@@ -244,8 +246,8 @@ class Table:
         if not isinstance(value, str) or value not in choices:
             near = difflib.get_close_matches(value, choices, 1, 0.5) if isinstance(value, str) else []
             if near and len(choices) > _MAX_WITH_NEAREST:
-                raise self.error(f"'{key}' can't be {_short(value)}; did you mean '{near[0]}'?", key)
-            raise self._wrong(key, value, self._one_of(value, choices))
+                raise self.error(f"'{key}' can't be {_short_text(value)}; did you mean '{near[0]}'?", key)
+            raise self._type_error(key, value, self._one_of(value, choices))
         return choices[value]
 
     # Quantities with units
@@ -267,7 +269,7 @@ class Table:
         """Return a duration in seconds, such as "30s"."""
         seconds = self._quantity(key, parse_duration, "a duration such as '30s' or '5 min'")
         if seconds is not None and not seconds <= LONGEST_SECONDS:
-            raise self._wrong(key, self._values[key], "a duration of up to a hundred years")
+            raise self._type_error(key, self._values[key], "a duration of up to a hundred years")
         return seconds
 
     # Nested tables
@@ -278,17 +280,17 @@ class Table:
         if value is None:
             return None
         if not isinstance(value, dict):
-            raise self._wrong(key, value, f"a table, such as [{key}]")
-        return self._within(key, value, 0)
+            raise self._type_error(key, value, f"a table, such as [{key}]")
+        return self._nested_table(key, value, 0)
 
     def tables(self, key: str) -> tuple[Table, ...]:
         """Return a list of tables, empty if it isn't given."""
         value = self._value(key)
         if value is None:
             return ()
-        if not isinstance(value, list) or not all(isinstance(one, dict) for one in value):
-            raise self._wrong(key, value, f"a list of tables, such as [[{key}]]")
-        return tuple(self._within(key, one, number) for number, one in enumerate(value, 1))
+        if not isinstance(value, list) or not all(isinstance(item, dict) for item in value):
+            raise self._type_error(key, value, f"a list of tables, such as [[{key}]]")
+        return tuple(self._nested_table(key, item, number) for number, item in enumerate(value, 1))
 
     def is_table(self, key: str) -> bool:
         """Return whether the value is a table."""
@@ -302,14 +304,14 @@ class Table:
         """Return whether the value is exactly this text."""
         return self._value(key) == text
 
-    def _within(self, key: str, values: dict[str, object], number: int) -> Table:
+    def _nested_table(self, key: str, values: dict[str, object], number: int) -> Table:
         if self._header or self._inner:
             inner = f"{key} {number}" if number else key
             return Table(values, self._header, self._source, self._number, f"{self._inner} {inner}".strip())
         return Table(values, f"[[{key}]]" if number else f"[{key}]", self._source, number or 1)
 
     def _value(self, key: str) -> object:
-        self._asked[key] = None
+        self._read_keys[key] = None
         return self._values.get(key)
 
     def _quantity(self, key: str, parse: Callable[[str | float], T], expected: str) -> T | None:
@@ -317,23 +319,31 @@ class Table:
         if value is None:
             return None
         if isinstance(value, bool) or not isinstance(value, str | int | float):
-            raise self._wrong(key, value, expected)
+            raise self._type_error(key, value, expected)
         try:
             quantity = parse(value)
         except (ValueError, OverflowError):
-            raise self._wrong(key, value, expected) from None
+            raise self._type_error(key, value, expected) from None
         if isinstance(quantity, float) and not math.isfinite(quantity):
-            raise self._wrong(key, value, expected)
+            raise self._type_error(key, value, expected)
         return quantity
 
-    def _wrong(self, key: str, value: object, expected: str) -> ScenarioError:
-        return self.error(f"'{key}' is {_short(value)}, where {expected} is expected.", key)
+    def _type_error(self, key: str, value: object, expected: str) -> ScenarioError:
+        return self.error(f"'{key}' is {_short_text(value)}, where {expected} is expected.", key)
 
     @staticmethod
     def _one_of(value: object, choices: Iterable[str]) -> str:
         near = difflib.get_close_matches(value, choices, 1, 0.5) if isinstance(value, str) else []
         listed = f"one of: {list_names(list(choices), _MAX_LISTED, commas_only=True)}"
         return f"{listed} (did you mean '{near[0]}'?)" if near else listed
+
+
+def _is_list_of_texts(value: object) -> bool:
+    return isinstance(value, list) and all(isinstance(item, str) for item in value)
+
+
+def _is_usable_number(value: object) -> bool:
+    return isinstance(value, int | float) and not isinstance(value, bool) and 0 <= value < 1e15
 
 
 def suggestion_text(name: str, names: Iterable[str]) -> str:
@@ -347,7 +357,7 @@ def suggestion_text(name: str, names: Iterable[str]) -> str:
     return f"available: {list_names(known, 8, commas_only=True)}."
 
 
-def _short(value: object) -> str:
+def _short_text(value: object) -> str:
     """Shorten a value to one line for use in a sentence."""
     try:
         text = f"'{value}'" if isinstance(value, str) else _as_toml(value)
@@ -359,10 +369,12 @@ def _short(value: object) -> str:
 
 def _as_toml(value: object) -> str:
     """Format a value as TOML, the way its author wrote it, rather than as Python would."""
-    return str(value).lower() if isinstance(value, bool | float) else str(value)
+    if isinstance(value, bool | float):
+        return str(value).lower()
+    return str(value)
 
 
-def _lower(sentence: str) -> str:
+def _as_clause(sentence: str) -> str:
     """Adapt another component's message for use at the end of our sentence."""
     text = sentence.strip().rstrip(".")
     return text[:1].lower() + text[1:]
@@ -379,42 +391,42 @@ class TypedTable(Table):
         super().__init__(self._typed, header, source)
 
     def texts(self, key: str) -> tuple[str, ...] | None:
-        self._understand(key, _parts)
+        self._convert(key, _split_list)
         return super().texts(key)
 
     def text_lists(self, key: str) -> tuple[tuple[str, ...], ...] | None:
-        self._understand(key, lambda text: [_parts(one) for one in text.split(";")])
+        self._convert(key, lambda text: [_split_list(part) for part in text.split(";")])
         return super().text_lists(key)
 
     def flag(self, key: str) -> bool | None:
-        self._understand(key, lambda text: _FLAGS[text.lower()])
+        self._convert(key, lambda text: _FLAGS[text.lower()])
         return super().flag(key)
 
     def whole(self, key: str, least: int = 0, most: int = 2**31) -> int | None:
-        self._understand(key, int)
+        self._convert(key, int)
         return super().whole(key, least, most)
 
     def number(self, key: str, least: float = 0.0, most: float = 1e15) -> float | None:
-        self._understand(key, float)
+        self._convert(key, float)
         return super().number(key, least, most)
 
     def numbers(self, key: str) -> tuple[float, ...] | None:
-        self._understand(key, lambda text: [float(one) for one in _parts(text)])
+        self._convert(key, lambda text: [float(part) for part in _split_list(text)])
         return super().numbers(key)
 
     def is_table(self, key: str) -> bool:
-        self._understand(key, _table)
+        self._convert(key, _parse_table)
         return super().is_table(key)
 
     def table(self, key: str) -> Table | None:
-        self._understand(key, _table)
+        self._convert(key, _parse_table)
         return super().table(key)
 
     def tables(self, key: str) -> tuple[Table, ...]:
-        self._understand(key, _table)
+        self._convert(key, _parse_table)
         return super().tables(key)
 
-    def _understand(self, key: str, read: Callable[[str], object]) -> None:
+    def _convert(self, key: str, read: Callable[[str], object]) -> None:
         text = self._typed.get(key)
         if isinstance(text, str):
             try:
@@ -423,15 +435,15 @@ class TypedTable(Table):
                 return  # Table then says what is expected
 
 
-def _table(text: str) -> object:
+def _parse_table(text: str) -> object:
     """Return a table, or a list of tables, that is written as in a scenario: `{ startup = "4 GB" }`."""
     if not text.lstrip().startswith(("{", "[")):
         return text
     return tomllib.loads(f"value = {text}")["value"]
 
 
-def _parts(text: str) -> list[str]:
-    return [one.strip() for one in text.split(",")]
+def _split_list(text: str) -> list[str]:
+    return [part.strip() for part in text.split(",")]
 
 
 class Named(Protocol):
@@ -461,24 +473,24 @@ def find_matching(table: Table, key: str, name: str, kind: str, records: Sequenc
         raise table.error(ambiguous_name_text(vms), key)
     if vms:
         return (cast("N", vms[0]),)
-    found = tuple(record for record in records if record.name == name)
-    if found:
-        return found
-    expression = "".join({"*": ".*", "?": "."}.get(one, re.escape(one)) for one in name)
+    matches = tuple(record for record in records if record.name == name)
+    if matches:
+        return matches
+    expression = "".join({"*": ".*", "?": "."}.get(character, re.escape(character)) for character in name)
     pattern = re.compile(expression, re.IGNORECASE | re.DOTALL)
-    found = tuple(record for record in records if pattern.fullmatch(record.name))
-    if not found:
+    matches = tuple(record for record in records if pattern.fullmatch(record.name))
+    if not matches:
         hint = suggestion_text(name, dict.fromkeys(record.name for record in records))
         raise table.error(f"the {kind} '{printable_name(name)}' wasn't found in this cluster; {hint}", key)
-    return found
+    return matches
 
 
 def find_one(table: Table, key: str, name: str, kind: str, records: Sequence[N]) -> N:
     """Return the object with this name. Raises ScenarioError if there is none, or more than one."""
-    found = find_matching(table, key, name, kind, records)
-    if len(found) > 1:
-        raise table.error(f"'{printable_name(name)}' matches {len(found)} {kind}s here. Enter the name of one.", key)
-    return found[0]
+    matches = find_matching(table, key, name, kind, records)
+    if len(matches) > 1:
+        raise table.error(f"'{printable_name(name)}' matches {len(matches)} {kind}s here. Enter the name of one.", key)
+    return matches[0]
 
 
 def printable_name(name: str) -> str:

@@ -77,7 +77,7 @@ _HOUR_SECONDS = 3600.0
 
 def read_vms(root: Table, record: ClusterRecord, *, adding: bool, seed: int) -> ClusterRecord:
     """Return the cluster with the scenario's VMs. `adding`: every table adds a VM."""
-    draft = _Draft(record, Random(f"new VMs {seed}"))
+    builder = _VmBuilder(record, Random(f"new VMs {seed}"))
     tables = root.tables("vm")
     count = len(record.vms) + sum(bool(adding or table.flag("new")) for table in tables)
     most = max(len(record.vms), MAX_VMS)
@@ -88,14 +88,14 @@ def read_vms(root: Table, record: ClusterRecord, *, adding: bool, seed: int) -> 
     for table in tables:
         name = table.needed("name", table.text("name"))
         if table.flag("new") or adding:
-            draft.add(table, name)
+            builder.add(table, name)
         else:
-            draft.change(table, name)
+            builder.change(table, name)
         table.close()
-    return draft.record()
+    return builder.record()
 
 
-class _Draft:
+class _VmBuilder:
     """VMs, LUNs and volumes while the scenario is read."""
 
     def __init__(self, record: ClusterRecord, random: Random) -> None:
@@ -111,7 +111,7 @@ class _Draft:
 
         Running guests get their owner's current processor features.
         """
-        vms = tuple(self._booted(vm) for vm in self._cluster.vms.values())
+        vms = tuple(self._as_booted(vm) for vm in self._cluster.vms.values())
         files = memory_files(self._record.profile, vms)
         files.subtract(memory_files(self._record.profile, self._before.values()))
         volumes = tuple(self._with_memory_files(volume, files[volume.id]) for volume in self._cluster.volumes)
@@ -127,7 +127,7 @@ class _Draft:
     def change(self, table: Table, name: str) -> None:
         """Override every VM that the name or pattern matches."""
         for vm in find_matching(table, "name", name, "VM", tuple(self._cluster.vms.values())):
-            self._cluster.vms[vm.id] = self._changed(table, vm)
+            self._cluster.vms[vm.id] = self._with_settings(table, vm)
 
     def add(self, table: Table, name: str) -> None:
         """Add a new VM with one disk."""
@@ -147,13 +147,13 @@ class _Draft:
             state=VmState.RUNNING,
             vcpus=1,
             memory=memory,
-            disks=(self._disk(table, name, owner, memory.settings.most_bytes),),
-            adapters=self._adapters(number),
+            disks=(self._new_disk(table, name, owner, memory.settings.most_bytes),),
+            adapters=self._new_adapters(number),
             guest=usual_guest(self._record.profile),
         )
-        self._cluster.vms[number] = self._changed(table, blank)
+        self._cluster.vms[number] = self._with_settings(table, blank)
 
-    def _changed(self, table: Table, vm: VirtualMachine) -> VirtualMachine:
+    def _with_settings(self, table: Table, vm: VirtualMachine) -> VirtualMachine:
         memory = read_memory(table, vm.memory)
         vm = with_given_fields(table, vm, *_PLAIN, cluster=self._record)
         _check_version(table, vm, self._record.profile)
@@ -162,22 +162,20 @@ class _Draft:
         return msgspec.structs.replace(
             vm,
             memory=memory,
-            assigned_bytes=_assigned(vm, memory),
+            assigned_bytes=_assigned_bytes(vm, memory),
             load=read_load(table, vm.load),
             clients=read_clients(table, vm.clients),
             guest=with_given_fields(
                 table, vm.guest, "integration_components", system="guest", is_domain_controller="domain_controller"
             ),
-            devices=_devices(table, vm, self._record.profile),
+            devices=_read_devices(table, vm, self._record.profile),
             scheduling=read_scheduling(table, vm.scheduling),
             failover=read_policy(table, vm.failover),
-            automatic=with_given_fields(table, vm.automatic, stop="stop_action")
-            if table.has("stop_action")
-            else vm.automatic,
+            automatic=with_given_fields(table, vm.automatic, stop="stop_action"),
             adapters=_adapters_as_written(table, vm),
         )
 
-    def _booted(self, vm: VirtualMachine) -> VirtualMachine:
+    def _as_booted(self, vm: VirtualMachine) -> VirtualMachine:
         """Treat a guest as booted on its current node if the scenario has moved it or changed that node."""
         before = self._before.get(vm.id)
         node = self._nodes[vm.owner]
@@ -190,18 +188,17 @@ class _Draft:
             return vm
         return msgspec.structs.replace(vm, seen_features=node.processor.features, booted_vendor=node.processor.vendor)
 
-    def _adapters(self, number: int) -> tuple[NetworkAdapter, ...]:
+    def _new_adapters(self, number: int) -> tuple[NetworkAdapter, ...]:
         networks = self._record.networks
         open_to_clients = [network for network in networks if network.role is NetworkRole.CLUSTER_AND_CLIENT]
         first = next(iter(open_to_clients or networks), None)
-        return (NetworkAdapter("Network Adapter", mac_text(_LOCAL_MACS + number), None if first is None else first.id),)
+        network_id = None if first is None else first.id
+        return (NetworkAdapter("Network Adapter", mac_text(_LOCAL_MACS + number), network_id),)
 
-    def _disk(self, table: Table, name: str, owner: Node, memory_bytes: int) -> VirtualDisk:
+    def _new_disk(self, table: Table, name: str, owner: Node, memory_bytes: int) -> VirtualDisk:
         size = table.size("disk") or 40 * GIB
-        storage = (
-            table.choice("storage", {"shared volume": "volume", "lun": "lun", "local": "local", "share": "share"})
-            or "volume"
-        )
+        storage_kinds = {"shared volume": "volume", "lun": "lun", "local": "local", "share": "share"}
+        storage = table.choice("storage", storage_kinds) or "volume"
         disk = VirtualDisk(f"{name}.vhd", size, DiskKind.FIXED, size)
         if storage == "local":
             if table.has("san"):
@@ -209,51 +206,60 @@ class _Draft:
             return msgspec.structs.replace(disk, path=f"D:\\Hyper-V\\{name}\\{disk.name}", local_node=owner.id)
         if not self._record.sans:
             raise table.error("there is no SAN for its disk. Use 'storage = \"local\"', or add a [[san]].", "storage")
-        san = self._san(table)
+        san = self._read_san(table)
         if storage == "lun":
-            lun = self._cluster.add_lun(f"LUN-{name}", size + memory_bytes, LunUse.VM, owner.id, self._or_first(san))
+            lun = self._cluster.add_lun(
+                f"LUN-{name}", size + memory_bytes, LunUse.VM, owner.id, self._san_or_first(san)
+            )
             return msgspec.structs.replace(disk, path=f"E:\\{name}\\{disk.name}", lun=lun)
         if storage == "volume" and (named := table.text("volume")) is not None:
             volume = find_one(table, "volume", named, "Cluster Shared Volume", self._cluster.volumes).id
         else:
-            volume = self._volume(owner, san, is_share=storage == "share")
-        self._cluster.volumes[volume] = self._filled(self._cluster.volumes[volume], size)
+            volume = self._find_or_add_volume(owner, san, is_share=storage == "share")
+        self._cluster.volumes[volume] = self._with_disk(self._cluster.volumes[volume], size)
         path = f"{self._cluster.volumes[volume].path}\\{name}\\{disk.name}"
         return msgspec.structs.replace(disk, path=path, volume=volume)
 
-    def _san(self, table: Table) -> SanId | None:
-        """The SAN that the VM's disk is to be on; None: any."""
+    def _read_san(self, table: Table) -> SanId | None:
+        """Return the SAN for the VM's disk. None: any will do."""
         name = table.text("san")
-        return find_one(table, "san", name, "SAN", self._record.sans).id if name else None
+        if name:
+            return find_one(table, "san", name, "SAN", self._record.sans).id
+        return None
 
-    def _volume(self, owner: Node, san: SanId | None, *, is_share: bool) -> VolumeId:
+    def _find_or_add_volume(self, owner: Node, san: SanId | None, *, is_share: bool) -> VolumeId:
         """Return the first Cluster Shared Volume or SMB 3 share of the SAN, creating one if there is none."""
         fitting = (volume for volume in self._cluster.volumes if bool(volume.share) == is_share)
         sans = {lun.id: lun.san for lun in self._cluster.luns}
-        found = next((one for one in fitting if san in (None, sans[one.lun])), None)
-        if found is not None:
-            return found.id
+        existing = next((volume for volume in fitting if san in (None, sans[volume.lun])), None)
+        if existing is not None:
+            return existing.id
         count = sum(bool(volume.share) == is_share for volume in self._cluster.volumes)
         name, share = f"Volume{count + 1}", ""
         if is_share:
-            name, share = f"VMs{count + 1 if count else ''}", f"\\\\SOFS{count + 1}\\VMs"
-        return self._cluster.add_volume(name, f"LUN-{name}", 2 * TIB, owner.id, san=self._or_first(san), share=share)
+            name = f"VMs{count + 1 if count else ''}"
+            share = f"\\\\SOFS{count + 1}\\VMs"
+        return self._cluster.add_volume(
+            name, f"LUN-{name}", 2 * TIB, owner.id, san=self._san_or_first(san), share=share
+        )
 
-    def _or_first(self, san: SanId | None) -> SanId:
+    def _san_or_first(self, san: SanId | None) -> SanId:
         return self._record.sans[0].id if san is None else san
 
     @staticmethod
-    def _filled(volume: Volume, size: int) -> Volume:
+    def _with_disk(volume: Volume, size: int) -> Volume:
         """Return the volume with one more disk on it, enlarged if necessary."""
         used = volume.used_bytes + size
         return msgspec.structs.replace(volume, used_bytes=used, size_bytes=max(volume.size_bytes, used))
 
 
 def _adapters_as_written(table: Table, vm: VirtualMachine) -> tuple[NetworkAdapter, ...]:
-    """The VM's adapters, each with the settings that the table gives for all of them."""
+    """Return the VM's adapters, each with the settings that the table gives for all of them."""
     written = {"protected": table.flag("protected_network"), "static_mac": table.flag("static_mac")}
     changes = {name: value for name, value in written.items() if value is not None}
-    return tuple(msgspec.structs.replace(one, **changes) for one in vm.adapters) if changes else vm.adapters
+    if changes:
+        return tuple(msgspec.structs.replace(adapter, **changes) for adapter in vm.adapters)
+    return vm.adapters
 
 
 def _check_version(table: Table, vm: VirtualMachine, profile: Profile) -> None:
@@ -263,44 +269,45 @@ def _check_version(table: Table, vm: VirtualMachine, profile: Profile) -> None:
         raise table.error(sentence, "version")
 
 
-def _devices(table: Table, vm: VirtualMachine, profile: Profile) -> tuple[HostDevice, ...]:
+def _read_devices(table: Table, vm: VirtualMachine, profile: Profile) -> tuple[HostDevice, ...]:
     """Read `gpu`, which gives the VM a GPU of its node, either whole or as a partition."""
-    kind = table.choice("gpu", {one.value: one for one in DeviceKind})
+    kind = table.choice("gpu", {member.value: member for member in DeviceKind})
     if kind is None:
         return vm.devices
     level = capabilities(profile).functional_level
     if level < first_level_of(kind, is_clustered=False):
-        what, since = ("parts of a GPU", "2025") if kind is DeviceKind.PARTITION else ("a GPU of their node", "2016")
-        sentence = (
-            f"Windows Server {profile.title} can't give virtual machines {what}. Use 'profile = \"{since}\"' or later."
-        )
-        raise table.error(sentence, "gpu")
+        device, since = "a GPU of their node", "2016"
+        if kind is DeviceKind.PARTITION:
+            device, since = "parts of a GPU", "2025"
+        sentence = f"Windows Server {profile.title} can't give virtual machines {device}."
+        raise table.error(f"{sentence} Use 'profile = \"{since}\"' or later.", "gpu")
     if level < first_level_of(kind, is_clustered=vm.highly_available):
         sentence = f"Windows Server {profile.title} can't give clustered virtual machines a GPU of their node."
         raise table.error(f"{sentence} Use 'profile = \"2025\"', or 'clustered = false'.", "gpu")
     return (HostDevice(kind, "GPU"),)
 
 
-def _assigned(vm: VirtualMachine, memory: GuestMemory) -> int:
+def _assigned_bytes(vm: VirtualMachine, memory: GuestMemory) -> int:
     if not vm.state.holds_memory:
         return 0
-    same = vm.assigned_bytes and memory.settings == vm.memory.settings
-    return vm.assigned_bytes if same else memory.settings.startup_bytes
+    is_unchanged = vm.assigned_bytes and memory.settings == vm.memory.settings
+    return vm.assigned_bytes if is_unchanged else memory.settings.startup_bytes
 
 
 def read_memory(table: Table, before: GuestMemory | None) -> GuestMemory:
     """Return the memory from `memory`, `regions` and `zero_share` of a `[[vm]]`. Values that aren't given stay as they
     are."""
-    settings = _settings(table, None if before is None else before.settings)
+    settings = _read_vm_memory(table, None if before is None else before.settings)
     zero_share = table.number("zero_share", 0.0, 1.0)
     written = table.tables("regions")
     if table.has("regions"):
-        regions = tuple(_region(one) for one in written)
+        regions = tuple(_read_region(inner) for inner in written)
         _check_room(table, regions, settings.startup_bytes)
     else:
-        regions = () if before is None else _resized(before, settings.startup_bytes)
-    cold = zero_share if zero_share is not None else 0.0 if before is None else before.cold_zero_share
-    return GuestMemory(settings, regions, cold)
+        regions = () if before is None else _resized_regions(before, settings.startup_bytes)
+    if zero_share is None:
+        zero_share = 0.0 if before is None else before.cold_zero_share
+    return GuestMemory(settings, regions, zero_share)
 
 
 def read_load(table: Table, before: Load) -> Load:
@@ -310,11 +317,11 @@ def read_load(table: Table, before: Load) -> Load:
     if inner is None:
         return before
     load = Load(
-        cpu=_curve(inner, "cpu", before.cpu),
-        memory=_curve(inner, "memory", before.memory),
-        disk_iops=_curve(inner, "disk_iops", before.disk_iops),
-        network_bytes_per_second=_curve(inner, "network", before.network_bytes_per_second),
-        disk_growth_bytes_per_second=_curve(inner, "disk_growth", before.disk_growth_bytes_per_second),
+        cpu=_read_curve(inner, "cpu", before.cpu),
+        memory=_read_curve(inner, "memory", before.memory),
+        disk_iops=_read_curve(inner, "disk_iops", before.disk_iops),
+        network_bytes_per_second=_read_curve(inner, "network", before.network_bytes_per_second),
+        disk_growth_bytes_per_second=_read_curve(inner, "disk_growth", before.disk_growth_bytes_per_second),
     )
     inner.close()
     return load
@@ -323,33 +330,33 @@ def read_load(table: Table, before: Load) -> Load:
 def read_clients(table: Table, before: Clients) -> Clients:
     """Return the clients from `connections`, `guest_cluster` and `video`."""
     clients = with_given_fields(table, before, "connections", "guest_cluster")
-    return msgspec.structs.replace(clients, video=_video(table, before.video))
+    return msgspec.structs.replace(clients, video=_read_video(table, before.video))
 
 
-def _settings(table: Table, before: MemorySettings | None) -> MemorySettings:
+def _read_vm_memory(table: Table, before: MemorySettings | None) -> MemorySettings:
     if not table.is_table("memory"):
         size = table.size("memory")
         if size is None:
             return table.needed("memory", before)
-        return MemorySettings(_positive(table, "memory", size))
+        return MemorySettings(_checked_memory_bytes(table, "memory", size))
     inner = table.needed("memory", table.table("memory"))
     startup = inner.size("startup")
     if startup is None:
         startup = inner.needed("startup", None if before is None else before.startup_bytes)
-    usual = MemorySettings(_positive(inner, "startup", startup))
+    usual = MemorySettings(_checked_memory_bytes(inner, "startup", startup))
     settings = with_given_fields(inner, usual, *MemorySettings.__struct_fields__[1:])
     inner.close()
     return settings
 
 
-def _positive(table: Table, key: str, size: int) -> int:
+def _checked_memory_bytes(table: Table, key: str, size: int) -> int:
     """Read a memory size, in whole pages and at least 1 MB."""
     if size < 1024 * 1024:
         raise table.error(f"'{key}' is {format_bytes(size)}, but a virtual machine needs at least 1 MB.", key)
     return size // PAGE_BYTES * PAGE_BYTES
 
 
-def _region(table: Table) -> MemoryRegion:
+def _read_region(table: Table) -> MemoryRegion:
     region = MemoryRegion(
         name=table.needed("name", table.text("name")),
         size_bytes=table.needed("size", table.size("size")) // PAGE_BYTES * PAGE_BYTES,
@@ -369,7 +376,7 @@ def _check_room(table: Table, regions: tuple[MemoryRegion, ...], memory_bytes: i
         raise table.error(f"the regions have {sizes}. Increase 'memory', or use smaller regions.", "regions")
 
 
-def _resized(before: GuestMemory, memory_bytes: int) -> tuple[MemoryRegion, ...]:
+def _resized_regions(before: GuestMemory, memory_bytes: int) -> tuple[MemoryRegion, ...]:
     """Resize the regions to keep their share of the memory. Their write rates don't change."""
     ratio = memory_bytes / before.settings.startup_bytes
     if ratio == 1.0:
@@ -380,7 +387,7 @@ def _resized(before: GuestMemory, memory_bytes: int) -> tuple[MemoryRegion, ...]
     )
 
 
-def _video(table: Table, before: VideoStream | None) -> VideoStream | None:
+def _read_video(table: Table, before: VideoStream | None) -> VideoStream | None:
     if not table.has("video"):
         return before
     if not table.is_table("video"):
@@ -395,12 +402,13 @@ def _video(table: Table, before: VideoStream | None) -> VideoStream | None:
     return video
 
 
-def _curve(table: Table, key: str, before: LoadCurve) -> LoadCurve:
+def _read_curve(table: Table, key: str, before: LoadCurve) -> LoadCurve:
     if not table.is_table(key):
-        level = _level(table, key, key)
+        level = _read_level(table, key, key)
         return before if level is None else LoadCurve(level=level)
     inner = table.needed(key, table.table(key))
-    level, swing = _level(inner, "level", key) or 0.0, _level(inner, "swing", key) or 0.0
+    level = _read_level(inner, "level", key) or 0.0
+    swing = _read_level(inner, "swing", key) or 0.0
     usual = LoadCurve(level=level, swing=swing, peak_seconds=0.0)
     curve = with_given_fields(
         inner, usual, "kind", "period_seconds", "peak_seconds", "burst_share", "noise", "recorded"
@@ -413,7 +421,7 @@ def _curve(table: Table, key: str, before: LoadCurve) -> LoadCurve:
     return curve
 
 
-def _level(table: Table, key: str, quantity: str) -> float | None:
+def _read_level(table: Table, key: str, quantity: str) -> float | None:
     if quantity in ("network", "disk_growth"):
         return table.rate(key)
     return table.number(key, 0.0, {"cpu": 1.0, "memory": 64.0}.get(quantity, 1e9))
@@ -422,7 +430,9 @@ def _level(table: Table, key: str, quantity: str) -> float | None:
 def _read_memory_settings(table: Table, _record: ClusterRecord, vm: VirtualMachine | None) -> MemorySettings | None:
     if vm is not None and table.has("memory") and not table.is_table("memory"):
         size = table.size("memory")
-        return None if size is None else replace(vm.memory.settings, startup_bytes=size)
+        if size is None:
+            return None
+        return replace(vm.memory.settings, startup_bytes=size)
     inner = table.table("memory")
     if inner is None or vm is None:
         return None
@@ -442,32 +452,36 @@ def read_scheduling(table: Table, before: Scheduling) -> Scheduling:
     )
 
 
-def _switch(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> str | None:
+def _read_switch(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> str | None:
     """Read the name of a virtual switch.
 
     Unknown names are allowed, because the switch may be added before the request.
     """
     text = table.text("switch")
     names = [*(switch.name for switch in record.switches), *(network.name for network in record.networks)]
-    return text and next((name for name in names if name.casefold() == text.casefold()), text)
+    if not text:
+        return text
+    return next((name for name in names if name.casefold() == text.casefold()), text)
 
 
 RESOURCE_READERS: dict[str, Reader] = {
     "settings": _read_memory_settings,
-    "switch": _switch,
+    "switch": _read_switch,
     "scheduling": lambda table, _record, vm: read_scheduling(table, Scheduling() if vm is None else vm.scheduling),
     "model": lambda table, _record, _vm: table.choice("model", {key: key for key in PROCESSOR_MODELS}),
 }
 
 
-def _groups(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[tuple[NodeId, ...], ...] | None:
+def _read_groups(
+    table: Table, record: ClusterRecord, vm: VirtualMachine | None
+) -> tuple[tuple[NodeId, ...], ...] | None:
     groups = table.text_lists("groups")
     if groups is None:
         return None
     return tuple(tuple(find_one(table, "groups", name, "node", record.nodes).id for name in group) for group in groups)
 
 
-def _heartbeat(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> HeartbeatSettings:
+def _read_heartbeat(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> HeartbeatSettings:
     before = record.heartbeat
     delays = {
         "same_subnet_delay_ms": table.duration("delay"),
@@ -479,8 +493,9 @@ def _heartbeat(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -
         "cross_subnet_threshold": table.whole("cross_threshold", 1, 1000),
         "cross_site_threshold": table.whole("site_threshold", 1, 1000),
     }
-    written = {name: round(seconds * 1000) for name, seconds in delays.items() if seconds is not None}
-    return replace(before, **written, **{name: most for name, most in thresholds.items() if most is not None})
+    changes = {name: round(seconds * 1000) for name, seconds in delays.items() if seconds is not None}
+    changes |= {name: threshold for name, threshold in thresholds.items() if threshold is not None}
+    return replace(before, **changes)
 
 
 def read_policy(table: Table, before: FailoverPolicy) -> FailoverPolicy:
@@ -491,16 +506,18 @@ def read_policy(table: Table, before: FailoverPolicy) -> FailoverPolicy:
     period = inner.duration("period")
     policy = with_given_fields(inner, before, "most_failures", "failback", "from_hour", "to_hour")
     inner.close()
-    return policy if period is None else replace(policy, period_hours=period / _HOUR_SECONDS)
+    if period is None:
+        return policy
+    return replace(policy, period_hours=period / _HOUR_SECONDS)
 
 
-def _resiliency(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> ResiliencySettings:
+def _read_resiliency(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> ResiliencySettings:
     return with_given_fields(table, record.resiliency, *ResiliencySettings.__struct_fields__)
 
 
 FAILOVER_READERS: dict[str, Reader] = {
-    "resiliency": _resiliency,
-    "groups": _groups,
-    "heartbeat": _heartbeat,
+    "resiliency": _read_resiliency,
+    "groups": _read_groups,
+    "heartbeat": _read_heartbeat,
     "policy": lambda table, _record, vm: read_policy(table, FailoverPolicy() if vm is None else vm.failover),
 }
