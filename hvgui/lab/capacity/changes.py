@@ -41,7 +41,8 @@ from hvgui.requests.storage.shared_volumes import MAX_LUN_BYTES
 from hvgui.requests.vms.create_and_delete import NewVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
-_RISE_DAYS, _EXTENDED_FULL = 90, 0.75
+_RISE_DAYS = 90
+_EXTENDED_FULL = 0.75
 """An extended volume is at most so full, so that it isn't a finding again next week."""
 RISE_SHARE = 0.25
 """Our own limit: a sudden rise gets this share of its volume as more room, which buys time to find its cause."""
@@ -66,9 +67,8 @@ def shrink(cluster: Cluster, vms: Sequence[OversizedVm]) -> CapacityChange:
     requests = tuple(request for vm in vms for request in shrink_requests(cluster, vm))
     restarts = [vm.name for vm in vms if vm.needs_restart]
     notes = (f"{list_names(restarts)} must be shut down for this.",) if restarts else ()
-    return CapacityChange(
-        f"Shrink {len(vms):,} oversized VM{'s' * (len(vms) > 1)} by {freed_text(vms)}", (requests,), notes
-    )
+    noun = "VMs" if len(vms) > 1 else "VM"
+    return CapacityChange(f"Shrink {len(vms):,} oversized {noun} by {freed_text(vms)}", (requests,), notes)
 
 
 def more_memory(cluster: Cluster, memory_bytes: int) -> CapacityChange:
@@ -86,8 +86,10 @@ def _free_names(cluster: Cluster, like: str) -> Iterator[str]:
     """Return names for servers that continue a numbered one."""
     stem, digits = re.split(r"(\d*)$", like, maxsplit=1)[:2]
     taken = {name.casefold() for name in (cluster.name, *(node.name for node in cluster.nodes.values()))}
-    stem = stem if len(stem) < LONGEST_COMPUTER_NAME - 2 and is_computer_name(f"{stem}0") and stem else "NODE"
-    digits = digits if len(stem + digits) < LONGEST_COMPUTER_NAME else ""
+    if not stem or len(stem) >= LONGEST_COMPUTER_NAME - 2 or not is_computer_name(f"{stem}0"):
+        stem = "NODE"
+    if len(stem + digits) >= LONGEST_COMPUTER_NAME:
+        digits = ""
     names = (f"{stem}{number:0{len(digits)}d}" for number in numbers(int(digits or 0) + 1))
     return (name for name in names if name.casefold() not in taken)
 
@@ -103,8 +105,9 @@ def _new_nodes(
     """Return the stages that add nodes. They vote while they join, so too many at once would cost the quorum."""
     hardware = (model.memory_bytes, model.processor, model.sockets) if model else (0, "", 0)
     places = zip(islice(_free_names(cluster, like.name), count), cycle(sites_of(cluster)))
-    at_once = max(1, 2 * sum(node.is_up for node in cluster.nodes.values()) - len(members_of(cluster)) - 1)
-    stages: list[tuple[Request, ...]] = [()] * -(-count // at_once)
+    up_count = sum(node.is_up for node in cluster.nodes.values())
+    at_once = max(1, 2 * up_count - len(members_of(cluster)) - 1)
+    stages: list[tuple[Request, ...]] = [()] * math.ceil(count / at_once)
     for row, (name, site) in enumerate(places):
         node = NodeId(cluster.last_node_id + 1 + row)
         in_site = (SetFaultDomain(node, site),) if site else ()
@@ -115,9 +118,10 @@ def _new_nodes(
 def more_nodes(cluster: Cluster, count: int, like: Node) -> CapacityChange:
     """Add nodes like an existing one, as many in each site."""
     sites = len(sites_of(cluster))
-    title = (
-        f"{'One more node' if count == 1 else f'{count} more nodes'} like {like.name}{' in each site' * (sites > 1)}"
-    )
+    nodes = "One more node" if count == 1 else f"{count} more nodes"
+    title = f"{nodes} like {like.name}"
+    if sites > 1:
+        title += " in each site"
     notes = ("Each new node brings drives like those of the others.",) if cluster.pool.exists else ()
     return CapacityChange(title, tuple(_new_nodes(cluster, count * sites, like)), notes)
 
@@ -128,19 +132,24 @@ def replacement(cluster: Cluster, model: ReplacementOption, count: int) -> Capac
     pauses: list[Request] = [PauseNode(node.id) for node in old if node.takes_vms]
     stages = [*_new_nodes(cluster, count, old[-1], model), tuple(pauses)]
     for node in old:
-        stages += [(DrainNode(node.id),)] * node.is_up
-        stages.append((EvictNode(node.id), *[RemoveServer(node.id)] * cluster.pool.exists))
+        if node.is_up:
+            stages.append((DrainNode(node.id),))
+        if cluster.pool.exists:
+            stages.append((EvictNode(node.id), RemoveServer(node.id)))
+        else:
+            stages.append((EvictNode(node.id),))
     hardware = f"{model.sockets} × {PROCESSOR_MODELS[model.processor].name}, {format_bytes(model.memory_bytes)}"
     notes = ("A busy virtual processor counts as one logical processor, however fast the new ones are.",)
     return CapacityChange(f"{count} new nodes instead: {hardware}", tuple(filter(None, stages)), notes)
 
 
 def without_old_nodes(cluster: Cluster, old: Collection[NodeId]) -> Cluster | None:
-    """Return a copy in which the other nodes have everything of these, for VMs that a drain can't move today.
+    """Return a copy in which the new nodes have taken over everything, even VMs that a drain can't move today.
 
-    None: they don't have the memory for it.
+    None: the new nodes don't have the memory for it.
     """
-    after, new = cluster.fork(), [node.id for node in members_of(cluster) if node.id not in old]
+    after = cluster.fork()
+    new = [node.id for node in members_of(cluster) if node.id not in old]
     for vm in sorted(cluster.vms.values(), key=lambda vm: -vm.assigned_bytes):
         node = vm.owner if vm.owner in new else max(new, key=after.free_bytes_on)
         disks = tuple(disk for disk in vm.disks if disk.volume is not None)
@@ -148,12 +157,15 @@ def without_old_nodes(cluster: Cluster, old: Collection[NodeId]) -> Cluster | No
         after.put(replace(untied, owner=node, disks=disks, possible_owners=None, preferred_owners=()))
     for volume in cluster.volumes.values():
         after.put(replace(volume, coordinator=new[0]))
-    for server in (server for server in cluster.nodes.values() if server.id in old):
-        after.put(replace(server, is_member=False, has_vote=False, state=NodeState.DOWN))
+    for server in cluster.nodes.values():
+        if server.id in old:
+            after.put(replace(server, is_member=False, has_vote=False, state=NodeState.DOWN))
     pool = cluster.pool
     volumes = tuple(replace(volume, repairs=()) for volume in pool.volumes)
     after.put(replace(pool, drives=tuple(drive for drive in pool.drives if drive.node in new), volumes=volumes))
-    return after if all(after.free_bytes_on(node) >= 0 for node in new) else None
+    if all(after.free_bytes_on(node) >= 0 for node in new):
+        return after
+    return None
 
 
 def new_drives(cluster: Cluster, per_node: int) -> tuple[Drive, ...]:
@@ -164,7 +176,8 @@ def new_drives(cluster: Cluster, per_node: int) -> tuple[Drive, ...]:
 def more_drives(cluster: Cluster, per_node: int) -> CapacityChange:
     """Add drives to the pool."""
     drive = new_drives(cluster, per_node)[0]
-    title = f"{per_node} more {drive.size_bytes / 1e12:g} TB {drive.media.value}{'s' * (per_node > 1)} in each node"
+    media = f"{drive.media.value}s" if per_node > 1 else drive.media.value
+    title = f"{per_node} more {drive.size_bytes / 1e12:g} TB {media} in each node"
     notes = ("Check that the servers have the bays for them.", "New VMs can use the space once a volume is extended.")
     return CapacityChange(title, ((AddDrives(per_node),),), notes)
 
@@ -178,23 +191,31 @@ def volumes_on_san(cluster: Cluster) -> list[Volume]:
 
 def use_to_plan_for(volume: CapacityResource, months: int) -> float:
     """Return the most that a volume is likely to hold. Nobody would buy storage for years of a sudden rise."""
-    days, most_bytes = int(months * MONTH_DAYS), math.inf
+    days = int(months * MONTH_DAYS)
+    most_bytes = math.inf
     if volume.growth_percent is None and volume.trend is not None and (rise := volume.trend.rise) is not None:
         days = min(days, _RISE_DAYS)
-        most_bytes = NEARLY_FULL * (1 + RISE_SHARE) * volume.limit if rise.is_pace else most_bytes
+        if rise.is_pace:
+            most_bytes = NEARLY_FULL * (1 + RISE_SHARE) * volume.limit
     return max(volume.used, min(most_bytes, volume.expected(volume.today + timedelta(days)).value))
 
 
 def extended_bytes(volume: Volume, planned_bytes: float) -> int:
     """Return a round size with which a volume has room to spare today, and isn't nearly full with a planned use."""
     least_bytes = max(volume.used_bytes / _EXTENDED_FULL, planned_bytes / NEARLY_FULL)
-    step_bytes = 512 * GIB if least_bytes > 4 * TIB else 100 * GIB if least_bytes > TIB else 10 * GIB
+    if least_bytes > 4 * TIB:
+        step_bytes = 512 * GIB
+    elif least_bytes > TIB:
+        step_bytes = 100 * GIB
+    else:
+        step_bytes = 10 * GIB
     return math.ceil(round(least_bytes) / step_bytes) * step_bytes
 
 
 def more_storage(cluster: Cluster, planned_bytes: Mapping[VolumeId, float]) -> CapacityChange:
     """Extend volumes on a SAN for a planned use."""
-    requests, more_bytes = [], 0
+    requests = []
+    more_bytes = 0
     for volume_id, use_bytes in planned_bytes.items():
         volume = cluster.volumes[volume_id]
         largest_bytes = volume.size_bytes + MAX_LUN_BYTES - cluster.luns[volume.lun].size_bytes
@@ -213,7 +234,12 @@ def new_vms(cluster: Cluster, model: VirtualMachine, room: VmRoom, count: int) -
     """Return the requests that create and start VMs like `model` on the first places of a room."""
     taken = {name.casefold() for vm in cluster.vms.values() for name in (vm.name, vm.role_name)}
     names = (name for number in numbers(1) if (name := f"NEW{number:02d}").casefold() not in taken)
-    like = None if room.like is None else cluster.vms[room.like]
+    if room.like is not None:
+        generation = cluster.vms[room.like].generation
+    elif room.size.vcpus > cluster.profile.limits.vcpus_of(1):
+        generation = 2
+    else:
+        generation = 1
     adapter = next(iter(model.adapters), None)
     size_bytes = min(cluster.profile.limits.vhd_bytes, max(MIN_BYTES, room.size.disk_bytes // MIB * MIB))
     requests: list[Request] = []
@@ -224,7 +250,7 @@ def new_vms(cluster: Cluster, model: VirtualMachine, room: VmRoom, count: int) -
             place.node,
             room.size.memory_bytes,
             room.size.vcpus,
-            generation=like.generation if like else 1 + (room.size.vcpus > cluster.profile.limits.vcpus_of(1)),
+            generation=generation,
             network=adapter.network if adapter else None,
             size_bytes=0 if place.volume is None else size_bytes,
             is_fixed=True,

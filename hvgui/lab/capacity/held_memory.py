@@ -20,11 +20,12 @@ def _running_dynamic(cluster: Cluster) -> Iterator[VirtualMachine]:
 
 
 class HeldMemory:
-    """What the VMs with Dynamic Memory have in a cluster, or had when it was read if that is more in all."""
+    """The memory of the VMs with Dynamic Memory: as it is now, or as it was read if that total is larger."""
 
     def __init__(self, cluster: Cluster) -> None:
         now = {vm.guid: vm.assigned_bytes for vm in _running_dynamic(cluster)}
-        read, own = dict(now), cluster.readings.own
+        read = dict(now)
+        own = cluster.readings.own
         if now and own is not None:
             with suppress(ValueError):  # A damaged reading adds nothing.
                 read |= {vm.guid: vm.memory_bytes for vm in own.vms if vm.guid in now}
@@ -44,7 +45,8 @@ class HeldMemory:
         """Return a cluster whose volumes are as full as before the memory files shrank with the memory."""
         freed = Counter[int | None]()
         for vm, size_bytes in self._given_back(cluster):
-            freed[memory_file_volume(vm)] += size_bytes * reserves_memory_file(cluster.profile, vm)
+            if reserves_memory_file(cluster.profile, vm):
+                freed[memory_file_volume(vm)] += size_bytes
         volumes = [volume for volume in cluster.volumes.values() if freed[volume.id] > 0]
         fuller = cluster.fork() if volumes else cluster
         for volume in volumes:

@@ -47,7 +47,8 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.random_failures import StopChaos
 
 _MEMORY_SIZES_GIB = (16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024, 1536, 2048, 3072, 4096, 6144, 8192)
-_MAX_DRIVES_PER_NODE, _MAX_NEW_VMS = 24, 8_000
+_MAX_DRIVES_PER_NODE = 24
+_MAX_NEW_VMS = 8_000
 _USUAL_EXTENSION = 1.25
 _OF_NODES = ("memory", "cpu", "virtual processors")
 
@@ -94,21 +95,23 @@ def capacity_options(
 
     `on_progress` gets the share that is done, and may raise an exception to cancel. Raises CapacityError.
     """
-    every = list(dict.fromkeys((*usual_wishes(world.cluster), *wishes)))
+    all_wishes = list(dict.fromkeys((*usual_wishes(world.cluster), *wishes)))
     for wish in wishes:
         check_wish(world.cluster, wish)
-    found: list[CapacityOption] = []
-    trials = _Trials(world, question, lambda: on_progress(len(found) / (len(every) + 1)))
-    found.append(trials.as_it_is)
-    for wish in every:
-        found.append(trials.option(wish))  # noqa: PERF401  the progress counts them
-    return (found[0], *(_with_full_volume(row, found[0], question.months) for row in found[1:]))
+    rows: list[CapacityOption] = []
+    trials = _Trials(world, question, lambda: on_progress(len(rows) / (len(all_wishes) + 1)))
+    rows.append(trials.as_it_is)
+    for wish in all_wishes:
+        rows.append(trials.option(wish))  # noqa: PERF401  the progress counts them
+    return (rows[0], *(_with_full_volume(row, rows[0], question.months) for row in rows[1:]))
 
 
 def _with_full_volume(row: CapacityOption, as_it_is: CapacityOption, months: int) -> CapacityOption:
     """Name the first volume that is full before a row's date, of those that the answer for today doesn't name."""
-    told = {volume.name for volume in volumes_full_before(as_it_is.resources, as_it_is.runway, months)}
-    volumes = [volume for volume in volumes_full_before(row.resources, row.runway, months) if volume.name not in told]
+    named_today = {volume.name for volume in volumes_full_before(as_it_is.resources, as_it_is.runway, months)}
+    volumes = [
+        volume for volume in volumes_full_before(row.resources, row.runway, months) if volume.name not in named_today
+    ]
     return replace(row, notes=(*map(full_volume_text, volumes[:1]), *row.notes))
 
 
@@ -137,7 +140,8 @@ class _Trials:
     """The options for one state of the lab and one question."""
 
     def __init__(self, world: World, question: CapacityQuestion, pause: Callable[[], None]) -> None:
-        self._world, self._pause = world.fork(), pause
+        self._world = world.fork()
+        self._pause = pause
         run.apply(self._world, StopChaos(), Silent())
         self._cluster = self._world.cluster
         self._question = completed(self._cluster, world.now_ns, question)
@@ -145,24 +149,27 @@ class _Trials:
         self._finder = ResourceFinder(self._cluster, self._question, self._today)
         self._unknown = Runway(self._today, is_known=False)
         row = CapacityOption("as-it-is", "As it is", None, self._unknown)
-        self.as_it_is = self._with_night(self._judged(row, self._cluster), self._world)
+        self.as_it_is = self._with_night(self._with_figures(row, self._cluster), self._world)
 
     def option(self, wish: OptionWish) -> CapacityOption:
         """Return the row of a wish."""
         if isinstance(wish, NewVmsOption):
-            return self._new_vms(wish)
+            return self._new_vms_option(wish)
         if isinstance(wish, DrivesOption):
-            return self._drives(wish)
+            return self._drives_option(wish)
         if isinstance(wish, StorageOption):
-            return self._storage(wish)
+            return self._storage_option(wish)
         if isinstance(wish, ShrinkOption):
-            return self._shrink(wish)
-        return self._memory(wish) if isinstance(wish, MemoryOption) else self._nodes(wish)
+            return self._shrink_option(wish)
+        if isinstance(wish, MemoryOption):
+            return self._memory_option(wish)
+        return self._nodes_option(wish)
 
     # One row
 
-    def _judged(self, row: CapacityOption, cluster: Cluster) -> CapacityOption:
-        counter, like = self._finder.counter_for(cluster, self._pause), self._question.like
+    def _with_figures(self, row: CapacityOption, cluster: Cluster) -> CapacityOption:
+        counter = self._finder.counter_for(cluster, self._pause)
+        like = self._question.like
         room = None if like is None else counter.room_for(like)
         row = replace(row, room=room, licenses=core_licenses(cluster), notes=(*row.notes, *counter.open_obstacles[:1]))
         return self._with_resources(row, self._finder.all_of(counter))
@@ -171,7 +178,8 @@ class _Trials:
         runway, first = first_to_run_out(resources, self._today)
         if row.room is not None and (row.room.obstacles or row.room.has_accepted_risk):
             runway = replace(runway, is_trusted=False)
-        rating, limited_by = runway.rating(self._question.months), None if first is None else first.limited_by
+        rating = runway.rating(self._question.months)
+        limited_by = None if first is None else first.limited_by
         full = stored_full_before(resources, runway, self._question.months)
         if full is not None and not full.runway.lasts(self._question.months):
             rating = full.runway.rating(self._question.months)
@@ -185,34 +193,37 @@ class _Trials:
         tried = patch_night(world, lambda _: self._pause()) if is_small else None
         if tried is not None and not tried.night.stopped:
             return replace(row, night_seconds=tried.night.seconds)
-        why = "wasn't simulated. Plan maintenance does that." if tried is None else f"stops. {tried.night.stopped}"
-        return replace(row, notes=(*row.notes, f"A patch night {why}"))
+        note = "A patch night wasn't simulated. Plan maintenance does that."
+        if tried is not None:
+            note = f"A patch night stops. {tried.night.stopped}"
+        return replace(row, notes=(*row.notes, note))
 
-    def _tried(self, row: CapacityOption, change: CapacityChange) -> tuple[CapacityOption, World | None]:
-        row, world = replace(row, title=change.title, stages=change.stages, notes=change.notes), self._world.fork()
+    def _try_change(self, row: CapacityOption, change: CapacityChange) -> tuple[CapacityOption, World | None]:
+        row = replace(row, title=change.title, stages=change.stages, notes=change.notes)
+        world = self._world.fork()
         if refused := apply_stages(world, change.stages, self._pause):
-            return self._refused(replace(row, stages=()), refused, world.cluster), None
-        return self._judged(row, world.cluster), world
+            return self._refused_option(replace(row, stages=()), refused, world.cluster), None
+        return self._with_figures(row, world.cluster), world
 
-    def _refused(self, row: CapacityOption, why: str, reached: Cluster) -> CapacityOption:
+    def _refused_option(self, row: CapacityOption, why: str, reached: Cluster) -> CapacityOption:
         """Return a row that the lab can't apply. New nodes keep their figures if only leaving the old ones failed."""
-        has_new_nodes = any(node.state is NodeState.PAUSED for node in reached.nodes.values()) and any(
-            node.is_up and node.id not in self._cluster.nodes for node in reached.nodes.values()
-        )
-        if (
-            row.kind == "replacement"
-            and has_new_nodes
-            and (after := changes.without_old_nodes(reached, self._cluster.nodes))
-        ):
-            note = "The lab can't try this, because a drain can't move all VMs to the new nodes."
-            return self._judged(replace(row, notes=(note, *row.notes)), after)
+        nodes = reached.nodes.values()
+        has_paused_nodes = any(node.state is NodeState.PAUSED for node in nodes)
+        has_new_nodes = any(node.is_up and node.id not in self._cluster.nodes for node in nodes)
+        if row.kind == "replacement" and has_paused_nodes and has_new_nodes:
+            after = changes.without_old_nodes(reached, self._cluster.nodes)
+            if after is not None:
+                note = "The lab can't try this, because a drain can't move all VMs to the new nodes."
+                return self._with_figures(replace(row, notes=(note, *row.notes)), after)
         return replace(row, refused=why)
 
-    def _smallest(self, row: CapacityOption, sizes: Iterable[CapacityChange], kinds: Collection[str]) -> CapacityOption:
+    def _smallest_that_lasts(
+        self, row: CapacityOption, sizes: Iterable[CapacityChange], kinds: Collection[str]
+    ) -> CapacityOption:
         """Return the first change after which some kinds of resources last, or else the last that is possible."""
         best: tuple[CapacityOption, World | None] | None = None
         for change in sizes:
-            tried, world = self._tried(row, change)
+            tried, world = self._try_change(row, change)
             if tried.refused:
                 return tried if best is None else self._too_small(*best)
             if self._lasts(tried.resources, kinds):
@@ -226,76 +237,96 @@ class _Trials:
 
     def _lasts(self, resources: Iterable[CapacityResource], kinds: Collection[str]) -> bool:
         """Return whether resources last as long as asked. Without a known growth, they only have to be enough today."""
-        asked = [resource for resource in resources if resource.kind in kinds]
-        runways = (resource.runway for resource in asked)
+        relevant = [resource for resource in resources if resource.kind in kinds]
+        runways = (resource.runway for resource in relevant)
         lasts = all(runway.lasts(self._question.months) or not runway.is_known for runway in runways)
-        return lasts and not any(resource.needs_moves for resource in asked)
+        return lasts and not any(resource.needs_moves for resource in relevant)
 
-    def _needed(self, kind: str) -> float:
+    def _use_at_end(self, kind: str) -> float:
         """Return the use of a resource at the end, to pass over sizes whose totals are too small."""
         end = self._today + timedelta(int(self._question.months * MONTH_DAYS))
         return next(resource for resource in self.as_it_is.resources if resource.kind == kind).expected(end).value
 
     # The kinds
 
-    def _shrink(self, wish: ShrinkOption) -> CapacityOption:
+    def _shrink_option(self, wish: ShrinkOption) -> CapacityOption:
         row = CapacityOption("shrink", "Shrink oversized VMs", wish, self._unknown)
         sizing = right_sizing(self._cluster)
         vms = [vm for vm in sizing.vms if vm.can_shrink and (wish.vms is None or vm.vm in wish.vms)]
         if not vms:
             return replace(row, refused="None of these VMs is known to be oversized.")
-        return self._smallest(row, [changes.shrink(self._cluster, vms)], ())
+        return self._smallest_that_lasts(row, [changes.shrink(self._cluster, vms)], ())
 
-    def _memory(self, wish: MemoryOption) -> CapacityOption:
-        row, cluster = CapacityOption("memory", "More memory", wish, self._unknown), self._cluster
-        has = sorted(node.memory_bytes for node in changes.members_of(cluster))
+    def _memory_option(self, wish: MemoryOption) -> CapacityOption:
+        row = CapacityOption("memory", "More memory", wish, self._unknown)
+        cluster = self._cluster
+        installed = sorted(node.memory_bytes for node in changes.members_of(cluster))
         usual = (gib * GIB for gib in _MEMORY_SIZES_GIB)
-        sizes = [size for size in usual if has[0] < 0.98 * size and size <= cluster.profile.limits.host_memory_bytes]
-        if not (sizes or wish.memory_bytes):
+        # Windows reports a little less than is installed.
+        larger = (size for size in usual if installed[0] < 0.98 * size)
+        sizes = [size for size in larger if size <= cluster.profile.limits.host_memory_bytes]
+        if wish.memory_bytes:
+            tried = [wish.memory_bytes]
+        elif not sizes:
             return replace(row, refused="The nodes already have the largest usual amount of memory.")
-        enough = [size for size in sizes if sum(max(size, own) for own in has[:-1]) >= self._needed("memory")]
-        tried = [wish.memory_bytes] if wish.memory_bytes else (enough if has[1:] else sizes[:1]) or sizes[-1:]
-        return self._smallest(row, (changes.more_memory(cluster, size) for size in tried), ("memory",))
+        elif len(installed) == 1:
+            tried = sizes[:1]
+        else:
+            # The memory has to be enough without the largest node.
+            needed_bytes = self._use_at_end("memory")
+            enough = [size for size in sizes if sum(max(size, own) for own in installed[:-1]) >= needed_bytes]
+            tried = enough or sizes[-1:]
+        return self._smallest_that_lasts(row, (changes.more_memory(cluster, size) for size in tried), ("memory",))
 
-    def _nodes(self, wish: NodesOption | ReplacementOption) -> CapacityOption:
-        cluster, members = self._cluster, changes.members_of(self._cluster)
-        free = min(16 if cluster.pool.exists else 64, cluster.profile.limits.nodes) - len(members)
+    def _nodes_option(self, wish: NodesOption | ReplacementOption) -> CapacityOption:
+        cluster = self._cluster
+        members = changes.members_of(self._cluster)
+        max_nodes = min(16 if cluster.pool.exists else 64, cluster.profile.limits.nodes)
+        free = max_nodes - len(members)
         if isinstance(wish, ReplacementOption):
             logical = PROCESSOR_MODELS[wish.processor].processor(wish.sockets).logical
-            least = max(2, 2 + int(self._needed("memory") / wish.memory_bytes), 2 + int(self._needed("cpu") / logical))
+            least = max(
+                2, 2 + int(self._use_at_end("memory") / wish.memory_bytes), 2 + int(self._use_at_end("cpu") / logical)
+            )
             least = max(least, *(volume.resiliency.min_nodes for volume in cluster.pool.volumes), 2)
-            counts = self._counts(wish.count, least, free)
+            counts = self._counts_to_try(wish.count, least, free)
             row = CapacityOption("replacement", "New nodes", wish, self._unknown)
             sizes = (changes.replacement(cluster, wish, count) for count in counts)
-            return self._smallest(row, sizes, (*_OF_NODES, "pool"))
+            return self._smallest_that_lasts(row, sizes, (*_OF_NODES, "pool"))
         largest = max(members, key=lambda node: (node.memory_bytes, node.processor.logical, node.id))
-        like, sites = largest if wish.like is None else cluster.nodes[wish.like], len(changes.sites_of(cluster))
-        has = {resource.kind: resource.limit for resource in self.as_it_is.resources}
-        lacking = (self._needed("memory") - sum(node.memory_bytes for node in members)) / like.memory_bytes
-        lacking = max(lacking, (self._needed("cpu") - has["cpu"]) / like.processor.logical - 1)
-        counts = self._counts(wish.count, max(1, int(lacking) // sites), free // sites)
+        like = largest if wish.like is None else cluster.nodes[wish.like]
+        sites = len(changes.sites_of(cluster))
+        limits = {resource.kind: resource.limit for resource in self.as_it_is.resources}
+        lacking = (self._use_at_end("memory") - sum(node.memory_bytes for node in members)) / like.memory_bytes
+        lacking = max(lacking, (self._use_at_end("cpu") - limits["cpu"]) / like.processor.logical - 1)
+        counts = self._counts_to_try(wish.count, max(1, int(lacking) // sites), free // sites)
         row = CapacityOption("nodes", "More nodes", wish, self._unknown)
-        return self._smallest(row, (changes.more_nodes(cluster, count, like) for count in counts), _OF_NODES)
+        return self._smallest_that_lasts(row, (changes.more_nodes(cluster, count, like) for count in counts), _OF_NODES)
 
     @staticmethod
-    def _counts(wished: int, least: int, most: int) -> Sequence[int]:
+    def _counts_to_try(wished: int, least: int, most: int) -> Sequence[int]:
         """Return the numbers to try. There is always one, so that a refusal can give the reason."""
-        return [wished] if wished else range(min(least, max(1, most)), max(1, most) + 1)
+        if wished:
+            return [wished]
+        return range(min(least, max(1, most)), max(1, most) + 1)
 
-    def _drives(self, wish: DrivesOption) -> CapacityOption:
-        row, pool = CapacityOption("drives", "More drives", wish, self._unknown), self._cluster.pool
+    def _drives_option(self, wish: DrivesOption) -> CapacityOption:
+        row = CapacityOption("drives", "More drives", wish, self._unknown)
+        pool = self._cluster.pool
         if not pool.exists or pool.assumed:
             return replace(
                 row, refused="The cluster has no pool whose drives are known. Extend the volumes on the SAN."
             )
-        grown, count = self._cluster.fork(), 0
-        for count in [wish.per_node] if wish.per_node else range(1, _MAX_DRIVES_PER_NODE + 1):
+        grown = self._cluster.fork()
+        count = 0
+        counts = self._counts_to_try(wish.per_node, 1, _MAX_DRIVES_PER_NODE)
+        for count in counts:
             grown.put(replace(pool, drives=(*pool.drives, *changes.new_drives(self._cluster, count))))
             if self._lasts(self._finder.of_storage(grown), ("pool",)):
                 break
-        return self._smallest(row, [changes.more_drives(self._cluster, count)], ("pool",))
+        return self._smallest_that_lasts(row, [changes.more_drives(self._cluster, count)], ("pool",))
 
-    def _storage(self, wish: StorageOption) -> CapacityOption:
+    def _storage_option(self, wish: StorageOption) -> CapacityOption:
         row = CapacityOption("storage", "More storage", wish, self._unknown)
         volumes = changes.volumes_on_san(self._cluster)
         if not volumes:
@@ -310,29 +341,36 @@ class _Trials:
         if not short:
             fullest = max(volumes, key=lambda volume: planned[volume.id] / max(1, volume.size_bytes))
             short = {fullest.id: _USUAL_EXTENSION * NEARLY_FULL * fullest.size_bytes}
-        return self._smallest(row, [changes.more_storage(self._cluster, short)], ("storage",))
+        return self._smallest_that_lasts(row, [changes.more_storage(self._cluster, short)], ("storage",))
 
-    def _new_vms(self, wish: NewVmsOption) -> CapacityOption:
-        day, like = max(self._today, wish.day or self._today), self._question.like if wish.like is None else wish.like
-        title = f"As it is, with {wish.count:,} new VM{'s' * (wish.count > 1)}"
-        row = CapacityOption("new-vms", title + f" in {format_month(day)}" * (day > self._today), wish, self._unknown)
+    def _new_vms_option(self, wish: NewVmsOption) -> CapacityOption:
+        day = max(self._today, wish.day or self._today)
+        like = self._question.like if wish.like is None else wish.like
+        noun = "VMs" if wish.count > 1 else "VM"
+        title = f"As it is, with {wish.count:,} new {noun}"
+        if day > self._today:
+            title += f" in {format_month(day)}"
+        row = CapacityOption("new-vms", title, wish, self._unknown)
         if like is None:
             return replace(row, refused="No VM is running that new ones could be like. Enter a size.")
         counter = self._finder.counter_for(self._cluster, self._pause)
-        room, model = counter.room_for(like), counter.new_vm(like)
+        room = counter.room_for(like)
+        model = counter.new_vm(like)
         if wish.count > room.in_all:
             return replace(row, refused=f"Only {room.in_all:,} fit even if nothing fails. {room.why_in_all}")
-        note = f"The new VMs are {room.kind}." + " In the lab, they are created at once." * (day > self._today)
+        note = f"The new VMs are {room.kind}."
+        if day > self._today:
+            note += " In the lab, they are created at once."
         if wish.count > room.vms_once_fixed:
             note += f" Today there is room for {room.vms_once_fixed:,} {self._question.spare_for.phrase}."
         change = CapacityChange(row.title, (changes.new_vms(self._cluster, model, room, wish.count),), (note,))
-        row, world = self._tried(row, change)
+        row, world = self._try_change(row, change)
         if row.refused:
             return row
-        planned = tuple(self._planned(row.resources, (day - self._today).days))
+        planned = tuple(self._with_planned_use(row.resources, (day - self._today).days))
         return self._with_night(self._with_resources(row, planned), world)
 
-    def _planned(self, after: Sequence[CapacityResource], days: int) -> Iterator[CapacityResource]:
+    def _with_planned_use(self, after: Sequence[CapacityResource], days: int) -> Iterator[CapacityResource]:
         """Return today's resources, with what new VMs add on a later day."""
         before = {(resource.kind, resource.name): resource for resource in self.as_it_is.resources}
         for resource in after:
@@ -342,5 +380,6 @@ class _Trials:
                 continue
             # What is left afterward counts, because the limit depends on how the VMs fit together.
             added = now.limit - now.used - (resource.limit - resource.used)
-            added = max(added, now.limit - now.used + 1.0) if resource.is_exceeded else added
+            if resource.is_exceeded:
+                added = max(added, now.limit - now.used + 1.0)
             yield replace(now, planned=(self._today + timedelta(days), max(added, resource.used - now.used)))

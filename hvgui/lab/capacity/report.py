@@ -53,7 +53,8 @@ from hvgui.requests.verdicts.failure_text import (
 from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.vm_room import RoomCounter, most_common_vm
 
-MAX_GROWTH_PERCENT, MAX_MONTHS = 1_000, 120
+MAX_GROWTH_PERCENT = 1_000
+MAX_MONTHS = 120
 TOO_LITTLE_HISTORY = "too-little-history"
 """The code of the remark that ends with `MORE_HISTORY`."""
 MORE_HISTORY = "Add a reading from at least a week earlier or later, or enter a growth."
@@ -116,7 +117,7 @@ def capacity_report(
     sizing = right_sizing(cluster)
     details = (
         Detail(OVERSIZED, tuple(_oversized_lines(sizing))),
-        Detail(RESTS_ON, tuple(_basis(cluster, question, resources, room))),
+        Detail(RESTS_ON, tuple(_basis_lines(cluster, question, resources, room))),
     )
     verdicts = FailureVerdicts(cluster)
     node_failure = state_each_node(verdicts.cluster, verdicts.of_each_node)
@@ -127,9 +128,11 @@ def capacity_report(
     answer = replace(brief_of(answer.sentence, answer.rating, details=details), remarks=remarks)
     if verdict is not None:
         answer = _with_verdict(answer, verdict, counter, resources)
-    is_about_obstacle = bool(counter.gaps or not counter.cases or (counter.obstacles and not runway.is_over))
-    answer = _with_nearest_date(answer, resources, runway, question, None if is_about_obstacle else first)
-    answer = _in_its_color(answer, verdict, resources, question.months)
+    is_blocked = bool(counter.obstacles) and not runway.is_over
+    is_about_obstacle = bool(counter.gaps) or not counter.cases or is_blocked
+    leading = None if is_about_obstacle else first
+    answer = _with_nearest_date(answer, resources, runway, question, leading)
+    answer = _with_final_rating(answer, verdict, resources, question.months)
     return CapacityReport(
         cluster=cluster.name,
         question=question,
@@ -158,15 +161,18 @@ def _verdict_for(verdicts: FailureVerdicts, spare_for: SpareFor, node_failure: S
 
 
 def _at_risk(verdicts: FailureVerdicts, spare_for: SpareFor, verdict: StatedVerdict | None) -> _AtRisk:
-    rating = Rating.BAD if verdict is not None and verdict.value is VerdictValue.NO else Rating.WARNING
-    harmful = (each for each in verdicts.of_each_node if each.value in (VerdictValue.NO, VerdictValue.AT_A_PRICE))
-    names = [verdicts.cluster.nodes[node].name for each in harmful for node in each.failure.nodes]
+    is_no = verdict is not None and verdict.value is VerdictValue.NO
+    rating = Rating.BAD if is_no else Rating.WARNING
+    names = []
+    for node_verdict in verdicts.of_each_node:
+        if node_verdict.value in (VerdictValue.NO, VerdictValue.AT_A_PRICE):
+            names += [verdicts.cluster.nodes[node].name for node in node_verdict.failure.nodes]
     if spare_for is SpareFor.NODE and 0 < len(names) < len(verdicts.of_each_node):
         return _AtRisk(list_names(names, word="or"), rating)
     return _AtRisk(spare_for.loss, rating)
 
 
-def _in_its_color(
+def _with_final_rating(
     answer: Brief, verdict: StatedVerdict | None, resources: Sequence[CapacityResource], months: int
 ) -> Brief:
     """Return the answer in the color of today's verdict, unless something runs out soon enough to be worse."""
@@ -184,8 +190,9 @@ def _with_verdict(
 ) -> Brief:
     """Return the answer with today's verdict. Its rating is still that of the sentence alone."""
     if verdict.value is VerdictValue.YES:
-        return _with_yes(answer, counter, resources)
-    sentence, remarks = answer.sentence, list(answer.remarks)
+        return _with_yes_verdict(answer, counter, resources)
+    sentence = answer.sentence
+    remarks = list(answer.remarks)
     if verdict.value is VerdictValue.UNKNOWN and counter.gaps:
         sentence = counter.doubt_sentence(counter.gaps[0])
         remarks = [remark for remark in remarks if remark.text != sentence]
@@ -193,7 +200,7 @@ def _with_verdict(
     elif not counter.cases:
         sentence = verdict.sentence
     elif verdict.value is VerdictValue.AT_A_PRICE:
-        sentence = _at_a_price(counter, resources) or sentence
+        sentence = _at_a_price_sentence(counter, resources) or sentence
         balanced = " The room is counted for balanced nodes." if verdict.load_share else ""
         remarks.insert(0, Remark(verdict.rating, verdict.sentence + balanced))
     else:
@@ -208,7 +215,7 @@ def _with_verdict(
     return replace(answer, remarks=tuple(remarks))
 
 
-def _with_yes(answer: Brief, counter: RoomCounter, resources: Sequence[CapacityResource]) -> Brief:
+def _with_yes_verdict(answer: Brief, counter: RoomCounter, resources: Sequence[CapacityResource]) -> Brief:
     """Return the answer with today's yes, unless it already says until when that holds."""
     runway, first = first_to_run_out(resources, resources[0].today)
     if counter.obstacles or (first is not None and not first.is_stored and runway.until is not None):
@@ -230,14 +237,21 @@ def _with_nearest_date(
     nearest = _soonest(resources, "pool", "storage", "volume")
     if nearest is None or nearest is leading or nearest.runway.until is None:
         return answer
-    days, is_in_time = nearest.runway.days, nearest.runway.lasts(question.months)
+    days = nearest.runway.days
+    is_in_time = nearest.runway.lasts(question.months)
     when = nearest.runway.text if nearest.kind == "volume" else _with_range(nearest.runway)
-    full = f"{_full(nearest, when)}."
+    full = f"{_full_text(nearest, when)}."
     rating = worst_rating(answer.rating, nearest.runway.rating(question.months))
     if days <= runway.days and not (is_in_time and runway.until is None):
-        return replace(answer, sentence=f"{_assuming(question, full, nearest.runway)} {answer.sentence}", rating=rating)
+        return replace(
+            answer,
+            sentence=f"{_with_growth_assumption(question, full, nearest.runway)} {answer.sentence}",
+            rating=rating,
+        )
     # What has run out already comes first, but doesn't hide what is next.
-    return replace(answer, sentence=f"{answer.sentence} {full}") if runway.is_over and not is_in_time else answer
+    if runway.is_over and not is_in_time:
+        return replace(answer, sentence=f"{answer.sentence} {full}")
+    return answer
 
 
 def stored_full_before(resources: Sequence[CapacityResource], runway: Runway, months: int) -> CapacityResource | None:
@@ -245,10 +259,12 @@ def stored_full_before(resources: Sequence[CapacityResource], runway: Runway, mo
     nearest = _soonest(resources, "pool", "storage", "volume")
     if nearest is None or nearest.runway.until is None or nearest.runway.days >= runway.days:
         return None
-    return None if nearest.runway.lasts(months) and runway.until is None else nearest
+    if nearest.runway.lasts(months) and runway.until is None:
+        return None
+    return nearest
 
 
-def _assuming(question: CapacityQuestion, sentence: str, runway: Runway) -> str:
+def _with_growth_assumption(question: CapacityQuestion, sentence: str, runway: Runway) -> str:
     if question.growth_percent is None or runway.is_over:
         return sentence
     return f"At {question.growth_percent:g} % growth a year, {_lowered(sentence)}"
@@ -267,7 +283,7 @@ def _is_used_up(resource: CapacityResource) -> bool:
     return not resource.is_stored and resource.runway.is_over
 
 
-def _at_a_price(counter: RoomCounter, resources: Sequence[CapacityResource]) -> str:
+def _at_a_price_sentence(counter: RoomCounter, resources: Sequence[CapacityResource]) -> str:
     """Return the sentence if the spare capacity is used up, but the VMs still restart."""
     used_up = next((resource for resource in resources if _is_used_up(resource)), None)
     if used_up is None:
@@ -284,14 +300,18 @@ def room_sentence(room: VmRoom | None, spare_for: SpareFor) -> str:
     if not room.is_known:
         return f"It isn't known how many more VMs {room.kind} fit {spare_for.phrase}."
     count = room.vms_once_fixed
-    fit = f"{count:,} more {'VM' if count == 1 else 'VMs'}" if count else "No more VMs"
-    fit = f"{fit} {room.kind} {'fits' if count == 1 else 'fit'} {spare_for.phrase}"
     if not count:
-        return room.why if room.why in room.obstacles else f"{fit}. {room.why}"
+        if room.why in room.obstacles:
+            return room.why
+        return f"No more VMs {room.kind} fit {spare_for.phrase}. {room.why}"
+    noun, verb = ("VM", "fits") if count == 1 else ("VMs", "fit")
+    fit = f"{count:,} more {noun} {room.kind} {verb} {spare_for.phrase}"
+    if room.has_accepted_risk:
+        fit += ", apart from the accepted risk"
     limit = replace(room, obstacles=(), limited_by=room.limit_once_fixed).limit_text
-    fit += ", apart from the accepted risk" if room.has_accepted_risk else ""
-    sentence = f"Up to {fit}: {limit}" if room.doubts else f"{fit}: {limit}"
-    sentence += f", but {' and '.join(room.doubts)}." if room.doubts else "."
+    sentence = f"{fit}: {limit}."
+    if room.doubts:
+        sentence = f"Up to {fit}: {limit}, but {' and '.join(room.doubts)}."
     if room.obstacles:
         fixed = "that is" if len(room.obstacles) == 1 else "all obstacles are"
         return f"{room.obstacles[0]} Once {fixed} fixed, {_lowered(sentence)}"
@@ -301,16 +321,20 @@ def room_sentence(room: VmRoom | None, spare_for: SpareFor) -> str:
 def months_text(months: int) -> str:
     """Return `2 years` or `18 months`."""
     count, unit = (months, "month") if months % 12 else (months // 12, "year")
-    return f"{count} {unit}{'s' * (count > 1)}"
+    return f"{count} {unit}s" if count > 1 else f"{count} {unit}"
 
 
 def _with_range(runway: Runway) -> str:
-    return f"{runway.text} ({runway.explained_range})" if runway.range_text else runway.text
+    if runway.range_text:
+        return f"{runway.text} ({runway.explained_range})"
+    return runway.text
 
 
 def name_in_sentence(resource: CapacityResource) -> str:
     """Return a resource's name within a sentence."""
-    return resource.label if resource.kind in ("cpu", "volume") else resource.label.lower()
+    if resource.kind in ("cpu", "volume"):
+        return resource.label
+    return resource.label.lower()
 
 
 def _answer(
@@ -322,20 +346,15 @@ def _answer(
         return Brief(counter.obstacles[0], Rating.WARNING, tuple(_volume_remarks(resources, runway, question)))
     nearest = _soonest(resources, "volume")
     is_second = nearest is not None and nearest.runway.days < runway.days
-    sentence, rating = (
-        _sentence(question, runway, first, at_risk.loss, is_second=is_second),
-        runway.rating(question.months),
-    )
+    sentence = _runway_sentence(question, runway, first, at_risk.loss, is_second=is_second)
+    rating = runway.rating(question.months)
     together = [resource for resource in resources if resource.kind != "volume"]
     unknown = [name_in_sentence(resource) for resource in together if not resource.runway.is_known]
-    unread = set(map(counter.doubt_sentence, counter.gaps))
-    remarks = [Remark(Rating.UNKNOWN if text in unread else at_risk.rating, text) for text in counter.open_obstacles]
-    accepted = (text for text in counter.obstacles if text not in counter.open_obstacles)
-    remarks += [Remark(Rating.WARNING, f"{text} That risk was accepted.") for text in accepted]
+    remarks = list(_obstacle_remarks(counter, at_risk))
     is_blocked = bool(counter.obstacles) and not runway.is_over
     if is_blocked and first is not None and runway.until is not None:
         sentence = f"The capacity lasts until {_with_range(runway)}, limited by {name_in_sentence(first)}."
-    sentence = _assuming(question, sentence, runway)
+    sentence = _with_growth_assumption(question, sentence, runway)
     if is_blocked:
         condition = "After a fix" if counter.open_obstacles else "Apart from the accepted risk"
         then = f"{condition}, {_lowered(sentence)}" if runway.is_known else sentence
@@ -347,18 +366,27 @@ def _answer(
     elif unknown and runway.is_known and not runway.is_over:
         sentence = f"{sentence[:-1]}, but the date for {list_names(unknown)} is unknown."
     remarks += _volume_remarks(resources, runway, question)
-    if undated := [name_in_sentence(resource) for resource in together if not resource.has_growth]:
-        use = "the use" if len(undated) == len(together) else f"the use of {list_names(undated)}"
-        remarks.append(
-            Remark(
-                Rating.UNKNOWN,
-                f"There is too little history to tell how fast {use} grows. {MORE_HISTORY}",
-                TOO_LITTLE_HISTORY,
-            )
-        )
-    doubts = dict.fromkeys(resource.doubt for resource in together if resource.doubt and not counter.gaps)
-    remarks += [Remark(Rating.UNKNOWN, f"{doubt[0].upper()}{doubt[1:]}.") for doubt in doubts]
+    remarks += _doubt_remarks(counter, together)
     return Brief(sentence, rating, tuple(remarks))
+
+
+def _obstacle_remarks(counter: RoomCounter, at_risk: _AtRisk) -> Iterator[Remark]:
+    unread = set(map(counter.doubt_sentence, counter.gaps))
+    for text in counter.open_obstacles:
+        yield Remark(Rating.UNKNOWN if text in unread else at_risk.rating, text)
+    for text in counter.obstacles:
+        if text not in counter.open_obstacles:
+            yield Remark(Rating.WARNING, f"{text} That risk was accepted.")
+
+
+def _doubt_remarks(counter: RoomCounter, resources: Sequence[CapacityResource]) -> Iterator[Remark]:
+    if undated := [name_in_sentence(resource) for resource in resources if not resource.has_growth]:
+        use = "the use" if len(undated) == len(resources) else f"the use of {list_names(undated)}"
+        text = f"There is too little history to tell how fast {use} grows. {MORE_HISTORY}"
+        yield Remark(Rating.UNKNOWN, text, TOO_LITTLE_HISTORY)
+    if not counter.gaps:
+        for doubt in dict.fromkeys(resource.doubt for resource in resources if resource.doubt):
+            yield Remark(Rating.UNKNOWN, f"{doubt[0].upper()}{doubt[1:]}.")
 
 
 def _volume_remarks(
@@ -383,46 +411,60 @@ def volumes_full_before(resources: Sequence[CapacityResource], runway: Runway, m
 def full_volume_text(volume: CapacityResource) -> str:
     """Return when a volume is full, and what to do."""
     if volume.rise_text and volume.growth_percent is None:
-        return f"{_full(volume, volume.runway.text)}. {volume.rise_text}: find out why."
-    return f"{_full(volume, _with_range(volume.runway))}. Extend it, or move VMs to another volume."
+        return f"{_full_text(volume, volume.runway.text)}. {volume.rise_text}: find out why."
+    return f"{_full_text(volume, _with_range(volume.runway))}. Extend it, or move VMs to another volume."
 
 
-def _full(stored: CapacityResource, when: str) -> str:
+def _full_text(stored: CapacityResource, when: str) -> str:
     name = f"The volume {stored.name}" if stored.kind == "volume" else stored.label
-    return f"{name} {'is full' if stored.runway.is_over else f'will be full by {when}'}"
+    if stored.runway.is_over:
+        return f"{name} is full"
+    return f"{name} will be full by {when}"
 
 
 def _lowered(sentence: str) -> str:
-    return sentence if sentence.startswith("CPU") else f"{sentence[0].lower()}{sentence[1:]}"
+    if sentence.startswith("CPU"):
+        return sentence
+    return f"{sentence[0].lower()}{sentence[1:]}"
 
 
-def _sentence(
+def _runway_sentence(
     question: CapacityQuestion, runway: Runway, first: CapacityResource | None, at_risk: str, *, is_second: bool
 ) -> str:
-    """`at_risk`: what the cluster can't lose today. `is_second`: it follows the date of a single volume."""
-    loss, asked = question.spare_for.loss, months_text(question.months)
+    """Return the sentence on how long the capacity lasts.
+
+    `at_risk`: what the cluster can't lose today. `is_second`: the sentence follows the date of a single volume.
+    """
     if not runway.is_known:
         return "It isn't known how long the capacity lasts."
     if first is None or runway.until is None:
-        if not runway.is_trusted:
-            return "Nothing is running out so far, but too little is known to tell for how long."
-        sooner = f" ({runway.explained_range})" if runway.rating(question.months) is not Rating.GOOD else ""
-        return f"The capacity {'probably ' * bool(sooner)}lasts for more than {asked}{sooner}."
-    is_stored, is_plural = first.kind in ("pool", "storage"), first.kind == "virtual processors"
+        return _lasting_sentence(runway, question.months)
+    is_stored = first.kind in ("pool", "storage")
+    is_plural = first.kind == "virtual processors"
     if runway.is_over:
-        effect = (
-            "" if is_stored or not (first.is_exceeded or first.share > 1) else f": the cluster can't lose {at_risk}"
-        )
-        return f"{first.label} {'have' if is_plural else 'has'} run out{effect}."
+        verb = "have" if is_plural else "has"
+        if not is_stored and (first.is_exceeded or first.share > 1):
+            return f"{first.label} {verb} run out: the cluster can't lose {at_risk}."
+        return f"{first.label} {verb} run out."
     name = "Storage as a whole" if is_second and first.kind == "storage" else first.label
-    runs = f"{name} {'run' if is_plural else 'runs'} out {'later' if is_second else 'first'}"
-    lasts = "it lasts" if is_stored else f"the cluster can lose {loss}"
+    verb = "run" if is_plural else "runs"
+    order = "later" if is_second else "first"
+    lasts = "it lasts" if is_stored else f"the cluster can lose {question.spare_for.loss}"
     about = "" if runway.is_trusted else "about "
-    return f"{runs}: {lasts} until {about}{_with_range(runway)}."
+    return f"{name} {verb} out {order}: {lasts} until {about}{_with_range(runway)}."
+
+
+def _lasting_sentence(runway: Runway, months: int) -> str:
+    if not runway.is_trusted:
+        return "Nothing is running out so far, but too little is known to tell for how long."
+    if runway.rating(months) is Rating.GOOD:
+        return f"The capacity lasts for more than {months_text(months)}."
+    return f"The capacity probably lasts for more than {months_text(months)} ({runway.explained_range})."
 
 
 def _reading_remarks(cluster: Cluster) -> Iterator[Remark]:
-    own, readings = cluster.readings.own, cluster.readings.by_date
+    own = cluster.readings.own
+    readings = cluster.readings.by_date
     if own is None:
         return
     if readings[-1].order > own.order:
@@ -435,32 +477,38 @@ def _cards(
 ) -> tuple[CapacityCard, ...]:
     soonest = partial(_soonest, resources)
     volumes = [resource for resource in resources if resource.kind == "volume" and resource.is_limit_known]
-    fullest = f". The fullest volume: {100 * max(volume.share for volume in volumes):.0f} %" if volumes else ""
-    stored, together = soonest("pool", "storage", "volume"), soonest("pool", "storage")
+    fullest = ""
+    if volumes:
+        fullest = f". The fullest volume: {100 * max(volume.share for volume in volumes):.0f} %"
+    stored = soonest("pool", "storage", "volume")
+    together = soonest("pool", "storage")
     if stored is not None and together is not None and stored.kind == "volume":
-        whole = together.label if together.kind == "pool" else "All"
-        fullest = f" on {stored.name}. {whole}: {together.runway.text}"
+        all_label = together.label if together.kind == "pool" else "All"
+        fullest = f" on {stored.name}. {all_label}: {together.runway.text}"
     spare = f" {question.spare_for.phrase}"
     cards = (
         (CapacityCard("memory", "Memory", Rating.UNKNOWN, "", 0.0, "", soonest("memory")), spare),
         (CapacityCard("cpu", "CPU", Rating.UNKNOWN, "", 0.0, "", soonest("cpu", "virtual processors")), spare),
         (CapacityCard("storage", "Storage", Rating.UNKNOWN, "", 0.0, "", stored), fullest),
     )
-    memory, cpu, storage = (_filled(card, ending, question.months) for card, ending in cards)
+    memory, cpu, storage = (_filled_card(card, ending, question.months) for card, ending in cards)
     if any(volume.share >= NEARLY_FULL or volume.days_if_rise_goes_on <= SOON_DAYS for volume in volumes):
         storage = replace(storage, rating=max(storage.rating, Rating.WARNING, key=lambda rating: rating.rank))
     if verdict is not None and verdict.value is VerdictValue.AT_A_PRICE:
-        memory, cpu = _card_at_a_price(memory), _with_overload(_card_at_a_price(cpu), verdict)
+        memory = _card_at_a_price(memory)
+        cpu = _with_overload(_card_at_a_price(cpu), verdict)
     return memory, cpu, storage
 
 
 def _card_at_a_price(card: CapacityCard) -> CapacityCard:
     is_used_up = card.resource is not None and _is_used_up(card.resource)
-    return replace(card, rating=VerdictValue.AT_A_PRICE.rating) if is_used_up else card
+    if is_used_up:
+        return replace(card, rating=VerdictValue.AT_A_PRICE.rating)
+    return card
 
 
 def _with_overload(cpu: CapacityCard, verdict: StatedVerdict) -> CapacityCard:
-    """The card adds up the nodes that are left, but the failover doesn't spread the load evenly over them."""
+    """Return the card with a node's overload. The card adds up all nodes, but a failover loads them unevenly."""
     overloads = [reason for reason in verdict.reasons if reason.code == ReasonCode.OVERLOADED.value]
     if not overloads or verdict.load_share is None:
         return cpu
@@ -469,11 +517,12 @@ def _with_overload(cpu: CapacityCard, verdict: StatedVerdict) -> CapacityCard:
     return replace(cpu, rating=rating, detail=f"{detail}, {format_percent(cpu.share)} once balanced")
 
 
-def _filled(card: CapacityCard, ending: str, months: int) -> CapacityCard:
+def _filled_card(card: CapacityCard, ending: str, months: int) -> CapacityCard:
     resource = card.resource
     if resource is None:
         return replace(card, answer="Unknown", detail="The cluster has no shared volume")
-    runway, used = resource.runway, resource.format(resource.used)
+    runway = resource.runway
+    used = resource.format(resource.used)
     rating = runway.rating(months)
     if not resource.is_use_known:
         return replace(card, answer=runway.text, detail="The use wasn't read completely")
@@ -481,13 +530,15 @@ def _filled(card: CapacityCard, ending: str, months: int) -> CapacityCard:
         detail = f"{used} used; the limit isn't known" if resource.is_in_bytes else "The limit isn't known"
         return replace(card, answer=runway.text, detail=detail)
     if resource.kind == "cpu":
-        detail = f"{used} {'at the present load' if resource.doubt else 'at the usual peak'}{ending}"
+        when = "at the present load" if resource.doubt else "at the usual peak"
+        detail = f"{used} {when}{ending}"
     elif resource.is_exceeded and resource.used <= resource.limit:
         detail = f"{used} used, and not all VMs fit{ending}"
     else:
         unit = "" if resource.is_in_bytes else " virtual processors"
         detail = f"{used} of {resource.format(resource.limit)}{unit}{ending}"
-    rating = Rating.UNKNOWN if rating is Rating.GOOD and resource.doubt else rating
+    if rating is Rating.GOOD and resource.doubt:
+        rating = Rating.UNKNOWN
     return replace(card, rating=rating, answer=runway.text, share=resource.share, detail=detail)
 
 
@@ -507,15 +558,22 @@ def _oversized_lines(sizing: RightSizing) -> Iterator[str]:
         yield f"{vm.name}: {', '.join(text for text, applies in parts if applies)}."
 
 
-def _basis(
+def _trend_lines(resources: Sequence[CapacityResource]) -> Iterator[str]:
+    for resource in resources:
+        trend = resource.trend
+        if trend is not None and (resource.kind != "volume" or trend.rise or trend.teeth):
+            sign = "+" if trend.per_day >= 0 else "-"
+            yearly = resource.format(math.fabs(365 * trend.per_day))
+            yield f"{resource.label}: {sign}{yearly} a year, estimated from {trend.basis}."
+
+
+def _basis_lines(
     cluster: Cluster, question: CapacityQuestion, resources: Sequence[CapacityResource], room: VmRoom | None
 ) -> Iterator[str]:
     if question.growth_percent is not None:
         yield f"Assumed: everything grows by {question.growth_percent:g} % a year, as you entered."
-    for resource in resources if question.growth_percent is None else ():
-        if (trend := resource.trend) is not None and (resource.kind != "volume" or trend.rise or trend.teeth):
-            a_year = f"{'+' if trend.per_day >= 0 else '-'}{resource.format(math.fabs(365 * trend.per_day))} a year"
-            yield f"{resource.label}: {a_year}, estimated from {trend.basis}."
+    else:
+        yield from _trend_lines(resources)
     if any(resource.trend is not None and resource.trend.source == "readings" for resource in resources):
         yield "Not checked: peaks between the readings."
     if room is not None:
@@ -533,5 +591,6 @@ def _basis(
     if absent := [node.name for node in cluster.nodes.values() if node.is_member and not node.takes_vms]:
         yield f"Not counted, because no VMs can move there now: {list_names(absent)}."
     if off := sum(vm.can_run and not vm.state.holds_memory for vm in cluster.vms.values()):
-        yield f"Not counted: the memory and processors of {off:,} {'VM that is' if off == 1 else 'VMs that are'} off."
+        vms = "VM that is" if off == 1 else "VMs that are"
+        yield f"Not counted: the memory and processors of {off:,} {vms} off."
     yield "Not checked: disk and network load, and VMs that aren't clustered, which stay offline with their node."

@@ -39,12 +39,15 @@ class ResourceFinder:
     """Finds the resources of a cluster and of its changed copies, which all grow as the real cluster has."""
 
     def __init__(self, cluster: Cluster, question: CapacityQuestion, today: date) -> None:
-        self._question, self._today, self._held = question, today, HeldMemory(cluster)
-        self._pasts: dict[tuple[str, str], PastUse] = {}
+        self._question = question
+        self._today = today
+        self._held = HeldMemory(cluster)
+        self._histories: dict[tuple[str, str], PastUse] = {}
 
     def counter_for(self, cluster: Cluster, pause: Callable[[], None]) -> RoomCounter:
         """Return what counts the room in the cluster, or in a changed copy."""
-        held, question = self._held.with_files(cluster), self._question
+        held = self._held.with_files(cluster)
+        question = self._question
         volumes = zip(held.volumes, self._volumes(held), strict=True)
         filling = {volume for volume, use in volumes if use.runway.until and use.runway.days <= SOON_DAYS}
         return RoomCounter(held, question.spare_for, pause, question.accepted, filling)
@@ -56,7 +59,8 @@ class ResourceFinder:
         return (*of_nodes, *self.of_storage(counter.cluster), *self._volumes(counter.cluster))
 
     def _resource(self, kind: ResourceKind, name: str, title: str, used: float, limit: float) -> CapacityResource:
-        past, is_stored = self._pasts[kind, name], kind in ("storage", "pool", "volume")
+        past = self._histories[kind, name]
+        is_stored = kind in ("storage", "pool", "volume")
         limit_title = "Capacity" if is_stored else f"Limit {self._question.spare_for.phrase}"
         return CapacityResource(
             kind, name or kind, title, used, limit, limit_title, self._today, *past, self._question.growth_percent
@@ -67,35 +71,39 @@ class ResourceFinder:
         cluster = counter.cluster
         running = [vm for vm in cluster.vms.values() if vm.assigned_bytes]
         peak_of_all = counter.peak.wanted(running).max(axis=1)
-        if ("memory", "") not in self._pasts:
-            self._pasts["memory", ""] = past_use.memory_history(cluster.readings)
-            self._pasts["cpu", ""] = past_use.cpu_history(cluster, float(peak_of_all[_CPU]))
-            self._pasts["virtual processors", ""] = past_use.vcpu_history(cluster.readings)
+        if ("memory", "") not in self._histories:
+            self._histories["memory", ""] = past_use.memory_history(cluster.readings)
+            self._histories["cpu", ""] = past_use.cpu_history(cluster, float(peak_of_all[_CPU]))
+            self._histories["virtual processors", ""] = past_use.vcpu_history(cluster.readings)
         pooled = [counter.peak.pooled(case.nodes) for case in counter.cases]
         lacking = counter.lack_in(cluster, counter.shortfall)[0] if counter.shortfall else None
         has_limit = bool(pooled) and not any(gap.topic in OF_ROOM for gap in counter.gaps)
 
         used = float(sum(vm.assigned_bytes for vm in running) + self._held.given_back_bytes(cluster))
-        is_short = lacking is LimitedBy.MEMORY or any(need[_MEMORY].max() > has[_MEMORY] for need, has in pooled)
+        is_short = lacking is LimitedBy.MEMORY or any(need[_MEMORY].max() > supply[_MEMORY] for need, supply in pooled)
         # VMs that aren't clustered go down with their node, so the others need no room for them.
-        whole = min((has[_MEMORY] + peak_of_all[_MEMORY] - need[_MEMORY].max() for need, has in pooled), default=0.0)
-        limit = min(float(whole), used) if is_short else used + counter.spare_memory_bytes()
+        pooled_limit = min(
+            (supply[_MEMORY] + peak_of_all[_MEMORY] - need[_MEMORY].max() for need, supply in pooled), default=0.0
+        )
+        limit = min(float(pooled_limit), used) if is_short else used + counter.spare_memory_bytes()
         memory = self._resource("memory", "", "Memory of running VMs", used, limit)
         unread = gap_clause(cluster, counter.gaps[0]) if counter.gaps else ""
-        memory, doubt = replace(memory, needs_moves=counter.needs_moves), unread
+        memory = replace(memory, needs_moves=counter.needs_moves)
+        doubt = unread
         if lacking is LimitedBy.OTHER:
             doubt = "something other than memory and processors keeps VMs from restarting"
         yield replace(memory, is_exceeded=is_short, doubt=doubt, is_limit_known=has_limit and (is_short or not doubt))
 
         used, limit = max(
-            ((float(need[_CPU].max()), float(has[_CPU])) for need, has in pooled),
+            ((float(need[_CPU].max()), float(supply[_CPU])) for need, supply in pooled),
             key=lambda pair: pair[0] / max(1.0, pair[1]),
             default=(float(peak_of_all[_CPU]), 0.0),
         )
         cpu = self._resource("cpu", "", "Processor load at the usual peak", used, limit)
         yield replace(cpu, doubt=unread or load_doubt(cluster), is_limit_known=has_limit)
 
-        used, limit = float(sum(vm.vcpus for vm in running)), float(counter.vcpus_left())
+        used = float(sum(vm.vcpus for vm in running))
+        limit = float(counter.vcpus_left())
         is_notable = cluster.profile.limits.vcpus_per_logical_processor or used > _NOTABLE_VCPU_SHARE * limit
         if has_limit and (is_notable or lacking is LimitedBy.VCPUS):
             vcpus = self._resource("virtual processors", "", "Virtual processors of running VMs", used, limit)
@@ -111,18 +119,22 @@ class ResourceFinder:
         for kind, volumes in zip(kinds, (of_pool, others), strict=True):
             if not volumes:
                 continue
-            if (kind, "") not in self._pasts:
-                self._pasts[kind, ""] = past_use.volume_history(cluster.readings, [volume.name for volume in volumes])
+            if (kind, "") not in self._histories:
+                self._histories[kind, ""] = past_use.volume_history(
+                    cluster.readings, [volume.name for volume in volumes]
+                )
             used = float(sum(volume.used_bytes for volume in volumes))
             limit = float(sum(volume.size_bytes for volume in volumes))
             title = "Data in the pool, without its copies" if kind == "pool" else "Used space of the volumes"
-            found = replace(
+            resource = replace(
                 self._resource(kind, "", title, used, limit),
                 doubt=storage_doubt(cluster),
                 is_limit_known=all(is_size_known(cluster, volume) for volume in volumes),
                 is_use_known=all(is_use_known(cluster, volume) for volume in volumes),
             )
-            yield self._with_pool(cluster, found) if kind == "pool" else found
+            if kind == "pool":
+                resource = self._with_pool(cluster, resource)
+            yield resource
 
     def _with_pool(self, cluster: Cluster, volumes: CapacityResource) -> CapacityResource:
         """Return the pool's volumes with what they can be extended to, which leaves the reserve for repairs free."""
@@ -137,20 +149,26 @@ class ResourceFinder:
         raw_bytes = pool_capacity.usable_bytes(empty, widest.resiliency, widest.mirror_share) / shares[widest]
         shared = {volume.lun for volume in cluster.volumes.values()}
         limit = raw_bytes * efficiency - sum(size for volume, size in sizes.items() if volume.lun not in shared)
-        found = replace(volumes, limit=max(0.0, limit), limit_title="Capacity with copies and reserve")
-        if ("allocation", "") not in self._pasts:
-            self._pasts["allocation", ""] = past_use.allocation_history(cluster.readings).times(efficiency)
+        by_data = replace(volumes, limit=max(0.0, limit), limit_title="Capacity with copies and reserve")
+        if ("allocation", "") not in self._histories:
+            self._histories["allocation", ""] = past_use.allocation_history(cluster.readings).times(efficiency)
         # Volumes that are extended all the time, or are thin, use the pool up before their data does.
-        past, taken = self._pasts["allocation", ""], pool_capacity.capacity(pool).footprint_bytes * efficiency
+        past = self._histories["allocation", ""]
+        allocated_bytes = pool_capacity.capacity(pool).footprint_bytes * efficiency
         if pool.thin_volumes:
             past = self._thin_past(cluster, past)
         elif self._question.growth_percent is not None or past.trend is None or past.trend.per_day <= 0:
-            return found
+            return by_data
         title = "Space that volumes take of the pool, without its copies"
         allocated = replace(
-            found, title=title, used=taken, limit=raw_bytes * efficiency, history=past.days, trend=past.trend
+            by_data,
+            title=title,
+            used=allocated_bytes,
+            limit=raw_bytes * efficiency,
+            history=past.days,
+            trend=past.trend,
         )
-        return min(found, allocated, key=lambda resource: (resource.runway.days, -resource.share))
+        return min(by_data, allocated, key=lambda resource: (resource.runway.days, -resource.share))
 
     def _thin_past(self, cluster: Cluster, allocated: PastUse) -> PastUse:
         """Return how the allocation grows. Without its own history, it grows as the data on thin volumes does."""
@@ -161,33 +179,33 @@ class ResourceFinder:
 
     def _volumes(self, cluster: Cluster) -> Iterator[CapacityResource]:
         for volume in cluster.volumes.values():
-            if ("volume", volume.name) not in self._pasts:
-                self._pasts["volume", volume.name] = past_use.volume_history(cluster.readings, (volume.name,))
-            found = self._resource(
+            if ("volume", volume.name) not in self._histories:
+                self._histories["volume", volume.name] = past_use.volume_history(cluster.readings, (volume.name,))
+            resource = self._resource(
                 "volume", volume.name, f"Used space of {volume.name}", volume.used_bytes, volume.size_bytes
             )
             yield replace(
-                found, is_limit_known=is_size_known(cluster, volume), is_use_known=is_use_known(cluster, volume)
+                resource, is_limit_known=is_size_known(cluster, volume), is_use_known=is_use_known(cluster, volume)
             )
 
 
 def first_to_run_out(resources: Sequence[CapacityResource], today: date) -> tuple[Runway, CapacityResource | None]:
     """Return how long all resources last together, and which one ends that. Single volumes are left out."""
     runways = [(resource.runway, resource) for resource in resources if resource.kind != "volume"]
-    known = [pair for pair in runways if pair[0].is_known]
+    known = [(runway, resource) for runway, resource in runways if runway.is_known]
     if not known:
         return Runway(today, is_known=False), None
     first, limiting = min(known, key=lambda pair: (pair[0].days, pair[0].earliest_days))
-    is_whole = len(known) == len(runways)
+    are_all_known = len(known) == len(runways)
     is_limit_open = any(not resource.is_limit_known for _, resource in runways if resource.kind == "memory")
-    if (first.until is None and not is_whole) or (is_limit_open and not first.is_over):
+    if (first.until is None and not are_all_known) or (is_limit_open and not first.is_over):
         return Runway(today, is_known=False), None
     together = Runway(
         today,
         first.days,
         min(runway.earliest_days for runway, _ in known),
         min(runway.latest_days for runway, _ in known),
-        is_trusted=is_whole and all(runway.is_trusted and not resource.doubt for runway, resource in known),
+        is_trusted=are_all_known and all(runway.is_trusted and not resource.doubt for runway, resource in known),
         doubt=min(known, key=lambda pair: pair[0].earliest_days)[0].doubt,
     )
     return together, None if together.earliest is None else limiting

@@ -23,10 +23,14 @@ from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.memory_and_processors import ResizeVm, SetLoad, SetMemory
 
-CPU_COMFORT, MEMORY_COMFORT = 1.3, 1.2
-_LEAST_SAVED_BYTES, _LEAST_SAVED_SHARE = 2 * GIB, 0.2
+CPU_COMFORT = 1.3
+MEMORY_COMFORT = 1.2
+_LEAST_SAVED_BYTES = 2 * GIB
+_LEAST_SAVED_SHARE = 0.2
 """Less isn't worth a change, and often a restart."""
-_IDLE_CPU_SHARE, _IDLE_IOPS, _IDLE_NETWORK_BYTES_PER_SECOND = 0.03, 10.0, 10_000.0
+_IDLE_CPU_SHARE = 0.03
+_IDLE_IOPS = 10.0
+_IDLE_NETWORK_BYTES_PER_SECOND = 10_000.0
 """Our own limits for the busiest hour of an idle VM."""
 _DATABASE = re.compile(r"sql|ora(?![a-z])|oracle|db|database|exch|mbx|postgres|pg\d|maria|mongo|hana|redis|elastic")
 
@@ -41,9 +45,9 @@ def needed_processors(vcpus: int, busy_share: float, comfort: float = CPU_COMFOR
     return vcpus * busy_share * comfort
 
 
-def _week(cluster: Cluster, vm: VirtualMachine, what: Input, curve: LoadCurve) -> Sequence[float]:
+def _measured_week(cluster: Cluster, vm: VirtualMachine, quantity: Input, curve: LoadCurve) -> Sequence[float]:
     """Return the hours of a load. Empty unless a whole week of it was measured."""
-    is_measured = curve.kind is CurveKind.RECORDED and origin_of(cluster, what, vm) in WHOLE_WEEKS
+    is_measured = curve.kind is CurveKind.RECORDED and origin_of(cluster, quantity, vm) in WHOLE_WEEKS
     return curve.recorded if is_measured else ()
 
 
@@ -60,10 +64,10 @@ def _enough_bytes(vm: VirtualMachine, week: Sequence[float]) -> int:
         return settings.least_bytes
     needed_bytes = max(MEMORY_COMFORT * max(week) * settings.startup_bytes, settings.least_bytes / 2)
     enough_bytes = GIB * math.ceil(needed_bytes / GIB)
-    is_worth_it = settings.least_bytes - enough_bytes >= max(
-        _LEAST_SAVED_BYTES, _LEAST_SAVED_SHARE * settings.least_bytes
-    )
-    return enough_bytes if is_worth_it else settings.least_bytes
+    min_saving_bytes = max(_LEAST_SAVED_BYTES, _LEAST_SAVED_SHARE * settings.least_bytes)
+    if settings.least_bytes - enough_bytes < min_saving_bytes:
+        return settings.least_bytes
+    return enough_bytes
 
 
 def _is_idle(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -72,7 +76,9 @@ def _is_idle(cluster: Cluster, vm: VirtualMachine) -> bool:
         (Input.DISK_LOAD, vm.load.disk_iops, _IDLE_IOPS),
         (Input.NETWORK_LOAD, vm.load.network_bytes_per_second, _IDLE_NETWORK_BYTES_PER_SECOND),
     )
-    return all(max(_week(cluster, vm, what, curve), default=math.inf) < most for what, curve, most in loads)
+    return all(
+        max(_measured_week(cluster, vm, quantity, curve), default=math.inf) < limit for quantity, curve, limit in loads
+    )
 
 
 def _set_memory(vm: VirtualMachine, size_bytes: int) -> SetMemory:
@@ -84,28 +90,30 @@ def _set_memory(vm: VirtualMachine, size_bytes: int) -> SetMemory:
 
 def right_sizing(cluster: Cluster) -> RightSizing:
     """Return the VMs that could be smaller or turned off, those that free the most first."""
-    found, judged, has_network = [], 0, False
+    oversized = []
+    judged = 0
+    has_network = False
     for vm in (vm for vm in cluster.vms.values() if vm.is_running):
-        cpu, demand = (
-            _week(cluster, vm, Input.CPU_LOAD, vm.load.cpu),
-            _week(cluster, vm, Input.MEMORY_DEMAND, vm.load.memory),
-        )
+        cpu = _measured_week(cluster, vm, Input.CPU_LOAD, vm.load.cpu)
+        demand = _measured_week(cluster, vm, Input.MEMORY_DEMAND, vm.load.memory)
         judged += bool(cpu or demand)
-        has_network |= bool(_week(cluster, vm, Input.NETWORK_LOAD, vm.load.network_bytes_per_second))
-        vcpus, size_bytes, has_bytes = _enough_vcpus(vm, cpu), _enough_bytes(vm, demand), vm.memory.settings.least_bytes
+        has_network |= bool(_measured_week(cluster, vm, Input.NETWORK_LOAD, vm.load.network_bytes_per_second))
+        vcpus = _enough_vcpus(vm, cpu)
+        size_bytes = _enough_bytes(vm, demand)
+        has_bytes = vm.memory.settings.least_bytes
         restarts = vcpus < vm.vcpus or (size_bytes < has_bytes and bool(_set_memory(vm, size_bytes).refusals(cluster)))
         advice = OversizedVm(vm.id, vm.name, vm.vcpus, vcpus, has_bytes, size_bytes, restarts, _is_idle(cluster, vm))
         if advice.can_shrink or advice.is_idle:
             peak_bytes = round(max(demand) * vm.memory.settings.startup_bytes) if demand else None
             busy_vcpus = round(vm.vcpus * percentile_95(cpu), 2) if cpu else None
-            found.append(replace(advice, peak_memory_bytes=peak_bytes, busy_vcpus=busy_vcpus))
-    found.sort(key=lambda vm: (vm.enough_memory_bytes - vm.memory_bytes, vm.enough_vcpus - vm.vcpus, vm.name))
+            oversized.append(replace(advice, peak_memory_bytes=peak_bytes, busy_vcpus=busy_vcpus))
+    oversized.sort(key=lambda vm: (vm.enough_memory_bytes - vm.memory_bytes, vm.enough_vcpus - vm.vcpus, vm.name))
     sizing = RightSizing(
-        tuple(found),
+        tuple(oversized),
         judged,
-        sum(vm.memory_bytes - vm.enough_memory_bytes for vm in found),
-        sum(vm.vcpus - vm.enough_vcpus for vm in found),
-        sum(cluster.vms[vm.vm].assigned_bytes for vm in found if vm.is_idle),
+        sum(vm.memory_bytes - vm.enough_memory_bytes for vm in oversized),
+        sum(vm.vcpus - vm.enough_vcpus for vm in oversized),
+        sum(cluster.vms[vm.vm].assigned_bytes for vm in oversized if vm.is_idle),
     )
     return replace(sizing, sentence=" ".join(_sentences(sizing, can_tell_idle=has_network)))
 
@@ -114,42 +122,52 @@ def freed_text(vms: Sequence[OversizedVm]) -> str:
     """Return `330 GB and 24 virtual processors`."""
     size_bytes = sum(vm.memory_bytes - vm.enough_memory_bytes for vm in vms)
     vcpus = sum(vm.vcpus - vm.enough_vcpus for vm in vms)
-    parts = (
-        format_bytes(size_bytes) * bool(size_bytes),
-        f"{vcpus:,} virtual processor{'s' * (vcpus > 1)}" * bool(vcpus),
-    )
-    return " and ".join(filter(None, parts))
+    parts = []
+    if size_bytes:
+        parts.append(format_bytes(size_bytes))
+    if vcpus:
+        noun = "processors" if vcpus > 1 else "processor"
+        parts.append(f"{vcpus:,} virtual {noun}")
+    return " and ".join(parts)
 
 
 def _sentences(sizing: RightSizing, *, can_tell_idle: bool) -> Iterator[str]:
-    large, idle = [vm for vm in sizing.vms if vm.can_shrink], sum(vm.is_idle for vm in sizing.vms)
+    large = [vm for vm in sizing.vms if vm.can_shrink]
+    idle = sum(vm.is_idle for vm in sizing.vms)
     if not sizing.judged:
         yield "It isn't known whether VMs are oversized, because none has a week of performance history."
     elif not sizing.vms:
         # A recording has no network traffic of VMs, without which none counts as idle.
-        yield f"No VM with a week of performance history is oversized{' or idle' * can_tell_idle}."
+        verdict = "oversized or idle" if can_tell_idle else "oversized"
+        yield f"No VM with a week of performance history is {verdict}."
     if large:
         restarts = sum(vm.needs_restart for vm in large)
-        need = f"{restarts:,} {'needs' if restarts == 1 else 'need'}" if restarts else "none needs"
-        vms = f"{len(large):,} oversized VM{'s' * (len(large) > 1)}"
-        yield f"Shrinking {vms} frees {freed_text(large)}; {need} a restart."
+        verb = "need" if restarts > 1 else "needs"
+        who = f"{restarts:,}" if restarts else "none"
+        noun = "VMs" if len(large) > 1 else "VM"
+        yield f"Shrinking {len(large):,} oversized {noun} frees {freed_text(large)}; {who} {verb} a restart."
     if idle:
-        yield f"{idle:,} {'VM was' if idle == 1 else 'VMs were'} idle all week, with {format_bytes(sizing.idle_bytes)}."
+        vms_were = "VM was" if idle == 1 else "VMs were"
+        yield f"{idle:,} {vms_were} idle all week, with {format_bytes(sizing.idle_bytes)}."
 
 
 def shrink_requests(cluster: Cluster, advice: OversizedVm) -> Iterator[Request]:
     """Return the requests that give a VM its advised size at once. The lab leaves out the restart that some need."""
-    vm, size_bytes = cluster.vms[advice.vm], advice.enough_memory_bytes
-    shrinks_memory, shrinks_processors = size_bytes < advice.memory_bytes, advice.enough_vcpus < advice.vcpus
+    vm = cluster.vms[advice.vm]
+    size_bytes = advice.enough_memory_bytes
+    shrinks_memory = size_bytes < advice.memory_bytes
+    shrinks_processors = advice.enough_vcpus < advice.vcpus
     # A running guest may not give up all of that memory, so a VM that is shut down anyway gets its size then.
     at_restart = shrinks_processors and not vm.memory.settings.dynamic
     while_running = shrinks_memory and not at_restart and not _set_memory(vm, size_bytes).refusals(cluster)
     if while_running:
         yield _set_memory(vm, size_bytes)
-    if shrinks_processors or (shrinks_memory and not while_running):
-        yield ResizeVm(
-            vm.id, size_bytes * (shrinks_memory and not while_running), advice.enough_vcpus * shrinks_processors
-        )
+    resizes_memory = shrinks_memory and not while_running
+    if shrinks_processors or resizes_memory:
+        # 0 leaves a value as it is.
+        new_bytes = size_bytes if resizes_memory else 0
+        new_vcpus = advice.enough_vcpus if shrinks_processors else 0
+        yield ResizeVm(vm.id, new_bytes, new_vcpus)
     if shrinks_processors:
         # Fewer processors do the same work, and the guest wants the same memory.
         factor = vm.vcpus / advice.enough_vcpus

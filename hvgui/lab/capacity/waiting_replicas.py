@@ -52,7 +52,8 @@ def waiting_replicas(cluster: Cluster) -> WaitingReplicas:
     replicas = sorted((vm for vm in cluster.vms.values() if vm.is_replica), key=lambda vm: -vm.memory_bytes)
     nodes = [node for node in cluster.nodes.values() if node.is_member and node.takes_vms] if replicas else []
     free = {node.id: max(0, cluster.free_bytes_on(node.id)) for node in nodes}
-    free_bytes, without_room = sum(free.values()), []
+    free_bytes = sum(free.values())
+    without_room = []
     for vm in replicas:
         hosts = [node.id for node in nodes if free[node.id] >= vm.memory_bytes and _may_host(node, vm)]
         if hosts:
@@ -63,11 +64,12 @@ def waiting_replicas(cluster: Cluster) -> WaitingReplicas:
 
 
 def _may_host(node: Node, vm: VirtualMachine) -> bool:
-    is_owner = vm.possible_owners is None or node.id in vm.possible_owners
+    if vm.highly_available:
+        is_owner = vm.possible_owners is None or node.id in vm.possible_owners
+    else:
+        is_owner = node.id == vm.owner
     has_files = all(disk.local_node in (None, node.id) for disk in vm.disks)
-    return (
-        (is_owner if vm.highly_available else node.id == vm.owner) and has_files and vm.vcpus <= node.processor.logical
-    )
+    return is_owner and has_files and vm.vcpus <= node.processor.logical
 
 
 def replica_remarks(cluster: Cluster) -> tuple[Remark, ...]:
