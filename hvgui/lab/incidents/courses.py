@@ -54,7 +54,7 @@ class VmCourse(StateCourse):
     is_stop_unknown: bool = False
     """Whether it had stopped before the first event that is known."""
     changed_ns: int = 0
-    told: VmOutage | None = None
+    cached_account: VmOutage | None = None
     """Its record in the account, until it changes. An outage can have thousands, and few change at a time."""
 
     @property
@@ -67,7 +67,7 @@ class VmCourse(StateCourse):
         self.enter(state, time_ns)
         self.recovery = recovery
         self.changed_ns = time_ns
-        self.told = None
+        self.cached_account = None
 
     def run_again(self, node: NodeId | None, time_ns: int) -> None:
         """Note that the interruption is over."""

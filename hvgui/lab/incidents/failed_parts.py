@@ -40,8 +40,8 @@ class FailedParts:
             if earlier.stop_code and earlier.state is SpanState.DOWN:
                 return  # Windows stops the node because of its hung Cluster service, which remains the cause.
             earlier.enter(None, event.time_ns)
-            earlier_outage.told = None
-        self._nodes[event.node] = (outage, _added(outage, event, cause))
+            earlier_outage.cached_account = None
+        self._nodes[event.node] = (outage, _add_failed_part(outage, event, cause))
 
     def fail(self, outage: Outage, event: Event) -> None:
         """Note the failure that one of `CAUSES` reports."""
@@ -49,10 +49,10 @@ class FailedParts:
         if event.code in codes.ON_NODE:
             self.fail_node(outage, event, cause)
         else:
-            self._others.append((outage, _added(outage, event, cause)))
+            self._others.append((outage, _add_failed_part(outage, event, cause)))
 
     def follow(self, event: Event) -> bool:
-        """Take an event that isn't about a VM, and return whether it changes an outage."""
+        """Apply an event that isn't about a VM, and return whether it changes an outage."""
         if event.code in codes.REPAIRS:
             return self._repair(event)
         if event.node not in self._nodes:
@@ -74,7 +74,7 @@ class FailedParts:
         return True
 
     def _repair(self, event: Event) -> bool:
-        repaired = [(outage, course) for outage, course in self._others if _repairs(event, course.first)]
+        repaired = [(outage, course) for outage, course in self._others if _is_repair_of(event, course.first)]
         for outage, course in repaired:
             course.enter(None, event.time_ns)
             outage.note(event)
@@ -90,7 +90,7 @@ def add_storage_of_vm(outage: Outage, event: Event) -> None:
         outage.parts.append(PartCourse(event, cause=IncidentCause.STORAGE))
 
 
-def _added(outage: Outage, event: Event, cause: IncidentCause) -> PartCourse:
+def _add_failed_part(outage: Outage, event: Event, cause: IncidentCause) -> PartCourse:
     course = PartCourse(event, cause=cause)
     course.enter(SpanState.DOWN, event.time_ns)
     outage.parts.append(course)
@@ -98,7 +98,7 @@ def _added(outage: Outage, event: Event, cause: IncidentCause) -> PartCourse:
     return course
 
 
-def _repairs(repair: Event, failure: Event) -> bool:
+def _is_repair_of(repair: Event, failure: Event) -> bool:
     if failure.code not in codes.REPAIRS[repair.code] or repair.node != failure.node:
         return False
     if failure.details is None:

@@ -8,7 +8,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 
 
 class FormerNames:
-    """Learns them from the events that end a name."""
+    """The former names of VMs and nodes, from the events that rename or delete them."""
 
     def __init__(self) -> None:
         self._of_vms: dict[VmId, list[tuple[int, str]]] = {}
@@ -25,21 +25,21 @@ class FormerNames:
         for node in details.nodes:
             self._of_nodes.setdefault(node, []).append((event.serial, details.former_name))
 
-    def vm(self, cluster: Cluster, vm: VmId, at: Event) -> str:
+    def vm(self, cluster: Cluster, vm: VmId, event: Event) -> str:
         """Return the name of a VM at an event."""
         for until_serial, name in self._of_vms.get(vm, ()):
-            if at.serial <= until_serial:
+            if event.serial <= until_serial:
                 return name
         if vm in cluster.vms:
             return cluster.vms[vm].name
         return "A deleted VM"
 
-    def node(self, cluster: Cluster, node: NodeId | None, at: Event) -> str:
+    def node(self, cluster: Cluster, node: NodeId | None, event: Event) -> str:
         """Return the name of a node at an event. Empty: there is no node."""
         if node is None:
             return ""
         for until_serial, name in self._of_nodes.get(node, ()):
-            if at.serial <= until_serial:
+            if event.serial <= until_serial:
                 return name
         if node in cluster.nodes:
             return cluster.nodes[node].name

@@ -1,4 +1,4 @@
-"""Turns what `IncidentLog` has read from a lab's events into the account. Only what has changed is told anew."""
+"""Turns what `IncidentLog` has read from a lab's events into the account. Only changed incidents are built anew."""
 
 from __future__ import annotations
 
@@ -61,12 +61,12 @@ def account_of_log(log: IncidentLog, cluster: Cluster, now_ns: int) -> WhatHappe
 
 def account_of_incident(log: IncidentLog, cluster: Cluster, incident: Incident) -> IncidentAccount:
     """Return the account of one incident of a log."""
-    if incident.told is None:
-        incident.told = _EventTeller(log, cluster).account(incident)
-    return incident.told
+    if incident.cached_account is None:
+        incident.cached_account = _AccountBuilder(log, cluster).account(incident)
+    return incident.cached_account
 
 
-class _EventTeller:
+class _AccountBuilder:
     """Gives the objects of an incident the names of its time."""
 
     def __init__(self, log: IncidentLog, cluster: Cluster) -> None:
@@ -80,7 +80,7 @@ class _EventTeller:
             kind=IncidentKind.OUTAGE,
             began_ns=incident.first.time_ns,
             ended_ns=None,
-            vms=tuple(course.told or self._vm(vm, course) for vm, course in incident.vms.items()),
+            vms=tuple(course.cached_account or self._vm_outage(vm, course) for vm, course in incident.vms.items()),
             has_all_vms=incident.has_all_vms,
             evidence=_evidence_of(incident),
         )
@@ -104,14 +104,14 @@ class _EventTeller:
     def _outage(self, outage: Outage, account: IncidentAccount) -> IncidentAccount:
         ended_ns = _end_of(outage)
         # What a guest does without its disks isn't simulated, until it fails.
-        is_each_told = all(vm in outage.vms for vm in outage.without_disks)
+        has_all_diskless = all(vm in outage.vms for vm in outage.without_disks)
         began_earlier = not outage.first.serial
         begins_the_lab = began_earlier and not self._log.known_from_ns
         return replace(
             account,
             ended_ns=ended_ns,
             parts=tuple(self._failed_part(course, ended_ns) for course in outage.parts),
-            has_all_vms=outage.has_all_vms and is_each_told,
+            has_all_vms=outage.has_all_vms and has_all_diskless,
             lost_quorum=outage.lost_quorum,
             began_earlier=began_earlier,
             is_continuation=begins_the_lab and self._cluster.gaps.is_recorded,
@@ -119,16 +119,16 @@ class _EventTeller:
 
     def _work(self, work: DrainIncident | Maintenance, account: IncidentAccount) -> IncidentAccount:
         if isinstance(work, Maintenance):
-            account = replace(account, kind=IncidentKind.MAINTENANCE, parts=tuple(map(self._drained, work.drains)))
+            account = replace(account, kind=IncidentKind.MAINTENANCE, parts=tuple(map(self._drained_part, work.drains)))
         else:
-            account = replace(account, kind=IncidentKind.DRAIN, parts=(self._drained(work),))
+            account = replace(account, kind=IncidentKind.DRAIN, parts=(self._drained_part(work),))
         if work.last is not None:
             account = replace(account, ended_ns=work.last.time_ns, ending=work.ending)
         if work.first.serial and work.first.time_ns >= self._log.tasks_from_ns:
             account = replace(account, moved_vms=len(work.moves))
         return account
 
-    def _vm(self, vm: VmId, course: VmCourse) -> VmOutage:
+    def _vm_outage(self, vm: VmId, course: VmCourse) -> VmOutage:
         down_seconds = least_down_seconds = priority = None
         came_back_on = ""
         if course.recovery in (VmRecovery.RESTARTED, VmRecovery.RESUMED):
@@ -139,7 +139,7 @@ class _EventTeller:
                 down_seconds = in_seconds(course.down_ns)
         if vm in self._cluster.vms:
             priority = self._cluster.vms[vm].priority
-        course.told = VmOutage(
+        course.cached_account = VmOutage(
             name=self._names.vm(self._cluster, vm, course.first),
             recovery=course.recovery,
             down_seconds=down_seconds,
@@ -150,20 +150,20 @@ class _EventTeller:
             priority=priority,
             vm=vm,
         )
-        return course.told
+        return course.cached_account
 
-    def _node(self, event: Event) -> IncidentPart:
+    def _node_part(self, event: Event) -> IncidentPart:
         name = self._names.node(self._cluster, event.node, event)
         return IncidentPart(kind=IncidentPartKind.NODE, name=name, node=event.node)
 
-    def _drained(self, drain: DrainIncident) -> IncidentPart:
+    def _drained_part(self, drain: DrainIncident) -> IncidentPart:
         if drain.last is None:
             spans = [StateSpan(SpanState.MOVING, drain.first.time_ns, None)]
         else:
             spans = [StateSpan(SpanState.MOVING, drain.first.time_ns, drain.last.time_ns)]
         if drain.left_ns is not None:
             spans.append(StateSpan(SpanState.DOWN, drain.left_ns, drain.rejoined_ns))
-        return replace(self._node(drain.first), spans=tuple(spans))
+        return replace(self._node_part(drain.first), spans=tuple(spans))
 
     def _failed_part(self, course: PartCourse, outage_ended_ns: int | None) -> IncidentPart:
         spans = course.spans or (StateSpan(SpanState.DOWN, course.first.time_ns, outage_ended_ns),)
@@ -171,9 +171,9 @@ class _EventTeller:
 
     def _failed_object(self, event: Event) -> IncidentPart:
         if event.code in codes.ON_NODE or event.code in codes.REMOVALS:
-            return self._node(event)
+            return self._node_part(event)
         if event.code == "service-stopped":
-            return replace(self._node(event), requested_by="the lab's user")
+            return replace(self._node_part(event), requested_by="the lab's user")
         if event.code in codes.REPAIRS["witness-restored"]:
             return IncidentPart(kind=IncidentPartKind.WITNESS, name="Witness")
         details = failed_objects(self._cluster, event)
@@ -181,8 +181,10 @@ class _EventTeller:
             return IncidentPart(kind=IncidentPartKind.PLACE, name=_place_name(details))
         if event.code == "network-partitioned":
             every_network = IncidentPart(kind=IncidentPartKind.NETWORK, name="")
-            only_network = len(details.networks) == 1 and self._named_in(details)
-            return replace(only_network or every_network, is_partitioned=True)
+            part = every_network
+            if len(details.networks) == 1:
+                part = self._named_in(details) or every_network
+            return replace(part, is_partitioned=True)
         return self._failed_hardware(event, details)
 
     def _failed_hardware(self, event: Event, details: EventDetails) -> IncidentPart:
@@ -192,7 +194,7 @@ class _EventTeller:
         if part is None:
             return IncidentPart(kind=IncidentPartKind.STORAGE, name="Storage")
         if event.code in ("link-cut", "path-failed"):
-            return replace(part, reached_from=self._node(event).name)
+            return replace(part, reached_from=self._node_part(event).name)
         return part
 
     def _named_in(self, details: EventDetails) -> IncidentPart | None:
@@ -214,7 +216,7 @@ class _EventTeller:
         if event.vm is not None:
             return IncidentPart(kind=IncidentPartKind.VM, name=self._names.vm(self._cluster, event.vm, event))
         if event.node is not None:
-            return self._node(event)
+            return self._node_part(event)
         return self._named_in(event.details or NO_DETAILS)
 
 

@@ -37,9 +37,9 @@ def logged_account(cluster: Cluster) -> WhatHappened | None:
     if not readings.packed_logs:
         return _with_unread(WhatHappened(began_ns=0, ended_ns=0), read_ns - WEEK_NS, read_ns)
     zero_ms = round(1000 * zero.timestamp())
-    logged = _told_as_read(readings.packed_logs, readings.as_read, zero_ms)
+    logged = _account_as_read(readings.packed_logs, readings.as_read, zero_ms)
     if logged is None:  # While it's imported, the cluster is still as it was read.
-        logged = _told(readings.packed_logs, cluster, zero_ms)
+        logged = _account_of_logs(readings.packed_logs, cluster, zero_ms)
     if logged.is_unread:  # An earlier collector only kept the events of patch nights and a few errors.
         began_ns = min(logged.began_ns, read_ns - WEEK_NS)
         return _with_unread(replace(logged, began_ns=began_ns, blind_spots=()), began_ns, max(logged.ended_ns, read_ns))
@@ -60,16 +60,16 @@ def _with_unread(logged: WhatHappened, began_ns: int, ended_ns: int) -> WhatHapp
 
 
 @lru_cache(maxsize=2)
-def _told_as_read(packed_logs: bytes, as_read: ClusterAsRead, zero_ms: int) -> WhatHappened | None:
+def _account_as_read(packed_logs: bytes, as_read: ClusterAsRead, zero_ms: int) -> WhatHappened | None:
     from hvgui.lab.messages.as_read import record_as_read  # noqa: PLC0415  it brings the engine along
 
     record = record_as_read(as_read)
     if record is None:
         return None
-    return _told(packed_logs, Cluster(record), zero_ms)
+    return _account_of_logs(packed_logs, Cluster(record), zero_ms)
 
 
-def _told(packed_logs: bytes, cluster: Cluster, zero_ms: int) -> WhatHappened:
+def _account_of_logs(packed_logs: bytes, cluster: Cluster, zero_ms: int) -> WhatHappened:
     from hvgui.lab.incidents.from_logs.account import what_logs_tell  # noqa: PLC0415  other labs don't wait for it
 
     happened = what_logs_tell(Readings(packed_logs=packed_logs).logs(), zero_ms=zero_ms, cluster=cluster)

@@ -88,12 +88,12 @@ class IncidentLog:
         log.take(cluster, events, tasks)
         # A lab can begin in the middle of an incident, and the first event of a long one may be too far back.
         if cluster.maintenance.present is not None and (log.maintenance is None or log.maintenance.ending):
-            log._take(_assumed("maintenance-began", cluster.maintenance.began_ns), {})
+            log._on_event(_assumed_event("maintenance-began", cluster.maintenance.began_ns), {})
         for node in cluster.nodes.values():
             if node.isolated_since_ns is not None and (log.outage is None or node.id not in log.outage.absent):
                 log._assume_isolation(node.id, max(0, node.isolated_since_ns), _failed_on(cluster, node.id))
             if node.drain is DrainState.IN_PROGRESS and log._open_drain(node.id) is None:
-                log._take(_assumed("drain-began", now_ns, node.id), {})
+                log._on_event(_assumed_event("drain-began", now_ns, node.id), {})
         if len(tasks) >= _MAX_TASKS:
             log.tasks_from_ns = tasks[0].ended_ns or 0
         if log.maintenance is not None:
@@ -113,11 +113,11 @@ class IncidentLog:
                 self.began_ns = event.time_ns
             if event.code == codes.LEFT_OUT:
                 self.known_from_ns = event.time_ns
-            if event.serial > 0 and (incident := self._take(event, sources)) is not None:
+            if event.serial > 0 and (incident := self._on_event(event, sources)) is not None:
                 self.of_event[event.serial] = incident
                 self.revision += 1
         for task in moves:
-            self._take_ended_move(task)
+            self._on_ended_move(task)
         if len(self.history) > _MAX_INCIDENTS:
             del self.history[:-_MAX_INCIDENTS]
             self.known_from_ns = self.history[0].first.time_ns
@@ -125,7 +125,7 @@ class IncidentLog:
             self.of_event = dict(islice(self.of_event.items(), _MAX_EVENTS // 2, None))
             self._of_task.clear()
 
-    def _take_ended_move(self, task: Task) -> None:
+    def _on_ended_move(self, task: Task) -> None:
         if task.target in self._noticed_arrivals and task.result is not None and task.result.connections_lost:
             self._noticed_arrivals[task.target].append(task)
             self.revision += 1
@@ -134,7 +134,7 @@ class IncidentLog:
         plan = next((plan for plan in reversed(self._plans) if plan.includes(task)), None)
         if plan is not None:
             plan.moves[task.id] = task
-            plan.told = None
+            plan.cached_account = None
             self.revision += 1
         drains = self._drains_of.get(task.source, [])
         begun = bisect_right(drains, task.ended_ns or 0, key=lambda drain: drain.first.time_ns)
@@ -143,7 +143,7 @@ class IncidentLog:
         drain = drains[begun - 1]
         if drain.last is None or task.asked_ns < drain.last.time_ns or task.ended_ns == drain.last.time_ns:
             drain.moves[task.vm] = task
-            drain.told = None
+            drain.cached_account = None
             self.revision += 1
 
     def noticed_failbacks(self) -> list[Task]:
@@ -154,24 +154,25 @@ class IncidentLog:
         began_ns = self._resumed_ns[end.node]
         return [task for task in self._noticed_arrivals[end.node] if began_ns <= task.asked_ns < end.time_ns]
 
-    def _take(self, event: Event, sources: Mapping[TaskId, NodeId]) -> Incident | None:
+    def _on_event(self, event: Event, sources: Mapping[TaskId, NodeId]) -> Incident | None:
         self.names.take(event)
         if event.code in codes.SETTINGS:
-            self._take_setting(event)
+            self._on_setting(event)
         if event.vm is not None:
-            return self._take_of_vm(event, event.vm) or self._take_of_task(event, sources)
+            return self._on_vm_event(event, event.vm) or self._on_task_event(event, sources)
         if event.code == "vm-deleted" and event.details is not None and event.details.vms:
-            return self._take_of_vm(event, event.details.vms[0])
+            return self._on_vm_event(event, event.details.vms[0])
         if event.code in ("cluster-stopped", "node-up"):
             self.shut_down_ns = event.time_ns if event.code == "cluster-stopped" else None
         if event.code == "node-resumed" and event.node is not None:
-            self._resumed_ns[event.node], self._noticed_arrivals[event.node] = event.time_ns, []
+            self._resumed_ns[event.node] = event.time_ns
+            self._noticed_arrivals[event.node] = []
         if event.code == "failed-back" and (self.maintenance is None or self.maintenance.ending):
             self.failback = Incident(event)
         elif event.code in ("drain-began", "maintenance-began", "cluster-stopped", *codes.ON_NODE):
             self.failback = None
-        maintained = self._take_maintenance(event)
-        outage = self._take_failure(event)
+        maintained = self._on_maintenance(event)
+        outage = self._on_failure(event)
         if self._failed.follow(event):
             self.revision += 1
         if event.code in codes.NEEDED_CODES:
@@ -179,19 +180,20 @@ class IncidentLog:
                 incident.note(event)
         return outage or maintained
 
-    def _take_setting(self, event: Event) -> None:
+    def _on_setting(self, event: Event) -> None:
         latest = next(reversed(self.history), None)
         if not isinstance(latest, SettingChanges) or event.time_ns - latest.changes[-1].time_ns > _CHANGES_TOGETHER_NS:
             latest = SettingChanges(event)
             self.history.append(latest)
         latest.changes.append(event)
-        latest.told = None
+        latest.cached_account = None
         self.revision += 1
 
     # Outages
 
-    def _take_failure(self, event: Event) -> Outage | None:
-        code, outage = event.code, self.outage
+    def _on_failure(self, event: Event) -> Outage | None:
+        code = event.code
+        outage = self.outage
         if code in codes.CAUSES:
             outage = self._add_cause(event)
             self._failed.fail(outage, event)
@@ -200,19 +202,25 @@ class IncidentLog:
                 outage.absent.add(event.node)
             return outage
         if code in codes.REMOVALS:
-            return self._take_removal(event)
-        if outage is None:
-            return None
+            return self._on_removal(event)
+        return None if outage is None else self._on_effect(outage, event)
+
+    def _on_effect(self, outage: Outage, event: Event) -> Outage | None:
+        """Return the outage if an event that is no failure itself belongs to it."""
+        code = event.code
         if code == "service-stopped" and not outage.parts and outage.first.time_ns == event.time_ns:
             # Its VMs have just failed, because it wasn't drained.
             self._failed.fail_node(outage, event, IncidentCause.CLUSTER_SERVICE)
             return outage
         if code in codes.OF_LOST_NODE and event.node in outage.absent:
             outage.stirred_ns = event.time_ns
-            outage.absent.difference_update((event.node,) if code == "node-up" else ())
+            if code == "node-up":
+                outage.absent.discard(event.node)
             return outage
         is_effect = code in codes.SIDE_EFFECTS and event.time_ns - outage.stirred_ns <= _TOGETHER_NS
-        return outage if is_effect or (code in codes.REPAIRS and outage.waiting) else None
+        if is_effect or (code in codes.REPAIRS and outage.waiting):
+            return outage
+        return None
 
     def _add_cause(self, event: Event, *, joins: bool = False) -> Outage:
         outage = self.outage
@@ -223,7 +231,7 @@ class IncidentLog:
         outage.stirred_ns = event.time_ns
         return outage
 
-    def _take_removal(self, event: Event, *, joins: bool = False) -> Outage:
+    def _on_removal(self, event: Event, *, joins: bool = False) -> Outage:
         outage = self.outage
         if outage is None or (event.node not in outage.absent and event.time_ns - outage.stirred_ns > _DETECTION_NS):
             outage = self._add_cause(event, joins=joins)
@@ -255,28 +263,29 @@ class IncidentLog:
 
     def _assume_isolation(self, node: NodeId, time_ns: int, failed: Iterable[VmId] = ()) -> None:
         """Add the failure that the cluster was already in before its first event."""
-        event = _assumed("node-isolated", time_ns, node)
-        outage = self._take_removal(event, joins=True)
+        event = _assumed_event("node-isolated", time_ns, node)
+        outage = self._on_removal(event, joins=True)
         self._failed.follow(event)
         for vm in failed:
             self._stopped.stop(outage, vm, event, node).is_stop_unknown = True
 
-    def _take_of_vm(self, event: Event, vm: VmId) -> Outage | None:
-        code, outage = event.code, self.outage
+    def _on_vm_event(self, event: Event, vm: VmId) -> Outage | None:
+        code = event.code
+        outage = self.outage
         if code in codes.STOPS:
-            return self._take_stop(event, vm, event.node)
+            return self._on_stop(event, vm, event.node)
         details = event.details or NO_DETAILS
         is_recent = outage is not None and event.time_ns - outage.stirred_ns <= _EFFECT_NS
         if is_recent and details.reason is EventReason.VM_FAILED and vm not in self._stopped:
-            return self._take_stop(event, vm, next(iter(details.nodes), event.node))
+            return self._on_stop(event, vm, next(iter(details.nodes), event.node))
         if outage is not None and code == "failover-began":
-            self._take_failover(outage, event, vm, is_recent=is_recent)
+            self._on_failover(outage, event, vm, is_recent=is_recent)
         if self._stopped.follow(vm, event) is not None:
             self.revision += 1
         elif code == "preempted":
-            self._take_preemption(event, vm, details.vms)
+            self._on_preemption(event, vm, details.vms)
         else:
-            self._take_interruption_by_work(event, vm)
+            self._on_interruption_by_work(event, vm)
         if outage is None:
             return None
         if vm not in outage.waiting and not (vm in outage.left_off and code in codes.RESTARTS):
@@ -284,7 +293,7 @@ class IncidentLog:
         _recover(outage, event, vm)
         return outage
 
-    def _take_stop(self, event: Event, vm: VmId, node: NodeId | None) -> Outage | None:
+    def _on_stop(self, event: Event, vm: VmId, node: NodeId | None) -> Outage | None:
         outage = self.outage
         if outage is None or not _explains_stop(outage, event, vm):
             if (plan := self._plan_that_stops(node, event.time_ns)) is not None:
@@ -305,7 +314,7 @@ class IncidentLog:
                 course.is_stop_unknown = True
         return outage
 
-    def _take_failover(self, outage: Outage, event: Event, vm: VmId, *, is_recent: bool) -> None:
+    def _on_failover(self, outage: Outage, event: Event, vm: VmId, *, is_recent: bool) -> None:
         """Add a VM whose stop has no event: the lab began after it, or an earlier version didn't mark it."""
         cause = outage.causes[-1]
         # A node that is back also starts VMs that were off before.
@@ -315,10 +324,10 @@ class IncidentLog:
         if vm in outage.vms and vm in self._stopped:
             outage.waiting.setdefault(vm, cause.time_ns)
 
-    def _take_preemption(self, event: Event, for_vm: VmId, saved: tuple[VmId, ...]) -> None:
+    def _on_preemption(self, event: Event, for_vm: VmId, saved: tuple[VmId, ...]) -> None:
         incident = self._stopped.incident_of(for_vm)
         if incident is None:
-            incident = next((drain.plan or drain for drain in self.drains.values() if drain.ending is None), None)
+            incident = self._first_open_work()
         if incident is None:
             incident = self.outage  # The VM that gets the room had failed before the first event.
         if incident is None:
@@ -332,7 +341,7 @@ class IncidentLog:
 
     # Maintenance
 
-    def _take_interruption_by_work(self, event: Event, vm: VmId) -> None:
+    def _on_interruption_by_work(self, event: Event, vm: VmId) -> None:
         """Note a VM that a drain or a rolling maintenance stops, or moves in a way that its clients notice."""
         if event.code in codes.ORDERLY_STOPS and event.node in self._shutdowns:
             # A shutdown stops the VMs that aren't clustered before it drains the others.
@@ -374,12 +383,17 @@ class IncidentLog:
             return self.maintenance
         return None
 
+    def _first_open_work(self) -> Incident | None:
+        """Return a drain that is in progress, or the rolling maintenance that it belongs to."""
+        return next((drain.plan or drain for drain in self.drains.values() if drain.ending is None), None)
+
     def _open_drain(self, node: NodeId | None) -> DrainIncident | None:
         drain = None if node is None else self.drains.get(node)
         return drain if drain is not None and drain.ending is None else None
 
-    def _take_maintenance(self, event: Event) -> Incident | None:
-        code, node = event.code, event.node
+    def _on_maintenance(self, event: Event) -> Incident | None:
+        code = event.code
+        node = event.node
         plan = self._open_plan()
         if code == "maintenance-began":
             self.maintenance = Maintenance(event)
@@ -387,13 +401,14 @@ class IncidentLog:
             self.history.append(self.maintenance)
             return self.maintenance
         if plan is not None and code in codes.PLAN_ENDINGS:
-            plan.ending, plan.last = codes.PLAN_ENDINGS[code], event
+            plan.ending = codes.PLAN_ENDINGS[code]
+            plan.last = event
             return plan
         if code == "coordinator-changed":
-            return next((one.plan or one for one in self.drains.values() if one.ending is None), None)
-        return None if node is None else self._take_drain(event, node, plan)
+            return self._first_open_work()
+        return None if node is None else self._on_drain(event, node, plan)
 
-    def _take_drain(self, event: Event, node: NodeId, plan: Maintenance | None) -> Incident | None:
+    def _on_drain(self, event: Event, node: NodeId, plan: Maintenance | None) -> Incident | None:
         code = event.code
         self._follow_shutdown(event, node)
         if code == "drain-began":
@@ -413,7 +428,8 @@ class IncidentLog:
             drain.is_past = code != "node-down" or drain.plan is None
             self.revision += 1
         if drain.ending is None and code in codes.DRAIN_ENDINGS:
-            drain.ending, drain.last = codes.DRAIN_ENDINGS[code], event
+            drain.ending = codes.DRAIN_ENDINGS[code]
+            drain.last = event
             return drain.plan or drain
         return drain.plan if code in codes.OF_PLAN else None
 
@@ -435,7 +451,7 @@ class IncidentLog:
         self.history.append(drain)
         return drain
 
-    def _take_of_task(self, event: Event, sources: Mapping[TaskId, NodeId]) -> Incident | None:
+    def _on_task_event(self, event: Event, sources: Mapping[TaskId, NodeId]) -> Incident | None:
         """Return the drain that a migration's event belongs to."""
         if event.task is None:
             return None
@@ -446,7 +462,10 @@ class IncidentLog:
 
 
 def _is_turn_of_plan(plan: Maintenance, began: Event) -> bool:
-    """A plan drains nodes at its beginning or when it has resumed those before, and tries a failed drain again."""
+    """Return whether a drain belongs to a plan.
+
+    A plan drains nodes at its beginning or when it has resumed those before, and tries a failed drain again.
+    """
     if not plan.drains:
         return True
     latest = plan.drains[-1]
@@ -478,7 +497,8 @@ def _recover(outage: Outage, event: Event, vm: VmId) -> None:
     if event.code in codes.GIVEN_UP:
         outage.restarted.pop(vm, None)
         outage.resumed.pop(vm, None)
-        outage.left_off.update(() if event.code == "vm-deleted" else (vm,))
+        if event.code != "vm-deleted":
+            outage.left_off.add(vm)
         del outage.waiting[vm]
         return
     if event.code in codes.RESTARTS:
@@ -495,7 +515,7 @@ def _recover(outage: Outage, event: Event, vm: VmId) -> None:
     outage.recovered_ns = event.time_ns
 
 
-def _assumed(code: str, time_ns: int, node: NodeId | None = None) -> Event:
+def _assumed_event(code: str, time_ns: int, node: NodeId | None = None) -> Event:
     return Event(0, time_ns, Level.WARNING, code, "", node=node, details=NO_DETAILS)
 
 

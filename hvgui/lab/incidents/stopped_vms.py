@@ -50,7 +50,7 @@ class StoppedVms:
         incident.note(event)
 
     def follow(self, vm: VmId, event: Event) -> Incident | None:
-        """Take any other event of a VM, and return the incident that it changes."""
+        """Apply any other event of a VM, and return the incident that it changes."""
         incident = self._incident_of.get(vm)
         if incident is None:
             return None

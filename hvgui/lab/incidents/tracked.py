@@ -38,12 +38,12 @@ class _Observed(msgspec.Struct, eq=False, kw_only=True):
     """The evidence that isn't about single VMs."""
     vm_events: dict[str, SimilarEvents] = msgspec.field(default_factory=dict)
     noted_serial: int = 0
-    told: IncidentAccount | None = None
+    cached_account: IncidentAccount | None = None
     """Its account, until it changes."""
 
     def note(self, event: Event) -> None:
         """Keep an event that has changed the incident as evidence, once."""
-        self.told = None
+        self.cached_account = None
         if event.serial <= self.noted_serial:
             return
         self.noted_serial = event.serial
@@ -110,7 +110,7 @@ class Outage(Incident):
     def connections_lost(self, cluster: Cluster, vms: Iterable[VmId]) -> int:
         """Return how many clients of these VMs lost their connection. Only a short pause keeps one."""
         lost = 0
-        for vm in (cluster.vms[one] for one in vms if one in cluster.vms):
+        for vm in (cluster.vms[vm_id] for vm_id in vms if vm_id in cluster.vms):
             pause_ns = self.resumed.get(vm.id)
             if pause_ns is None:
                 lost += vm.clients.connections

@@ -16,7 +16,7 @@ RETRY_MS = 90 * MINUTE_MS
 
 
 class OpenInterruptions:
-    """Each VM has at most one."""
+    """The interruptions that haven't ended. Each VM has at most one."""
 
     def __init__(self, logs: JoinedLogs) -> None:
         self.of_vm: dict[LoggedVm, LoggedInterruption] = {}
@@ -49,7 +49,7 @@ class OpenInterruptions:
             interruption.states.append((entry.time_ms, state))
 
     def end_if_running(self, vm: LoggedVm, entry: LogEntry) -> None:
-        """Take an event that only a VM in memory has. It may show that the VM was back, at an unknown time."""
+        """Handle an event that only a VM in memory logs. It may show that the VM was back, at an unknown time."""
         interruption = self.of_vm.get(vm)
         if interruption is None:
             return
@@ -98,7 +98,8 @@ class OpenInterruptions:
 
     def recover(self, vm: LoggedVm, entry: LogEntry) -> None:
         """End an interruption with the event of a start or a resumption."""
-        interruption, failure = self.of_vm[vm], self._failure_of[vm]
+        interruption = self.of_vm[vm]
+        failure = self._failure_of[vm]
         if not self._is_recovery(interruption, failure, entry):
             self.end_unknown(vm)
             return

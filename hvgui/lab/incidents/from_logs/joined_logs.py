@@ -29,7 +29,7 @@ class JoinedLogs:
             excerpts_by_node[node_key(excerpt.node)].append(excerpt)
         spans: list[ReadSpan] = []
         for node in sorted(excerpts_by_node):
-            spans += self._take_node(node, excerpts_by_node[node])
+            spans += self._add_node(node, excerpts_by_node[node])
         measured = {node_key(excerpt.node) for excerpt in excerpts if excerpt.clock_ahead_ms is not None}
         self._estimated_ms = estimate_clocks(self.by_node, measured)
         for node, ahead_ms in self._estimated_ms.items():
@@ -53,7 +53,7 @@ class JoinedLogs:
             return KNOWN_CLOCK_SLACK_MS
         return UNKNOWN_CLOCK_SLACK_MS
 
-    def _take_node(self, node: str, excerpts: list[LogExcerpt]) -> list[ReadSpan]:
+    def _add_node(self, node: str, excerpts: list[LogExcerpt]) -> list[ReadSpan]:
         entries: dict[tuple[object, ...], LogEntry] = {}
         spans = []
         measurements_ms = (excerpt.clock_ahead_ms for excerpt in excerpts if excerpt.clock_ahead_ms is not None)
@@ -61,7 +61,8 @@ class JoinedLogs:
         for excerpt in excerpts:
             if excerpt.clock_ahead_ms is not None:
                 ahead_ms = excerpt.clock_ahead_ms
-            from_ms, until_ms = excerpt.from_ms - ahead_ms, excerpt.until_ms - ahead_ms
+            from_ms = excerpt.from_ms - ahead_ms
+            until_ms = excerpt.until_ms - ahead_ms
             spans.append(ReadSpan(from_ms, until_ms, node, excerpt.log, excerpt.is_cut))
             for event in excerpt.events:
                 entry = LogEntry(event.time_ms - ahead_ms, node, form_of(event).sign, event, excerpt)

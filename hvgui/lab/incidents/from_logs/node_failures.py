@@ -78,8 +78,8 @@ class _NodeHistory:
             return False
         if first_between(self.about[Sign.JOINED], earlier.noticed_ms, later.noticed_ms):
             return False
-        said = {(entry.node, entry.sign) for entry in earlier.evidence}
-        return said.isdisjoint((entry.node, entry.sign) for entry in later.evidence)
+        earlier_reports = {(entry.node, entry.sign) for entry in earlier.evidence}
+        return earlier_reports.isdisjoint((entry.node, entry.sign) for entry in later.evidence)
 
     def failures(self, restarts: list[LoggedRestart]) -> list[LoggedFailure]:
         self._match(restarts)
@@ -165,14 +165,14 @@ class _NodeHistory:
 
     def _unreported_quarantines(self, others: FailureIndex) -> Iterator[LoggedFailure]:
         """Yield a loss for the first refusal of each quarantine whose beginning isn't in the logs."""
-        told_ms = None
+        refused_ms = None
         for refusal in self.about[Sign.KEPT_IN_QUARANTINE]:
             during = others.latest(self._node, refusal.time_ms)
             if during is not None and during.lasts_until(refusal.time_ms):
                 continue
-            if told_ms is None or first_between(self.about[Sign.JOINED], told_ms, refusal.time_ms):
-                told_ms = refusal.time_ms
-                yield LoggedFailure(IncidentPartKind.NODE, self._node, told_ms, [refusal], has_known_beginning=False)
+            if refused_ms is None or first_between(self.about[Sign.JOINED], refused_ms, refusal.time_ms):
+                refused_ms = refusal.time_ms
+                yield LoggedFailure(IncidentPartKind.NODE, self._node, refused_ms, [refusal], has_known_beginning=False)
 
     # Times
 

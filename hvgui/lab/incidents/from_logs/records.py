@@ -64,7 +64,7 @@ _COUNTED = (IncidentPartKind.VM, IncidentPartKind.RESOURCE)
 
 
 class LogAccountWriter:
-    """Has what the accounts of one set of logs share."""
+    """Writes the accounts of all incidents in one set of logs."""
 
     def __init__(self, logs: JoinedLogs, vms: LoggedVms, zero_ms: int, cluster: Cluster | None) -> None:
         self._logs = logs

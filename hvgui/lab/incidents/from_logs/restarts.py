@@ -79,7 +79,8 @@ class LoggedRestart:
 
 
 def _requester(request: LogEntry) -> str:
-    process, account = request.event.fields[0], request.event.fields[6]
+    process = request.event.fields[0]
+    account = request.event.fields[6]
     program = process.rpartition("\\")[2].partition(" (")[0]
     if not account:
         return program

@@ -33,7 +33,7 @@ class _OpenRole:
 
 
 class RoleTracer:
-    """Runs after the VmTracer, which finds out which roles are VMs."""
+    """Traces the roles that aren't VMs. It runs after the VmTracer, which finds out which roles are VMs."""
 
     def __init__(self, logs: JoinedLogs, vms: LoggedVms, nodes: FailureIndex, witnesses: FailureIndex) -> None:
         self._logs = logs

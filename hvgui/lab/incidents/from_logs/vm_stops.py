@@ -19,7 +19,7 @@ _ROUTINE_SAVE_MS = 10 * MINUTE_MS
 
 
 class VmStops:
-    """Whether a stop belongs to a failure is only certain when all entries have been seen."""
+    """Collects stops of VMs. Whether one belongs to a failure is only certain when all entries have been seen."""
 
     def __init__(self) -> None:
         self._stops: dict[LogEntry, LoggedFailure] = {}

@@ -27,7 +27,8 @@ _EFFECT_MS = 2 * MINUTE_MS
 _PREPARATION_MS = 5 * MINUTE_MS
 """A VM that is stopped this shortly before its node, and soon runs again, is taken to be stopped for that."""
 _ADOPTION_MS = 5 * SECOND_MS
-_SAVED, _TURNED_OFF = 18510, 18502
+_SAVED = 18510
+_TURNED_OFF = 18502
 OF_WORKER = (
     *(Sign.VM_STARTED, Sign.VM_RESET, Sign.VM_CONTINUED, Sign.GUEST_RESTARTED, Sign.VM_STOPPED),
     *(Sign.VM_TIMED_OUT, Sign.VM_PAUSED_CRITICAL, Sign.GUEST_CRASHED, Sign.WATCHDOG_RESET),
@@ -60,35 +61,35 @@ class VmTracer:
         handlers = self._worker_handlers() | self._cluster_handlers()
         for entry in self._logs.entries:
             while self._coming and _left_ms(self._coming[-1]) < entry.time_ms:
-                self._take_absence(self._coming.pop())
+                self._on_absence(self._coming.pop())
             if entry.sign in handlers:
                 handlers[entry.sign](entry)
         while self._coming:
-            self._take_absence(self._coming.pop())
+            self._on_absence(self._coming.pop())
         self._open.end_all()
         return self._own_failures
 
     def _worker_handlers(self) -> _Handlers:
         return {
-            Sign.VM_STARTED: self._take_start,
-            Sign.VM_RESET: self._take_start,
-            Sign.VM_CONTINUED: self._take_start,
-            Sign.GUEST_RESTARTED: self._take_start,
-            Sign.VM_STOPPED: self._take_stop,
-            Sign.VM_TIMED_OUT: self._take_stop,
-            Sign.VM_PAUSED_CRITICAL: self._take_pause,
-            Sign.GUEST_CRASHED: self._take_guest_crash,
-            Sign.WATCHDOG_RESET: self._take_guest_crash,
+            Sign.VM_STARTED: self._on_start,
+            Sign.VM_RESET: self._on_start,
+            Sign.VM_CONTINUED: self._on_start,
+            Sign.GUEST_RESTARTED: self._on_start,
+            Sign.VM_STOPPED: self._on_stop,
+            Sign.VM_TIMED_OUT: self._on_stop,
+            Sign.VM_PAUSED_CRITICAL: self._on_pause,
+            Sign.GUEST_CRASHED: self._on_guest_crash,
+            Sign.WATCHDOG_RESET: self._on_guest_crash,
         }
 
     def _cluster_handlers(self) -> _Handlers:
         return {
-            Sign.UNMONITORED: self._take_unmonitored,
-            Sign.ROLE_STATE: self._take_role_state,
-            Sign.ROLE_MOVED: self._take_move,
-            Sign.RESOURCE_FAILED: self._take_failed_resource,
-            Sign.ROLE_FAILED: self._take_failed_role,
-            Sign.ROLE_GIVEN_UP: self._take_failed_role,
+            Sign.UNMONITORED: self._on_unmonitored,
+            Sign.ROLE_STATE: self._on_role_state,
+            Sign.ROLE_MOVED: self._on_move,
+            Sign.RESOURCE_FAILED: self._on_failed_resource,
+            Sign.ROLE_FAILED: self._on_failed_role,
+            Sign.ROLE_GIVEN_UP: self._on_failed_role,
         }
 
     def _place(self, vm: LoggedVm, node: str) -> None:
@@ -99,7 +100,7 @@ class VmTracer:
 
     # The VMs of a node that is gone
 
-    def _take_absence(self, failure: LoggedFailure) -> None:
+    def _on_absence(self, failure: LoggedFailure) -> None:
         for vm in self._on_node[failure.name]:
             self._open.end_if_stale(vm, failure.began_ms)
             if vm.stop is None and vm not in self._open.of_vm:
@@ -122,7 +123,7 @@ class VmTracer:
             self._presume_hit(vm, failure)
         self._open.of_vm[vm].is_presumed = False
 
-    def _take_unmonitored(self, entry: LogEntry) -> None:
+    def _on_unmonitored(self, entry: LogEntry) -> None:
         for failure in self._nodes.losses_at(entry.time_ms, RECOVERY_MS):
             if failure.name != entry.named_node or failure.names_its_vms:
                 continue
@@ -136,7 +137,7 @@ class VmTracer:
             return False
         return self._logs.coverage.covers(failure.name, WindowsLog.WORKER, vm.stop.time_ms, failure.began_ms)
 
-    def _take_role_state(self, entry: LogEntry) -> None:
+    def _on_role_state(self, entry: LogEntry) -> None:
         if not is_orphaned(entry.event):
             return
         vm = self._vms.of_role(entry.event.fields[0])
@@ -155,12 +156,12 @@ class VmTracer:
 
     # The cluster's events
 
-    def _take_move(self, entry: LogEntry) -> None:
+    def _on_move(self, entry: LogEntry) -> None:
         vm = self._vms.of_role(entry.event.fields[0])
         if vm is not None:
             self._place(vm, move_target(entry))
 
-    def _take_failed_resource(self, entry: LogEntry) -> None:
+    def _on_failed_resource(self, entry: LogEntry) -> None:
         vm = self._vms.of_failed_resource(entry)
         if vm is None:
             return
@@ -190,7 +191,7 @@ class VmTracer:
         around = entries_between(self._failed_migrations, time_ms - MINUTE_MS, time_ms + MINUTE_MS)
         return any(self._vms.of_operation(entry) is vm for entry in around)
 
-    def _take_failed_role(self, entry: LogEntry) -> None:
+    def _on_failed_role(self, entry: LogEntry) -> None:
         vm = self._vms.of_role(entry.event.fields[0])
         if vm is None:
             return
@@ -208,7 +209,7 @@ class VmTracer:
 
     # Hyper-V's events
 
-    def _take_start(self, entry: LogEntry) -> None:
+    def _on_start(self, entry: LogEntry) -> None:
         vm = self._vms.of_worker(entry)
         if entry.sign in (Sign.VM_STARTED, Sign.VM_CONTINUED):
             self.stops.end(vm, entry)
@@ -233,7 +234,7 @@ class VmTracer:
         self._place(vm, entry.node)
         return vm
 
-    def _take_stop(self, entry: LogEntry) -> None:
+    def _on_stop(self, entry: LogEntry) -> None:
         if self._is_of_abandoned_copy(entry):
             return
         vm = self._vm_in_memory(entry)
@@ -242,7 +243,7 @@ class VmTracer:
         if vm not in self._open.of_vm:
             failure = self._failure_behind_stop(vm, entry)
             if failure is None:
-                self._take_stop_before_node(vm, entry)
+                self._on_stop_before_node(vm, entry)
                 return
             self._begin(vm, failure, entry)
         interruption = self._open.of_vm[vm]
@@ -252,7 +253,7 @@ class VmTracer:
         if lacks_its_pause:
             interruption.has_known_beginning = False
 
-    def _take_stop_before_node(self, vm: LoggedVm, entry: LogEntry) -> None:
+    def _on_stop_before_node(self, vm: LoggedVm, entry: LogEntry) -> None:
         coming = self._nodes.latest(entry.node, entry.time_ms + _PREPARATION_MS)
         if coming is not None and coming.is_orderly and coming.began_ms >= entry.time_ms:
             interruption = self._open.begin(vm, coming, entry.time_ms, SpanState.DOWN)
@@ -270,7 +271,7 @@ class VmTracer:
             return False
         return absence.began_ms <= vm.started_ms and absence.lasts_until(entry.time_ms - _EFFECT_MS)
 
-    def _take_pause(self, entry: LogEntry) -> None:
+    def _on_pause(self, entry: LogEntry) -> None:
         if self._is_of_abandoned_copy(entry):
             return
         vm = self._vm_in_memory(entry)
@@ -278,7 +279,7 @@ class VmTracer:
             self._begin(vm, self._failure_behind(entry) or self._own_failure(vm, entry), entry)
         self._open.enter(vm, entry, SpanState.PAUSED)
 
-    def _take_guest_crash(self, entry: LogEntry) -> None:
+    def _on_guest_crash(self, entry: LogEntry) -> None:
         vm = self._vm_in_memory(entry)
         vm.stop = None
         if vm not in self._open.of_vm:

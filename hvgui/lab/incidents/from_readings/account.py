@@ -1,4 +1,4 @@
-"""The account of a followed cluster or a recording. Both take the same changes of state, and so tell the same."""
+"""The incidents of a followed cluster or a recording. Both get the same changes of state, and so the same result."""
 
 from __future__ import annotations
 
@@ -54,7 +54,7 @@ def told_changes(happenings: Iterable[Happening]) -> list[SeenChange]:
 
 
 class ReadingsAccount:
-    """Collects the evidence, and tells it when asked. One thread at a time may use it."""
+    """Collects readings and logs, and makes incidents of them on demand. One thread at a time may use it."""
 
     def __init__(self, zero_ms: int) -> None:
         """`zero_ms`: when the clock of the account begins, by the clock of the readings."""
@@ -62,7 +62,7 @@ class ReadingsAccount:
         self.changes: list[SeenChange] = []
         self._logged = WhatHappened(began_ns=0, ended_ns=0)
         self._unseen: dict[str, int] = {}
-        """The beginning of each incident that only the logs had when the account was last told, by its key."""
+        """The beginning of each incident that only the logs had in the last result, by its key."""
         self._first_keys: dict[str, str] = {}
 
     def take_recorded(self, recording: Recording, until_ms: int) -> None:
@@ -78,7 +78,8 @@ class ReadingsAccount:
 
     def what_happened(self, cluster: Cluster, read_ms: int, now_ms: int) -> WhatHappened:
         """Return the incidents. `read_ms` is the last reading, and `now_ms` is later if none has come since."""
-        watch, logged = self.watch, self._logged
+        watch = self.watch
+        logged = self._logged
         if watch.first_ns is None:
             return logged
         read_ns = watch.in_ns(read_ms)
@@ -88,11 +89,13 @@ class ReadingsAccount:
             began_ns = min(began_ns, logged.began_ns)
         gaps = read_gaps(watch, logged, read_ns, now_ns)
         unfollowed = [gap.blind_spots[0] for gap in gaps]
-        incidents = [self._with_blind_spots(told, unfollowed, now_ns) for told in self._merged(cluster, read_ns)]
+        incidents = [
+            self._with_blind_spots(incident, unfollowed, now_ns) for incident in self._merged(cluster, read_ns)
+        ]
         incidents += read_changes(watch, self.changes)
         incidents += read_vm_stops(watch, logged.incidents)
         node_ids = {node.name.casefold(): node.id for node in cluster.nodes.values()}
-        incidents = [_with_node_ids(told, node_ids) for told in incidents]
+        incidents = [_with_node_ids(incident, node_ids) for incident in incidents]
         # A time is only blind if neither the readings nor the logs have all of it.
         blind_spots = within(logged.blind_spots, began_ns, watch.first_ns)
         blind_spots += [spot for gap in gaps if len(gap.blind_spots) > 1 for spot in gap.blind_spots]
@@ -102,7 +105,7 @@ class ReadingsAccount:
         return WhatHappened(
             began_ns=began_ns,
             ended_ns=now_ns,
-            incidents=tuple(sorted((*gaps, *incidents), key=lambda told: (told.began_ns, told.key))),
+            incidents=tuple(sorted((*gaps, *incidents), key=lambda incident: (incident.began_ns, incident.key))),
             sources=(EvidenceSource.READING, *logged.sources),
             blind_spots=tuple(sorted(blind_spots, key=lambda spot: spot.began_ns)),
             events=logged.events,
@@ -113,44 +116,50 @@ class ReadingsAccount:
         vms = {vm.guid.lower(): vm for vm in cluster.vms.values()}
         read = [*read_outages(self.watch, vms, read_ns), *read_drains(self.watch, vms, read_ns)]
         matches, only_logged = matched(read, self._logged.incidents)
-        incidents = [unseen_account(told, self.watch.read_again_ns(told.began_ns)) for told in only_logged]
+        incidents = [unseen_account(logged, self.watch.read_again_ns(logged.began_ns)) for logged in only_logged]
         unseen_before = self._unseen
-        self._unseen = {told.key: told.began_ns for told in only_logged}
+        self._unseen = {logged.key: logged.began_ns for logged in only_logged}
         absorbed = {key: began_ns for key, began_ns in unseen_before.items() if key not in self._unseen}
         for match in matches:
-            told = replace(merged_account(match), key=self._first_key(match.read, absorbed))
+            incident = replace(merged_account(match), key=self._first_key(match.read, absorbed))
             # What was down at the very first reading may have been so for months, and on purpose.
-            is_old_state = told.began_earlier and told.began_ns == self.watch.first_ns and not told.vms
-            if not is_old_state or match.logged or told.kind is IncidentKind.DRAIN:
-                incidents.append(told)
+            is_old_state = incident.began_earlier and incident.began_ns == self.watch.first_ns and not incident.vms
+            if not is_old_state or match.logged or incident.kind is IncidentKind.DRAIN:
+                incidents.append(incident)
         return incidents
 
     def _first_key(self, read: IncidentAccount, absorbed: dict[str, int]) -> str:
-        """The logs can tell a failure a few seconds before a reading does. It then isn't a new one."""
+        """Return the key that an incident had first. The logs can show a failure seconds before a reading does."""
         if read.key not in self._first_keys:
             known_keys = [key for key, began_ns in absorbed.items() if abs(began_ns - read.began_ns) <= TOGETHER_NS]
             self._first_keys[read.key] = min(known_keys, default=read.key)
             absorbed.pop(self._first_keys[read.key], None)
         return self._first_keys[read.key]
 
-    def _with_blind_spots(self, told: IncidentAccount, unfollowed: Sequence[BlindSpot], now_ns: int) -> IncidentAccount:
-        if told.kind in (IncidentKind.PROBLEM, IncidentKind.CHANGES):
-            return told
-        until_ns = now_ns if told.ended_ns is None else told.ended_ns
-        spots = [spot for spot in unfollowed if spot.began_ns < until_ns and told.began_ns <= spot.ended_ns]
-        spots += told.blind_spots
-        if told.kind is IncidentKind.OUTAGE and told.cause is IncidentCause.UNKNOWN and not told.blind_spots:
-            spots += unlogged(self._logged, told.began_ns, until_ns)
-        return replace(told, blind_spots=tuple(spots))
+    def _with_blind_spots(
+        self, incident: IncidentAccount, unfollowed: Sequence[BlindSpot], now_ns: int
+    ) -> IncidentAccount:
+        if incident.kind in (IncidentKind.PROBLEM, IncidentKind.CHANGES):
+            return incident
+        until_ns = now_ns if incident.ended_ns is None else incident.ended_ns
+        spots = [spot for spot in unfollowed if spot.began_ns < until_ns and incident.began_ns <= spot.ended_ns]
+        spots += incident.blind_spots
+        if (
+            incident.kind is IncidentKind.OUTAGE
+            and incident.cause is IncidentCause.UNKNOWN
+            and not incident.blind_spots
+        ):
+            spots += unlogged(self._logged, incident.began_ns, until_ns)
+        return replace(incident, blind_spots=tuple(spots))
 
 
-def _with_node_ids(told: IncidentAccount, node_ids: Mapping[str, NodeId]) -> IncidentAccount:
-    if not told.nodes:
-        return told
+def _with_node_ids(incident: IncidentAccount, node_ids: Mapping[str, NodeId]) -> IncidentAccount:
+    if not incident.nodes:
+        return incident
     parts = []
-    for part in told.parts:
+    for part in incident.parts:
         if part.kind is IncidentPartKind.NODE:
             parts.append(replace(part, node=node_ids.get(part.name.casefold())))
         else:
             parts.append(part)
-    return replace(told, parts=tuple(parts))
+    return replace(incident, parts=tuple(parts))

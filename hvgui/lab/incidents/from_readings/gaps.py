@@ -1,4 +1,4 @@
-"""Tells the times that the readings don't cover, and how far Windows' logs make up for that."""
+"""Finds the times that the readings don't cover, and how far Windows' logs make up for that."""
 
 from __future__ import annotations
 
@@ -61,7 +61,8 @@ def _touches(logged: WhatHappened, began_ns: int, ended_ns: int) -> bool:
 
 
 def _gap(unread: UnreadTime, zero_ms: int, logged: WhatHappened, now_ns: int) -> IncidentAccount:
-    began_ns, until_ns = unread.began_ns, unread.ended_ns or now_ns
+    began_ns = unread.began_ns
+    until_ns = unread.ended_ns or now_ns
     if unread.was_asking:
         evidence = [read_at(began_ns, "After this, neither the cluster nor any of its nodes answered.")]
     else:

@@ -67,7 +67,9 @@ def matched(
 def name_of(subject: _Subject) -> _Name:
     """Return what the same part or VM has in both accounts."""
     if isinstance(subject, VmOutage):
-        return subject.vm, subject.name.casefold() if subject.vm is None else ""
+        if subject.vm is None:
+            return None, subject.name.casefold()
+        return subject.vm, ""
     if subject.kind is IncidentPartKind.WITNESS:
         return subject.kind, ""
     return subject.kind, subject.name.casefold()
@@ -84,13 +86,13 @@ class _ReadSubjects:
                 key = _index_key(subject, match.read)
                 self._beginnings.setdefault(key, []).append((subject.spans[0].began_ns, match))
         for beginnings in self._beginnings.values():
-            beginnings.sort(key=_moment)
+            beginnings.sort(key=_began_ns)
 
     def match_of(self, subject: _Subject, logged: IncidentAccount) -> MatchedAccount | None:
         beginnings = self._beginnings.get(_index_key(subject, logged), [])
         began_ns, ended_ns = _time_of(subject.spans, logged)
-        place = bisect_left(beginnings, began_ns, key=_moment)
-        neighbors = beginnings[max(0, place - 1) : place + 1]
+        position = bisect_left(beginnings, began_ns, key=_began_ns)
+        neighbors = beginnings[max(0, position - 1) : position + 1]
         for read_ns, match in sorted(neighbors, key=lambda neighbor: abs(neighbor[0] - began_ns)):
             was_over = ended_ns is not None and ended_ns < read_ns - TOGETHER_NS
             if was_over:
@@ -108,7 +110,7 @@ def _index_key(subject: _Subject, account: IncidentAccount) -> tuple[bool, _Name
     return is_drained_node, name_of(subject)
 
 
-def _moment(beginning: tuple[int, MatchedAccount]) -> int:
+def _began_ns(beginning: tuple[int, MatchedAccount]) -> int:
     return beginning[0]
 
 

@@ -84,7 +84,7 @@ def _seen_running(vm: VmOutage) -> VmOutage:
 
 
 def _with_end(account: IncidentAccount) -> IncidentAccount:
-    """The logs may know that the VMs were back long before the next reading."""
+    """Return an outage that ends with its last VM. The logs may know that it was back long before the next reading."""
     if account.kind is not IncidentKind.OUTAGE or account.ended_ns is None or not account.vms:
         return account
     ends_ns = [vm.spans[-1].ended_ns or account.ended_ns for vm in account.vms if vm.spans]
@@ -97,7 +97,7 @@ def _with_kind(account: IncidentAccount, logged: Sequence[IncidentAccount]) -> I
     if account.kind is IncidentKind.MAINTENANCE and (has_failed or account.vms or account.lost_quorum):
         return replace(account, kind=IncidentKind.OUTAGE, ending=None)
     if account.kind is IncidentKind.OUTAGE and not account.vms and not account.lost_quorum:
-        is_logged_as_work = {told.kind for told in logged} == {IncidentKind.MAINTENANCE}
+        is_logged_as_work = {incident.kind for incident in logged} == {IncidentKind.MAINTENANCE}
         if is_logged_as_work or (causes == {IncidentCause.REQUESTED_RESTART} and account.has_all_vms):
             return as_maintenance(account)
     return account

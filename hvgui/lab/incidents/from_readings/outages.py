@@ -1,4 +1,4 @@
-"""Gathers the courses that belong together into outages, and tells the restarts of emptied nodes apart from them."""
+"""Groups the courses that belong together into outages. The restart of an emptied node is maintenance instead."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ _VM_SENTENCES = {
 
 
 @dataclass
-class _Together:
+class _CourseGroup:
     """The courses of one incident."""
 
     parts: list[ReadPart] = field(default_factory=list)
@@ -63,15 +63,15 @@ class _Together:
 
 
 def read_outages(watch: ReadingsWatch, vms: Mapping[str, VirtualMachine], now_ns: int) -> Iterator[IncidentAccount]:
-    """Yield the outages, and the restarts of nodes that are none."""
-    outages: list[_Together] = []
+    """Yield the outages, and the restarts of emptied nodes as maintenance."""
+    outages: list[_CourseGroup] = []
     reaches_ns = 0
     for failure in sorted(_failures(watch), key=lambda failure: failure.first.began_ns):
         if failure.is_maintenance:
             yield as_maintenance(_account(failure, watch.zero_ms, vms, now_ns))
             continue
         if not outages or failure.first.began_ns > reaches_ns:
-            outages.append(_Together())
+            outages.append(_CourseGroup())
             reaches_ns = failure.first.began_ns
         outages[-1].parts += failure.parts
         outages[-1].vms += failure.vms
@@ -90,42 +90,42 @@ def as_maintenance(account: IncidentAccount) -> IncidentAccount:
     return replace(account, kind=IncidentKind.MAINTENANCE, ended_ns=ended_ns, ending=WorkEnding.COMPLETED)
 
 
-def _failures(watch: ReadingsWatch) -> Iterator[_Together]:
+def _failures(watch: ReadingsWatch) -> Iterator[_CourseGroup]:
     """Yield each part with the VMs that ran on it, and each other VM alone."""
-    by_part = {course: _Together([course]) for course in watch.parts.courses}
+    by_part = {course: _CourseGroup([course]) for course in watch.parts.courses}
     for course in filter(is_interruption, watch.vms.courses()):
         if course.absence is None:
-            yield _Together(vms=[course])
+            yield _CourseGroup(vms=[course])
         else:
             by_part[course.absence].vms.append(course)
     yield from (failure for part, failure in by_part.items() if part.is_confirmed or failure.vms)
 
 
-def _is_outage(outage: _Together) -> bool:
+def _is_outage(outage: _CourseGroup) -> bool:
     if any(part.cause is not IncidentCause.VOLUME_FULL for part in outage.parts):
         return True
     # A single stop while the cluster's name doesn't answer can be a coincidence.
     return len(outage.vms) > 1 or any(course.has_failed for course in outage.vms)
 
 
-def _account(together: _Together, zero_ms: int, vms: Mapping[str, VirtualMachine], now_ns: int) -> IncidentAccount:
-    first = together.first
-    outages = vm_outages(together.vms, vms, now_ns)
-    evidence = [line for part in together.parts for line in part.evidence]
+def _account(group: _CourseGroup, zero_ms: int, vms: Mapping[str, VirtualMachine], now_ns: int) -> IncidentAccount:
+    first = group.first
+    outages = vm_outages(group.vms, vms, now_ns)
+    evidence = [line for part in group.parts for line in part.evidence]
     evidence += _vm_evidence(outages)
-    without_cluster = [course for course in together.vms if course.stopped_without_cluster]
+    without_cluster = [course for course in group.vms if course.stopped_without_cluster]
     if without_cluster:
         stopped_ns = min(course.began_ns for course in without_cluster)
         evidence.append(read_at(stopped_ns, "Nodes answered, but none of them for the cluster."))
     # Stopping a cluster on purpose saves its VMs, and losing quorum turns them off.
     turned_off = (course for course in without_cluster if course.seen_states.isdisjoint(_ORDERLY_STATES))
     return IncidentAccount(
-        key=_key(together, zero_ms),
+        key=_key(group, zero_ms),
         kind=IncidentKind.OUTAGE,
         began_ns=first.began_ns,
-        ended_ns=_ended_ns(together, now_ns),
-        is_end_known=all(course.ended_ns is not None for course in together.vms or together.parts),
-        parts=_parts(together.parts),
+        ended_ns=_ended_ns(group, now_ns),
+        is_end_known=all(course.ended_ns is not None for course in group.vms or group.parts),
+        parts=_parts(group.parts),
         vms=outages,
         has_all_vms=not first.began_earlier,
         lost_quorum=any(turned_off) and not first.began_earlier,
@@ -134,22 +134,22 @@ def _account(together: _Together, zero_ms: int, vms: Mapping[str, VirtualMachine
     )
 
 
-def _key(together: _Together, zero_ms: int) -> str:
-    """The beginning can move when more is known, but not the reading that first showed the incident."""
-    noticed_ns = [part.noticed_ns for part in together.parts]
-    noticed_ns += [course.noticed_ns for course in together.vms if course.noticed_ns is not None]
+def _key(group: _CourseGroup, zero_ms: int) -> str:
+    """Return a key from the reading that first showed the incident, because its beginning can still move."""
+    noticed_ns = [part.noticed_ns for part in group.parts]
+    noticed_ns += [course.noticed_ns for course in group.vms if course.noticed_ns is not None]
     time_ms = zero_ms + min(noticed_ns) // NS_PER_MS
-    if together.parts and together.parts[0].was_emptied:
-        return f"read-{time_ms}-{together.parts[0].name}"
+    if group.parts and group.parts[0].was_emptied:
+        return f"read-{time_ms}-{group.parts[0].name}"
     return f"read-{time_ms}"
 
 
-def _ended_ns(together: _Together, now_ns: int) -> int | None:
-    if together.vms:
-        ends_ns = [settled_ns(course, now_ns) for course in together.vms]
+def _ended_ns(group: _CourseGroup, now_ns: int) -> int | None:
+    if group.vms:
+        ends_ns = [settled_ns(course, now_ns) for course in group.vms]
     else:
-        ends_ns = [part.ended_ns or part.noticed_ns for part in together.parts]
-    is_undecided = any(part.ended_ns is None and part.state is SpanState.ISOLATED for part in together.parts)
+        ends_ns = [part.ended_ns or part.noticed_ns for part in group.parts]
+    is_undecided = any(part.ended_ns is None and part.state is SpanState.ISOLATED for part in group.parts)
     if is_undecided or None in ends_ns:
         return None
     return max(end_ns or 0 for end_ns in ends_ns)

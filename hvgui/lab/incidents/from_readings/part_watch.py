@@ -32,7 +32,7 @@ _DRAIN_ENDINGS = {DrainState.COMPLETED: WorkEnding.COMPLETED, DrainState.FAILED:
 
 
 class PartWatch:
-    """Collects their courses, and the drains."""
+    """Collects the courses of nodes, volumes and the witness, and the drains."""
 
     def __init__(self) -> None:
         self.courses: list[ReadPart] = []
@@ -56,15 +56,15 @@ class PartWatch:
                 self.silent_since_ns.pop(node.name, None)
             else:
                 self.silent_since_ns.setdefault(node.name, moment.before_ns)
-            self._take_node(node, moment)
-            self._take_drain(node, moment)
-            self._take_silence(node, moment)
+            self._update_absence(node, moment)
+            self._update_drain(node, moment)
+            self._update_silence(node, moment)
         new_absences = self.courses[known_count:]
         self.nodes = {node.name: node for node in changes.nodes}
         if changes.cluster_answers:
             for evicted in self.absences.keys() - self.nodes.keys():
                 self.absences.pop(evicted).ended_ns = moment.time_ns
-            self._take_resources(changes, moment)
+            self._update_resources(changes, moment)
         return new_absences
 
     def lose_sight(self, time_ns: int) -> None:
@@ -79,13 +79,13 @@ class PartWatch:
                 since_ns, _ = absence.states.pop()
                 absence.enter(SpanState.DOWN, since_ns)
 
-    def _take_silence(self, node: NodeReading, moment: ReadMoment) -> None:
+    def _update_silence(self, node: NodeReading, moment: ReadMoment) -> None:
         if node.silence is not None and node.name not in self.absences:
             self.silent_members_ns.setdefault(node.name, moment.time_ns)
         elif node.name in self.silent_members_ns:
             self.ended_silences.append((node.name, self.silent_members_ns.pop(node.name), moment.time_ns))
 
-    def _take_node(self, node: NodeReading, moment: ReadMoment) -> None:
+    def _update_absence(self, node: NodeReading, moment: ReadMoment) -> None:
         absence = self.absences.get(node.name)
         state = _ABSENT_STATES.get(node.state)
         if not moment.cluster_answers:
@@ -129,7 +129,7 @@ class PartWatch:
         self.courses.append(absence)
         return absence
 
-    def _take_drain(self, node: NodeReading, moment: ReadMoment) -> None:
+    def _update_drain(self, node: NodeReading, moment: ReadMoment) -> None:
         is_absent = node.name in self.absences
         if not is_absent and (node.state is None or not moment.cluster_answers):
             return
@@ -140,13 +140,15 @@ class PartWatch:
             if is_absent or not (node.drain is DrainState.IN_PROGRESS or (was_quick and not moment.is_late)):
                 return
             drain = self.last_drains[node.name] = ReadDrain(node=node.name, began_earlier=moment.is_late)
-            drain.enter(SpanState.MOVING, moment.time_ns if moment.is_late else moment.before_ns)
+            began_ns = moment.time_ns if moment.is_late else moment.before_ns
+            drain.enter(SpanState.MOVING, began_ns)
             self.drains.append(drain)
         if node.drain is DrainState.IN_PROGRESS and not is_absent:
             return
         drain.ended_ns = moment.time_ns
         if moment.is_late:
-            drain.ending, drain.ended_ns = WorkEnding.UNKNOWN, moment.before_ns
+            drain.ending = WorkEnding.UNKNOWN
+            drain.ended_ns = moment.before_ns
         elif node.drain in _DRAIN_ENDINGS:
             drain.ending = _DRAIN_ENDINGS[node.drain]
         elif is_absent:
@@ -154,7 +156,7 @@ class PartWatch:
         else:
             drain.ending = WorkEnding.CANCELLED
 
-    def _take_resources(self, changes: StateChanges, moment: ReadMoment) -> None:
+    def _update_resources(self, changes: StateChanges, moment: ReadMoment) -> None:
         failed = [(IncidentCause.STORAGE, volume.volume) for volume in changes.volumes if volume.is_offline]
         failed += [(IncidentCause.VOLUME_FULL, volume.volume) for volume in changes.volumes if volume.is_full]
         witness = (IncidentCause.WITNESS, "Witness")

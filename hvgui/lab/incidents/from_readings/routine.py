@@ -1,4 +1,4 @@
-"""Tells what is no failure: drains, and changes of the configuration."""
+"""Makes incidents of what isn't a failure: drains, and changes of the configuration."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ def _changed_object(change: SeenChange) -> IncidentPart | None:
 
 
 def _sentence(change: SeenChange) -> str:
-    """An anonymized recording has no sentences of its own."""
+    """Return the sentence of a change, or a general one, because an anonymized recording has none."""
     vm_name = change.vm_name or change.vm
     name = vm_name or change.volume or change.node or "the cluster"
     return change.sentence or CHANGE_SENTENCES[change.change].format(name=name)

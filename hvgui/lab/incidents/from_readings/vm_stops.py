@@ -1,4 +1,4 @@
-"""Tells the VMs that were stopped outside any failure, where Windows' logs don't tell that already."""
+"""Lists the VMs that were stopped outside any failure, unless Windows' logs already have that stop."""
 
 from __future__ import annotations
 

@@ -22,7 +22,7 @@ _SPAN_STATES = {
 
 
 class VmStopWatch:
-    """Collects their courses. It takes each reading after the PartWatch."""
+    """Collects the courses of VMs that stop. It must get each reading after the PartWatch."""
 
     def __init__(self, parts: PartWatch) -> None:
         self.sightings: dict[str, VmSighting] = {}
@@ -34,12 +34,12 @@ class VmStopWatch:
         """When a VM last moved away from each node."""
 
     def courses(self) -> list[ReadVmStop]:
-        """Return those that may be more than an ordinary stop."""
+        """Return the courses that may be more than an ordinary stop."""
         ended = [course for of_vm in self._ended.values() for course in of_vm]
         return [*ended, *filter(_may_be_outage, self._open.values())]
 
     def plain_stops(self) -> list[ReadVmStop]:
-        """Return those that belong neither to a failure nor to a drain."""
+        """Return the courses that belong neither to a failure nor to a drain."""
         return [*self._plain_stops, *(course for course in self._open.values() if not _may_be_outage(course))]
 
     def lose_sight(self, time_ns: int) -> None:
@@ -83,7 +83,8 @@ class VmStopWatch:
         if course is not None and course.absence is None:
             is_recent = absence.began_ns - course.began_ns <= _SHUTDOWN_NS
             if is_recent and (course.has_failed or absence.state in (SpanState.DOWN, SpanState.UNKNOWN)):
-                course.absence, course.stopped_first = absence, not course.has_failed
+                course.absence = absence
+                course.stopped_first = not course.has_failed
         if vm.state not in (VmState.RUNNING, VmState.STARTING):
             return False
         if is_silent:
@@ -97,7 +98,7 @@ class VmStopWatch:
         before = self.sightings.get(vm.vm, vm)
         self.sightings[vm.vm] = vm
         if vm.node != before.node and not moment.is_late:
-            self._take_move(before, vm, moment, has_migrated=has_migrated)
+            self._on_move(before, vm, moment, has_migrated=has_migrated)
         state = self._span_state(vm)
         course = self._open.get(vm.vm)
         if state is None:
@@ -131,7 +132,7 @@ class VmStopWatch:
             return SpanState.UNKNOWN
         return _SPAN_STATES.get(vm.state)
 
-    def _take_move(self, before: VmSighting, vm: VmSighting, moment: ReadMoment, *, has_migrated: bool) -> None:
+    def _on_move(self, before: VmSighting, vm: VmSighting, moment: ReadMoment, *, has_migrated: bool) -> None:
         self._last_left_ns[before.node] = moment.time_ns
         absence = self._parts.absences.get(before.node)
         drain = self._drain_of(before.node, moment)
@@ -171,7 +172,8 @@ class VmStopWatch:
 
     def _end(self, course: ReadVmStop, moment: ReadMoment) -> None:
         del self._open[course.before.vm]
-        course.ended_ns, course.ended_earlier = moment.time_ns, moment.is_late
+        course.ended_ns = moment.time_ns
+        course.ended_earlier = moment.is_late
         drain = self._parts.last_drains.get(course.before.node)
         if _may_be_outage(course):
             self._ended.setdefault(course.before.vm, []).append(course)
@@ -191,7 +193,6 @@ def _may_be_outage(course: ReadVmStop) -> bool:
 
 
 def _has_rested(course: ReadVmStop) -> bool:
-    """The time for which somebody had turned a VM off doesn't belong to a failure that follows."""
-    return not _may_be_outage(course) and not course.seen_states.isdisjoint(
-        (VmState.OFF, VmState.SAVED, VmState.PAUSED)
-    )
+    """Return whether somebody had stopped a VM on purpose. That time doesn't belong to a failure that follows."""
+    was_stopped = not course.seen_states.isdisjoint((VmState.OFF, VmState.SAVED, VmState.PAUSED))
+    return was_stopped and not _may_be_outage(course)

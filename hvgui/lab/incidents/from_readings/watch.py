@@ -1,4 +1,4 @@
-"""Takes the changes of state one by one, so that the work for a reading doesn't grow with the recording."""
+"""Processes the changes of state one by one, so that the work for a reading doesn't grow with the recording."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ class ReadingsWatch:
         if changes.follows_gap:
             self._first_unanswered = None
         if has_answer:
-            self._take_answers(changes)
+            self._on_answers(changes)
 
     def _answered_vms(self, changes: StateChanges) -> list[VmSighting]:
         silent = {node.name for node in changes.nodes if node.silence is not None}
@@ -78,14 +78,14 @@ class ReadingsWatch:
             return False
         return not changes.cluster_answers or any(vm.state in _COMING_BACK and not vm.is_left_failed for vm in vms)
 
-    def _take_loss_of_all_nodes(self, unanswered: StateChanges) -> None:
-        """The silence wasn't that of the connection, so it's no gap, and its beginning is that of the outage."""
+    def _on_loss_of_all_nodes(self, unanswered: StateChanges) -> None:
+        """Turn the unread time into the beginning of an outage, because the nodes were down and not the connection."""
         self._unread = None
         self.unread_times.pop()
-        self._take_parts(unanswered, self._moment(unanswered), self.vms.sightings, set())
+        self._update_parts(unanswered, self._moment(unanswered), self.vms.sightings, set())
         self.parts.confirm_absences()
 
-    def _take_parts(
+    def _update_parts(
         self, changes: StateChanges, moment: ReadMoment, vms: dict[str, VmSighting], migrated: set[str]
     ) -> None:
         paused = {node.name for node in self.parts.nodes.values() if node.state is NodeState.PAUSED}
@@ -98,15 +98,16 @@ class ReadingsWatch:
         self.parts.lose_sight(time_ns)
         self.vms.lose_sight(time_ns)
 
-    def _take_answers(self, changes: StateChanges) -> None:
+    def _on_answers(self, changes: StateChanges) -> None:
         was_unread = self._unread is not None
         if was_unread and self._first_unanswered is not None and self._is_starting_up(changes):
-            self._take_loss_of_all_nodes(self._first_unanswered)
+            self._on_loss_of_all_nodes(self._first_unanswered)
         moment = self._moment(changes)
         nodes_before = self.parts.nodes
         migrated = {*changes.migrated_vms, *(vm.vm for vm in changes.vms if self._has_left_in_time(vm))}
-        self._take_parts(changes, moment, self._listed, migrated)
-        vms, gone_vms = changes.vms, changes.gone_vms
+        self._update_parts(changes, moment, self._listed, migrated)
+        vms = changes.vms
+        gone_vms = changes.gone_vms
         if was_unread or changes.previous_ms is None or self.parts.nodes != nodes_before:
             vms = tuple(self._listed.values())
             gone_vms = tuple(sorted(self.vms.sightings.keys() - self._listed.keys()))
@@ -121,13 +122,15 @@ class ReadingsWatch:
         is_late = False
         unread, self._unread = self._unread, None
         if unread is not None:
-            before_ns, unread.ended_ns = unread.began_ns, time_ns
+            before_ns = unread.began_ns
+            unread.ended_ns = time_ns
             unread.started_vms = [vm.vm_name for vm in self._listed.values() if self._was_started(vm)]
             is_late = time_ns - before_ns > MIN_GAP_MS * NS_PER_MS
             if not is_late and not unread.started_vms:
                 self.unread_times.pop()
         if self.first_ns is None:
-            self.first_ns, is_late = time_ns, True
+            self.first_ns = time_ns
+            is_late = True
         return ReadMoment(time_ns, before_ns, is_late, changes.cluster_answers)
 
     def _has_left_in_time(self, vm: VmSighting) -> bool:
