@@ -59,14 +59,14 @@ def what_would_have_helped(source: ReplaySource, on_progress: Progress, question
         return _NOT_COMPARABLE
     if not real.interrupted and account.ended_ns is not None:
         return _NO_INTERRUPTION
-    runs = _played(real, scripts, partial(on_progress, _REPLAY_SHARE / 2))
+    runs = _play_scripts(real, scripts, partial(on_progress, _REPLAY_SHARE / 2))
     if account.ended_ns is None and any(map(_goes_on, scripts, runs)):
         return _IN_PROGRESS
     advice = _advice(real, scripts, runs, on_progress)
     return replace(advice, cluster_ns=scripts[0].cluster_ns)
 
 
-def _played(real: Downtimes, scripts: Sequence[ReplayScript], pause: Pause) -> list[ReplayRun]:
+def _play_scripts(real: Downtimes, scripts: Sequence[ReplayScript], pause: Pause) -> list[ReplayRun]:
     """Return the runs in the order of the scripts. A last resort only has one if nothing but it fits."""
     runs = [play(script, None, pause) for script in scripts if not script.is_last_resort]
     if scripts[-1].is_last_resort and not _any_fits(real, scripts, runs):
@@ -158,7 +158,7 @@ def write_replay_lab(
     chosen = 0
     if len(scripts) > 1:
         real = downtimes_of([question.account])
-        runs = _played(real, scripts, partial(on_progress, 0.1))
+        runs = _play_scripts(real, scripts, partial(on_progress, 0.1))
         chosen, _ = _best_fit(real, scripts, runs)
     script = scripts[chosen]
     run = play(script, order.precaution, partial(on_progress, 0.3))
@@ -174,7 +174,7 @@ def write_replay_lab(
 
 
 def _last_news_ns(outage: IncidentAccount) -> int:
-    """An outage whose VMs stay down has no end. It's watched until the cluster has done all that it can."""
+    """Return the end of an outage or, if its VMs stay down, the last time at which the cluster did something."""
     if outage.ended_ns is not None:
         return outage.ended_ns
     return max((evidence.time_ns for evidence in outage.evidence), default=outage.began_ns)

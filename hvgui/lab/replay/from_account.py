@@ -59,7 +59,7 @@ def scripts_of_account(world: World, question: ReplayQuestion, shift_ns: int, re
         assumptions = _POSSIBLE_CAUSES
     until_ns = question.until_ns
     scripts = []
-    for assumed, words in assumptions.items():
+    for assumed, description in assumptions.items():
         steps = [
             step for step in _steps(world.cluster, question.account, assumed) if step[0] <= until_ns + LATE_REPAIR_NS
         ]
@@ -70,7 +70,7 @@ def scripts_of_account(world: World, question: ReplayQuestion, shift_ns: int, re
             until_ns=until_ns + shift_ns,
             cluster_ns=read_ns,
             is_measured=True,
-            assumed_cause=words,
+            assumed_cause=description,
             is_last_resort=assumed is IncidentCause.CLUSTER_SERVICE,
         )
         scripts.append(script)
@@ -131,7 +131,7 @@ def _steps_of_node(node: NodeId, cause: IncidentCause, absence: _Absence) -> Ite
 
 
 def _from_the_cut(cluster: Cluster, account: IncidentAccount, part: IncidentPart, absence: _Absence) -> _Absence:
-    """Readings only show a cut once the heartbeats have been missed. That is when the node's VMs stop."""
+    """Date an absence back to the cut. Readings only show it when heartbeats were missed and the node's VMs stop."""
     detection_ns = nanoseconds(cluster.heartbeat.detection_seconds())
     stops_ns = _stops_ns(account, part)
     noticed_ns = min((stop_ns for stop_ns in stops_ns if stop_ns >= absence.began_ns), default=absence.began_ns)
@@ -139,7 +139,7 @@ def _from_the_cut(cluster: Cluster, account: IncidentAccount, part: IncidentPart
 
 
 def _from_the_request(account: IncidentAccount, part: IncidentPart, absence: _Absence) -> _Absence:
-    """A node that is shut down stops its VMs before it leaves the cluster."""
+    """Date an absence back to the shutdown request, because a node stops its VMs before it leaves the cluster."""
     stops_ns = [stop_ns for stop_ns in _stops_ns(account, part) if stop_ns >= absence.began_ns - _LONGEST_SHUTDOWN_NS]
     return _Absence(min([absence.began_ns, *stops_ns]), absence.ended_ns)
 

@@ -41,7 +41,7 @@ _BEFORE_THE_LAB = "it was only read after the failure"
 
 
 class LabBeforeOutage(msgspec.Struct, frozen=True):
-    """See ReplaySource. Random failures are part of the state, and so come again by themselves."""
+    """The ReplaySource of a lab. Random failures are part of the state, and so come again by themselves."""
 
     kept: RestorePoint
     path: Path
@@ -56,7 +56,7 @@ class LabBeforeOutage(msgspec.Struct, frozen=True):
         # What the user set up just before belongs to the cluster. As a step, it would take back a precaution.
         setup_count = _count_before_failure(world, self.commands, account.began_ns, pause)
         for command in self.commands[:setup_count]:
-            _make(world, command, Silent())
+            _apply_command(world, command, Silent())
         script = ReplayScript(
             world=world,
             steps=tuple((command.time_ns, RequestDue(command.request)) for command in self.commands[setup_count:]),
@@ -68,18 +68,20 @@ class LabBeforeOutage(msgspec.Struct, frozen=True):
 
 
 def read_before_outage(
-    connection: sqlite3.Connection, path: Path, shown: PathMoment, question: ReplayQuestion
+    connection: sqlite3.Connection, path: Path, shown_moment: PathMoment, question: ReplayQuestion
 ) -> ReplaySource:
     """Read what a replay needs from the history that leads to the moment that is shown. Nothing is simulated."""
     account = question.account
-    line = branches.clip_path(branches.branch_path(connection, shown.branch), last_command=shown.last_command)
+    line = branches.clip_path(
+        branches.branch_path(connection, shown_moment.branch), last_command=shown_moment.last_command
+    )
     first_ns = line[-1].start_ns
     is_own = any(evidence.source is EvidenceSource.SIMULATION for evidence in account.evidence)
     if not is_own or account.began_ns < first_ns:
         return UnknownMoment(_BEFORE_THE_LAB)
     start_ns = max(first_ns, account.began_ns - LEAD_NS)
     last_command = branches.last_command_at(connection, line, start_ns - 1)
-    kept = restore_point_at(connection, PathMoment(shown.branch, last_command, start_ns))
+    point = restore_point_at(connection, PathMoment(shown_moment.branch, last_command, start_ns))
     until_ns = question.until_ns
     commands = []
     for command in commands_of(connection, line, last_command, start_ns):
@@ -87,7 +89,7 @@ def read_before_outage(
             break
         if command.time_ns <= until_ns or isinstance(command.request, _REPAIRS):
             commands.append(command)
-    return LabBeforeOutage(replace(kept, events=()), path, tuple(commands))
+    return LabBeforeOutage(replace(point, events=()), path, tuple(commands))
 
 
 def _has_begun(account: IncidentAccount, world: World) -> bool:
@@ -99,20 +101,20 @@ def _has_begun(account: IncidentAccount, world: World) -> bool:
 
 
 def _count_before_failure(world: World, commands: Sequence[LoggedRequest], began_ns: int, pause: Pause) -> int:
-    """While the clock is paused, the setup and the failure have the same time. Only trying them tells them apart."""
+    """Return how many commands come before the failure. They are tried, because a paused clock gives all one time."""
     trial = world.fork()
     for count, command in enumerate(commands):
         pause()
         if command.time_ns > began_ns:
             return count
         recorder = Recorder()
-        _make(trial, command, recorder)
+        _apply_command(trial, command, recorder)
         if command.time_ns == began_ns and any(outage.began_ns == began_ns for outage in outages_in(trial, recorder)):
             return count
     return len(commands)
 
 
-def _make(world: World, command: LoggedRequest, sink: Silent) -> None:
+def _apply_command(world: World, command: LoggedRequest, sink: Silent) -> None:
     run.advance_to(world, command.time_ns, sink)
     run.apply(world, command.request, sink)
     run.advance_to(world, world.now_ns, sink)

@@ -13,7 +13,7 @@ from hvgui.lab.replay.wording import gain_text, price_text
 _NOTICEABLE_SECONDS = 1.0
 _WORTHWHILE_SECONDS = 5.0
 _CLEARLY_BETTER = 1.25
-"""A dearer precaution of the same kind has to save so many times as much."""
+"""A more expensive precaution of the same kind has to save this many times as much."""
 
 
 def best_precautions(
@@ -30,7 +30,7 @@ def best_precautions(
         changed = play(script, precaution, partial(on_progress, number / len(precautions)))
         has_enough_memory = is_memory and not changed.was_memory_short
         if not all(outage.has_all_vms for outage in changed.outages):
-            continue  # A VM that isn't told of would seem to have been spared.
+            continue  # A VM that is missing from the account would seem to have been spared.
         effect = _effect(unchanged, changed)
         rival = best.get(precaution.kind)
         if _helps(precaution, effect) and (rival is None or _is_clearly_better(effect, rival.effect)):
