@@ -1,1 +1,1 @@
-"""The history of a lab: what happened, and how branches differ."""
+"""The history of a lab: `timeline.py` lists its requests and branches, and `branch_comparison.py` compares two."""

@@ -18,7 +18,7 @@ from hvgui.lab.file.lab_file import LabFile
 from hvgui.lab.file.metric_history import PackedMetrics, Table, packed_between
 from hvgui.lab.file.recalculation import RestoredMoment
 from hvgui.lab.messages.errors import LabError, fail_future, no_such_branch, resolve_future
-from hvgui.lab.messages.frames import BranchComparison, Difference
+from hvgui.lab.messages.frames import BranchComparison, CommandMark, Difference
 from hvgui.lab.past.timeline import branch_marks, marks_of
 from hvgui.requests.verdicts.assessment import assess
 
@@ -73,17 +73,23 @@ def _difference(change: InventoryChange, number: int, first: str, second: str) -
     from hvgui.exchange.inventory.comparing.changes import ChangeKind  # noqa: PLC0415
 
     if change.kind is ChangeKind.ADDED:
-        what, values, sentence = change.what, ("", _EXISTS), f"{change.subject} exists only in {second}."
+        subject = change.what
+        values = ("", _EXISTS)
+        sentence = f"{change.subject} exists only in {second}."
     elif change.kind is ChangeKind.REMOVED:
-        what, values, sentence = change.what, (_EXISTS, ""), f"{change.subject} exists only in {first}."
+        subject = change.what
+        values = (_EXISTS, "")
+        sentence = f"{change.subject} exists only in {first}."
     else:
-        what, values = _PROPERTIES.get(change.fact, change.fact), (change.before or "none", change.now or "none")
-        sentence = f"{change.subject}, {what}: {values[0]} in {first}, {values[1]} in {second}."
-    return Difference(change.what.lower(), number, change.name, what, *values, sentence)
+        subject = _PROPERTIES.get(change.fact, change.fact)
+        values = (change.before or "none", change.now or "none")
+        sentence = f"{change.subject}, {subject}: {values[0]} in {first}, {values[1]} in {second}."
+    return Difference(change.what.lower(), number, change.name, subject, *values, sentence)
 
 
 def _sentences(draft: BranchComparison, differences: tuple[Difference, ...]) -> Iterator[str]:
-    first, second = draft.first.name, draft.second.name
+    first = draft.first.name
+    second = draft.second.name
     yield (
         f"{first} at {format_clock(draft.first_ns)} and {second} at {format_clock(draft.second_ns)}: identical up "
         f"to {format_clock(draft.parted_ns)}."
@@ -123,13 +129,10 @@ def comparison_moment(lab: LabFile, branch: int, time_ns: int | None) -> PathMom
 def begin_comparison(lab: LabFile, first: PathMoment, second: PathMoment) -> BranchComparison:
     """Return a comparison with only the journal's information, without the clusters."""
     marks = {mark.id: mark for mark in branch_marks(lab)}
-    commands = [
-        marks_of(
-            lab, branches.clip_path(branches.branch_path(lab.connection, one.branch), last_command=one.last_command)
-        )
-        for one in (first, second)
-    ]
-    numbers = [{mark.number for mark in side} for side in commands]
+    first_commands = _commands_up_to(lab, first)
+    second_commands = _commands_up_to(lab, second)
+    first_numbers = {mark.number for mark in first_commands}
+    second_numbers = {mark.number for mark in second_commands}
     return BranchComparison(
         first=marks[first.branch],
         second=marks[second.branch],
@@ -137,19 +140,25 @@ def begin_comparison(lab: LabFile, first: PathMoment, second: PathMoment) -> Bra
         second_ns=second.time_ns,
         parted_ns=_parted_ns(lab, first, second),
         differences=(),
-        only_in_first=tuple(mark for mark in commands[0] if mark.number not in numbers[1]),
-        only_in_second=tuple(mark for mark in commands[1] if mark.number not in numbers[0]),
+        only_in_first=tuple(mark for mark in first_commands if mark.number not in second_numbers),
+        only_in_second=tuple(mark for mark in second_commands if mark.number not in first_numbers),
         sentences=(),
     )
 
 
+def _commands_up_to(lab: LabFile, moment: PathMoment) -> list[CommandMark]:
+    line = branches.branch_path(lab.connection, moment.branch)
+    return marks_of(lab, branches.clip_path(line, last_command=moment.last_command))
+
+
 def _parted_ns(lab: LabFile, first: PathMoment, second: PathMoment) -> int:
     """Return the time up to which two lines are identical."""
-    one, other = (
-        {stretch.branch: stretch.until_ns for stretch in branches.branch_path(lab.connection, place.branch)}
-        for place in (first, second)
-    )
-    shared = [min(until_ns, other[branch]) for branch, until_ns in one.items() if branch in other]
+    first_ends_ns = {segment.branch: segment.until_ns for segment in branches.branch_path(lab.connection, first.branch)}
+    shared = [
+        min(segment.until_ns, first_ends_ns[segment.branch])
+        for segment in branches.branch_path(lab.connection, second.branch)
+        if segment.branch in first_ends_ns
+    ]
     return min(max(shared, default=0), first.time_ns, second.time_ns)
 
 
@@ -163,11 +172,13 @@ def complete_comparison(
             return
         try:
             results = (world.result() for world in worlds)
-            first, second = (RestoredMoment(one) if isinstance(one, bytes) else one for one in results)
-            found = compare_states(draft, first.state, second.state)
+            first, second = (RestoredMoment(result) if isinstance(result, bytes) else result for result in results)
+            comparison = compare_states(draft, first.state, second.state)
             sides = ((draft.first.name, first.difference), (draft.second.name, second.difference))
             notes = tuple(f"{name}: {difference}" for name, difference in sides if difference)
-            resolve_future(answer, replace(found, sentences=(*found.sentences, *notes), calculated_anew=notes))
+            resolve_future(
+                answer, replace(comparison, sentences=(*comparison.sentences, *notes), calculated_anew=notes)
+            )
         except LabError as error:
             fail_future(answer, error)
         except Exception as error:  # noqa: BLE001 - a process that ended, or whatever it is, belongs to who asked

@@ -25,7 +25,7 @@ MAX_TITLE = 300
 _PLANS = ("patch-nodes", "upgrade-nodes")
 
 
-class _Step(msgspec.Struct, frozen=True):
+class _UndoStep(msgspec.Struct, frozen=True):
     """What one undo takes back: the title of the first request, and how many follow it."""
 
     title: str
@@ -47,8 +47,8 @@ class TimelineRecorder:
         self._left_out = 0
         self._branches: dict[int, BranchMark] = {}
         self._branch = 1
-        self._undo: _Step | None = None
-        self._redo: _Step | None = None
+        self._undo: _UndoStep | None = None
+        self._redo: _UndoStep | None = None
         self._older_until_ns = -1
 
     def read(self, lab: LabFile | None, looking: PathMoment | None = None) -> None:
@@ -57,23 +57,23 @@ class TimelineRecorder:
             return
         self._branch = lab.branch
         self._branches = {mark.id: mark for mark in branch_marks(lab)}
-        lived = branch_path(lab.connection, lab.branch)
-        shown = lived if looking is None else branch_path(lab.connection, looking.branch)
-        self._marks = _marks(lab, lived, shown)
-        self._older_until_ns = _older_until_ns(lab, shown)
+        current_line = branch_path(lab.connection, lab.branch)
+        shown_line = current_line if looking is None else branch_path(lab.connection, looking.branch)
+        self._marks = _marks(lab, current_line, shown_line)
+        self._older_until_ns = _older_until_ns(lab, shown_line)
         total = lab.connection.execute("SELECT count(*) FROM command").fetchone()[0]
         self._left_out = int(total) - len(self._marks)
-        below, above = neighbor_commands(lab.connection, lived, lab.undone or NO_LIMIT)
+        last_done, first_undone = neighbor_commands(lab.connection, current_line, lab.undone or NO_LIMIT)
         self._undo = self._redo = None
-        if below is not None:
-            first = first_of_step(lab.connection, below)
-            self._undo = _Step(title_of(lab, first), below - first, self._plan_title(below))
-        if lab.undone and above is not None:
-            last = last_of_step(lab.connection, lived, above)
-            self._redo = _Step(title_of(lab, above), last - above, self._plan_title(last))
+        if last_done is not None:
+            first = first_of_step(lab.connection, last_done)
+            self._undo = _UndoStep(title_of(lab, first), last_done - first, self._plan_title(last_done))
+        if lab.undone and first_undone is not None:
+            last = last_of_step(lab.connection, current_line, first_undone)
+            self._redo = _UndoStep(title_of(lab, first_undone), last - first_undone, self._plan_title(last))
 
     def _plan_title(self, number: int) -> str:
-        mark = next((one for one in reversed(self._marks) if one.number == number), None)
+        mark = next((candidate for candidate in reversed(self._marks) if candidate.number == number), None)
         return mark.title if mark is not None and mark.do in _PLANS else ""
 
     def add(self, number: int, time_ns: int, title: str, do: str, *, joins: bool = False) -> None:
@@ -85,19 +85,21 @@ class TimelineRecorder:
         mark = self._branches.get(self._branch)
         if mark is not None:
             self._branches[mark.id] = replace(mark, commands=mark.commands + 1)
-        step = self._undo if joins else None
-        self._undo = _Step(title) if step is None else _Step(step.title, step.more + 1, self._plan_title(number))
+        if joins and self._undo is not None:
+            self._undo = _UndoStep(self._undo.title, self._undo.more + 1, self._plan_title(number))
+        else:
+            self._undo = _UndoStep(title)
         self._redo = None
 
     def timeline(self, present_ns: int, looking: PathMoment | None) -> Timeline:
         """Return the timeline at the present time."""
         branches = dict(self._branches)
-        lived = branches.get(self._branch)
-        if lived is not None:
-            branches[lived.id] = lived = replace(lived, last_ns=max(lived.last_ns, present_ns))
+        current = branches.get(self._branch)
+        if current is not None:
+            branches[current.id] = current = replace(current, last_ns=max(current.last_ns, present_ns))
         return Timeline(
             branch=self._branch,
-            branch_name=lived.name if lived is not None else "",
+            branch_name=current.name if current is not None else "",
             present_ns=present_ns,
             looking_at_ns=None if looking is None else looking.time_ns,
             looking_at_branch=None if looking is None else looking.branch,
@@ -112,14 +114,18 @@ class TimelineRecorder:
 
 def _older_until_ns(lab: LabFile, line: Line) -> int:
     """Return the time of the last state on a line that another engine version saved, or -1 if there is none."""
-    last, found = last_older_state(lab.connection), -1
-    for stretch in line if last else ():
-        row = lab.connection.execute(
+    last = last_older_state(lab.connection)
+    until_ns = -1
+    if not last:
+        return until_ns
+    for segment in line:
+        (state_ns,) = lab.connection.execute(
             "SELECT max(time_ns) FROM checkpoint WHERE branch = ? AND number <= ? AND command <= ? AND time_ns <= ?",
-            (stretch.branch, last, stretch.last_command, stretch.until_ns),
+            (segment.branch, last, segment.last_command, segment.until_ns),
         ).fetchone()
-        found = max(found, -1 if row[0] is None else int(row[0]))
-    return found
+        if state_ns is not None:
+            until_ns = max(until_ns, int(state_ns))
+    return until_ns
 
 
 def branch_marks(lab: LabFile) -> list[BranchMark]:
@@ -149,46 +155,49 @@ def title_of(lab: LabFile, number: int) -> str:
 
 def marks_of(lab: LabFile, line: Line) -> list[CommandMark]:
     """Return the requests on a line of history."""
-    return [
-        CommandMark(int(number), int(branch), int(time_ns), str(title)[:MAX_TITLE], do=_name_of(request))
-        for stretch in reversed(line)
-        for number, branch, time_ns, title, request in lab.connection.execute(
+    marks = []
+    for segment in reversed(line):
+        rows = lab.connection.execute(
             "SELECT number, branch, time_ns, title, request FROM command"
             " WHERE branch = ? AND number <= ? AND time_ns <= ? ORDER BY number",
-            (stretch.branch, stretch.last_command, stretch.until_ns),
+            (segment.branch, segment.last_command, segment.until_ns),
         )
-    ]
+        for number, branch, time_ns, title, request in rows:
+            name = _request_name(request)
+            marks.append(CommandMark(int(number), int(branch), int(time_ns), str(title)[:MAX_TITLE], do=name))
+    return marks
 
 
-def _marks(lab: LabFile, lived: Line, shown: Line) -> list[CommandMark]:
+def _marks(lab: LabFile, current_line: Line, shown_line: Line) -> list[CommandMark]:
     rows = lab.connection.execute(
         "SELECT number, branch, time_ns, title, request FROM command ORDER BY number DESC LIMIT ?", (MAX_COMMANDS,)
     ).fetchall()
-    on_lived, on_shown = _up_to(lived), _up_to(shown)
+    last_current = _last_commands(current_line)
+    last_shown = _last_commands(shown_line)
     return [
         CommandMark(
             int(number),
             int(branch),
             int(time_ns),
             str(title)[:MAX_TITLE],
-            undone=bool(lab.undone) and lab.undone <= number <= on_lived.get(branch, -1),
-            on_line=number <= on_shown.get(branch, -1),
-            do=_name_of(request),
+            undone=bool(lab.undone) and lab.undone <= number <= last_current.get(branch, -1),
+            on_line=number <= last_shown.get(branch, -1),
+            do=_request_name(request),
         )
         for number, branch, time_ns, title, request in reversed(rows)
     ]
 
 
-class _Named(msgspec.Struct):
+class _RequestName(msgspec.Struct):
     """A request of which only the name is decoded."""
 
     do: str = ""
 
 
-_NAMES = msgspec.msgpack.Decoder(_Named)
+_NAMES = msgspec.msgpack.Decoder(_RequestName)
 
 
-def _name_of(request: object) -> str:
+def _request_name(request: object) -> str:
     """Return the name of a request in the journal, or an empty text if it is invalid (replay reports why)."""
     if not isinstance(request, bytes) or len(request) > MAX_REQUEST_BYTES:
         return ""
@@ -198,5 +207,5 @@ def _name_of(request: object) -> str:
         return ""
 
 
-def _up_to(line: Line) -> dict[int, int]:
-    return {stretch.branch: stretch.last_command for stretch in line}
+def _last_commands(line: Line) -> dict[int, int]:
+    return {segment.branch: segment.last_command for segment in line}
