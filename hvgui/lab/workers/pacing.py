@@ -49,20 +49,20 @@ class Pacer:
         self.wanted_speed = 1.0
         self._from_wall = 0.0
         self._from_ns = 0
-        self._reached: deque[tuple[float, int]] = deque()
+        self._measurements: deque[tuple[float, int]] = deque()
 
     def play(self, wall_seconds: float, now_ns: int) -> None:
         """Let time pass from now on."""
         if not self.playing:
             self.playing = True
             self._anchor(wall_seconds, now_ns)
-            self._reached.clear()
-            self._reached.append((wall_seconds, now_ns))
+            self._measurements.clear()
+            self._measurements.append((wall_seconds, now_ns))
 
     def pause(self) -> None:
         """Stop time."""
         self.playing = False
-        self._reached.clear()
+        self._measurements.clear()
 
     def set_speed(self, speed: float, wall_seconds: float, now_ns: int) -> None:
         """Change the speed. Raises ValueError unless it's above 0."""
@@ -83,18 +83,20 @@ class Pacer:
 
     def note(self, wall_seconds: float, now_ns: int) -> None:
         """Take a measurement for the actual speed."""
-        self._reached.append((wall_seconds, now_ns))
-        while len(self._reached) > 2 and self._reached[1][0] <= wall_seconds - MEASURED_SECONDS:
-            self._reached.popleft()
+        self._measurements.append((wall_seconds, now_ns))
+        while len(self._measurements) > 2 and self._measurements[1][0] <= wall_seconds - MEASURED_SECONDS:
+            self._measurements.popleft()
 
     def pace(self) -> Pace:
         """Return the speed for the window."""
-        return Pace(self.playing, self.wanted_speed, self._effective_speed() if self.playing else 0.0)
+        effective_speed = self._effective_speed() if self.playing else 0.0
+        return Pace(self.playing, self.wanted_speed, effective_speed)
 
     def _effective_speed(self) -> float:
-        if len(self._reached) < 2:
+        if len(self._measurements) < 2:
             return 0.0
-        (first_wall, first_ns), (last_wall, last_ns) = self._reached[0], self._reached[-1]
+        first_wall, first_ns = self._measurements[0]
+        last_wall, last_ns = self._measurements[-1]
         if last_wall <= first_wall:
             return 0.0
         return (last_ns - first_ns) / NANOSECONDS / (last_wall - first_wall)
@@ -103,7 +105,8 @@ class Pacer:
         return self._from_ns + math.floor((wall_seconds - self._from_wall) * self.wanted_speed * NANOSECONDS)
 
     def _anchor(self, wall_seconds: float, now_ns: int) -> None:
-        self._from_wall, self._from_ns = wall_seconds, now_ns
+        self._from_wall = wall_seconds
+        self._from_ns = now_ns
 
 
 def rest_seconds(worked_seconds: float) -> float:
@@ -117,7 +120,8 @@ class DutyCycle:
     def __init__(
         self, clock: Callable[[], float] = time.monotonic, sleep: Callable[[float], None] = time.sleep
     ) -> None:
-        self._clock, self._sleep = clock, sleep
+        self._clock = clock
+        self._sleep = sleep
         self._since = clock()
 
     def __call__(self) -> None:
@@ -134,27 +138,31 @@ class ProcessorShare:
 
     def __init__(self, others: Callable[[], float] | None) -> None:
         self._others = others
-        self._seen, self._span = 0.0, GLANCE_SECONDS
-        self._whole_at = self._glance_at = -math.inf
+        self._others_seconds = 0.0
+        """The processor time of the window's thread at the last check."""
+        self._glance_seconds = GLANCE_SECONDS
+        self._full_pause_end = self._glance_at = -math.inf
 
     def worked(self, seconds: float, now: float, *, has_more: bool) -> None:
         """Begin a pause. `has_more`: the simulation has more to do at once."""
-        self._whole_at = self._glance_at = now + rest_seconds(seconds)
+        self._full_pause_end = self._glance_at = now + rest_seconds(seconds)
         if has_more and self._others is not None:
-            self._span = GLANCE_SECONDS
-            self._glance_at, self._seen = now + self._span, self._others()
+            self._glance_seconds = GLANCE_SECONDS
+            self._glance_at = now + self._glance_seconds
+            self._others_seconds = self._others()
 
     def may_work(self, now: float) -> bool:
         """Return whether the pause is over."""
-        if now >= self._whole_at:
+        if now >= self._full_pause_end:
             return True
         if now < self._glance_at or self._others is None:
             return False
-        before, self._seen = self._seen, self._others()
-        if self._seen - before < IDLE_SHARE * self._span:
+        before = self._others_seconds
+        self._others_seconds = self._others()
+        if self._others_seconds - before < IDLE_SHARE * self._glance_seconds:
             return True
-        self._span = NEXT_GLANCE_SECONDS
-        self._glance_at = min(now + self._span, self._whole_at)
+        self._glance_seconds = NEXT_GLANCE_SECONDS
+        self._glance_at = min(now + self._glance_seconds, self._full_pause_end)
         return False
 
     def left(self, now: float) -> float:
@@ -164,7 +172,7 @@ class ProcessorShare:
     @property
     def is_short(self) -> bool:
         """Return whether the main thread is checked before the full pause is over."""
-        return self._glance_at < self._whole_at
+        return self._glance_at < self._full_pause_end
 
 
 def main_thread_clock() -> Callable[[], float] | None:

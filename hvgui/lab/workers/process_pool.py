@@ -95,14 +95,16 @@ class WorkerPool(Executor):
     ) -> None:
         """`executor` is used instead of processes, and its owner shuts it down. `load` is called once in each worker
         and creates its `worker_data`. `closed_error` creates the exception that ends work after `shutdown`."""
-        self._size, self._is_low_priority = pool_size(size), is_low_priority
+        self._size = pool_size(size)
+        self._is_low_priority = is_low_priority
         self._executor = self._borrowed = executor
         closed_error = closed_error or partial(LabError, CLOSED)
         self._worker = _Worker(RawValue(ctypes.c_bool, False), SharedProgress(), closed_error, load)
         self._lock = threading.Lock()
         self._ending: threading.Thread | None = None
         """Shuts down processes that are no longer usable."""
-        self._duty, self._idle_since = DutyCycle(), time.monotonic()
+        self._duty = DutyCycle()
+        self._idle_since = time.monotonic()
 
     @property
     def is_started(self) -> bool:
@@ -135,7 +137,8 @@ class WorkerPool(Executor):
         progress = self._worker.progress
         with self._lock:
             place = progress.begin()
-        fraction, cancel = partial(progress.fraction, place), partial(progress.cancel, place)
+        fraction = partial(progress.fraction, place)
+        cancel = partial(progress.cancel, place)
         return RemoteCalculation(self.submit(_calculate, work, place), fraction, cancel, partial(progress.news, place))
 
     def stop(self) -> None:
@@ -146,7 +149,8 @@ class WorkerPool(Executor):
         """Stop the work, and end the processes."""
         self.stop()
         with self._lock:
-            executor, ending = self._executor, self._ending
+            executor = self._executor
+            ending = self._ending
         if ending is not None and wait:
             ending.join()
         if executor is not None and executor is not self._borrowed:
@@ -156,7 +160,10 @@ class WorkerPool(Executor):
         executor = None
         try:
             executor = self._ready()
-            work = executor.submit(partial(self._in_thread, call) if isinstance(executor, ThreadPoolExecutor) else call)
+            if isinstance(executor, ThreadPoolExecutor):
+                work = executor.submit(partial(self._in_thread, call))
+            else:
+                work = executor.submit(call)
         except (OSError, RuntimeError) as error:
             if isinstance(executor, ThreadPoolExecutor) or not self._fall_back(error):
                 raise
@@ -208,7 +215,8 @@ class WorkerPool(Executor):
                 return False
             if isinstance(self._executor, ThreadPoolExecutor):
                 return True
-            broken, self._executor = self._executor, ThreadPoolExecutor(1, thread_name_prefix="hvgui-worker")
+            broken = self._executor
+            self._executor = ThreadPoolExecutor(1, thread_name_prefix="hvgui-worker")
             if broken is not None:
                 self._ending = threading.Thread(target=broken.shutdown, name="hvgui-worker-ending", daemon=True)
                 self._ending.start()
@@ -219,7 +227,8 @@ class WorkerPool(Executor):
         # Short calls in a row must add up to a pause, but idle time isn't work.
         if time.monotonic() - self._idle_since > SLICE_SECONDS:
             self._duty = DutyCycle()
-        _current.worker, _current.duty = self._worker, self._duty
+        _current.worker = self._worker
+        _current.duty = self._duty
         try:
             return call()
         finally:
@@ -229,7 +238,8 @@ class WorkerPool(Executor):
 
 def between_steps() -> None:
     """Raise an exception if this worker's pool is closed, and pause if it's time to. Does nothing outside a pool."""
-    worker, duty = _current.worker, _current.duty
+    worker = _current.worker
+    duty = _current.duty
     if worker is not None and worker.stop.value:
         raise worker.closed_error()
     if duty is not None:
@@ -280,7 +290,9 @@ def _start_process(worker: _Worker, *, is_low_priority: bool) -> None:
 
 def pool_size(wanted: int) -> int:
     """Return how many processes to start: as many as wanted, if the system allows it."""
-    return max(1, min(MAX_ON_WINDOWS, wanted) if sys.platform == "win32" else wanted)
+    if sys.platform == "win32":
+        wanted = min(MAX_ON_WINDOWS, wanted)
+    return max(1, wanted)
 
 
 def initialize_worker() -> None:

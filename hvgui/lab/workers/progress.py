@@ -44,7 +44,8 @@ class SharedProgress:
     def begin(self) -> int:
         """Return the number for a new calculation. Only the main process may call it."""
         self._last = (self._last + 1) % _PLACES
-        self._fractions[self._last], self._cancelled[self._last] = 0.0, False
+        self._fractions[self._last] = 0.0
+        self._cancelled[self._last] = False
         self._news_bytes[self._last] = 0
         return self._last
 
@@ -59,10 +60,12 @@ class SharedProgress:
 
     def add_news(self, place: int, line: bytes) -> None:
         """Add a line if there is room. The length is written last, so that no reader sees half of it."""
-        used = int(self._news_bytes[place])
-        if (size := used + len(line) + 1) <= _NEWS_BYTES:
-            memoryview(self._news).cast("B")[place * _NEWS_BYTES + used : place * _NEWS_BYTES + size] = line + b"\n"
-            self._news_bytes[place] = size
+        used_bytes = int(self._news_bytes[place])
+        new_bytes = used_bytes + len(line) + 1
+        if new_bytes <= _NEWS_BYTES:
+            first = place * _NEWS_BYTES
+            memoryview(self._news).cast("B")[first + used_bytes : first + new_bytes] = line + b"\n"
+            self._news_bytes[place] = new_bytes
 
     def cancel(self, place: int) -> None:
         """Cancel a calculation."""
@@ -76,7 +79,7 @@ class SharedProgress:
 
 
 class RemoteCalculation(Generic[_T]):
-    """A calculation in another process, for the main process."""
+    """The main process's handle on a calculation in another process: its result, its progress, and Cancel."""
 
     def __init__(
         self,
@@ -88,7 +91,8 @@ class RemoteCalculation(Generic[_T]):
         self.future = future
         self.news = news
         """Returns the lines that it has passed to `share_news` so far."""
-        self._fraction, self._cancel = fraction, cancel
+        self._fraction = fraction
+        self._cancel = cancel
 
     def fraction(self) -> float | None:
         """Return the progress, 0..1. None: unknown."""
