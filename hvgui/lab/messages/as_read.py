@@ -13,6 +13,8 @@ def record_as_read(as_read: ClusterAsRead) -> ClusterRecord | None:
     """Return the cluster as it was read. None: the lab doesn't have it, or it's damaged."""
     try:
         state = zlib.decompressobj().decompress(as_read.packed, saved_world.MAX_BYTES + 1)
-        return saved_world.restore(state, shortcuts=False).cluster.record() if state else None
+        if state:
+            return saved_world.restore(state, shortcuts=False).cluster.record()
+        return None
     except (zlib.error, ValueError):
         return None

@@ -87,7 +87,9 @@ def no_such_branch(branch: int) -> Problem:
 
 def calculated_anew(difference: str) -> tuple[Problem, ...]:
     """Return the warning that a moment differs from the stored history, or none if `difference` is empty."""
-    return (warning("calculated-anew", difference, "The stored history is kept."),) if difference else ()
+    if difference:
+        return (warning("calculated-anew", difference, "The stored history is kept."),)
+    return ()
 
 
 def cannot_restore(error: Exception) -> Problem:

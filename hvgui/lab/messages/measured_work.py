@@ -58,8 +58,8 @@ class MeasuredWork(msgspec.Struct, frozen=True):
 
     def moves_of(self, drain: MeasuredDrain) -> list[MeasuredJob]:
         """Return the migrations that have left a node during its drain, in the order of their start."""
-        whole = drain.operation
-        moves = (job for job in self.jobs if job.task.source == whole.node and job.task.kind.is_migration)
-        moves = (job for job in moves if job.task.ended_ns is None or job.task.ended_ns > whole.asked_ns)
-        moves = (job for job in moves if whole.ended_ns is None or job.task.asked_ns < whole.ended_ns)
+        operation = drain.operation
+        moves = (job for job in self.jobs if job.task.source == operation.node and job.task.kind.is_migration)
+        moves = (job for job in moves if job.task.ended_ns is None or job.task.ended_ns > operation.asked_ns)
+        moves = (job for job in moves if operation.ended_ns is None or job.task.asked_ns < operation.ended_ns)
         return sorted(moves, key=lambda job: (job.task.asked_ns, job.task.vm))

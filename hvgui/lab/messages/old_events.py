@@ -29,8 +29,11 @@ def failed_objects(cluster: Cluster, event: Event) -> EventDetails:
     """Return the details of any event with which an outage begins."""
     if event.details is not None:
         return event.details
-    code, text = event.code, event.message
-    sans, luns, networks = cluster.sans.values(), cluster.luns.values(), cluster.networks.values()
+    code = event.code
+    text = event.message
+    sans = cluster.sans.values()
+    luns = cluster.luns.values()
+    networks = cluster.networks.values()
     details = NO_DETAILS
     if code == "san-failed":
         details = EventDetails(sans=tuple(san.id for san in sans if text.startswith(f"{san.name} has failed")))
@@ -69,10 +72,10 @@ def mentions(event: Event, name: str, longer: Iterable[str] = ()) -> bool:
     if not name or name not in text:
         return False
     for other in longer:
-        text = _whole(other).sub("", text)
-    return _whole(name).search(text) is not None
+        text = _whole_name_pattern(other).sub("", text)
+    return _whole_name_pattern(name).search(text) is not None
 
 
-def _whole(name: str) -> re.Pattern[str]:
+def _whole_name_pattern(name: str) -> re.Pattern[str]:
     # A hyphen continues a name, and so does a period before a letter, as in a file name.
     return re.compile(rf"(?<![\w-]){re.escape(name)}(?![\w-]|\.\w)")
