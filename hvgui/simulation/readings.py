@@ -14,7 +14,7 @@ from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.comparing.changes import InventoryChange, changes_since
 from hvgui.exchange.inventory.comparing.summary import TOTALS_COLUMNS, YEAR_SERIES, findings_of
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
-from hvgui.lab.importing.readings import FoundReadings, read_more, readings_to_extend
+from hvgui.lab.importing.further_readings import FoundReadings, read_more, readings_to_extend
 from hvgui.simulation.arguments import as_list, as_name, as_path, as_string, wrong_argument
 from hvgui.simulation.records import Records
 

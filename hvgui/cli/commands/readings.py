@@ -15,7 +15,7 @@ from hvgui.cluster.records.readings import Readings
 from hvgui.exchange.inventory.comparing.changes import changes_since
 from hvgui.exchange.inventory.comparing.summary import TOTALS_COLUMNS, findings_of
 from hvgui.lab.batch.unattended import open_unattended
-from hvgui.lab.importing.readings import FoundReadings, read_more
+from hvgui.lab.importing.further_readings import FoundReadings, read_more
 from hvgui.lab.messages.errors import LabError
 from hvgui.simulation.records import as_text
 

@@ -39,14 +39,15 @@ from hvgui.requests.checks.migration_checks import migration_bytes_per_second
 
 _FOLDS = 5
 _SETUP_SECONDS = (0.5, 1.0, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 7.0, 8.0, 10.0, 12.0, 15.0, 20.0, 30.0)
-_SPEED_STEP, _SLOWEST_SHARE = 1.06, 0.02
+_SPEED_STEP = 1.06
+_SLOWEST_SHARE = 0.02
 _ZERO_SHARES = tuple(step / 25 for step in range(1, 24))
 _WRITE_FACTORS = (1.0, 3.0, 0.3, 0.05)
-_TO_CHANGE_WRITES = 0.004
+_WRITE_CHANGE_PENALTY = 0.004
 """By how much the average error has to fall. Guests that write less have shorter blackouts, so that needs evidence."""
 _RESERVE_FACTORS = (1.0, 0.5, 0.0)
 """Of the usual time to reserve memory, which rests on one old measurement. Slower copying explains a longer one."""
-_TO_CHANGE_RESERVE = 0.002
+_RESERVE_CHANGE_PENALTY = 0.002
 """Copying grows with the memory too, so the usual time stays unless another one fits better by this much."""
 _DIGITS = 9
 """Fits that are equal to this many digits are equal on every computer. The one nearest to the default then wins."""
@@ -92,11 +93,11 @@ def calibrated(record: ClusterRecord) -> ClusterRecord:
     fitted = replace(
         record,
         profile=replace(record.profile, timings=timings),
-        vms=_all_writing(record, best.write_factor),
+        vms=_vms_with_write_factor(record, best.write_factor),
         past_migrations=PastMigrations(
             tuple(replace(past, forecast_seconds=seconds) for past, seconds in forecasts),
-            _within(unseen, fit.real),
-            _within(uncalibrated, fit.real),
+            _relative_error_bound(unseen, fit.real),
+            _relative_error_bound(uncalibrated, fit.real),
             release=record.profile.name,
             transport=record.migration.transport or record.profile.transport,
             write_factor=best.write_factor,
@@ -112,13 +113,15 @@ def _uncalibrated(record: ClusterRecord) -> ClusterRecord:
     if record.past_migrations.within_share is None:
         return record
     usual = PROFILES.get(record.profile.name, record.profile).timings
-    return replace(record, profile=replace(record.profile, timings=usual), vms=_all_writing(record, 1.0))
+    return replace(record, profile=replace(record.profile, timings=usual), vms=_vms_with_write_factor(record, 1.0))
 
 
-def _all_writing(record: ClusterRecord, factor: float) -> tuple[VirtualMachine, ...]:
+def _vms_with_write_factor(record: ClusterRecord, factor: float) -> tuple[VirtualMachine, ...]:
     """Return the VMs with another factor in place of that of an earlier calibration."""
     change = factor / record.past_migrations.write_factor
-    return record.vms if change == 1.0 else tuple(_writing(vm, change) for vm in record.vms)
+    if change == 1.0:
+        return record.vms
+    return tuple(_with_write_factor(vm, change) for vm in record.vms)
 
 
 class _Fit:
@@ -134,7 +137,9 @@ class _Fit:
         self._setups = [_Setup(seconds, factor) for factor, seconds in pairs]
         self._setup_seconds = np.array([setup.seconds + setup.reserve_factor * reserving for setup in self._setups])
         """By setup and migration."""
-        self._setup_penalties = np.array([[_TO_CHANGE_RESERVE * (setup.reserve_factor != 1)] for setup in self._setups])
+        self._setup_penalties = np.array(
+            [[_RESERVE_CHANGE_PENALTY * (setup.reserve_factor != 1)] for setup in self._setups]
+        )
         alike = groupby(candidates, key=lambda candidate: candidate.timings.least_zero_share)
         seconds = np.concatenate([model.forecast(*group).seconds for _, group in alike])
         self._copying = seconds.reshape(len(candidates), -1) - usual_setup
@@ -145,7 +150,8 @@ class _Fit:
         forecasts = copying + self._setup_seconds
         # Not squared, so that the few migrations that went badly don't bend the fit.
         errors = np.abs(forecasts - self.real) / (forecasts + self.real) + self._setup_penalties
-        errors += 0.0 if candidate.write_factor == 1.0 else _TO_CHANGE_WRITES
+        if candidate.write_factor != 1.0:
+            errors += _WRITE_CHANGE_PENALTY
         return np.array([errors[:, fold::_FOLDS].sum(axis=1) for fold in range(_FOLDS)]).T
 
     def _best_on(self, folds: Sequence[int]) -> tuple[int, int]:
@@ -183,13 +189,13 @@ def _with_blackouts(
     )
 
 
-def _writing(vm: VirtualMachine, factor: float) -> VirtualMachine:
+def _with_write_factor(vm: VirtualMachine, factor: float) -> VirtualMachine:
     """Return a VM that changes its memory so many times as fast."""
     regions = (replace(part, write_bytes_per_second=part.write_bytes_per_second * factor) for part in vm.memory.regions)
     return replace(vm, memory=replace(vm.memory, regions=tuple(regions)))
 
 
-def _within(forecasts: Column, real: Column) -> float:
+def _relative_error_bound(forecasts: Column, real: Column) -> float:
     return round(float(np.quantile(np.abs(forecasts - real) / real, WITHIN_QUANTILE, method="higher")), 4)
 
 
@@ -212,7 +218,7 @@ def _speeds(cluster: Cluster, fastest_link: float) -> Iterator[MigrationTimings]
     is_smb = transport_of(cluster) is Transport.SMB
     usual_rate = min(migration_timings(cluster).stream_bytes_per_second or inf, fastest_link)
 
-    def at(rate: float) -> MigrationTimings:
+    def with_rate(rate: float) -> MigrationTimings:
         rate = float(round(rate))
         if is_smb:
             return replace(usual, smb_bytes_per_second=rate)
@@ -223,12 +229,13 @@ def _speeds(cluster: Cluster, fastest_link: float) -> Iterator[MigrationTimings]
     yield usual
     slower = faster = usual_rate
     while slower > _SLOWEST_SHARE * usual_rate or faster < fastest_link:
-        slower, faster = slower / _SPEED_STEP, faster * _SPEED_STEP
+        slower = slower / _SPEED_STEP
+        faster = faster * _SPEED_STEP
         if slower >= 1.0:
-            yield at(slower)
+            yield with_rate(slower)
         if faster < fastest_link * _SPEED_STEP:
-            yield at(faster)
-    fastest = usual if usual_rate == fastest_link else at(fastest_link)
+            yield with_rate(faster)
+    fastest = usual if usual_rate == fastest_link else with_rate(fastest_link)
     yield from (replace(fastest, least_zero_share=share) for share in _ZERO_SHARES if share > usual.least_zero_share)
 
 
@@ -236,7 +243,9 @@ class _Model:
     """Forecasts the past migrations, as the engine would carry them out on today's cluster."""
 
     def __init__(self, cluster: Cluster, migrations: Sequence[PastMigration], link_rates: Column) -> None:
-        self._cluster, self._migrations, self.link_rates = cluster.fork(), migrations, link_rates
+        self._cluster = cluster.fork()
+        self._migrations = migrations
+        self.link_rates = link_rates
         sources = (cluster.vms[past.vm].owner if past.source is None else past.source for past in migrations)
         self._cores = np.array([max_cores_to_compress(cluster, node) for node in sources])
         typical = cluster.vms[migrations[0].vm]
@@ -266,7 +275,8 @@ class _Model:
         return in_use if self._compresses else uncompressed(in_use)
 
     def _speeds(self, timings: MigrationTimings) -> Column:
-        is_compressed = timings.idle_compression > 1.0
-        per_core = timings.compression_core_bytes_per_second / timings.idle_compression if is_compressed else inf
+        per_core = inf
+        if timings.idle_compression > 1.0:
+            per_core = timings.compression_core_bytes_per_second / timings.idle_compression
         speeds = np.minimum(self.link_rates, self._cores * per_core)
         return np.minimum(speeds, timings.stream_bytes_per_second or inf)

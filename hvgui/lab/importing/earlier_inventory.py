@@ -25,7 +25,8 @@ from hvgui.lab.messages.as_read import record_as_read
 
 def with_parts_of_lab(imported: ImportedInventory, path: Path, lab: ClusterRecord) -> ImportedInventory:
     """Return the import of `path` with the lab's parts as last known: as they were read, not as they were rehearsed."""
-    newer, own = imported.record, lab.readings.own
+    newer = imported.record
+    own = lab.readings.own
     if not any(gap.cause is GapCause.FAILED or gap.topic is Topic.NODE for gap in newer.gaps.gaps):
         return imported
     if own is None or own.date is None or not lab.readings.is_of(newer.name, newer.domain):

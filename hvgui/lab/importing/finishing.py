@@ -20,7 +20,7 @@ ABOUT_RECORDING = "recording"
 """The place of the findings that say which moment of a recording was imported, and what is wrong with the file."""
 _MARGIN = timedelta(minutes=1)
 """Moments are rounded, and the first migration of a night must not count as one before it."""
-_ROUGH = 0.5
+_ROUGH_ERROR_SHARE = 0.5
 """Forecasts that can be off by more than this share need a warning."""
 
 
@@ -37,7 +37,7 @@ def fitted_to_past(imported: ImportedInventory) -> ImportedInventory:
 
 
 def _with_timings_before(record: ClusterRecord) -> ClusterRecord:
-    """Note with the last patch night what the live migrations before it would have taught."""
+    """Store with the last patch night the timings that a calibration on only the migrations before it gives."""
     if not record.readings.nights:
         return record
     *earlier, last = record.readings.nights
@@ -55,10 +55,12 @@ def _calibrated(imported: ImportedInventory) -> ImportedInventory:
         return imported
     record = calibrated(imported.record)
     past = record.past_migrations
-    level = Level.WARNING if (past.within_share or 0.0) > _ROUGH else Level.INFORMATION
+    level = Level.WARNING if (past.within_share or 0.0) > _ROUGH_ERROR_SHARE else Level.INFORMATION
     assumed = "so what it has today, or usually has at that hour, was assumed"
     sentence = f"{past.summary}. The events don't say how much memory a VM had then, {assumed}."
     if imported.recorded_migrations:
         sentence = f"{past.summary}. The recording has measured {imported.recorded_migrations:,} of them."
-    findings = sorted((*imported.findings, Finding(level, "migrations", sentence)), key=lambda found: -found.severity)
+    findings = sorted(
+        (*imported.findings, Finding(level, "migrations", sentence)), key=lambda finding: -finding.severity
+    )
     return replace(imported, record=with_findings(record, findings), findings=tuple(findings))

@@ -39,6 +39,8 @@ def import_inventory(
 
 def _with_fate(imported: ImportedInventory, fate: NodeFate) -> ImportedInventory:
     fates = {node.id: fate for node in nodes_of_unknown_fate(imported.record)}
-    findings = sorted((*imported.findings, *fate_findings(imported.record, fate)), key=lambda each: -each.severity)
+    findings = sorted(
+        (*imported.findings, *fate_findings(imported.record, fate)), key=lambda finding: -finding.severity
+    )
     record = with_findings(with_ongoing_failure(imported.record, fates), findings)
     return replace(imported, record=record, findings=tuple(findings))

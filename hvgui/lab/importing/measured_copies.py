@@ -13,7 +13,8 @@ from hvgui.cluster.values.ids import SanId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.recording.happenings import JobOutcome
 
-_MIN_SECONDS, _MIN_BYTES = 10.0, GIB
+_MIN_SECONDS = 10.0
+_MIN_BYTES = GIB
 """A shorter job is mostly overhead, or has moved only a VM's configuration."""
 
 

@@ -84,7 +84,7 @@ def with_ongoing_failure(record: ClusterRecord, fates: Mapping[NodeId, NodeFate]
 
 
 def without_silence_of(record: ClusterRecord, nodes: Collection[NodeId]) -> ClusterRecord:
-    """Return the cluster without the gap that these nodes don't answer, for when something else has told of them."""
+    """Return the cluster without the gap that these nodes don't answer, because their state is known otherwise."""
     gaps = []
     for gap in record.gaps.gaps:
         if gap.topic is not Topic.NODE or gap.cause is not GapCause.UNANSWERED:

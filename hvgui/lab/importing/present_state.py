@@ -41,17 +41,20 @@ def with_reading(
     by_name = {node.name.casefold(): node for node in reading.nodes}
     quarantine_ns = nanoseconds(record.resiliency.quarantine_seconds)
     nodes = tuple(
-        _node(node, by_name.get(node.name.casefold()), reading.time_ms, in_ns, quarantine_ns) for node in record.nodes
+        _updated_node(node, by_name.get(node.name.casefold()), reading.time_ms, in_ns, quarantine_ns)
+        for node in record.nodes
     )
     next_ids = count(max((record.last_vm_id, *(vm.id for vm in record.vms))) + 1)
-    vms, new_vms = _vms(record, nodes, reading, id_of_vm or (lambda _: VmId(next(next_ids))), in_ns)
+    vms, new_vms = _updated_vms(record, nodes, reading, id_of_vm or (lambda _: VmId(next(next_ids))), in_ns)
     volumes = {volume.name.casefold(): volume for volume in reading.volumes}
     node_ids = {node.name.casefold(): node.id for node in nodes}
     present = replace(
         record,
         nodes=nodes,
         vms=vms,
-        volumes=tuple(_volume(volume, volumes.get(volume.name.casefold()), node_ids) for volume in record.volumes),
+        volumes=tuple(
+            _updated_volume(volume, volumes.get(volume.name.casefold()), node_ids) for volume in record.volumes
+        ),
     )
     if record.gaps.is_partial:
         present = _with_measured_memory(present, reading)
@@ -61,7 +64,9 @@ def with_reading(
     if record.gaps.last_known:
         # Old settings still hold, and the light reading knows better which nodes are silent and which VMs they have.
         present = _without_unlisted_vms(without_silence_of(present, node_ids.values()), reading)
-    return replace(present, gaps=replace(present.gaps, gaps=(*gaps, *present.gaps.gaps))) if gaps else present
+    if gaps:
+        return replace(present, gaps=replace(present.gaps, gaps=(*gaps, *present.gaps.gaps)))
+    return present
 
 
 def _with_measured_memory(record: ClusterRecord, reading: LightReading) -> ClusterRecord:
@@ -93,7 +98,9 @@ def _without_unlisted_vms(record: ClusterRecord, reading: LightReading) -> Clust
     return replace(record, gaps=replace(record.gaps, gaps=gaps))
 
 
-def _node(node: Node, read: NodeReading | None, time_ms: int, in_ns: Callable[[int], int], quarantine_ns: int) -> Node:
+def _updated_node(
+    node: Node, read: NodeReading | None, time_ms: int, in_ns: Callable[[int], int], quarantine_ns: int
+) -> Node:
     if read is None:
         return node
     state = read.state or node.state
@@ -116,7 +123,7 @@ def _node(node: Node, read: NodeReading | None, time_ms: int, in_ns: Callable[[i
     )
 
 
-def _vms(
+def _updated_vms(
     record: ClusterRecord,
     nodes: tuple[Node, ...],
     reading: LightReading,
@@ -128,9 +135,11 @@ def _vms(
     unlisted = {vm.guid.lower(): vm for vm in record.vms}
     # A VM may have started before the clock's zero, where `in_ns` ends.
     epoch_ns = in_ns(reading.time_ms) - reading.time_ms * _NS_PER_MS
-    vms, new_vms = [], []
+    vms = []
+    new_vms = []
     for read, assigned in zip(reading.vms, reading.loads.vm_assigned_bytes.tolist(), strict=True):
-        vm, owner = unlisted.pop(read.id, None), by_name.get(read.node.casefold())
+        vm = unlisted.pop(read.id, None)
+        owner = by_name.get(read.node.casefold())
         assigned_bytes = 0 if isnan(assigned) else int(assigned)
         if vm is None and owner is not None:
             memory = GuestMemory(MemorySettings(assigned_bytes or _ASSUMED_BYTES))
@@ -139,18 +148,18 @@ def _vms(
             new_vms.append(vm.id)
         if vm is not None:
             vm = _with_guest(vm, read, epoch_ns)
-            vms.append(vm if owner is None else _vm(vm, read, owner, assigned_bytes))
+            vms.append(vm if owner is None else _updated_vm(vm, read, owner, assigned_bytes))
     answering = {node.name.casefold() for node in reading.nodes if node.silence is None and reading.cluster_answers}
     by_id = {node.id: node for node in nodes}
     for vm in unlisted.values():
         owner = by_id[vm.owner]
         if owner.name.casefold() not in answering:
-            vms.append(_vm(vm, VmReading(vm.guid, "", owner.name, is_left_failed=vm.is_failed), owner, 0))
+            vms.append(_updated_vm(vm, VmReading(vm.guid, "", owner.name, is_left_failed=vm.is_failed), owner, 0))
     return tuple(sorted(vms, key=lambda vm: vm.id)), tuple(new_vms)
 
 
 def _with_guest(vm: VirtualMachine, read: VmReading, epoch_ns: int) -> VirtualMachine:
-    """The addresses of a full reading stay useful. Its heartbeat would pass for the present one."""
+    """Return a VM with what its guest reports. Old addresses stay useful, but an old heartbeat would mislead."""
     reported = replace(vm.reported, heartbeat=read.heartbeat)
     if read.started_ms is not None:
         reported = replace(reported, started_ns=epoch_ns + read.started_ms * _NS_PER_MS)
@@ -159,15 +168,21 @@ def _with_guest(vm: VirtualMachine, read: VmReading, epoch_ns: int) -> VirtualMa
     return replace(vm, reported=reported)
 
 
-def _vm(vm: VirtualMachine, read: VmReading, owner: Node, assigned_bytes: int) -> VirtualMachine:
+def _updated_vm(vm: VirtualMachine, read: VmReading, owner: Node, assigned_bytes: int) -> VirtualMachine:
     state = read.state or vm.state
     if state.holds_memory and owner.state is NodeState.DOWN and not owner.has_power:
         state = VmState.CRITICAL
-    assigned_bytes = (assigned_bytes or vm.memory_bytes) if state.holds_memory else 0
-    name, is_failed = read.name or vm.name, read.is_left_failed and state is VmState.CRITICAL
+    if not state.holds_memory:
+        assigned_bytes = 0
+    elif not assigned_bytes:
+        assigned_bytes = vm.memory_bytes
+    name = read.name or vm.name
+    is_failed = read.is_left_failed and state is VmState.CRITICAL
     is_same = vm.state is state and vm.owner == owner.id and vm.name == name and vm.is_failed == is_failed
     if is_same:
-        return vm if vm.assigned_bytes == assigned_bytes else replace(vm, assigned_bytes=assigned_bytes)
+        if vm.assigned_bytes == assigned_bytes:
+            return vm
+        return replace(vm, assigned_bytes=assigned_bytes)
     if state in _UNBOOTED:
         vm = replace(vm, seen_features=(), booted_vendor="")
     elif vm.state in _UNBOOTED:
@@ -185,14 +200,17 @@ def _vm(vm: VirtualMachine, read: VmReading, owner: Node, assigned_bytes: int) -
     )
 
 
-def _volume(volume: Volume, read: VolumeReading | None, node_ids: Mapping[str, NodeId]) -> Volume:
+def _updated_volume(volume: Volume, read: VolumeReading | None, node_ids: Mapping[str, NodeId]) -> Volume:
     if read is None:
         return volume
+    used_bytes = volume.used_bytes
+    if read.free_bytes is not None:
+        used_bytes = max(0, volume.size_bytes - read.free_bytes)
     return replace(
         volume,
         state=read.state or volume.state,
         coordinator=node_ids.get(read.owner.casefold(), volume.coordinator),
-        used_bytes=volume.used_bytes if read.free_bytes is None else max(0, volume.size_bytes - read.free_bytes),
+        used_bytes=used_bytes,
     )
 
 
@@ -239,9 +257,8 @@ def _gaps(
         yield FactGap(Topic.NODE, waiting, unexplained)
     if members.keys() != read_nodes.keys():
         yield FactGap(Topic.NODES, waiting)
-    if stateless := tuple(
-        node.id for name, node in members.items() if name in read_nodes and not read_nodes[name].state
-    ):
+    listed = {name: node for name, node in members.items() if name in read_nodes}
+    if stateless := tuple(node.id for name, node in listed.items() if not read_nodes[name].state):
         yield FactGap(Topic.NODE_STATES, GapCause.FAILED, stateless)
     if new_vms:
         yield FactGap(Topic.VM_DISKS, waiting, vms=new_vms)

@@ -48,7 +48,7 @@ def import_full_reading(full: FullReading, recording: Recording | None = None) -
 
     Its reading has no first look at its health, which only a lab needs. Raises InventoryError or RecordingError.
     """
-    return fitted_to_past(_read(full, recording, full.time_ms))
+    return fitted_to_past(_read_full_reading(full, recording, full.time_ms))
 
 
 def read_recording(path: Path) -> ImportedInventory:
@@ -56,17 +56,21 @@ def read_recording(path: Path) -> ImportedInventory:
     try:
         with Recording.open(path) as recording:
             last_ms = recording.last_ms
-            full, reading = recording.full_reading_at(last_ms), recording.reading_at(last_ms)
-            imported = _read(with_earlier_nodes(full, recording), recording, last_ms)
+            full = recording.full_reading_at(last_ms)
+            reading = recording.reading_at(last_ms)
+            imported = _read_full_reading(with_earlier_nodes(full, recording), recording, last_ms)
             record = with_recorded_logs(imported.record, recording.recent_log_excerpts(), recording.clock_history())
             if reading is not None:
-                changes = (each for each in recording.happenings(full.time_ms, last_ms) if isinstance(each, SeenChange))
+                happenings = recording.happenings(full.time_ms, last_ms)
+                changes = (happening for happening in happenings if isinstance(happening, SeenChange))
                 is_pool_stale = any(seen.change in MEMBERSHIP_CHANGES for seen in changes)
                 record = _at_reading(record, reading, is_pool_stale=is_pool_stale)
                 last_ms = reading.time_ms
             if recording.origin.is_practice:
                 record = replace(record, name=f"{record.name} (simulated)")
-            findings = sorted((*_about(recording, last_ms), *imported.findings), key=lambda each: -each.severity)
+            findings = sorted(
+                (*_recording_findings(recording, last_ms), *imported.findings), key=lambda finding: -finding.severity
+            )
     except RecordingError as error:
         raise InventoryError(str(error)) from None
     return replace(imported, record=with_findings(record, findings), findings=tuple(findings))
@@ -90,7 +94,8 @@ def _at_reading(record: ClusterRecord, reading: LightReading, *, is_pool_stale: 
 
 def with_earlier_nodes(full: FullReading, recording: Recording) -> FullReading:
     """Return a recorded full reading with the nodes that it lacks. Up to 0.5, each was recorded as it came."""
-    inventories, earliest = [full.inventory], full
+    inventories = [full.inventory]
+    earliest = full
     while lacks_node(earliest.inventory):
         earlier = recording.full_reading_at(earliest.time_ms - 1)
         if earlier.time_ms >= earliest.time_ms or len(inventories) > _MAX_EARLIER_READINGS:
@@ -100,13 +105,14 @@ def with_earlier_nodes(full: FullReading, recording: Recording) -> FullReading:
     return replace(full, inventory=reduce(merged_inventory, reversed(inventories)))
 
 
-def _read(full: FullReading, recording: Recording | None, until_ms: int) -> ImportedInventory:
+def _read_full_reading(full: FullReading, recording: Recording | None, until_ms: int) -> ImportedInventory:
     if recording is None:
         return read_inventory(Path("The full reading"), content=full.inventory)
-    content, history = recording.with_past(full).inventory, recorded_series(recording, until_ms)
+    content = recording.with_past(full).inventory
+    history = recorded_series(recording, until_ms)
     imported = read_inventory(recording.path, content=content, recorded=history)
     happenings = recording.happenings(0, until_ms, newest=_MAX_HAPPENINGS)
-    jobs = [each for each in happenings if isinstance(each, JobOutcome)]
+    jobs = [happening for happening in happenings if isinstance(happening, JobOutcome)]
     record = with_measured_copies(with_measured_migrations(imported.record, jobs, recording.clock_history()), jobs)
     measured = set(record.past_migrations.migrations).difference(imported.record.past_migrations.migrations)
     return replace(imported, record=record, recorded_migrations=len(measured))
@@ -119,7 +125,8 @@ def has_migrated(job: JobOutcome) -> bool:
 
 def with_measured_migrations(record: ClusterRecord, jobs: Iterable[JobOutcome], clocks: ClockHistory) -> ClusterRecord:
     """Return the cluster with those of the live migrations that it lacks, or else itself. Calibrate it next."""
-    known, measured = record.past_migrations, tuple(_measured_migrations(record, jobs, clocks))
+    known = record.past_migrations
+    measured = tuple(_measured_migrations(record, jobs, clocks))
     if not measured:
         return record
     migrations = sorted((*known.migrations, *measured), key=lambda past: datetime.fromisoformat(past.began))
@@ -135,7 +142,8 @@ def _measured_migrations(
     for past in record.past_migrations.migrations:
         known.setdefault(past.vm, []).append(past)
     for job in deque(filter(has_migrated, jobs), MAX_MEASURED_MIGRATIONS):
-        vm, began = vms.get(job.vm), clocks.moment(job.started_ms)
+        vm = vms.get(job.vm)
+        began = clocks.moment(job.started_ms)
         if vm is None:
             continue
         # A VM that moves on at once does so from another node.
@@ -155,14 +163,15 @@ def _measured_migrations(
 
 
 def _without_drains(record: ClusterRecord) -> ClusterRecord:
-    """A lab doesn't continue work that was in progress."""
-    nodes = (
-        replace(node, drain=DrainState.NONE) if node.drain is DrainState.IN_PROGRESS else node for node in record.nodes
-    )
+    """Return the cluster without running drains, because a lab doesn't continue work that was in progress."""
+    nodes = list(record.nodes)
+    for index, node in enumerate(nodes):
+        if node.drain is DrainState.IN_PROGRESS:
+            nodes[index] = replace(node, drain=DrainState.NONE)
     return replace(record, nodes=tuple(nodes))
 
 
-def _about(recording: Recording, last_ms: int) -> Iterator[Finding]:
+def _recording_findings(recording: Recording, last_ms: int) -> Iterator[Finding]:
     cluster = "the practice cluster, which is simulated," if recording.origin.is_practice else "the cluster"
     moment = f"{recording.clock_history().moment(last_ms):%Y-%m-%d %H:%M}"
     sentence = f"This is {cluster} as it was at {moment}, the last moment of {recording.path.name}."

@@ -27,8 +27,10 @@ from hvgui.engine.state.world import World
 from hvgui.engine.storage import io as storage_io
 from hvgui.engine.storage.pool_repair import repair_bytes_per_second, used_bytes_by_lun
 
-_LEAST_FACTOR, _MOST_FACTOR = 0.1, 1000.0
-_HALVINGS, _SAMPLES = 40, 6
+_LEAST_FACTOR = 0.1
+_MOST_FACTOR = 1000.0
+_HALVINGS = 40
+_SAMPLES = 6
 
 Volume = tuple[float, float]
 """Of one volume during one absence: the hot bytes on the node's drives, and the writes as a share of all hot bytes."""
@@ -36,8 +38,10 @@ Volume = tuple[float, float]
 
 def with_resync_fit(record: ClusterRecord) -> ClusterRecord:
     """Return the cluster with its pool fitted to the latest night that has resyncs. Without one, it is unchanged."""
+    if not record.collected or record.pool.assumed:
+        return record
     ids = {node.name: node.id for node in record.nodes if node.id in record.pool.nodes}
-    for night in reversed(record.readings.nights if record.collected and not record.pool.assumed else ()):
+    for night in reversed(record.readings.nights):
         resyncs = [(ids[turn.node], turn.resync) for turn in night.turns if turn.resync and turn.node in ids]
         if resyncs:
             return replace(record, pool=replace(record.pool, fit=_fit(record, night.began, resyncs)))
@@ -45,17 +49,23 @@ def with_resync_fit(record: ClusterRecord) -> ClusterRecord:
 
 
 def _fit(record: ClusterRecord, began: str, resyncs: Sequence[tuple[NodeId, PastResync]]) -> ResyncFit | None:
-    world, read = new_world(record), datetime.fromisoformat(record.collected)
+    world = new_world(record)
+    read = datetime.fromisoformat(record.collected)
     midnight = datetime.combine(read.date(), time(), read.tzinfo)
-    volumes = [volume for node, resync in resyncs for volume in _volumes(world, node, resync, midnight)]
+    volumes = [volume for node, resync in resyncs for volume in _volume_writes(world, node, resync, midnight)]
 
     def missed_bytes(factor: float) -> float:
         return sum(hot * -expm1(-factor * written) for hot, written in volumes)
 
-    real_bytes, low, high = sum(resync.missed_bytes for _, resync in resyncs), _LEAST_FACTOR, _MOST_FACTOR
+    real_bytes = sum(resync.missed_bytes for _, resync in resyncs)
+    low = _LEAST_FACTOR
+    high = _MOST_FACTOR
     for _ in range(_HALVINGS):
         middle = (low + high) / 2
-        low, high = (middle, high) if missed_bytes(middle) < real_bytes else (low, middle)
+        if missed_bytes(middle) < real_bytes:
+            low = middle
+        else:
+            high = middle
     # If no factor gives that much, the speed makes up for it.
     speed = missed_bytes(high) / sum(resync.seconds for _, resync in resyncs)
     usual = sum(repair_bytes_per_second(record.pool, node, {0}) for node, _ in resyncs) / len(resyncs)
@@ -64,26 +74,29 @@ def _fit(record: ClusterRecord, began: str, resyncs: Sequence[tuple[NodeId, Past
     return ResyncFit(began, float(f"{high:.3g}"), float(f"{speed / usual:.3g}"), round(speed))
 
 
-def _volumes(world: World, node: NodeId, resync: PastResync, midnight: datetime) -> list[Volume]:
-    cluster, layout, owner = world.cluster, storage_io.layout_of(world), world.guests.owner
+def _volume_writes(world: World, node: NodeId, resync: PastResync, midnight: datetime) -> list[Volume]:
+    cluster = world.cluster
+    layout = storage_io.layout_of(world)
+    owner = world.guests.owner
     left_seconds = (datetime.fromisoformat(resync.left) - midnight).total_seconds()
     moments = [left_seconds + resync.away_seconds * (number + 0.5) / _SAMPLES for number in range(_SAMPLES)]
     iops = np.zeros(len(owner))
     for vm in cluster.vms.values():
         if vm.is_running:
-            iops[vm.id] = _average(vm.load.disk_iops, moments) if vm.load.disk_iops.usual else ASSUMED_IOPS
+            iops[vm.id] = _average_load(vm.load.disk_iops, moments) if vm.load.disk_iops.usual else ASSUMED_IOPS
     by_lun = storage.summed(layout.lun, storage.wanted(layout, iops, owner).bytes_per_second, len(cluster.luns))
     sizes = [(drive.node, drive.size_bytes) for drive in cluster.pool.drives if not drive.is_cache]
     share = sum(size for holder, size in sizes if holder == node) / sum(size for _, size in sizes)
-    used, found = used_bytes_by_lun(cluster), []
+    used = used_bytes_by_lun(cluster)
+    volumes = []
     for volume in cluster.pool.volumes:
         if (hot := HOT_SHARE * used[volume.lun]) and (size := cluster.luns[volume.lun].size_bytes):
             written = float(by_lun[volume.lun]) * (1.0 - READ_SHARE) * resync.away_seconds
-            found.append((hot * share * volume.full_bytes(size) / size, written / hot))
-    return found
+            volumes.append((hot * share * volume.full_bytes(size) / size, written / hot))
+    return volumes
 
 
-def _average(curve: LoadCurve, moments: Sequence[float]) -> float:
+def _average_load(curve: LoadCurve, moments: Sequence[float]) -> float:
     """Return the load at moments before the lab's clock begins. A recorded week repeats."""
     if curve.kind is not CurveKind.RECORDED or not curve.recorded:
         return curve.usual

@@ -16,10 +16,12 @@ def load_sample(name: str, seed: int = 1) -> ImportedInventory:
 
     Raises ValueError, which lists the available samples.
     """
-    found = sample_named(name)
-    if found is None:
+    known_name = sample_named(name)
+    if known_name is None:
         raise ValueError(f"There is no sample cluster '{name}'. Available: {available_samples()}.")
-    return _inherited() if found == INHERITED.name else ImportedInventory(sample(found, seed), ())
+    if known_name == INHERITED.name:
+        return _inherited()
+    return ImportedInventory(sample(known_name, seed), ())
 
 
 @cache

@@ -25,7 +25,7 @@ from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
 from hvgui.exchange.imports.scanning import scan_for_vms
-from hvgui.lab.importing.readings import read_more, readings_to_extend
+from hvgui.lab.importing.further_readings import read_more, readings_to_extend
 from hvgui.lab.scenarios.cluster import link_speed
 from hvgui.lab.scenarios.fields import key_of, read_field, with_given_fields
 from hvgui.lab.scenarios.toml_tables import Table, find_matching, find_one

@@ -56,8 +56,8 @@ from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
 from hvgui.gui.widgets.step_list import ListedStep, StepList
 from hvgui.gui.widgets.worker_thread import FileJob
 from hvgui.lab.file.first_state import readings_of_lab
+from hvgui.lab.importing.further_readings import request_to_add
 from hvgui.lab.importing.inventory import import_inventory
-from hvgui.lab.importing.readings import request_to_add
 from hvgui.lab.messages.errors import LabError
 from hvgui.shipped import shipped_file
 

@@ -32,7 +32,7 @@ from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import set_up_listing
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
 from hvgui.lab.file.first_state import readings_of_lab
-from hvgui.lab.importing.readings import FoundReadings, read_more
+from hvgui.lab.importing.further_readings import FoundReadings, read_more
 from hvgui.lab.incidents.imported_logs import prepare_logged_account
 from hvgui.lab.messages.errors import LabError
 

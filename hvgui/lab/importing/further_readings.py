@@ -33,7 +33,9 @@ def read_more(
     lab: Readings, paths: Iterable[Path], on_file: Callable[[Path], object] = lambda _: None
 ) -> FoundReadings:
     """Read the files. `on_file` is called before each one, and may raise an error to cancel."""
-    found, repeated, refused = _without_readings(lab), [], []
+    added = _without_readings(lab)
+    repeated = []
+    refused = []
     for path in paths:
         on_file(path)
         try:
@@ -43,23 +45,26 @@ def read_more(
             continue
         if why := why_no_reading(lab, read, path.name):
             refused.append(why)
-        elif lab.has(read.by_date[0]) or found.has(read.by_date[0]):
+        elif lab.has(read.by_date[0]) or added.has(read.by_date[0]):
             repeated.append(f"The lab already has the reading of {path.name} ({read.by_date[0].name}).")
         else:
-            found = found.plus(read)
-    request = request_to_add(lab, found) if found.by_date else None
-    return FoundReadings(request, len(found.by_date), tuple(repeated), tuple(refused))
+            added = added.plus(read)
+    request = request_to_add(lab, added) if added.by_date else None
+    return FoundReadings(request, len(added.by_date), tuple(repeated), tuple(refused))
 
 
 def readings_to_extend(cluster: Cluster | ClusterRecord) -> Readings:
     """Return a cluster's readings. If it has none, they still say which cluster further ones have to describe."""
     known = cluster.readings
-    return known if known.by_date else Readings((), cluster.collected, (), cluster.name, cluster.domain)
+    if known.by_date:
+        return known
+    return Readings((), cluster.collected, (), cluster.name, cluster.domain)
 
 
 def request_to_add(lab: Readings, new: Readings) -> AddReadings:
-    """Return the request that adds readings. It brings the lab's own along, which an older lab hasn't stored yet."""
-    return AddReadings(replace(_without_readings(lab), by_date=(lab.own,) if lab.own else ()).plus(new))
+    """Return the request that adds readings. It includes the lab's own one, which an older lab hasn't stored yet."""
+    own = (lab.own,) if lab.own else ()
+    return AddReadings(replace(_without_readings(lab), by_date=own).plus(new))
 
 
 def _without_readings(lab: Readings) -> Readings:
