@@ -99,32 +99,40 @@ def fault_domain_cases(cluster: Cluster) -> tuple[WhatIfCase, ...]:
 def drive_cases(cluster: Cluster, *, with_nodes: bool) -> tuple[WhatIfCase, ...]:
     """Return the failure of the most important drive of each node. `with_nodes`: also that of each node together with
     the most important drive of the others."""
-    up, outage = up_nodes(cluster), present_outage(cluster)
-    kinds = {
-        (one.resiliency, one.is_unprotected, *((r.node, r.drive) for r in one.repairs)): one
-        for one in cluster.pool.volumes
-    }
-    repaired = {(one.node, one.drive) for volume in cluster.pool.volumes for one in volume.repairs}
+    up = up_nodes(cluster)
+    outage = present_outage(cluster)
+    repairing = {(repair.node, repair.drive) for volume in cluster.pool.volumes for repair in volume.repairs}
     working = [drive for drive in cluster.pool.drives if drive.state is DriveState.OK and drive.node in up]
-    # Of the drives of a node that are alike, one stands for all, as it does of the volumes.
-    alike = {(one.node, one.is_cache, one.size_bytes, one.key in repaired): one for one in reversed(working)}
+    # Of the volumes that are alike, and of such drives of a node, one stands for all.
+    volumes = {}
+    for volume in cluster.pool.volumes:
+        repairs = tuple((repair.node, repair.drive) for repair in volume.repairs)
+        volumes[volume.resiliency, volume.is_unprotected, repairs] = volume
+    alike = {
+        (drive.node, drive.is_cache, drive.size_bytes, drive.key in repairing): drive for drive in reversed(working)
+    }
     drives = sorted(alike.values(), key=lambda drive: drive.key)
 
     def worst(among: Sequence[Drive], nodes: tuple[NodeId, ...] = ()) -> DriveKey:
-        def harm(one: Drive) -> tuple[int, bool, int]:
-            then = outage.plus(nodes, (one.key,))
+        def harm(drive: Drive) -> tuple[int, bool, int]:
+            then = outage.plus(nodes, (drive.key,))
             has_quorum = pool_quorum(cluster, then).has_quorum
-            offline = sum(not (has_quorum and has_data(cluster, volume, then)) for volume in kinds.values())
-            return offline, not one.is_cache, one.size_bytes
+            offline = sum(not (has_quorum and has_data(cluster, volume, then)) for volume in volumes.values())
+            return offline, not drive.is_cache, drive.size_bytes
 
         return max(among, key=harm).key
 
-    own = {node: [drive for drive in drives if drive.node == node] for node in up}
-    others = {node: [drive for drive in drives if drive.node != node] for node in up if with_nodes}
-    return (
-        *(WhatIfCase(WhatIfKind.DRIVE, (node,), drive=worst(some)) for node, some in own.items() if some),
-        *(WhatIfCase(WhatIfKind.NODE_AND_DRIVE, (n,), drive=worst(some, (n,))) for n, some in others.items() if some),
-    )
+    cases = []
+    for node in up:
+        own = [drive for drive in drives if drive.node == node]
+        if own:
+            cases.append(WhatIfCase(WhatIfKind.DRIVE, (node,), drive=worst(own)))
+    if with_nodes:
+        for node in up:
+            others = [drive for drive in drives if drive.node != node]
+            if others:
+                cases.append(WhatIfCase(WhatIfKind.NODE_AND_DRIVE, (node,), drive=worst(others, (node,))))
+    return tuple(cases)
 
 
 def run_study(
@@ -139,17 +147,17 @@ def run_study(
 
     If workers fail, the executor's exception is raised.
     """
-    told = watch or (lambda _done, _whole: True)
+    on_progress = watch or (lambda _done, _total: True)
     if executor is None:
-        outcomes = _inline(world, cases, told)
+        outcomes = _run_inline(world, cases, on_progress)
     else:
         chunks = [tuple(cases[first : first + CHUNK]) for first in range(0, len(cases), CHUNK)]
-        outcomes = _mapped(saved_world.snapshot(world), chunks, executor, told, len(cases))
+        outcomes = _run_in_executor(saved_world.snapshot(world), chunks, executor, on_progress, len(cases))
     room = remaining_capacity(world.cluster, like)
     return report_of(world.cluster, world.now_ns, outcomes, len(cases), room, cpu_shares=node_cpu_shares(world))
 
 
-def _inline(world: World, cases: Sequence[WhatIfCase], watch: Watcher) -> list[WhatIfOutcome]:
+def _run_inline(world: World, cases: Sequence[WhatIfCase], watch: Watcher) -> list[WhatIfOutcome]:
     outcomes: list[WhatIfOutcome] = []
     for case in cases:
         outcomes.append(run_trial(world, case))
@@ -158,8 +166,8 @@ def _inline(world: World, cases: Sequence[WhatIfCase], watch: Watcher) -> list[W
     return outcomes
 
 
-def _mapped(
-    data: bytes, chunks: Sequence[tuple[WhatIfCase, ...]], executor: Executor, watch: Watcher, whole: int
+def _run_in_executor(
+    data: bytes, chunks: Sequence[tuple[WhatIfCase, ...]], executor: Executor, watch: Watcher, total: int
 ) -> list[WhatIfOutcome]:
     """Return the outcomes in the order of the cases, whichever finishes first."""
     futures: list[Future[tuple[WhatIfOutcome, ...]]] = [executor.submit(run_trials, data, chunk) for chunk in chunks]
@@ -167,7 +175,7 @@ def _mapped(
     try:
         for future in as_completed(futures):
             done += len(future.result())
-            if not watch(done, whole):
+            if not watch(done, total):
                 break
     finally:
         for future in futures:
@@ -198,6 +206,9 @@ def report_of(
     reason = limit.reasons[0] if limit and limit.reasons else None
     is_unknown = reason is not None and reason.code.verdict is VerdictValue.UNKNOWN
     pool = [statement.sentence for statement in assessment.about(Aspect.POOL)]
+    summary = (
+        _failures_text(cluster, outcomes, survives) + _unclustered_text(cluster, outcomes) + _power_saving_text(cluster)
+    )
     return WhatIfReport(
         cluster=cluster.name,
         time_ns=time_ns,
@@ -207,12 +218,7 @@ def report_of(
         survives=survives,
         assessment=assessment,
         warnings=(*present_warnings(assessment), *trial_warnings(cluster, _without_main_price(outcomes))),
-        conclusion=" ".join(
-            (
-                _of_failures(cluster, outcomes, survives) + _of_unclustered(cluster, outcomes) + _of_saving(cluster),
-                *pool,
-            )
-        ),
+        conclusion=" ".join((summary, *pool)),
         doubt=reason_clause(cluster, reason) if reason and is_unknown and not survives else "",
         is_short_at_peak=reason is not None and reason.code.verdict is VerdictValue.NO and reason.code in OF_LOAD,
     )
@@ -221,30 +227,32 @@ def report_of(
 def _without_main_price(outcomes: Sequence[WhatIfOutcome]) -> list[WhatIfOutcome]:
     """Return the outcomes without the kind of trouble that the conclusion begins with."""
     worst = _worst_failure(outcomes, 1)
-    told = _ASPECTS_OF_PRICES.get(worst.reasons[0].code) if worst and worst.reasons else None
-    return [
-        replace(outcome, troubles=tuple(trouble for trouble in outcome.troubles if trouble.aspect is not told))
-        if outcome.case.kind is WhatIfKind.CRASH
-        else outcome
-        for outcome in outcomes
-    ]
+    main_aspect = None
+    if worst and worst.reasons:
+        main_aspect = _ASPECTS_OF_PRICES.get(worst.reasons[0].code)
+    results = list(outcomes)
+    for index, outcome in enumerate(outcomes):
+        if outcome.case.kind is WhatIfKind.CRASH:
+            troubles = tuple(trouble for trouble in outcome.troubles if trouble.aspect is not main_aspect)
+            results[index] = replace(outcome, troubles=troubles)
+    return results
 
 
 def _worst_failure(outcomes: Sequence[WhatIfOutcome], count: int) -> FailureVerdict | None:
     """Return the worst verdict on the failure of so many nodes. None: none was simulated."""
-    verdicts = [outcome.verdict for outcome in _losses(outcomes, count) if outcome.verdict is not None]
+    verdicts = [outcome.verdict for outcome in _crashes_of_size(outcomes, count) if outcome.verdict is not None]
     return worst_of(verdicts) if verdicts else None
 
 
-def _of_failures(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], survives: int) -> str:
+def _failures_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], survives: int) -> str:
     """Return what failures of nodes, sites, racks and drives mean."""
-    others = _of_places(cluster, outcomes) + _of_drives(cluster, outcomes)
+    others = _places_text(cluster, outcomes) + _drives_text(cluster, outcomes)
     if others and not any(outcome.case.kind is WhatIfKind.CRASH for outcome in outcomes):
         return f"{cluster.name}{others.removeprefix(' It')}"
-    return _price(cluster, outcomes) + _of_nodes(cluster, outcomes, survives) + others
+    return _price_text(cluster, outcomes) + _nodes_text(cluster, outcomes, survives) + others
 
 
-def _price(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
+def _price_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
     """Return the sentence that comes first if a node can only fail at a price. Unclustered VMs have their own."""
     worst = _worst_failure(outcomes, 1)
     if worst is None or worst.value is not VerdictValue.AT_A_PRICE or worst.reasons[0].code is ReasonCode.NOT_CLUSTERED:
@@ -252,75 +260,88 @@ def _price(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
     return f"{failure_sentence(cluster, worst)} "
 
 
-def _of_nodes(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], survives: int) -> str:
+def _nodes_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], survives: int) -> str:
     """Return how many nodes can fail, and why no more."""
     limit = _worst_failure(outcomes, survives + 1)
     reason = limit.reasons[0] if limit and limit.value.answer != "yes" else None
     if limit is None or reason is None or (limit.value is VerdictValue.NO and reason.code not in OF_LOAD):
         names = {node.id: node.name for node in cluster.nodes.values()}
         return conclusion(cluster.name, names, len(up_nodes(cluster)), outcomes)
-    can = f"{cluster.name} can sustain the failure of any {_nodes(survives)}. " if survives else ""
-    subject, why = "it" if survives else cluster.name, reason_clause(cluster, reason)
+    why = reason_clause(cluster, reason)
+    can = ""
+    if survives:
+        can = f"{cluster.name} can sustain the failure of any {_node_count_text(survives)}. "
     if limit.value is VerdictValue.UNKNOWN:
-        count = _nodes(survives + 1) if survives else "a node"
-        return f"{can}It isn't known whether {subject} can sustain the failure of {count}: {why}."
+        if survives:
+            return f"{can}It isn't known whether it can sustain the failure of {_node_count_text(survives + 1)}: {why}."
+        return f"It isn't known whether {cluster.name} can sustain the failure of a node: {why}."
+    subject = "It" if survives else cluster.name
     lost = " and ".join(cluster.nodes[node].name for node in limit.failure.nodes)
-    return f"{can}{'It' if survives else subject} can't sustain the failure of {lost}: everything restarts, but {why}."
+    return f"{can}{subject} can't sustain the failure of {lost}: everything restarts, but {why}."
 
 
-def _of_places(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
+def _places_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
     """Describe whether the cluster survives the loss of each site, rack and chassis, and which VMs are stored there."""
-    told, stored = "", dict[VmId, str]()
-    for kind, what in _PLACES:
-        tried = [one for one in outcomes if one.case.kind is kind]
-        values = {one.case.place: one.verdict.value for one in tried if one.verdict is not None}
+    text = ""
+    stored = dict[VmId, str]()
+    for kind, noun in _PLACES:
+        tried = [outcome for outcome in outcomes if outcome.case.kind is kind]
+        values = {outcome.case.place: outcome.verdict.value for outcome in tried if outcome.verdict is not None}
         if bad := [place for place, value in values.items() if value is VerdictValue.NO]:
             # Each of them alone: "and" would read as if they failed together.
-            told += f" It can't sustain the loss of the {what} {list_names(bad, len(bad), word='or')}."
+            text += f" It can't sustain the loss of the {noun} {list_names(bad, len(bad), word='or')}."
         elif VerdictValue.UNKNOWN in values.values():
-            told += f" It may not sustain the loss of a {what}."
+            text += f" It may not sustain the loss of a {noun}."
         elif tried:
-            told += f" It can sustain the loss of any {what}."
-        for one in tried:
-            for fate in one.fates:
+            text += f" It can sustain the loss of any {noun}."
+        for outcome in tried:
+            for fate in outcome.fates:
                 if fate.is_storage_lost:
-                    stored.setdefault(fate.vm, one.case.place)
+                    stored.setdefault(fate.vm, outcome.case.place)
     for place in dict.fromkeys(stored.values()):
         vms = [vm for vm, where in stored.items() if where == place]
-        told += f" {vm_names(cluster, vms)} {'is' if len(vms) == 1 else 'are'} stored in {place} only."
-    return told
+        verb = "is" if len(vms) == 1 else "are"
+        text += f" {vm_names(cluster, vms)} {verb} stored in {place} only."
+    return text
 
 
-def _of_drives(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
+def _drives_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
     """Describe whether the cluster survives the failure of a drive, also together with a node, and its repair."""
-    told = ""
-    for kind, what in ((WhatIfKind.DRIVE, "drive"), (WhatIfKind.NODE_AND_DRIVE, "node together with a drive")):
-        tried = [one for one in outcomes if one.case.kind is kind]
-        if bad := [one for one in tried if not one.is_survived]:
+    text = ""
+    for kind, noun in ((WhatIfKind.DRIVE, "drive"), (WhatIfKind.NODE_AND_DRIVE, "node together with a drive")):
+        tried = [outcome for outcome in outcomes if outcome.case.kind is kind]
+        if bad := [outcome for outcome in tried if not outcome.is_survived]:
             worst = max(bad, key=_badness)
-            told += f" It can't sustain the failure of {failed_names(worst.case, cluster)}, which {_damage(worst)}."
+            text += (
+                f" It can't sustain the failure of {failed_names(worst.case, cluster)}, which {_damage_text(worst)}."
+            )
         elif tried and doubts(cluster, *QUESTIONS_OF_KINDS[kind]):
-            told += f" It may not sustain the failure of a {what}."
+            text += f" It may not sustain the failure of a {noun}."
         elif tried:
             are_all = len(tried) == len(up_nodes(cluster))
-            which = f"any {what}" if are_all else f"a {what} in the simulated cases"
-            told += f" It can sustain the failure of {which}."
+            which = f"any {noun}" if are_all else f"a {noun} in the simulated cases"
+            text += f" It can sustain the failure of {which}."
             if kind is WhatIfKind.DRIVE:
-                slowest = max(tried, key=lambda one: (not one.has_room_for_repair, one.repair_seconds or math.inf))
-                told += f" {repair_text(slowest)}"
-    return told
+                slowest = max(tried, key=_repair_difficulty)
+                text += f" {repair_text(slowest)}"
+    return text
 
 
-def _of_unclustered(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
+def _repair_difficulty(outcome: WhatIfOutcome) -> tuple[bool, float]:
+    return not outcome.has_room_for_repair, outcome.repair_seconds or math.inf
+
+
+def _unclustered_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
     """Describe the VMs that can't move to another node, regardless of capacity."""
-    vms = sorted({fate.vm for one in outcomes for fate in one.stays_down if not fate.is_clustered})
+    vms = sorted({fate.vm for outcome in outcomes for fate in outcome.stays_down if not fate.is_clustered})
     if not vms:
         return ""
-    are = "isn't clustered and stays offline with its node" if len(vms) == 1 else "aren't clustered and stay offline"
-    return f" {vm_names(cluster, vms)} {are}{'' if len(vms) == 1 else ' with their nodes'}."
+    if len(vms) == 1:
+        return f" {vm_names(cluster, vms)} isn't clustered and stays offline with its node."
+    return f" {vm_names(cluster, vms)} aren't clustered and stay offline with their nodes."
 
 
-def _of_saving(cluster: Cluster) -> str:
+def _power_saving_text(cluster: Cluster) -> str:
     """Describe the nodes that are off but would be turned on in such a case."""
     names = [node.name for node in cluster.nodes.values() if node.saves_power]
     if not names:
@@ -332,11 +353,9 @@ def _of_saving(cluster: Cluster) -> str:
 def failure_matrix(report: WhatIfReport, nodes: Sequence[NodeId]) -> list[list[int | None]]:
     """Return for each pair of nodes how many VMs stay offline if both fail, and for each node if it fails alone. None:
     not tried."""
-    found = {one.case.nodes: len(one.stays_down) for one in report.outcomes if one.case.kind is WhatIfKind.CRASH}
-    return [
-        [found.get((first,) if first == second else (min(first, second), max(first, second))) for second in nodes]
-        for first in nodes
-    ]
+    crashes = (outcome for outcome in report.outcomes if outcome.case.kind is WhatIfKind.CRASH)
+    offline_counts = {outcome.case.nodes: len(outcome.stays_down) for outcome in crashes}
+    return [[offline_counts.get(tuple(sorted({first, second}))) for second in nodes] for first in nodes]
 
 
 def with_trials(cluster: Cluster, present: Assessment, outcomes: Sequence[WhatIfOutcome]) -> Assessment:
@@ -362,14 +381,17 @@ def _by_failure(outcomes: Sequence[WhatIfOutcome]) -> dict[Failure, FailureVerdi
 
 def _of_simulated_nodes(verdicts: FailureVerdicts, outcomes: Sequence[WhatIfOutcome]) -> list[FailureVerdict]:
     """Return the verdict on each node that is up. Empty: not all of their failures were simulated."""
-    simulated, alone = _by_failure(outcomes), [Failure((node,)) for node in verdicts.up]
-    return [simulated[failure] for failure in alone] if all(failure in simulated for failure in alone) else []
+    simulated = _by_failure(outcomes)
+    alone = [Failure((node,)) for node in verdicts.up]
+    if all(failure in simulated for failure in alone):
+        return [simulated[failure] for failure in alone]
+    return []
 
 
 def present_warnings(present: Assessment) -> Iterator[str]:
     """Return the cluster's current problems, except those that the conclusion of an analysis mentions."""
     troubles = present.without(Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL).troubles
-    return (one.sentence for one in troubles)
+    return (trouble.sentence for trouble in troubles)
 
 
 def tolerated_failures(outcomes: Sequence[WhatIfOutcome], up: int) -> int:
@@ -377,8 +399,8 @@ def tolerated_failures(outcomes: Sequence[WhatIfOutcome], up: int) -> int:
     running nodes."""
     survives = 0
     for count in range(1, up + 1):
-        losses = _losses(outcomes, count)
-        if len(losses) < math.comb(up, count) or not all(one.is_sustained for one in losses):
+        losses = _crashes_of_size(outcomes, count)
+        if len(losses) < math.comb(up, count) or not all(loss.is_sustained for loss in losses):
             break
         survives = count
     return survives
@@ -390,68 +412,74 @@ def conclusion(cluster: str, names: Mapping[NodeId, str], up: int, outcomes: Seq
     if not crashes:
         return "No failures were simulated."
     survives = tolerated_failures(outcomes, up)
-    every = (
-        "all clustered virtual machines"
-        if any(not fate.is_clustered for one in crashes for fate in one.stays_down)
-        else "all virtual machines"
-    )
-    good = f"{cluster} can sustain the failure of any {_nodes(survives)}: {every} restart" if survives else ""
-    bad = [one for one in crashes if not one.is_survived]
+    restarting = "all virtual machines"
+    if any(not fate.is_clustered for crash in crashes for fate in crash.stays_down):
+        restarting = "all clustered virtual machines"
+    good = ""
+    if survives:
+        good = f"{cluster} can sustain the failure of any {_node_count_text(survives)}: {restarting} restart"
+    bad = [crash for crash in crashes if not crash.is_survived]
     if not bad:
-        return _all_well(cluster, good, crashes, survives, up)
-    fewest = min(len(one.case.nodes) for one in bad)
-    worst = max((one for one in bad if len(one.case.nodes) == fewest), key=_badness)
+        return _success_text(cluster, good, crashes, survives, up)
+    fewest = min(len(crash.case.nodes) for crash in bad)
+    worst = max((crash for crash in bad if len(crash.case.nodes) == fewest), key=_badness)
     lost = " and ".join(names[node] for node in worst.case.nodes)
     begins = f"{good}. It can't sustain" if good else f"{cluster} can't sustain"
     if fewest > survives + 1:
         # Not every smaller loss was tried.
-        return f"{begins} the simultaneous failure of {lost}, which {_damage(worst)}."
-    failed, whole = _losses(bad, fewest), math.comb(up, fewest)
-    if len(failed) == 1 or len(_losses(outcomes, fewest)) < whole:
-        return f"{begins} the failure of {lost}, which {_damage(worst)}."
-    if len(failed) == whole:
-        which = f"the failure of any {_nodes(fewest)}"
+        return f"{begins} the simultaneous failure of {lost}, which {_damage_text(worst)}."
+    failed = _crashes_of_size(bad, fewest)
+    possible_count = math.comb(up, fewest)
+    if len(failed) == 1 or len(_crashes_of_size(outcomes, fewest)) < possible_count:
+        return f"{begins} the failure of {lost}, which {_damage_text(worst)}."
+    if len(failed) == possible_count:
+        which = f"the failure of any {_node_count_text(fewest)}"
     elif fewest == 1:
-        which = f"the failure of {list_names([names[one.case.nodes[0]] for one in failed], word='or')}"
+        which = f"the failure of {list_names([names[crash.case.nodes[0]] for crash in failed], word='or')}"
     else:
-        which = f"{len(failed):,} of the {whole:,} possible failures of {_nodes(fewest)}"
-    return f"{begins} {which}. For example, the failure of {lost} {_damage(worst)}."
+        which = f"{len(failed):,} of the {possible_count:,} possible failures of {_node_count_text(fewest)}"
+    return f"{begins} {which}. For example, the failure of {lost} {_damage_text(worst)}."
 
 
-def _losses(outcomes: Sequence[WhatIfOutcome], count: int) -> list[WhatIfOutcome]:
-    return [one for one in outcomes if one.case.kind is WhatIfKind.CRASH and len(one.case.nodes) == count]
+def _crashes_of_size(outcomes: Sequence[WhatIfOutcome], count: int) -> list[WhatIfOutcome]:
+    crashes = (outcome for outcome in outcomes if outcome.case.kind is WhatIfKind.CRASH)
+    return [crash for crash in crashes if len(crash.case.nodes) == count]
 
 
-def _all_well(cluster: str, good: str, crashes: Sequence[WhatIfOutcome], survives: int, up: int) -> str:
+def _success_text(cluster: str, good: str, crashes: Sequence[WhatIfOutcome], survives: int, up: int) -> str:
     """Return the conclusion if no trial ended badly. Not every case may have been tried."""
-    more = max(len(one.case.nodes) for one in crashes)
-    if more <= survives:
+    max_nodes = max(len(crash.case.nodes) for crash in crashes)
+    if max_nodes <= survives:
         return f"{good}."
-    tried = len([one for one in crashes if len(one.case.nodes) > survives])
-    whole = math.comb(up, more)
+    tried = len([crash for crash in crashes if len(crash.case.nodes) > survives])
+    possible_count = math.comb(up, max_nodes)
     begins = good or f"{cluster} can sustain the failures that were simulated"
     were = "was" if tried == 1 else "were"
-    return f"{begins}. Only {tried} of {whole} possible failures of {_nodes(more)} {were} simulated."
+    failures = f"{possible_count} possible failures of {_node_count_text(max_nodes)}"
+    return f"{begins}. Only {tried} of {failures} {were} simulated."
 
 
-def _badness(one: WhatIfOutcome) -> tuple[bool, int, int, int]:
-    return not one.has_quorum, len(one.clustered_down), len(one.offline_volumes), len(one.cut_off)
+def _badness(outcome: WhatIfOutcome) -> tuple[bool, int, int, int]:
+    return not outcome.has_quorum, len(outcome.clustered_down), len(outcome.offline_volumes), len(outcome.cut_off)
 
 
-def _damage(one: WhatIfOutcome) -> str:
-    if one.refused:
-        return f"couldn't be simulated ({one.refused.rstrip('.')})"
-    if one.has_quorum and (count := len(one.offline_volumes)):
-        vms = f" and {_vms(len(one.clustered_down))}" if one.clustered_down else ""
-        return f"leaves {'one volume' if count == 1 else f'{count} volumes'}{vms} offline"
-    if one.has_quorum and not one.clustered_down:
-        return f"leaves {_vms(len(one.cut_off))} without a network"
-    return "costs the quorum" if not one.has_quorum else f"leaves {_vms(len(one.clustered_down))} offline"
+def _damage_text(outcome: WhatIfOutcome) -> str:
+    if outcome.refused:
+        return f"couldn't be simulated ({outcome.refused.rstrip('.')})"
+    if not outcome.has_quorum:
+        return "costs the quorum"
+    if count := len(outcome.offline_volumes):
+        volumes = "one volume" if count == 1 else f"{count} volumes"
+        vms = f" and {_vm_count_text(len(outcome.clustered_down))}" if outcome.clustered_down else ""
+        return f"leaves {volumes}{vms} offline"
+    if not outcome.clustered_down:
+        return f"leaves {_vm_count_text(len(outcome.cut_off))} without a network"
+    return f"leaves {_vm_count_text(len(outcome.clustered_down))} offline"
 
 
-def _nodes(count: int) -> str:
+def _node_count_text(count: int) -> str:
     return "one node" if count == 1 else f"{count} nodes"
 
 
-def _vms(count: int) -> str:
+def _vm_count_text(count: int) -> str:
     return "one virtual machine" if count == 1 else f"{count} virtual machines"

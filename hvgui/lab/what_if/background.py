@@ -42,7 +42,8 @@ class Study:
     """An analysis in progress. Any thread may use it."""
 
     def __init__(self, cases: Sequence[WhatIfCase], like: VmId | None) -> None:
-        self.cases, self.like = tuple(cases), like
+        self.cases = tuple(cases)
+        self.like = like
         self.answer: Future[WhatIfReport] = Future()
         """The report. If the study was canceled, it has the results up to then. It may hold a LabError.
         Canceling this future cancels the study."""
@@ -58,7 +59,7 @@ class Study:
         self._news: deque[WhatIfOutcome] = deque()
         self._outcomes: dict[int, WhatIfOutcome] = {}
         self._room: RoomLeft | None = None
-        self._came: SimpleQueue[Future[Any] | None] = SimpleQueue()
+        self._finished_futures: SimpleQueue[Future[Any] | None] = SimpleQueue()
         self.answer.add_done_callback(self._cancel_if_unwanted)
 
     @property
@@ -76,7 +77,7 @@ class Study:
     def cancel(self) -> None:
         """Cancel the analysis. Its results so far are kept."""
         self.is_called_off = True
-        self._came.put(None)
+        self._finished_futures.put(None)
 
     def _cancel_if_unwanted(self, answer: Future[WhatIfReport]) -> None:
         if answer.cancelled():
@@ -109,11 +110,11 @@ class Study:
 
     def hear(self, future: Future[Any]) -> None:
         """Queue a worker's finished future."""
-        self._came.put(future)
+        self._finished_futures.put(future)
 
     def wait(self) -> Future[Any] | None:
         """Return the next finished future, or None if the study was canceled."""
-        return self._came.get()
+        return self._finished_futures.get()
 
     def end(self, world: World) -> None:
         """Answer with the results so far, unless the answer is no longer wanted."""
@@ -149,22 +150,25 @@ class StudyRunner:
         """Cancel everything, and wait until all processes have ended."""
         with self._lock:
             self._is_closed = True
-            study, threads = self._newest, tuple(self._threads)
+            study = self._newest
+            threads = tuple(self._threads)
         if study is not None:
             study.cancel()
         for thread in threads:
             thread.join()
 
-    def _start(self, seen: Future[World], study: Study) -> None:
-        error = LabError(CLOSED) if seen.cancelled() else seen.exception()
+    def _start(self, state: Future[World], study: Study) -> None:
+        error = LabError(CLOSED) if state.cancelled() else state.exception()
         with self._lock:
             if error is None and self._is_closed:
                 error = LabError(CLOSED)
             if error is None:
-                world = seen.result()
-                study.cluster, study.time_ns = world.cluster, world.now_ns
+                world = state.result()
+                study.cluster = world.cluster
+                study.time_ns = world.now_ns
                 thread = threading.Thread(target=self._work, args=(world, study), name="hvgui-what-if", daemon=True)
-                self._threads = [*(one for one in self._threads if one.is_alive()), thread]
+                self._threads = [other for other in self._threads if other.is_alive()]
+                self._threads.append(thread)
                 thread.start()
         if error is not None:
             fail_future(study.answer, error if isinstance(error, Exception) else LabError(str(error)))
@@ -182,7 +186,8 @@ class StudyRunner:
 
 def encoded(world: World, is_canceled: Callable[[], bool]) -> bytes | None:
     """Encode the world as bytes, pausing in between. Returns None if it is canceled in the meantime."""
-    duty, data = DutyCycle(), b""
+    duty = DutyCycle()
+    data = b""
     for data in saved_world.in_pieces(world):  # noqa: B007 - the last piece is the whole
         if is_canceled():
             return None
@@ -191,16 +196,17 @@ def encoded(world: World, is_canceled: Callable[[], bool]) -> bytes | None:
 
 
 def _run_trials(world: World, data: bytes, study: Study, workers: int) -> None:
-    load, canceled = partial(_loaded, data), partial(StudyCanceledError, "The analysis was canceled.")
+    load = partial(_load_world, data)
+    canceled = partial(StudyCanceledError, "The analysis was canceled.")
     with WorkerPool(workers, load=load, is_low_priority=True, closed_error=canceled) as pool:
         study.workers = workers
-        _map(pool, study)
+        _collect_results(pool, study)
         pool.stop()
         # The caller doesn't have to wait until the processes have ended.
         study.end(world)
 
 
-def _map(pool: WorkerPool, study: Study) -> None:
+def _collect_results(pool: WorkerPool, study: Study) -> None:
     """Submit all trials and collect their results, until none are left or the study is canceled."""
     numbers: dict[Future[tuple[WhatIfOutcome, float]], int] = {}
     waiting = len(study.left) + 1
@@ -212,35 +218,36 @@ def _map(pool: WorkerPool, study: Study) -> None:
     room = pool.submit(_remaining_capacity, study.like)
     room.add_done_callback(study.hear)
     while waiting and not study.is_called_off:
-        come = study.wait()
-        if come is None:
+        finished = study.wait()
+        if finished is None:
             return
         waiting -= 1
         if not pool.uses_processes:
             study.workers = 1
-        if come is room:
+        if finished is room:
             study.take_room(room.result())
         else:
-            outcome, seconds = come.result()
-            study.time(numbers[come], seconds)
-            study.take(numbers[come], outcome)
+            outcome, seconds = finished.result()
+            study.time(numbers[finished], seconds)
+            study.take(numbers[finished], outcome)
 
 
-def _loaded(data: bytes) -> tuple[World, FailureVerdicts]:
+def _load_world(data: bytes) -> tuple[World, FailureVerdicts]:
     world = saved_world.restore(data)
     return world, FailureVerdicts(world.cluster)
 
 
-def _of_worker() -> tuple[World, FailureVerdicts]:
+def _world_of_worker() -> tuple[World, FailureVerdicts]:
     between_steps()
     return cast("tuple[World, FailureVerdicts]", worker_data())
 
 
 def _timed_trial(case: WhatIfCase) -> tuple[WhatIfOutcome, float]:
-    (world, verdicts), began = _of_worker(), time.perf_counter()
+    world, verdicts = _world_of_worker()
+    began = time.perf_counter()
     return with_verdict(verdicts, run_trial(world, case, between_steps)), time.perf_counter() - began
 
 
 def _remaining_capacity(like: VmId | None) -> RoomLeft | None:
-    world, _ = _of_worker()
+    world, _ = _world_of_worker()
     return remaining_capacity(world.cluster, like)

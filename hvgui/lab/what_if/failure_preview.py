@@ -37,7 +37,7 @@ from hvgui.requests.storage.pool import FailDrive
 RANDOM_FAILURES_SECONDS = 1_800.0
 """How long random failures are tried."""
 _UNSEEN = frozenset({"redirected", "shared-disks-lost", "vms-cut-off", "no-heartbeats"})
-"""The warnings of requests about what stops no VM, so that the trial's account doesn't have it."""
+"""Codes of the warnings about effects that stop no VM, and which the trial therefore doesn't show."""
 
 
 def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[], None]) -> FailurePreview:
@@ -97,7 +97,7 @@ def _was_on_its_way(trial: FailureTrial, vm: VmId, node: NodeId) -> bool:
 
 
 def _led_by_restarts(brief: Brief, trial: FailureTrial) -> Brief:
-    """That VMs are restarted matters more than a warning about the nodes afterward."""
+    """Return the answer with the restarts first, because they matter more than a warning about the nodes afterward."""
     if not trial.fates or brief.rating is not Rating.WARNING or not brief.outcome:
         return brief
     return Brief(brief.outcome, Rating.WARNING, brief.reasons, brief.details)

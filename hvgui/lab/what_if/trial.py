@@ -74,31 +74,33 @@ def _restored(data: bytes) -> tuple[World, FailureVerdicts]:
     return world, FailureVerdicts(world.cluster)
 
 
-def _on() -> None:
+def _no_pause() -> None:
     """Continue without a pause."""
 
 
-def run_trial(world: World, case: WhatIfCase, pause: Pause = _on) -> WhatIfOutcome:
+def run_trial(world: World, case: WhatIfCase, pause: Pause = _no_pause) -> WhatIfOutcome:
     """Return the result of one case, without changing the simulation."""
     if case.kind is WhatIfKind.DRAIN:
         after = undisturbed_copy(world)
-        outcome = _drain(after, case, pause)
+        outcome = _try_drain(after, case, pause)
     elif case.kind is WhatIfKind.LOAD:
         after = undisturbed_copy(world)
-        outcome = _load(after, case, pause)
+        outcome = _try_more_load(after, case, pause)
     else:
-        after, outcome = _failure(world, case, pause)
-    return outcome if outcome.refused else _assessed(outcome, world.cluster, after)
+        after, outcome = _try_failure_case(world, case, pause)
+    if outcome.refused:
+        return outcome
+    return _with_assessment(outcome, world.cluster, after)
 
 
-def _follow(world: World, seconds: float, sink: Silent, pause: Pause, is_over: Callable[[], bool]) -> None:
+def _run_until(world: World, seconds: float, sink: Silent, pause: Pause, is_over: Callable[[], bool]) -> None:
     """Let time pass until `is_over`, or for at most `seconds`."""
 
-    def asked() -> bool:
+    def should_stop() -> bool:
         pause()
         return is_over()
 
-    run.advance_to(world, world.now_ns + nanoseconds(seconds), sink, asked)
+    run.advance_to(world, world.now_ns + nanoseconds(seconds), sink, should_stop)
 
 
 def requests_of(case: WhatIfCase, cluster: Cluster) -> tuple[Request, ...]:
@@ -113,14 +115,14 @@ def requests_of(case: WhatIfCase, cluster: Cluster) -> tuple[Request, ...]:
     return (*drive, *crashes, *map(FailSan, case.sans), *witness)
 
 
-def _assessed(outcome: WhatIfOutcome, before: Cluster, after: World) -> WhatIfOutcome:
+def _with_assessment(outcome: WhatIfOutcome, before: Cluster, after: World) -> WhatIfOutcome:
     """Return an outcome with the state that it leaves. Its fates already cover VMs, clients and quorum."""
     now = assess(after.cluster, node_cpu_shares(after), failures=False)
     worse = only_worse(now, before, after.cluster, failures=False)
     overloads = now.about(Aspect.MEMORY, Aspect.PROCESSORS)
     return replace(
         outcome,
-        overloaded=tuple(sorted({one.node for one in overloads if one.node is not None})),
+        overloaded=tuple(sorted({overload.node for overload in overloads if overload.node is not None})),
         troubles=worse.about(Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES, Aspect.NETWORK, Aspect.SPACE),
     )
 
@@ -128,7 +130,7 @@ def _assessed(outcome: WhatIfOutcome, before: Cluster, after: World) -> WhatIfOu
 # Failures
 
 
-def _failure(world: World, case: WhatIfCase, pause: Pause) -> tuple[World, WhatIfOutcome]:
+def _try_failure_case(world: World, case: WhatIfCase, pause: Pause) -> tuple[World, WhatIfOutcome]:
     """Return the copy after a failure, and the result."""
 
     def should_stop() -> bool:
@@ -145,8 +147,10 @@ def _failure(world: World, case: WhatIfCase, pause: Pause) -> tuple[World, WhatI
 def with_repair(outcome: WhatIfOutcome, world: World, began_ns: int, pause: Pause) -> WhatIfOutcome:
     """Follow a failed drive until its repair has begun. The rest is calculated from the repair's speed."""
     sink = Silent()
-    _follow(world, RETIRED_AFTER_SECONDS + MIN_SECONDS, sink, pause, lambda: not present_outage(world.cluster).drives)
-    _follow(world, MIN_SECONDS, sink, pause, lambda: False)
+    _run_until(
+        world, RETIRED_AFTER_SECONDS + MIN_SECONDS, sink, pause, lambda: not present_outage(world.cluster).drives
+    )
+    _run_until(world, MIN_SECONDS, sink, pause, lambda: False)
     left_seconds = repair_progress(world.cluster.pool, world.now_ns).seconds_left
     if left_seconds == inf:
         return outcome
@@ -157,7 +161,7 @@ def with_repair(outcome: WhatIfOutcome, world: World, began_ns: int, pause: Paus
 # Drains
 
 
-class _Moves(Silent):
+class _DrainRecorder(Silent):
     """Follows migrations away from a node."""
 
     def __init__(self, node: NodeId) -> None:
@@ -173,16 +177,18 @@ class _Moves(Silent):
         self.is_over = world.cluster.nodes[self.node].drain is not DrainState.IN_PROGRESS and run.is_quiet(world)
 
 
-def _drain(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
+def _try_drain(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
     (node,) = case.nodes
-    before, began_ns, sink = world.cluster.fork(), world.now_ns, _Moves(node)
+    before = world.cluster.fork()
+    began_ns = world.now_ns
+    sink = _DrainRecorder(node)
     answer = run.apply(world, DrainNode(node), sink)
     if not answer.accepted:
         return WhatIfOutcome(case, refused=str(answer.problems[0]))
-    _follow(world, MAX_SECONDS, sink, pause, lambda: sink.is_over)
+    _run_until(world, MAX_SECONDS, sink, pause, lambda: sink.is_over)
     moved = {task.vm: task for task in sink.tasks if task.state is TaskState.SUCCEEDED}
     outages = NetworkOutages(before)
-    fates = [_with_network(_moved(task), before, outages) for task in moved.values()]
+    fates = [_with_network(_fate_of_move(task), before, outages) for task in moved.values()]
     for vm in world.cluster.vms_on(node):
         record = world.cluster.vms[vm]
         if record.state.holds_memory:
@@ -195,64 +201,60 @@ def _drain(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
     )
 
 
-def _moved(task: Task) -> VmFate:
+def _fate_of_move(task: Task) -> VmFate:
     result = task.result
     if result is None:
         return VmFate(task.vm, 0.0, task.target)
-    lost, stalled = result.connections_lost, result.streams_stalled
+    lost = result.connections_lost
+    stalled = result.streams_stalled
     is_long = is_long_blackout(result.blackout_seconds)
     return VmFate(task.vm, result.blackout_seconds, task.target, "", lost, stalled, has_long_blackout=is_long)
 
 
 def _with_network(fate: VmFate, before: Cluster, outages: NetworkOutages) -> VmFate:
     """Return the fate of a VM, which has lost its clients if it has no network on its new node."""
-    was = before.vms.get(fate.vm)
-    if was is None or fate.node is None or fate.node == was.owner or not was.state.holds_memory:
+    vm = before.vms.get(fate.vm)
+    if vm is None or fate.node is None or fate.node == vm.owner or not vm.state.holds_memory:
         return fate
-    if not outages.network(was, fate.node):
+    if not outages.network(vm, fate.node):
         return fate
-    streams = int(was.clients.video is not None)
-    return replace(fate, is_cut_off=True, connections_lost=was.clients.connections, streams_stalled=streams)
+    streams = int(vm.clients.video is not None)
+    return replace(fate, is_cut_off=True, connections_lost=vm.clients.connections, streams_stalled=streams)
 
 
 # More load
 
 
-def _load(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
+def _try_more_load(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
     sink = Silent()
     for request in requests_of(case, world.cluster):
         run.apply(world, request, sink)
-    _follow(world, LOAD_SECONDS, sink, pause, lambda: False)
+    _run_until(world, LOAD_SECONDS, sink, pause, lambda: False)
     wanted = present_loads(world).processors
-    got = world.guests.delivered
-    fates = [
-        VmFate(
-            vm.id,
-            0.0,
-            vm.owner,
-            f"{vm.name} gets {got[vm.id] / wanted[vm.id]:.0%} of the processor time that it needs.",
-        )
-        for vm in world.cluster.vms.values()
-        if _is_starved(vm, float(wanted[vm.id]), float(got[vm.id]))
-    ]
+    delivered = world.guests.delivered
+    fates = []
+    for vm in world.cluster.vms.values():
+        if _is_starved(vm, float(wanted[vm.id]), float(delivered[vm.id])):
+            why = f"{vm.name} gets {delivered[vm.id] / wanted[vm.id]:.0%} of the processor time that it needs."
+            fates.append(VmFate(vm.id, 0.0, vm.owner, why))
     return WhatIfOutcome(case, tuple(fates), LOAD_SECONDS)
 
 
-def _is_starved(vm: VirtualMachine, wanted: float, got: float) -> bool:
-    return vm.state is VmState.RUNNING and wanted > 0.0 and got < STARVED * wanted
+def _is_starved(vm: VirtualMachine, wanted: float, delivered: float) -> bool:
+    return vm.state is VmState.RUNNING and wanted > 0.0 and delivered < STARVED * wanted
 
 
 def _scaled(load: Load, factor: float) -> Load:
     return replace(
         load,
-        cpu=_times(load.cpu, factor),
-        memory=_times(load.memory, factor),
-        disk_iops=_times(load.disk_iops, factor),
-        network_bytes_per_second=_times(load.network_bytes_per_second, factor),
+        cpu=_scaled_curve(load.cpu, factor),
+        memory=_scaled_curve(load.memory, factor),
+        disk_iops=_scaled_curve(load.disk_iops, factor),
+        network_bytes_per_second=_scaled_curve(load.network_bytes_per_second, factor),
     )
 
 
-def _times(curve: LoadCurve, factor: float) -> LoadCurve:
+def _scaled_curve(curve: LoadCurve, factor: float) -> LoadCurve:
     recorded = tuple(value * factor for value in curve.recorded)
     return replace(curve, level=curve.level * factor, swing=curve.swing * factor, recorded=recorded)
 
@@ -265,12 +267,17 @@ def remaining_capacity(cluster: Cluster, like: VmId | None = None) -> RoomLeft |
         return None
     counter = RoomCounter(cluster)
     room = counter.room_for(like)
-    if gaps := (*(() if room.is_known else counter.gaps), *unread_volumes(cluster)):
+    gaps = tuple(unread_volumes(cluster))
+    if not room.is_known:
+        gaps = (*counter.gaps, *gaps)
+    if gaps:
         why = f"{capitalized(gap_clause(cluster, gaps[0]))}."
         return RoomLeft(like, room.size.memory_bytes, 0, 0, why, is_known=False)
-    why = next(iter(room.obstacles), room.why)
-    fewer = "".join(f" It may be fewer, because {doubt}." for doubt in room.doubts[:1] if room.vms)
-    why_covered = ("" if why == room.why_in_all else why) + fewer
+    why_covered = next(iter(room.obstacles), room.why)
+    if why_covered == room.why_in_all:
+        why_covered = ""
+    if room.vms and room.doubts:
+        why_covered += f" It may be fewer, because {room.doubts[0]}."
     return RoomLeft(like, room.size.memory_bytes, room.in_all, room.vms, room.why_in_all, why_covered.strip())
 
 

@@ -38,7 +38,9 @@ def with_verdict(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> WhatIfOut
     failure = outcome.case.failure
     if failure is None:
         gaps = doubts(verdicts.cluster, *QUESTIONS_OF_KINDS.get(outcome.case.kind, ()))
-        return replace(outcome, doubt=gap_clause(verdicts.cluster, gaps[0])) if gaps else outcome
+        if gaps:
+            return replace(outcome, doubt=gap_clause(verdicts.cluster, gaps[0]))
+        return outcome
     if outcome.verdict is not None:
         return outcome
     verdict = verdict_of_trial(verdicts, outcome, verdicts.loss_of(failure))
