@@ -7,7 +7,8 @@ from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.state.world import World
 from hvgui.requests.failover_rules.preemption import gains_from_released_memory
 
-_PAUSE_NS, _MAX_NS = nanoseconds(3.0), nanoseconds(300.0)
+_PAUSE_NS = nanoseconds(3.0)
+_MAX_NS = nanoseconds(300.0)
 """Guests count as releasing memory until they pause this long, but not forever: some demands never rest."""
 
 
@@ -15,8 +16,10 @@ class ReleasedMemory:
     """Follows one simulation from the moment of its failure."""
 
     def __init__(self, world: World) -> None:
-        self._world, self._began_ns = world, world.now_ns
-        self._assigned_bytes, self._released_ns = 0, world.now_ns
+        self._world = world
+        self._began_ns = world.now_ns
+        self._assigned_bytes = 0
+        self._released_ns = world.now_ns
         self._is_releasing = False
 
     @property
@@ -27,9 +30,11 @@ class ReleasedMemory:
 
     def look(self) -> None:
         """Note whether guests have released memory while VMs wait. Call it in each second that is calculated."""
-        world, cluster = self._world, self._world.cluster
+        world = self._world
+        cluster = world.cluster
         features = cluster.profile.features
-        if not features.dynamic_memory or not (world.without_host if features.makes_room else world.failed_vms):
+        waiting_vms = world.without_host if features.makes_room else world.failed_vms
+        if not features.dynamic_memory or not waiting_vms:
             self._is_releasing = False
             return
         assigned_bytes = sum(map(cluster.assigned_bytes_on, cluster.nodes))

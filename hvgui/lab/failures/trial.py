@@ -109,12 +109,12 @@ class FailureTrial:
 
     @property
     def offline(self) -> tuple[VmId, ...]:
-        """Return those of them that don't run again."""
+        """Return the stopped VMs that don't run again."""
         return tuple(fate.vm for fate in self.fates if fate.down_seconds is None)
 
     @cached_property
     def recovery_seconds(self) -> float:
-        """Return the time until the last of them that does is running."""
+        """Return the time until the last VM that comes back is running."""
         last_ns = self.began_ns
         for fate in self.fates:
             if fate.down_seconds is not None:
@@ -154,26 +154,26 @@ class FailureTrial:
         return vm in self.before.vms and not is_down(self._start, self.before.vms[vm])
 
     def _runs_again(self, vm: VirtualMachine, outages: Iterable[VmOutage]) -> VmFate:
-        was = self.before.vms[vm.id]
+        before = self.before.vms[vm.id]
         down_seconds = sum(outage.down_seconds or outage.least_down_seconds or 0.0 for outage in outages)
         return VmFate(
             vm.id,
             down_seconds,
             vm.owner,
             # A guest that has been stopped has lost all its connections.
-            connections_lost=was.clients.connections,
-            streams_stalled=int(was.clients.video is not None),
-            is_cut_off=vm.owner != was.owner and bool(self._network_outages.network(was, vm.owner)),
+            connections_lost=before.clients.connections,
+            streams_stalled=int(before.clients.video is not None),
+            is_cut_off=vm.owner != before.owner and bool(self._network_outages.network(before, vm.owner)),
         )
 
     def _stays_down(self, vm: VirtualMachine) -> VmFate:
-        was = self.before.vms[vm.id]
+        before = self.before.vms[vm.id]
         fate = VmFate(
             vm.id,
             down_seconds=None,
-            connections_lost=was.clients.connections,
-            streams_stalled=int(was.clients.video is not None),
-            is_clustered=was.highly_available,
+            connections_lost=before.clients.connections,
+            streams_stalled=int(before.clients.video is not None),
+            is_clustered=before.highly_available,
         )
         for san in sans_of(self.world.cluster, vm):
             if not san.up and self.before.sans[san.id].up:

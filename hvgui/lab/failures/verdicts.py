@@ -85,9 +85,9 @@ def stopped_to_make_room(cluster: Cluster, outcome: WhatIfOutcome) -> tuple[VmFa
     """Return the fates of the VMs that a failure only hits because they are saved for VMs of higher priority."""
     if not outcome.case.kind.is_loss or not outcome.has_quorum or outcome.offline_volumes or outcome.case.sans:
         return ()
-    others = (fate for fate in outcome.fates if fate.is_clustered and fate.vm in cluster.vms)
-    return tuple(
-        fate
-        for fate in others
-        if cluster.vms[fate.vm].owner not in outcome.case.nodes and cluster.vms[fate.vm].is_running
-    )
+    stopped = []
+    for fate in outcome.fates:
+        vm = cluster.vms.get(fate.vm)
+        if fate.is_clustered and vm is not None and vm.is_running and vm.owner not in outcome.case.nodes:
+            stopped.append(fate)
+    return tuple(stopped)
