@@ -1,1 +1,5 @@
-"""Cluster validation. `running` lists and runs the tests, and there is one file for each category."""
+"""Cluster validation: the tests of Validate a Configuration.
+
+Begin with `running.py`, which lists and runs the tests, and `definitions.py`, which says what a test is. Each category
+has a file, such as `network.py` or `storage.py`. `bases.py` names the facts that a test needs of an imported cluster.
+"""

@@ -40,8 +40,8 @@ def _lacks_address(cluster: Cluster, node: Node) -> bool:
     return any(link.node == node.id and not link.address for link in cluster.links.values())
 
 
-def _input_of_nodes(phrase: str, what: Input) -> Basis:
-    return of_nodes(phrase, lambda cluster, node: is_assumed(cluster, what, node))
+def _input_of_nodes(phrase: str, fact: Input) -> Basis:
+    return of_nodes(phrase, lambda cluster, node: is_assumed(cluster, fact, node))
 
 
 # A gap of the import says why a fact is missing. The lab's values show the rest, also in labs that have no gaps yet.

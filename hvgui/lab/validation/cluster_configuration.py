@@ -34,7 +34,7 @@ from hvgui.requests.verdicts.storage_statements import lun_statement, volume_sta
 _LOST = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
 
 
-def _groups(subject: ValidatedCluster) -> Listing:
+def _list_groups(subject: ValidatedCluster) -> Listing:
     states = {state: label(state) for state in VmState}
     owners = {node: subject.name(node) for node in subject.cluster.nodes}
     priorities = {priority: priority.name.replace("_", " ").lower() for priority in Priority}
@@ -45,7 +45,7 @@ def _groups(subject: ValidatedCluster) -> Listing:
     return Listing(("Virtual machine", "State", "Current owner", "Priority"), rows)
 
 
-def _networks(subject: ValidatedCluster) -> Listing:
+def _list_networks(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     rows = tuple(
         (
@@ -59,7 +59,7 @@ def _networks(subject: ValidatedCluster) -> Listing:
     return Listing(("Network", "Role", "Subnet", "Connected nodes"), rows)
 
 
-def _resources(subject: ValidatedCluster) -> Listing:
+def _list_resources(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     disks = tuple(
         (lun.name, label(lun.use), "online" if lun_is_online(cluster, lun.id) else "offline")
@@ -70,7 +70,7 @@ def _resources(subject: ValidatedCluster) -> Listing:
     return Listing(("Resource", "Type", "State"), (*disks, *vms))
 
 
-def _members(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_node_states(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.members:
         statement = node_state_statement(subject.cluster, node)
         if node.saves_power:
@@ -82,7 +82,7 @@ def _members(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             yield from_statement(statement, node.name, (node,), fails_test=statement.code == "node-not-up")
 
 
-def _silent_links(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_links(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for link in subject.each(subject.cluster.links.values()):
         if not link.up:
             network = subject.cluster.networks[link.network].name
@@ -90,13 +90,13 @@ def _silent_links(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             yield from_statement(link_statement(subject.cluster, link), where, subject.ends_of(link))
 
 
-def _offline(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_disks_online(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for lun in subject.each(subject.cluster.luns.values()):
         if not lun_is_online(subject.cluster, lun.id):
             yield from_statement(lun_statement(subject.cluster, lun), lun.name, (lun,), fails_test=True)
 
 
-def _owners_up(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_owners_up(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     yield from unreachable_node_findings(subject)
     silent = {node.id for node in subject.silent_nodes}
     for vm in subject.each(subject.clustered_vms):
@@ -113,7 +113,7 @@ def _has_node_and_volumes(subject: ValidatedCluster, vm: VirtualMachine) -> bool
     return cluster.nodes[vm.owner].is_up and all(cluster.luns[volume.lun].up for volume in volumes)
 
 
-def _lost(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_vm_states(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
         if vm.state in _LOST:
             advice = "Restore its storage or its node, and start it."
@@ -131,7 +131,7 @@ def _lost(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _quorum(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_quorum(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that the cluster currently has quorum, and that the model suits the number of nodes."""
     cluster = subject.cluster
     now = quorum_status(cluster)
@@ -141,13 +141,14 @@ def _quorum(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     elif statement.code == "no-spare-vote" and len(subject.members) > 1:
         # The cluster has quorum, which is all that this test requires.
         yield replace(from_statement(statement, cluster.name), verdict=Verdict.WARNING)
-    yield from _advice(subject, now.model)
+    yield from _quorum_advice(subject, now.model)
     if now.active:
         yield info_finding(cluster.name, f"{label(now.model)}: {now.tally}.", code="votes")
 
 
-def _advice(subject: ValidatedCluster, model: QuorumModel) -> Iterator[ValidationFinding]:
-    cluster, nodes = subject.cluster, len(subject.members)
+def _quorum_advice(subject: ValidatedCluster, model: QuorumModel) -> Iterator[ValidationFinding]:
+    cluster = subject.cluster
+    nodes = len(subject.members)
     if nodes == 1:
         # The finding is as serious as in Health, but Windows supports such a cluster, so its test doesn't fail.
         yield replace(from_finding(single_node(cluster), "single-node"), verdict=Verdict.WARNING)
@@ -173,7 +174,7 @@ def _advice(subject: ValidatedCluster, model: QuorumModel) -> Iterator[Validatio
         )
 
 
-def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check the current state of the volumes. `Validate CSV Settings` covers their settings."""
     for volume in subject.each(subject.cluster.volumes.values()):
         statement = volume_state_statement(subject.cluster, volume)
@@ -181,13 +182,15 @@ def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             yield from_statement(statement, volume.name, (volume,))
 
 
-def _names(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_vm_names(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for VMs with the same name, which only the cluster can tell apart."""
     vms = subject.cluster.vms.values()
     counts = Counter(vm.name.casefold() for vm in subject.each(vms))
     namesakes: dict[str, list[VirtualMachine]] = {name: [] for name, count in counts.items() if count > 1}
-    for vm in subject.each(vms if namesakes else ()):
-        namesakes.get(vm.name.casefold(), []).append(vm)
+    if namesakes:
+        for vm in subject.each(vms):
+            if vm.name.casefold() in namesakes:
+                namesakes[vm.name.casefold()].append(vm)
     for same in namesakes.values():
         yield warning_finding(
             same[0].name,
@@ -206,37 +209,42 @@ TESTS = (
         _CLUSTER,
         "List Clustered Services and Applications",
         "Lists the clustered virtual machines with their state and owner.",
-        _owners_up,
+        _check_owners_up,
         needs_vms,
-        _groups,
+        _list_groups,
     ),
     ValidationTest(
         "cluster.networks",
         _CLUSTER,
         "List Cluster Network Information",
         "Lists the cluster's networks, and links that are down.",
-        _silent_links,
+        _check_links,
         needs_cluster,
-        _networks,
+        _list_networks,
     ),
     ValidationTest(
         "cluster.resources",
         _CLUSTER,
         "List Cluster Resources",
         "Lists the disks and virtual machines of the cluster.",
-        _offline,
+        _check_disks_online,
         needs_disks,
-        _resources,
+        _list_resources,
     ),
     ValidationTest(
-        "cluster.nodes", _CLUSTER, "Validate Node Status", "Checks that all nodes are up.", _members, needs_cluster
+        "cluster.nodes",
+        _CLUSTER,
+        "Validate Node Status",
+        "Checks that all nodes are up.",
+        _check_node_states,
+        needs_cluster,
     ),
     ValidationTest(
         "cluster.quorum",
         _CLUSTER,
         "Validate Quorum Configuration",
         "Checks that the cluster has quorum, and that the quorum model suits the number of nodes.",
-        _quorum,
+        _check_quorum,
         needs_cluster,
     ),
     ValidationTest(
@@ -244,7 +252,7 @@ TESTS = (
         _CLUSTER,
         "Validate Resource Status",
         "Checks that no virtual machine has failed.",
-        _lost,
+        _check_vm_states,
         needs_vms,
     ),
     ValidationTest(
@@ -252,7 +260,7 @@ TESTS = (
         _CLUSTER,
         "Validate Volume Consistency",
         "Checks that all nodes have direct access to all Cluster Shared Volumes.",
-        _volumes,
+        _check_volumes,
         needs_shared_volumes,
     ),
     ValidationTest(
@@ -260,7 +268,7 @@ TESTS = (
         _CLUSTER,
         "Validate Virtual Machine Names",
         "Checks that the names of virtual machines are unique.",
-        _names,
+        _check_vm_names,
         needs_vms,
     ),
 )

@@ -49,7 +49,7 @@ _KINDS: dict[type, ValidatedKind] = {
 }
 NOT_KNOWN = "not read"
 """Stands in a listing for a value that the import doesn't have."""
-_BETWEEN_BREATHS = 64
+_ITEMS_BETWEEN_PAUSES = 64
 """How many items a test processes before it pauses."""
 
 
@@ -79,7 +79,7 @@ class ValidatedCluster:
         return chain.from_iterable(self._batches(iter(items)))
 
     def _batches(self, items: Iterator[T]) -> Iterator[tuple[T, ...]]:
-        while batch := tuple(islice(items, _BETWEEN_BREATHS)):
+        while batch := tuple(islice(items, _ITEMS_BETWEEN_PAUSES)):
             self.yield_control()
             yield batch
 
@@ -96,18 +96,20 @@ class ValidatedCluster:
     @cached_property
     def silent_nodes(self) -> tuple[Node, ...]:
         """Return the nodes that can't be tested."""
-        asked = {node.id for node in self.nodes}
-        return tuple(node for node in self.members if node.id not in asked)
+        responding = {node.id for node in self.nodes}
+        return tuple(node for node in self.members if node.id not in responding)
 
     @cached_property
     def networks(self) -> tuple[Network, ...]:
         """Return the networks that the cluster may use."""
-        return tuple(one for one in self.cluster.networks.values() if one.role is not NetworkRole.NONE)
+        return tuple(network for network in self.cluster.networks.values() if network.role is not NetworkRole.NONE)
 
     def link(self, node: NodeId, network: NetworkId) -> Link | None:
         """Return a node's link to a network. None: it's missing or down."""
         link = self.cluster.links.get((node, network))
-        return link if link is not None and link.goodput_bytes_per_second > 0 else None
+        if link is not None and link.goodput_bytes_per_second > 0:
+            return link
+        return None
 
     @cached_property
     def in_use(self) -> frozenset[LunId]:
@@ -216,8 +218,8 @@ class ValidationTest(msgspec.Struct, frozen=True):
 def unreachable_node_findings(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Return a finding for each node that can't be tested."""
     for node in subject.silent_nodes:
-        say = warning_finding if node.saves_power else failure_finding
-        yield say(
+        make_finding = warning_finding if node.saves_power else failure_finding
+        yield make_finding(
             node.name,
             f"{node.name} is {node.state_text} and couldn't be tested.",
             "Bring the node up and validate again.",
@@ -228,17 +230,23 @@ def unreachable_node_findings(subject: ValidatedCluster) -> Iterator[ValidationF
 
 def needs_several_nodes(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs more than one node."""
-    return "" if len(subject.nodes) > 1 else "Fewer than two nodes are responding, so there is nothing to compare."
+    if len(subject.nodes) > 1:
+        return ""
+    return "Fewer than two nodes are responding, so there is nothing to compare."
 
 
 def needs_cluster(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs an existing cluster."""
-    return "" if subject.is_formed else "These servers don't form a cluster yet."
+    if subject.is_formed:
+        return ""
+    return "These servers don't form a cluster yet."
 
 
 def needs_storage_system(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs shared storage."""
-    return "" if subject.cluster.sans else "This cluster has no storage system."
+    if subject.cluster.sans:
+        return ""
+    return "This cluster has no storage system."
 
 
 def needs_testable_disks(subject: ValidatedCluster) -> str:
@@ -255,38 +263,45 @@ def needs_testable_disks(subject: ValidatedCluster) -> str:
 
 def needs_disks(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs a cluster with shared disks."""
-    return needs_cluster(subject) or ("" if subject.cluster.luns else "This cluster has no shared disks.")
+    if not subject.is_formed or subject.cluster.luns:
+        return needs_cluster(subject)
+    return "This cluster has no shared disks."
 
 
 def needs_pool(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs Storage Spaces Direct."""
-    there = subject.cluster.pool.exists
-    return needs_cluster(subject) or ("" if there else "This cluster has no pool of Storage Spaces Direct.")
+    if not subject.is_formed or subject.cluster.pool.exists:
+        return needs_cluster(subject)
+    return "This cluster has no pool of Storage Spaces Direct."
 
 
 def needs_shared_volumes(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs Cluster Shared Volumes."""
-    return needs_cluster(subject) or ("" if subject.cluster.volumes else "This cluster has no Cluster Shared Volumes.")
+    if not subject.is_formed or subject.cluster.volumes:
+        return needs_cluster(subject)
+    return "This cluster has no Cluster Shared Volumes."
 
 
 def needs_vms(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs clustered VMs."""
-    return needs_cluster(subject) or (
-        "" if subject.clustered_vms else "This cluster has no clustered virtual machines."
-    )
+    if not subject.is_formed or subject.clustered_vms:
+        return needs_cluster(subject)
+    return "This cluster has no clustered virtual machines."
 
 
 def needs_witness(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs a quorum model with a witness."""
-    there = model_of(subject.cluster).has_witness
-    return needs_cluster(subject) or ("" if there else "The quorum model Node Majority has no witness.")
+    if not subject.is_formed or model_of(subject.cluster).has_witness:
+        return needs_cluster(subject)
+    return "The quorum model Node Majority has no witness."
 
 
 def needs_vms_and_nodes(subject: ValidatedCluster) -> str:
     """Return why the test isn't applicable: it needs VMs and several nodes."""
     # Even if no VM could be read, it may be certain that a node's failure stops the cluster.
     may_have_vms = not subject.clustered_vms and subject.unknown(bases.VMS) and subject.unknown((node_failures,))
-    return (needs_cluster(subject) if may_have_vms else needs_vms(subject)) or needs_several_nodes(subject)
+    reason = needs_cluster(subject) if may_have_vms else needs_vms(subject)
+    return reason or needs_several_nodes(subject)
 
 
 APPLIES_BY: dict[Need, bases.Bases] = {
@@ -314,9 +329,9 @@ def failure_finding(
     detail: str = "",
 ) -> ValidationFinding:
     """Return a finding that makes the test fail. `sentence` is its title, and `detail` has figures or lists."""
-    whole = " ".join(filter(None, (sentence, consequence, detail)))
+    text = " ".join(filter(None, (sentence, consequence, detail)))
     title = sentence.removesuffix(".")
-    return ValidationFinding(Verdict.FAILED, about, whole, remedy, code, examined(of), title, consequence)
+    return ValidationFinding(Verdict.FAILED, about, text, remedy, code, examined(of), title, consequence)
 
 
 def warning_finding(
@@ -330,9 +345,9 @@ def warning_finding(
     detail: str = "",
 ) -> ValidationFinding:
     """Return a finding that is a warning."""
-    whole = " ".join(filter(None, (sentence, consequence, detail)))
+    text = " ".join(filter(None, (sentence, consequence, detail)))
     title = sentence.removesuffix(".")
-    return ValidationFinding(Verdict.WARNING, about, whole, remedy, code, examined(of), title, consequence)
+    return ValidationFinding(Verdict.WARNING, about, text, remedy, code, examined(of), title, consequence)
 
 
 def examined(records: Iterable[Examined]) -> tuple[ValidatedObject, ...]:
@@ -347,5 +362,5 @@ def info_finding(about: str, sentence: str, *, code: str = "") -> ValidationFind
 
 def names_text(names: Iterable[str], most: int = 4) -> str:
     """Return names as `A`, `A and B`, or `A, B, C, D and 5 more`."""
-    found = list(names)
-    return list_names(found, most) if found else "none"
+    listed = list(names)
+    return list_names(listed, most) if listed else "none"

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from itertools import chain
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
@@ -27,44 +26,48 @@ from hvgui.lab.validation.definitions import (
 _UNKNOWN = "unknown"
 
 
-def _by_node(
-    *heads: str, row: Callable[[ValidatedCluster, Node], tuple[str, ...]]
+def _listing_by_node(
+    *headings: str, row: Callable[[ValidatedCluster, Node], tuple[str, ...]]
 ) -> Callable[[ValidatedCluster], Listing]:
-    """A list with a line for each node."""
+    """Return a function that makes a listing with a row for each node."""
 
     def listing(subject: ValidatedCluster) -> Listing:
-        return Listing(("Node", *heads), tuple((node.name, *row(subject, node)) for node in subject.nodes))
+        return Listing(("Node", *headings), tuple((node.name, *row(subject, node)) for node in subject.nodes))
 
     return listing
 
 
-def _if_known(subject: ValidatedCluster, node: Node, rests_on: bases.Bases, *cells: str) -> tuple[str, ...]:
+def _cells_if_known(subject: ValidatedCluster, node: Node, needed_facts: bases.Bases, *cells: str) -> tuple[str, ...]:
     """Return the cells, unless their values are only assumed."""
-    return cells if subject.knows(rests_on, node) else (NOT_KNOWN,) * len(cells)
+    if subject.knows(needed_facts, node):
+        return cells
+    return (NOT_KNOWN,) * len(cells)
 
 
-def _usual(subject: ValidatedCluster, value: str) -> str:
-    """Return the cell for a sound value of something that no import has."""
+def _cell_unless_imported(subject: ValidatedCluster, value: str) -> str:
+    """Return the cell for a normal value that no import reads, and that is therefore unknown in a real cluster."""
     return NOT_KNOWN if subject.is_imported else value
 
 
-def _system(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
+def _system_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
     return (
         node.manufacturer or _UNKNOWN,
         node.model or _UNKNOWN,
-        *_if_known(subject, node, bases.DOMAIN, node.domain or "none"),
-        *_if_known(subject, node, bases.SYSTEM_DRIVES, node.system_drive),
+        *_cells_if_known(subject, node, bases.DOMAIN, node.domain or "none"),
+        *_cells_if_known(subject, node, bases.SYSTEM_DRIVES, node.system_drive),
     )
 
 
-def _processors(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
-    one = node.processor
-    shape = f"{one.sockets} × {one.cores_per_socket} × {one.threads_per_core}"
-    cells = _if_known(subject, node, bases.PROCESSORS, one.model, shape, str(one.logical), "yes" if one.slat else "no")
-    return (*cells, _usual(subject, "yes") if node.hardware_virtualisation else "no")
+def _processor_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
+    processor = node.processor
+    shape = f"{processor.sockets} × {processor.cores_per_socket} × {processor.threads_per_core}"
+    slat = "yes" if processor.slat else "no"
+    cells = _cells_if_known(subject, node, bases.PROCESSORS, processor.model, shape, str(processor.logical), slat)
+    virtualization = _cell_unless_imported(subject, "yes") if node.hardware_virtualisation else "no"
+    return (*cells, virtualization)
 
 
-def _memory(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
+def _memory_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
     cluster = subject.cluster
     sizes = (
         node.memory_bytes,
@@ -72,31 +75,35 @@ def _memory(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
         cluster.assigned_bytes_on(node.id),
         max(0, cluster.free_bytes_on(node.id)),
     )
-    return _if_known(subject, node, bases.MEMORY, *map(format_bytes, sizes))
+    return _cells_if_known(subject, node, bases.MEMORY, *map(format_bytes, sizes))
 
 
-def _operating_system(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
+def _operating_system_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
     return (
-        *_if_known(subject, node, bases.RELEASES, subject.system_of(node), node.installation.service_pack or "none"),
-        *_if_known(subject, node, bases.OPTIONS, node.installation.option.value),
-        *_if_known(subject, node, bases.ARCHITECTURES, node.installation.architecture),
+        *_cells_if_known(
+            subject, node, bases.RELEASES, subject.system_of(node), node.installation.service_pack or "none"
+        ),
+        *_cells_if_known(subject, node, bases.OPTIONS, node.installation.option.value),
+        *_cells_if_known(subject, node, bases.ARCHITECTURES, node.installation.architecture),
     )
 
 
-def _updates(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
-    return _if_known(subject, node, bases.UPDATES, ", ".join(node.installation.updates) or "none")
+def _update_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
+    return _cells_if_known(subject, node, bases.UPDATES, ", ".join(node.installation.updates) or "none")
 
 
-def _drivers(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
-    return (", ".join(node.installation.unsigned_drivers) or _usual(subject, "none"),)
+def _driver_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
+    return (", ".join(node.installation.unsigned_drivers) or _cell_unless_imported(subject, "none"),)
 
 
-def _services(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
-    start = _usual(subject, "automatic") if node.installation.cluster_service_automatic else "manual"
-    return (start, ", ".join(node.installation.stopped_services) or _usual(subject, "none"))
+def _service_cells(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
+    installation = node.installation
+    start_type = _cell_unless_imported(subject, "automatic") if installation.cluster_service_automatic else "manual"
+    stopped = ", ".join(installation.stopped_services) or _cell_unless_imported(subject, "none")
+    return (start_type, stopped)
 
 
-def _adapters(subject: ValidatedCluster) -> Listing:
+def _list_network_adapters(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     rows = tuple(
         (
@@ -112,14 +119,14 @@ def _adapters(subject: ValidatedCluster) -> Listing:
     return Listing(("Node", "Adapter", "Network", "Speed", "Address", "State"), rows)
 
 
-def _storage_adapters(subject: ValidatedCluster) -> Listing:
+def _list_storage_adapters(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     rows = tuple(
         (
             node.name,
             san.name,
-            _usual(subject, format_rate(path_bytes_per_second(cluster, node.id, san.id))),
-            _usual(subject, "up") if path_is_up(cluster, node.id, san.id) else "down",
+            _cell_unless_imported(subject, format_rate(path_bytes_per_second(cluster, node.id, san.id))),
+            _cell_unless_imported(subject, "up") if path_is_up(cluster, node.id, san.id) else "down",
         )
         for node in subject.each(subject.nodes)
         for san in cluster.sans.values()
@@ -127,7 +134,7 @@ def _storage_adapters(subject: ValidatedCluster) -> Listing:
     return Listing(("Node", "Storage system", "Speed", "State"), rows)
 
 
-def _answers_and_unsigned(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_unsigned_drivers(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     yield from unreachable_node_findings(subject)
     for node in subject.nodes:
         if node.installation.unsigned_drivers:
@@ -141,23 +148,21 @@ def _answers_and_unsigned(subject: ValidatedCluster) -> Iterator[ValidationFindi
             )
 
 
-def _answers_and_adapters(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    tied = {node for node, _ in subject.cluster.links}
-    lonely = (node for node in subject.nodes if node.id not in tied)
-    without = (
-        failure_finding(
-            node.name,
-            f"{node.name} has no network adapters.",
-            "Connect the node to the cluster's networks.",
-            code="missing-adapter",
-            of=(node,),
-        )
-        for node in lonely
-    )
-    return chain(unreachable_node_findings(subject), without)
+def _check_nodes_have_adapters(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    yield from unreachable_node_findings(subject)
+    connected_nodes = {node for node, _ in subject.cluster.links}
+    for node in subject.nodes:
+        if node.id not in connected_nodes:
+            yield failure_finding(
+                node.name,
+                f"{node.name} has no network adapters.",
+                "Connect the node to the cluster's networks.",
+                code="missing-adapter",
+                of=(node,),
+            )
 
 
-def _test(
+def _inventory_test(
     name: str,
     title: str,
     about: str,
@@ -169,61 +174,65 @@ def _test(
 
 
 TESTS = (
-    _test(
+    _inventory_test(
         "system",
         "List System Information",
         "Lists the manufacturer, model, domain and system drive of each node.",
-        _by_node("Manufacturer", "Model", "Domain", "System drive", row=_system),
+        _listing_by_node("Manufacturer", "Model", "Domain", "System drive", row=_system_cells),
     ),
-    _test(
+    _inventory_test(
         "processors",
         "List Processors",
         "Lists the processors of each node and their support for Hyper-V.",
-        _by_node("Model", "Sockets × cores × threads", "Logical", "SLAT", "Virtualization", row=_processors),
+        _listing_by_node(
+            "Model", "Sockets × cores × threads", "Logical", "SLAT", "Virtualization", row=_processor_cells
+        ),
     ),
-    _test(
+    _inventory_test(
         "memory",
         "List Memory Information",
         "Lists the memory of each node: installed, reserved for the host, assigned to virtual machines, and available.",
-        _by_node("Installed", "Reserved for the host", "Assigned", "Available", row=_memory),
+        _listing_by_node("Installed", "Reserved for the host", "Assigned", "Available", row=_memory_cells),
     ),
-    _test(
+    _inventory_test(
         "operating-system",
         "List Operating System Information",
         "Lists the operating system of each node.",
-        _by_node("Operating system", "Service pack", "Installation option", "Architecture", row=_operating_system),
+        _listing_by_node(
+            "Operating system", "Service pack", "Installation option", "Architecture", row=_operating_system_cells
+        ),
     ),
-    _test(
+    _inventory_test(
         "updates",
         "List Software Updates",
         "Lists the software updates of each node.",
-        _by_node("Updates", row=_updates),
+        _listing_by_node("Updates", row=_update_cells),
     ),
-    _test(
+    _inventory_test(
         "drivers",
         "List Unsigned Drivers",
         "Lists the unsigned drivers of each node.",
-        _by_node("Unsigned drivers", row=_drivers),
-        _answers_and_unsigned,
+        _listing_by_node("Unsigned drivers", row=_driver_cells),
+        _check_unsigned_drivers,
     ),
-    _test(
+    _inventory_test(
         "services",
         "List Services Information",
         "Lists the start type of the Cluster service, and required services that aren't running.",
-        _by_node("Cluster service", "Stopped", row=_services),
+        _listing_by_node("Cluster service", "Stopped", row=_service_cells),
     ),
-    _test(
+    _inventory_test(
         "adapters",
         "List Network Adapters",
         "Lists the network adapters of each node with network, speed and address.",
-        _adapters,
-        _answers_and_adapters,
+        _list_network_adapters,
+        _check_nodes_have_adapters,
     ),
-    _test(
+    _inventory_test(
         "storage-adapters",
         "List iSCSI Host Bus Adapters",
         "Lists the path from each node to each storage system.",
-        _storage_adapters,
+        _list_storage_adapters,
         needs=needs_storage_system,
     ),
 )

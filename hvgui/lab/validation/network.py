@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from itertools import combinations
 
 from hvgui.cluster.records.network import SLOW_LINK, Link, Network, NetworkRole
+from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
 from hvgui.cluster.rules.connectivity import are_joined, miss_share
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured
@@ -34,38 +35,38 @@ ADVISED_ROUND_TRIP_SECONDS = 0.005
 """Our own limit. Beyond it, the round trip slows down live migration passes and redirected I/O."""
 MAX_LOST_SHARE = 0.01
 """Our own limit. More lost heartbeats than this mean that something is damaged."""
-_FEW = 100 * 125_000.0
-"""100 Mbit/s."""
-_ROLES = {
+_FAULTY_CABLE_BYTES_PER_SECOND = 100 * 125_000.0
+"""100 Mbit/s. A link that is this slow often has a faulty cable or port."""
+_ROLE_LABELS = {
     NetworkRole.NONE: "none",
     NetworkRole.CLUSTER_ONLY: "cluster only",
     NetworkRole.CLUSTER_AND_CLIENT: "cluster and client",
 }
 
 
-def _binding_order(subject: ValidatedCluster) -> Listing:
+def _list_binding_order(subject: ValidatedCluster) -> Listing:
     ordered = sorted(subject.cluster.networks.values(), key=lambda network: (network.metric, network.id))
     rows = tuple(
         (
             network.name,
-            _ROLES[network.role],
+            _ROLE_LABELS[network.role],
             str(network.metric),
             network.address or "unknown",
-            str(len(_tied(subject, network))),
+            str(len(_links_of(subject, network))),
         )
         for network in ordered
     )
     return Listing(("Network", "Role", "Metric", "Subnet", "Connected nodes"), rows)
 
 
-def _tied(subject: ValidatedCluster, network: Network) -> list[Link]:
+def _links_of(subject: ValidatedCluster, network: Network) -> list[Link]:
     return [link for link in subject.cluster.links.values() if link.network == network.id]
 
 
 # Configuration
 
 
-def _configuration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_configuration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     name = subject.cluster.name
     usable = subject.networks
     if not usable:
@@ -96,9 +97,9 @@ def _configuration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
     for network in subject.cluster.networks.values():
         if network.id not in direct_networks(subject.cluster):
-            yield from _network(subject, network)
-    yield from _cables(subject)
-    yield from _storage_traffic(subject)
+            yield from _check_all_nodes_connected(subject, network)
+    yield from _check_direct_cables(subject)
+    yield from _check_iscsi_traffic(subject)
     for node in subject.nodes:
         if is_misconfigured(subject.cluster, node, Misconfiguration.MIGRATION_NETWORK):
             text = f"{node.name} accepts no live migrations on the networks that the cluster prefers."
@@ -112,7 +113,7 @@ def _configuration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _cables(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_direct_cables(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that a switchless cluster has a cable between every two nodes."""
     cluster = subject.cluster
     lacking = pairs_without_cable(cluster, (node.id for node in subject.nodes))
@@ -132,7 +133,7 @@ def _cables(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         yield info_finding(cluster.name, text)
 
 
-def _storage_traffic(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_iscsi_traffic(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for iSCSI on a network with cluster traffic. That works, but slows down both."""
     for san in subject.cluster.sans.values():
         if san.network is not None:
@@ -147,9 +148,9 @@ def _storage_traffic(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _network(subject: ValidatedCluster, network: Network) -> Iterator[ValidationFinding]:
-    tied = {link.node for link in _tied(subject, network)}
-    if not tied:
+def _check_all_nodes_connected(subject: ValidatedCluster, network: Network) -> Iterator[ValidationFinding]:
+    connected_nodes = {link.node for link in _links_of(subject, network)}
+    if not connected_nodes:
         yield failure_finding(
             network.name,
             f"No nodes are connected to {network.name}.",
@@ -159,11 +160,12 @@ def _network(subject: ValidatedCluster, network: Network) -> Iterator[Validation
             of=(network,),
         )
         return
-    missing = [node.name for node in subject.nodes if node.id not in tied]
+    missing = [node.name for node in subject.nodes if node.id not in connected_nodes]
     if missing:
+        verb = "has" if len(missing) == 1 else "have"
         yield failure_finding(
             network.name,
-            f"{names_text(missing)} {'has' if len(missing) == 1 else 'have'} no adapter on {network.name}.",
+            f"{names_text(missing)} {verb} no adapter on {network.name}.",
             "Connect all nodes to all networks.",
             code="missing-adapter",
             consequence="They can't communicate over it.",
@@ -174,13 +176,13 @@ def _network(subject: ValidatedCluster, network: Network) -> Iterator[Validation
 # Addresses
 
 
-def _addresses(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    holders: defaultdict[str, list[str]] = defaultdict(list)
+def _check_addresses(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    adapters_by_address: defaultdict[str, list[str]] = defaultdict(list)
     for link in subject.each(subject.cluster.links.values()):
         if not link.address:
             continue
         where = f"{subject.name(link.node)} on {subject.cluster.networks[link.network].name}"
-        address = _address(link.address)
+        address = _parse_address(link.address)
         if address is None:
             yield failure_finding(
                 where,
@@ -191,8 +193,8 @@ def _addresses(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 of=subject.ends_of(link),
             )
         else:
-            holders[str(address)].append(where)
-    for text, places in holders.items():
+            adapters_by_address[str(address)].append(where)
+    for text, places in adapters_by_address.items():
         if len(places) > 1:
             yield failure_finding(
                 text,
@@ -201,25 +203,29 @@ def _addresses(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 code="duplicate-address",
                 consequence="Their traffic can go to the wrong node.",
             )
-    if not holders and not subject.is_imported:
+    if not adapters_by_address and not subject.is_imported:
         yield info_finding(subject.cluster.name, "No addresses are known, so they couldn't be compared.")
 
 
-def _subnets(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    known = [(network, subnet) for network in subject.cluster.networks.values() if (subnet := _subnet(network.address))]
-    for (one, first), (other, second) in combinations(known, 2):
-        if first.version == second.version and first.overlaps(second):
+def _check_subnets(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    known = []
+    for network in subject.cluster.networks.values():
+        subnet = _parse_subnet(network.address)
+        if subnet:
+            known.append((network, subnet))
+    for (first, first_subnet), (second, second_subnet) in combinations(known, 2):
+        if first_subnet.version == second_subnet.version and first_subnet.overlaps(second_subnet):
             yield failure_finding(
-                f"{one.name} and {other.name}",
-                f"{one.name} ({first}) and {other.name} ({second}) are in the same subnet.",
+                f"{first.name} and {second.name}",
+                f"{first.name} ({first_subnet}) and {second.name} ({second_subnet}) are in the same subnet.",
                 "Use a separate subnet for each network.",
                 code="same-subnet",
                 consequence="The cluster treats them as one network.",
-                of=(one, other),
+                of=(first, second),
             )
     for network, subnet in known:
-        for link in subject.each(_tied(subject, network)):
-            address = _address(link.address)
+        for link in subject.each(_links_of(subject, network)):
+            address = _parse_address(link.address)
             if address is not None and address not in subnet:
                 where = f"{subject.name(link.node)} on {network.name}"
                 yield failure_finding(
@@ -233,14 +239,14 @@ def _subnets(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 )
 
 
-def _address(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
+def _parse_address(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
     try:
         return ipaddress.ip_address(text)
     except ValueError:
         return None
 
 
-def _subnet(text: str) -> ipaddress.IPv4Network | ipaddress.IPv6Network | None:
+def _parse_subnet(text: str) -> ipaddress.IPv4Network | ipaddress.IPv6Network | None:
     """Return an address's subnet, or None if it is invalid or has no mask."""
     try:
         return ipaddress.ip_network(text, strict=False) if "/" in text else None
@@ -251,7 +257,7 @@ def _subnet(text: str) -> ipaddress.IPv4Network | ipaddress.IPv6Network | None:
 # Paths between nodes
 
 
-def _communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check heartbeats between each pair of nodes.
 
     No path is a failure; a single path or lost heartbeats, a warning.
@@ -261,45 +267,54 @@ def _communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         if network.is_reported_partitioned:
             yield from_statement(partition_statement(network), network.name, (network,), code="reported")
     # Most nodes have nothing to report with each other, and 64 nodes make 2,016 pairs.
-    is_whole = bool(subject.networks) and not any(net.partition or net.heartbeat_loss for net in subject.networks)
-    sound = {node.id for node in subject.nodes if is_whole and _has_sound_links(subject, node.id)}
-    for one, other in subject.each(combinations(subject.nodes, 2)):
-        if one.id in sound and other.id in sound:
-            continue
-        ways = [network.name for network in subject.networks if are_joined(cluster, network.id, one.id, other.id)]
-        ends = f"{one.name} and {other.name}"
-        cabled = [net for net in subject.networks if all((node.id, net.id) in cluster.links for node in (one, other))]
-        code = "link-down" if len(ways) < len(cabled) else ""
-        if not ways:
-            yield failure_finding(
-                ends,
-                f"{ends} can't communicate over any network.",
-                "Restore their links, end the partition, or connect both nodes to a network that allows cluster "
-                "communication.",
-                code=code or "no-common-network",
-                consequence="They can't be in the cluster together.",
-                of=(one, other),
-            )
-            continue
-        if len(ways) == 1 and len(subject.networks) > 1:
-            yield warning_finding(
-                ends,
-                f"{ends} can only communicate over {ways[0]}.",
-                "Restore the other networks.",
-                code=code or "single-path",
-                consequence="One broken link or device interrupts them.",
-                of=(one, other),
-            )
-        lost = miss_share(cluster, one.id, other.id)
-        if lost > MAX_LOST_SHARE:
-            yield warning_finding(
-                ends,
-                f"{lost:.0%} of heartbeats between {ends} are lost on all networks.",
-                "Check cables, ports and adapters for damage, or increase the heartbeat threshold.",
-                code="heartbeat-loss",
-                consequence="The cluster may remove a node that works.",
-                of=(one, other),
-            )
+    has_troubled_network = any(network.partition or network.heartbeat_loss for network in subject.networks)
+    sound_nodes: set[NodeId] = set()
+    if subject.networks and not has_troubled_network:
+        sound_nodes = {node.id for node in subject.nodes if _has_sound_links(subject, node.id)}
+    for first, second in subject.each(combinations(subject.nodes, 2)):
+        if first.id not in sound_nodes or second.id not in sound_nodes:
+            yield from _check_pair_of_nodes(subject, first, second)
+
+
+def _check_pair_of_nodes(subject: ValidatedCluster, first: Node, second: Node) -> Iterator[ValidationFinding]:
+    cluster = subject.cluster
+    ends = f"{first.name} and {second.name}"
+    working = [network for network in subject.networks if are_joined(cluster, network.id, first.id, second.id)]
+    cabled_count = sum(
+        (first.id, network.id) in cluster.links and (second.id, network.id) in cluster.links
+        for network in subject.networks
+    )
+    is_link_down = len(working) < cabled_count
+    if not working:
+        yield failure_finding(
+            ends,
+            f"{ends} can't communicate over any network.",
+            "Restore their links, end the partition, or connect both nodes to a network that allows cluster "
+            "communication.",
+            code="link-down" if is_link_down else "no-common-network",
+            consequence="They can't be in the cluster together.",
+            of=(first, second),
+        )
+        return
+    if len(working) == 1 and len(subject.networks) > 1:
+        yield warning_finding(
+            ends,
+            f"{ends} can only communicate over {working[0].name}.",
+            "Restore the other networks.",
+            code="link-down" if is_link_down else "single-path",
+            consequence="One broken link or device interrupts them.",
+            of=(first, second),
+        )
+    lost_share = miss_share(cluster, first.id, second.id)
+    if lost_share > MAX_LOST_SHARE:
+        yield warning_finding(
+            ends,
+            f"{lost_share:.0%} of heartbeats between {ends} are lost on all networks.",
+            "Check cables, ports and adapters for damage, or increase the heartbeat threshold.",
+            code="heartbeat-loss",
+            consequence="The cluster may remove a node that works.",
+            of=(first, second),
+        )
 
 
 def _has_sound_links(subject: ValidatedCluster, node: NodeId) -> bool:
@@ -308,10 +323,11 @@ def _has_sound_links(subject: ValidatedCluster, node: NodeId) -> bool:
     return all(link is not None and not link.heartbeat_loss for link in links)
 
 
-def _latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check the round trip time between the two slowest nodes of each network."""
     for network in subject.networks:
-        links = [found for node in subject.nodes if (found := subject.link(node.id, network.id))]
+        links_or_none = (subject.link(node.id, network.id) for node in subject.nodes)
+        links = [link for link in links_or_none if link is not None]
         slowest = sorted(links, key=lambda link: -link.latency_seconds)[:2]
         if len(slowest) < 2:
             continue
@@ -339,27 +355,29 @@ def _latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for network in subject.networks:
-        links = [link for link in _tied(subject, network) if link.up and subject.knows_speed(link)]
+        links = [link for link in _links_of(subject, network) if link.up and subject.knows_speed(link)]
         slow = [link for link in links if link.bytes_per_second < SLOW_LINK]
         for link in subject.each(slow):
-            node, speed = subject.name(link.node), format_link_speed(link.bytes_per_second)
+            node = subject.name(link.node)
+            speed = format_link_speed(link.bytes_per_second)
             text = f"{node} is connected to {network.name} at only {speed}."
-            least = "At least 1 Gbit/s is recommended for live migration and Cluster Shared Volumes."
-            cable = " Check the cable and the switch port." if link.bytes_per_second <= _FEW else ""
+            advice = "Use a faster adapter."
+            if link.bytes_per_second <= _FAULTY_CABLE_BYTES_PER_SECOND:
+                advice += " Check the cable and the switch port."
             yield warning_finding(
                 f"{node} on {network.name}",
                 text,
-                f"Use a faster adapter.{cable}",
+                advice,
                 code="slow-link",
                 consequence="That slows down live migration and redirected access.",
-                detail=least,
+                detail="At least 1 Gbit/s is recommended for live migration and Cluster Shared Volumes.",
                 of=subject.ends_of(link),
             )
         speeds = Counter(link.bytes_per_second for link in links)
         if len(speeds) > 1 and not slow:
-            shown = ", ".join(f"{count} at {format_link_speed(speed)}" for speed, count in sorted(speeds.items()))
+            counts_text = ", ".join(f"{count} at {format_link_speed(speed)}" for speed, count in sorted(speeds.items()))
             slowest = [subject.cluster.nodes[link.node] for link in links if link.bytes_per_second == min(speeds)]
             yield warning_finding(
                 network.name,
@@ -367,12 +385,12 @@ def _speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 "Use the same speed for all links.",
                 code="uneven-links",
                 consequence="The slower link limits each transfer.",
-                detail=f"There are {shown}. It's slowest on {names_text(node.name for node in slowest)}.",
+                detail=f"There are {counts_text}. It's slowest on {names_text(node.name for node in slowest)}.",
                 of=(network, *slowest),
             )
 
 
-def _firewall(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_firewall(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.firewall_open:
             yield from_statement(firewall_statement(node), node.name, (node,))
@@ -385,35 +403,35 @@ TESTS = (
         "List Network Binding Order",
         "Lists the networks in the order in which the cluster uses them.",
         unreachable_node_findings,
-        listing=_binding_order,
+        listing=_list_binding_order,
     ),
     ValidationTest(
         "network.configuration",
         Category.NETWORK,
         "Validate Cluster Network Configuration",
         "Checks that at least two networks allow cluster communication, and that all nodes are connected to them.",
-        _configuration,
+        _check_configuration,
     ),
     ValidationTest(
         "network.ip",
         Category.NETWORK,
         "Validate IP Configuration",
         "Checks that the addresses of adapters are unique.",
-        _addresses,
+        _check_addresses,
     ),
     ValidationTest(
         "network.subnets",
         Category.NETWORK,
         "Validate Multiple Subnet Properties",
         "Checks that each network has a separate subnet, and that the addresses of its adapters belong to it.",
-        _subnets,
+        _check_subnets,
     ),
     ValidationTest(
         "network.communication",
         Category.NETWORK,
         "Validate Network Communication",
         "Checks that all nodes can communicate with each other over more than one network.",
-        _communication,
+        _check_communication,
         needs_several_nodes,
     ),
     ValidationTest(
@@ -421,7 +439,7 @@ TESTS = (
         Category.NETWORK,
         "Validate Network Latency",
         "Checks that the round-trip time is less than half a second.",
-        _latency,
+        _check_latency,
         needs_several_nodes,
     ),
     ValidationTest(
@@ -429,14 +447,14 @@ TESTS = (
         Category.NETWORK,
         "Validate Network Speed",
         "Checks that links have at least 1 Gbit/s, and the same speed within a network.",
-        _speed,
+        _check_speed,
     ),
     ValidationTest(
         "network.firewall",
         Category.NETWORK,
         "Validate Windows Firewall Configuration",
         "Checks that the firewalls of the nodes allow cluster traffic.",
-        _firewall,
+        _check_firewall,
     ),
 )
 """In the order of the wizard."""

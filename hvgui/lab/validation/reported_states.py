@@ -70,7 +70,8 @@ _FAILING_KINDS = {state.finding_kind for state in (BadState.ROLE, BadState.CORE_
 
 def reported_state_findings(subject: ValidatedCluster, test_id: str) -> Iterator[ValidationFinding]:
     """Return the findings on the reported states that are the subject of a test."""
-    cluster, states = subject.cluster, _STATES_BY_TEST.get(test_id)
+    cluster = subject.cluster
+    states = _STATES_BY_TEST.get(test_id)
     if states is None:
         return
     faults = [fault for fault in open_faults(cluster) if fault.kind in states]

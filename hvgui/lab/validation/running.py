@@ -97,24 +97,25 @@ def validate(
 
     `world`: the cluster's simulation, if the caller has it. Failures are tried on copies of it.
     """
-    watching = watcher or ValidationProgress()
+    progress = watcher or ValidationProgress()
     subject = ValidatedCluster(
         cluster,
         plan.take_offline,
         is_formed=plan.is_formed,
         state=ClusterState(cluster, plan.lab_time_ns, world),
-        yield_control=watching.yield_control,
+        yield_control=progress.yield_control,
     )
-    started, began = wall_time(), time.monotonic()
+    started = wall_time()
+    began = time.monotonic()
     results: list[ValidationResult] = []
     try:
         for number, test in enumerate(plan.tests):
-            watching.yield_control()
-            watching.begins(test, number)
-            results.append(_run(test, subject))
-            watching.ended(results[-1])
+            progress.yield_control()
+            progress.begins(test, number)
+            results.append(_run_test(test, subject))
+            progress.ended(results[-1])
     except ValidationCanceledError:
-        results.extend(_result(test, Verdict.CANCELLED) for test in plan.tests[len(results) :])
+        results.extend(_test_result(test, Verdict.CANCELLED) for test in plan.tests[len(results) :])
     return ValidationReport(
         cluster.name,
         platform_title(cluster),
@@ -127,26 +128,28 @@ def validate(
     )
 
 
-def _run(test: ValidationTest, subject: ValidatedCluster) -> ValidationResult:
+def _run_test(test: ValidationTest, subject: ValidatedCluster) -> ValidationResult:
     began = time.monotonic()
     reason = test.needs(subject)
     if reason:
         if unknown := subject.unknown(APPLIES_BY.get(test.needs, ())):
-            return _result(test, Verdict.NOT_CHECKED, _reasons(subject, unknown))
+            return _test_result(test, Verdict.NOT_CHECKED, _reasons_not_checked(subject, unknown))
         note = ValidationFinding(Verdict.NOT_APPLICABLE, subject.cluster.name, reason)
-        return _result(test, Verdict.NOT_APPLICABLE, (note,))
+        return _test_result(test, Verdict.NOT_APPLICABLE, (note,))
     if not subject.nodes and subject.cluster.nodes:
         findings: tuple[ValidationFinding, ...] = (
             failure_finding(subject.cluster.name, "No node is up, so nothing could be tested.", "Bring the nodes up."),
         )
     else:
-        findings = (*_bounded(test, subject), *_reasons(subject, subject.unknown((*BASES.get(test.id, ()), *ANYTHING))))
+        findings = tuple(_limited_findings(test, subject))
+        unknown = subject.unknown((*BASES.get(test.id, ()), *ANYTHING))
+        findings += _reasons_not_checked(subject, unknown)
     listing = test.listing(subject) if test.listing is not None else None
-    found = {finding.verdict for finding in findings}
+    verdicts = {finding.verdict for finding in findings}
     if any(finding.fails_test for finding in findings):
-        found.add(Verdict.FAILED)
-    verdict = next((one for one in GRAVEST_FIRST if one in found), Verdict.SUCCESS)
-    return _result(test, verdict, findings, listing, time.monotonic() - began)
+        verdicts.add(Verdict.FAILED)
+    verdict = next((candidate for candidate in GRAVEST_FIRST if candidate in verdicts), Verdict.SUCCESS)
+    return _test_result(test, verdict, findings, listing, time.monotonic() - began)
 
 
 def _is_assumed(finding: ValidationFinding, subject: ValidatedCluster) -> bool:
@@ -154,30 +157,34 @@ def _is_assumed(finding: ValidationFinding, subject: ValidatedCluster) -> bool:
     return any(fact.concerns(finding.objects) for fact in subject.unknown(FROM_ASSUMPTION.get(finding.code, ())))
 
 
-def _reasons(subject: ValidatedCluster, unknown: Sequence[UnknownFact]) -> tuple[ValidationFinding, ...]:
+def _reasons_not_checked(subject: ValidatedCluster, unknown: Sequence[UnknownFact]) -> tuple[ValidationFinding, ...]:
     """Return why a test isn't checked. A doubt always counts; other reasons only if they concern further objects."""
-    told: list[UnknownFact] = []
+    reported: list[UnknownFact] = []
     for fact in sorted(unknown, key=lambda fact: not fact.is_doubt):
-        if fact.is_doubt or not any(earlier.includes(fact) for earlier in told):
-            told.append(fact)
-    return tuple(fact.as_finding(subject.cluster) for fact in told)
+        if fact.is_doubt or not any(earlier.includes(fact) for earlier in reported):
+            reported.append(fact)
+    return tuple(fact.as_finding(subject.cluster) for fact in reported)
 
 
-def _bounded(test: ValidationTest, subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _limited_findings(test: ValidationTest, subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Return the first findings, plus one that counts the rest and has the most serious of their verdicts."""
-    beyond, worst = 0, Verdict.SUCCESS
+    further_count = 0
+    worst_verdict = Verdict.SUCCESS
     findings = chain(reported_state_findings(subject, test.id), test.check(subject))
-    for number, finding in enumerate(finding for finding in findings if not _is_assumed(finding, subject)):
+    certain_findings = (finding for finding in findings if not _is_assumed(finding, subject))
+    for number, finding in enumerate(certain_findings):
         if number < MAX_FINDINGS:
             yield with_severity(subject.cluster, finding)
             continue
-        beyond += 1
-        worst = min(worst, Verdict.FAILED if finding.fails_test else finding.verdict, key=GRAVEST_FIRST.index)
-    if beyond:
-        yield ValidationFinding(worst, subject.cluster.name, f"There are {beyond:,} more findings in this test.")
+        further_count += 1
+        verdict = Verdict.FAILED if finding.fails_test else finding.verdict
+        worst_verdict = min(worst_verdict, verdict, key=GRAVEST_FIRST.index)
+    if further_count:
+        text = f"There are {further_count:,} more findings in this test."
+        yield ValidationFinding(worst_verdict, subject.cluster.name, text)
 
 
-def _result(
+def _test_result(
     test: ValidationTest,
     verdict: Verdict,
     findings: tuple[ValidationFinding, ...] = (),
@@ -194,15 +201,16 @@ class PacedProgress(ValidationProgress):
         self, is_stopped: Callable[[], bool], work_seconds: float = 0.004, rest_seconds: float = 0.008
     ) -> None:
         self._is_stopped = is_stopped
-        self._work_seconds, self._rest_seconds = work_seconds, rest_seconds
-        self._since = time.monotonic()
+        self._work_seconds = work_seconds
+        self._rest_seconds = rest_seconds
+        self._working_since = time.monotonic()
 
     def yield_control(self) -> None:
         if self._is_stopped():
             raise ValidationCanceledError
-        if time.monotonic() - self._since >= self._work_seconds:
+        if time.monotonic() - self._working_since >= self._work_seconds:
             time.sleep(self._rest_seconds)
-            self._since = time.monotonic()
+            self._working_since = time.monotonic()
 
 
 def chosen_tests(names: Iterable[str]) -> tuple[ValidationTest, ...]:
@@ -212,16 +220,21 @@ def chosen_tests(names: Iterable[str]) -> tuple[ValidationTest, ...]:
     """
     wanted: set[str] = set()
     for name in names:
-        found = _meant(name)
-        if not found:
-            near = difflib.get_close_matches(name.lower(), [*BY_ID, *(one.name.lower() for one in Category)], 1)
-            hint = f"did you mean '{near[0]}'?" if near else f"available categories: {', '.join(_categories())}."
-            raise ValueError(f"there is no test or category named '{name[:60]}'; {hint}")
-        wanted.update(found)
+        test_ids = _test_ids_named(name)
+        if not test_ids:
+            raise ValueError(f"there is no test or category named '{name[:60]}'; {_hint_for_unknown_name(name)}")
+        wanted.update(test_ids)
     return tuple(test for test in ALL_TESTS if test.id in wanted)
 
 
-def _meant(name: str) -> set[str]:
+def _hint_for_unknown_name(name: str) -> str:
+    similar = difflib.get_close_matches(name.lower(), [*BY_ID, *_category_names()], 1)
+    if similar:
+        return f"did you mean '{similar[0]}'?"
+    return f"available categories: {', '.join(_category_names())}."
+
+
+def _test_ids_named(name: str) -> set[str]:
     # Titles used to have the British spelling with an s.
     key = name.strip().lower().replace("hardware virtualisation", "hardware virtualization")
     return {
@@ -231,14 +244,14 @@ def _meant(name: str) -> set[str]:
     }
 
 
-def _categories() -> list[str]:
+def _category_names() -> list[str]:
     return [category.name.lower() for category in Category]
 
 
 def report_path(lab: Path) -> Path:
     """Return the path of a lab's report."""
-    mark = hashlib.sha256(str(lab.absolute()).encode("utf-8", "surrogateescape")).hexdigest()[:12]
-    return platformdirs.user_data_path("hvgui") / "reports" / f"{lab.stem[:60]} {mark}.html"
+    path_hash = hashlib.sha256(str(lab.absolute()).encode("utf-8", "surrogateescape")).hexdigest()[:12]
+    return platformdirs.user_data_path("hvgui") / "reports" / f"{lab.stem[:60]} {path_hash}.html"
 
 
 def last_report(lab: Path) -> Path | None:

@@ -69,7 +69,7 @@ FULL_BYTES = GIB
 """Below this its VMs are about to be paused."""
 
 
-def _disks(subject: ValidatedCluster) -> Listing:
+def _list_disks(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     rows = tuple(
         (
@@ -85,33 +85,33 @@ def _disks(subject: ValidatedCluster) -> Listing:
     return Listing(("Disk", "Storage system", "Size", "Use", "Owner", "State"), rows)
 
 
-def _potential(subject: ValidatedCluster) -> Listing:
+def _list_potential_disks(subject: ValidatedCluster) -> Listing:
     rows = tuple(
-        (lun.name, format_bytes(lun.size_bytes), _sees(subject, lun))
+        (lun.name, format_bytes(lun.size_bytes), _availability_text(subject, lun))
         for lun in subject.each(subject.cluster.luns.values())
     )
     return Listing(("Disk", "Size", "Available on"), rows)
 
 
-def _sees(subject: ValidatedCluster, lun: Lun) -> str:
-    without = _blind(subject, lun)
-    if without:
-        return f"all nodes except {names_text(without)}"
+def _availability_text(subject: ValidatedCluster, lun: Lun) -> str:
+    excluded_nodes = _nodes_not_presented_to(subject, lun)
+    if excluded_nodes:
+        return f"all nodes except {names_text(excluded_nodes)}"
     return NOT_KNOWN if subject.is_imported else "all nodes"
 
 
-def _blind(subject: ValidatedCluster, lun: Lun) -> list[str]:
-    """Nodes that the disk is not presented to."""
+def _nodes_not_presented_to(subject: ValidatedCluster, lun: Lun) -> list[str]:
+    """Return the names of the nodes that the disk isn't presented to."""
     if lun.paths is None:
         return []
     return [node.name for node in subject.nodes if node.id not in lun.paths]
 
 
-def _all_listed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_storage_systems(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     yield from unreachable_node_findings(subject)
     for san in subject.cluster.sans.values():
         if not san.up:
-            yield _silent(san)
+            yield _san_down_finding(san)
         if san.is_pool and subject.cluster.pool_doubt:
             yield warning_finding(
                 san.name,
@@ -122,17 +122,17 @@ def _all_listed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _silent(san: San) -> ValidationFinding:
+def _san_down_finding(san: San) -> ValidationFinding:
     return from_statement(san_statement(san), san.name, (san,))
 
 
-def _seen_by_all(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_presented_to_all_nodes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for lun in subject.each(subject.cluster.luns.values()):
-        without = _blind(subject, lun)
-        if without:
+        excluded_nodes = _nodes_not_presented_to(subject, lun)
+        if excluded_nodes:
             yield failure_finding(
                 lun.name,
-                f"{lun.name} isn't presented to {names_text(without)}.",
+                f"{lun.name} isn't presented to {names_text(excluded_nodes)}.",
                 "Present the LUN to all nodes.",
                 code="lun-not-presented",
                 consequence="The other nodes can't own it, and have no direct access.",
@@ -148,25 +148,25 @@ def _seen_by_all(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
 
 
-def _paths(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_paths(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     for san in cluster.sans.values():
         if not san.up:
-            yield _silent(san)
+            yield _san_down_finding(san)
             continue
         for node in subject.nodes:
             if not path_is_up(cluster, node.id, san.id):
                 yield from_statement(
                     path_statement(node, san), f"{node.name} – {san.name}", (node, san), fails_test=True
                 )
-        yield from _uneven(subject, san)
+        yield from _check_path_speeds(subject, san)
     for lun in subject.each(cluster.luns.values()):
         if not lun.up and not cluster.pool.is_san(lun.san):
             yield from_statement(lun_statement(cluster, lun), lun.name, (lun,), fails_test=True)
 
 
-def _uneven(subject: ValidatedCluster, san: San) -> Iterator[ValidationFinding]:
-    paths = [path for (_, one), path in subject.cluster.paths.items() if one == san.id and path.up]
+def _check_path_speeds(subject: ValidatedCluster, san: San) -> Iterator[ValidationFinding]:
+    paths = [path for (_, san_id), path in subject.cluster.paths.items() if san_id == san.id and path.up]
     speeds = {path.bytes_per_second for path in paths}
     if len(speeds) > 1:
         slowest = min(paths, key=lambda path: path.bytes_per_second)
@@ -184,14 +184,14 @@ def _uneven(subject: ValidatedCluster, san: San) -> Iterator[ValidationFinding]:
 # Tests of the disks themselves
 
 
-def _skipped(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _skipped_disk_notes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for lun in subject.each(subject.cluster.luns.values()):
         if lun.id in subject.in_use and lun.id not in subject.take_offline:
             yield info_finding(lun.name, f"{lun.name} is online and in use ({label(lun.use)}), so it was skipped.")
 
 
-def _latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    yield from _skipped(subject)
+def _check_latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    yield from _skipped_disk_notes(subject)
     for san in subject.cluster.sans.values():
         if not any(lun.san == san.id for lun in subject.tested_disks):
             continue
@@ -216,31 +216,31 @@ def _latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _arbitration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_arbitration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that each node can defend the disk and take it over."""
-    yield from _skipped(subject)
+    yield from _skipped_disk_notes(subject)
     for lun in subject.each(subject.tested_disks):
-        without = [node.name for node in subject.nodes if not reaches_lun(subject.cluster, node.id, lun)]
-        if without:
+        cut_off_nodes = [node.name for node in subject.nodes if not reaches_lun(subject.cluster, node.id, lun)]
+        if cut_off_nodes:
+            names = names_text(cut_off_nodes)
+            pronoun = "it" if len(cut_off_nodes) == 1 else "they"
             yield failure_finding(
                 lun.name,
-                f"{names_text(without)} can't take ownership of {lun.name} because it can't access the LUN."
-                if len(without) == 1
-                else f"{names_text(without)} can't take ownership of {lun.name} because they can't access the LUN.",
+                f"{names} can't take ownership of {lun.name} because {pronoun} can't access the LUN.",
                 "Restore the path, the LUN or the storage system, and present the LUN to all nodes.",
                 code="lun-inaccessible",
                 of=(lun,),
             )
 
 
-def _failover(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_failover(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check whether a disk can fail over from its owner, and to how many nodes."""
-    yield from _skipped(subject)
+    yield from _skipped_disk_notes(subject)
     for lun in subject.each(subject.tested_disks):
-        heirs = [
+        possible_owners = [
             node.name for node in subject.nodes if node.id != lun.owner and reaches_lun(subject.cluster, node.id, lun)
         ]
-        if not heirs:
+        if not possible_owners:
             yield failure_finding(
                 lun.name,
                 f"{lun.name} can't fail over because no other node can access it.",
@@ -250,9 +250,9 @@ def _failover(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _simultaneous(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_simultaneous_failover(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that all disks of one owner can move to another node at once, as they do when the owner fails."""
-    yield from _skipped(subject)
+    yield from _skipped_disk_notes(subject)
     owned: defaultdict[int, list[Lun]] = defaultdict(list)
     for lun in subject.tested_disks:
         if lun.owner is not None:
@@ -272,8 +272,8 @@ def _simultaneous(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
 
 
-def _reservation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    yield from _skipped(subject)
+def _check_reservations(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    yield from _skipped_disk_notes(subject)
     for san in subject.cluster.sans.values():
         disks = [lun.name for lun in subject.tested_disks if lun.san == san.id]
         if disks and not san.persistent_reservations:
@@ -287,7 +287,7 @@ def _reservation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _sizes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_sizes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     for lun in subject.each(cluster.luns.values()):
         if lun.size_bytes < MIN_DISK_BYTES:
@@ -313,11 +313,11 @@ def _sizes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     if not model_of(cluster).needs_disk:
-        yield from _outside(subject)
-        yield from _misplaced_share(subject)
+        yield from _check_external_witness(subject)
+        yield from _check_witness_share_location(subject)
         return
     chosen = witness_lun(cluster)
     if chosen is None:
@@ -330,11 +330,11 @@ def _witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
         return
     lun = cluster.luns[chosen]
-    without = [node.name for node in subject.nodes if not reaches_witness(cluster, node.id)]
+    cut_off_nodes = [node.name for node in subject.nodes if not reaches_witness(cluster, node.id)]
     if not lun.up:
         yield from_statement(lun_statement(cluster, lun), lun.name, (lun,), fails_test=True)
-    elif without:
-        text = f"{names_text(without)} can't access the disk witness {lun.name}."
+    elif cut_off_nodes:
+        text = f"{names_text(cut_off_nodes)} can't access the disk witness {lun.name}."
         yield failure_finding(
             lun.name,
             text,
@@ -355,7 +355,7 @@ def _witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
 
 
-def _outside(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_external_witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check a witness outside the cluster's storage: a file share or a cloud blob."""
     settings = subject.cluster.quorum
     name = settings.witness_share or "the file share witness"
@@ -364,20 +364,20 @@ def _outside(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     if finding := failed_witness(subject.cluster):
         yield from_finding(finding, "witness-down", name, fails_test=True)
         return
-    without = [node.name for node in subject.nodes if not reaches_witness(subject.cluster, node.id)]
-    if without:
-        text = f"{names_text(without)} can't access {name}."
+    cut_off_nodes = [node.name for node in subject.nodes if not reaches_witness(subject.cluster, node.id)]
+    if cut_off_nodes:
+        text = f"{names_text(cut_off_nodes)} can't access {name}."
         yield failure_finding(
             name,
             text,
             "Restore their links to the client network.",
             code="witness-inaccessible",
             consequence="They can't count on its vote.",
-            of=subject.named(without),
+            of=subject.named(cut_off_nodes),
         )
 
 
-def _misplaced_share(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_witness_share_location(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     share = cluster.quorum.witness_share
     if finding := witness_inside(cluster, subject.essential_nodes):
@@ -388,7 +388,7 @@ def _misplaced_share(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         yield from_finding(witness_in_dfs(cluster), "witness-in-dfs", share)
 
 
-def _of_disks(name: str, title: str, about: str, check: Check) -> ValidationTest:
+def _disk_test(name: str, title: str, about: str, check: Check) -> ValidationTest:
     return ValidationTest(f"storage.{name}", Category.STORAGE, title, about, check, needs_testable_disks)
 
 
@@ -398,53 +398,55 @@ DISK_TESTS = (
         Category.STORAGE,
         "List All Disks",
         "Lists the LUNs of all storage systems.",
-        _all_listed,
+        _check_storage_systems,
         needs_storage_system,
-        _disks,
+        _list_disks,
     ),
     ValidationTest(
         "storage.potential",
         Category.STORAGE,
         "List Potential Cluster Disks",
         "Lists the LUNs that all nodes can access, which is required for cluster disks.",
-        _seen_by_all,
+        _check_presented_to_all_nodes,
         needs_storage_system,
-        _potential,
+        _list_potential_disks,
     ),
     ValidationTest(
         "storage.paths",
         Category.STORAGE,
         "Validate Storage Paths",
         "Checks that storage systems and LUNs are available, and that all nodes have a path to them.",
-        _paths,
+        _check_paths,
         needs_storage_system,
     ),
-    _of_disks("latency", "Validate Disk Access Latency", "Checks that disks respond quickly enough.", _latency),
-    _of_disks(
+    _disk_test("latency", "Validate Disk Access Latency", "Checks that disks respond quickly enough.", _check_latency),
+    _disk_test(
         "arbitration",
         "Validate Disk Arbitration",
         "Checks that all nodes can take ownership of each disk.",
-        _arbitration,
+        _check_arbitration,
     ),
-    _of_disks("failover", "Validate Disk Failover", "Checks that each disk can fail over to another node.", _failover),
-    _of_disks(
+    _disk_test(
+        "failover", "Validate Disk Failover", "Checks that each disk can fail over to another node.", _check_failover
+    ),
+    _disk_test(
         "simultaneous",
         "Validate Simultaneous Failover",
         "Checks that all disks of a node can fail over to another node at the same time.",
-        _simultaneous,
+        _check_simultaneous_failover,
     ),
-    _of_disks(
+    _disk_test(
         "reservation",
         "Validate SCSI-3 Persistent Reservation",
         "Checks that the storage systems support SCSI-3 persistent reservations.",
-        _reservation,
+        _check_reservations,
     ),
     ValidationTest(
         "storage.sizes",
         Category.STORAGE,
         "Validate Disk Sizes",
         "Checks that disks are large enough, and that volumes fit on their LUNs.",
-        _sizes,
+        _check_sizes,
         needs_storage_system,
     ),
     ValidationTest(
@@ -452,14 +454,14 @@ DISK_TESTS = (
         Category.STORAGE,
         "Validate Witness",
         "Checks that the witness is available to all nodes, and that a disk witness is large enough.",
-        _witness,
+        _check_witness,
         needs_witness,
     ),
 )
 """In the order of the wizard; those on Cluster Shared Volumes follow in `SHARED_VOLUME_TESTS`."""
 
 
-def _volumes(subject: ValidatedCluster) -> Listing:
+def _list_volumes(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     rows = tuple(
         (
@@ -475,12 +477,12 @@ def _volumes(subject: ValidatedCluster) -> Listing:
     return Listing(("Volume", "LUN", "Coordinator", "Size", "Free", "State"), rows)
 
 
-def _shared(cluster: Cluster) -> list[Volume]:
+def _cluster_shared_volumes(cluster: Cluster) -> list[Volume]:
     """Return the volumes that aren't file shares."""
     return [volume for volume in cluster.volumes.values() if not volume.share]
 
 
-def _settings(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_csv_settings(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check the requirements of Cluster Shared Volumes for nodes and disks."""
     drives = {node.system_drive.upper() for node in subject.comparable(SYSTEM_DRIVES, Misconfiguration.SYSTEM_DRIVE)}
     if len(drives) > 1:
@@ -492,16 +494,16 @@ def _settings(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             consequence="The path of ClusterStorage isn't the same on all of them.",
             detail=f"They have {names_text(sorted(drives))}.",
         )
-    for volume in subject.each(_shared(subject.cluster)):
-        yield from _volume_settings(subject, volume)
+    for volume in subject.each(_cluster_shared_volumes(subject.cluster)):
+        yield from _check_volume_settings(subject, volume)
 
 
-def _volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[ValidationFinding]:
+def _check_volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     lun = cluster.luns[volume.lun]
-    blind = [] if lun.paths is None else [node.name for node in subject.nodes if node.id not in lun.paths]
-    if blind:
-        text = f"{volume.name} is on {lun.name}, which isn't presented to {names_text(blind)}."
+    excluded_nodes = _nodes_not_presented_to(subject, lun)
+    if excluded_nodes:
+        text = f"{volume.name} is on {lun.name}, which isn't presented to {names_text(excluded_nodes)}."
         yield failure_finding(
             volume.name,
             text,
@@ -521,13 +523,15 @@ def _volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[Vali
         )
     if volume.state is not VolumeState.DIRECT and (statement := volume_state_statement(cluster, volume)):
         yield from_statement(statement, volume.name, (volume,), code="volume-not-direct")
-    raw = [
+    pass_through_vms = [
         cluster.vms[vm].name
         for vm in cluster.vms_on_lun(lun.id)
         if any(disk.lun == lun.id and disk.kind is DiskKind.PHYSICAL for disk in cluster.vms[vm].disks)
     ]
-    if raw:
-        text = f"{lun.name}, which contains {volume.name}, is also a pass-through disk of {names_text(raw)}."
+    if pass_through_vms:
+        text = (
+            f"{lun.name}, which contains {volume.name}, is also a pass-through disk of {names_text(pass_through_vms)}."
+        )
         yield failure_finding(
             volume.name,
             text,
@@ -538,9 +542,10 @@ def _volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[Vali
         )
 
 
-def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_csv_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that every node has a network to every coordinator, which redirected I/O needs."""
-    name, networks = subject.cluster.name, redirection_networks(subject.cluster)
+    name = subject.cluster.name
+    networks = redirection_networks(subject.cluster)
     if not networks:
         text = "No network that allows cluster communication can be used for redirected access."
         yield failure_finding(
@@ -551,27 +556,36 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             consequence="A node that loses its storage path loses its volumes.",
         )
         return
-    coordinators = dict.fromkeys(volume.coordinator for volume in _shared(subject.cluster))
-    cluster, nodes = subject.cluster, {*coordinators, *(node.id for node in subject.nodes)}
-    if any(not cluster.networks[net].partition and all(subject.link(node, net) for node in nodes) for net in networks):
-        return
+    coordinators = dict.fromkeys(volume.coordinator for volume in _cluster_shared_volumes(subject.cluster))
+    cluster = subject.cluster
+    nodes = {*coordinators, *(node.id for node in subject.nodes)}
+    for network in networks:
+        if not cluster.networks[network].partition and all(subject.link(node, network) for node in nodes):
+            return
     for coordinator in subject.each(coordinators):
-        apart = [
+        cut_off_nodes = [
             node.name
             for node in subject.nodes
             if node.id != coordinator
             and not any(are_joined(subject.cluster, network, node.id, coordinator) for network in networks)
         ]
-        if apart:
-            there = subject.name(coordinator)
-            names = names_text(apart)
-            text = f"{names} can't communicate with {there}, which coordinates volumes, over any cluster network."
+        if cut_off_nodes:
+            coordinator_name = subject.name(coordinator)
+            names = names_text(cut_off_nodes)
+            text = (
+                f"{names} can't communicate with {coordinator_name}, which coordinates volumes, over any cluster "
+                "network."
+            )
             yield failure_finding(
-                there, text, "Restore their links.", code="coordinator-inaccessible", of=subject.named(apart)
+                coordinator_name,
+                text,
+                "Restore their links.",
+                code="coordinator-inaccessible",
+                of=subject.named(cut_off_nodes),
             )
 
 
-def _space(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_free_space(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for volume in subject.each(subject.cluster.volumes.values()):
         if finding := full_volume(subject.cluster, volume):
             yield from_finding(finding, "volume-full", fails_test=volume.size_bytes - volume.used_bytes < FULL_BYTES)
@@ -583,16 +597,16 @@ SHARED_VOLUME_TESTS = (
         Category.STORAGE,
         "Validate CSV Settings",
         "Checks that nodes, disks and volumes are configured correctly for Cluster Shared Volumes.",
-        _settings,
+        _check_csv_settings,
         needs_shared_volumes,
-        _volumes,
+        _list_volumes,
     ),
     ValidationTest(
         "storage.csv-networks",
         Category.STORAGE,
         "Validate CSV Network Bindings",
         "Checks that all nodes can communicate with all coordinators over a cluster network.",
-        _networks,
+        _check_csv_networks,
         needs_shared_volumes,
     ),
     ValidationTest(
@@ -600,7 +614,7 @@ SHARED_VOLUME_TESTS = (
         Category.STORAGE,
         "Validate Volume Space",
         "Checks that volumes have enough free space.",
-        _space,
+        _check_free_space,
         needs_shared_volumes,
     ),
 )

@@ -36,7 +36,8 @@ from hvgui.requests.findings.drives import failed_drives, weak_drive
 from hvgui.requests.verdicts.pool_statements import MORE_RESERVE, pool_reserve_statements, pool_space_statements
 
 SMALL_POOL_NODES = 3
-SMALL_POOL_BYTES_PER_SECOND, LARGE_POOL_BYTES_PER_SECOND = 10 * GIGABIT, 25 * GIGABIT
+SMALL_POOL_BYTES_PER_SECOND = 10 * GIGABIT
+LARGE_POOL_BYTES_PER_SECOND = 25 * GIGABIT
 """The recommended speed of a storage network with up to `SMALL_POOL_NODES` nodes, and with more."""
 
 
@@ -44,7 +45,7 @@ def _pool_name(subject: ValidatedCluster) -> str:
     return subject.cluster.sans[subject.cluster.pool.san].name
 
 
-def _drive_listing(subject: ValidatedCluster) -> Listing:
+def _list_drives(subject: ValidatedCluster) -> Listing:
     rows = tuple(
         (
             subject.name(drive.node),
@@ -59,35 +60,40 @@ def _drive_listing(subject: ValidatedCluster) -> Listing:
     return Listing(("Node", "Drive", "Type", "Size", "Use", "State"), rows)
 
 
-def _described(drives: tuple[Drive, ...]) -> str:
+def _drives_text(drives: tuple[Drive, ...]) -> str:
     """Return the drives of a node in words that are the same for equal nodes."""
     kinds = Counter((drive.is_cache, drive.media.value, drive.size_bytes) for drive in drives)
-    parts = (
-        f"{count} × {format_bytes(size)} {media}{' as cache' if is_cache else ''}"
-        for (is_cache, media, size), count in sorted(kinds.items())
-    )
+    parts = []
+    for (is_cache, media, size_bytes), count in sorted(kinds.items()):
+        use = " as cache" if is_cache else ""
+        parts.append(f"{count} × {format_bytes(size_bytes)} {media}{use}")
     return " and ".join(parts) or "no drives"
 
 
-def _drives(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_equal_drives(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     pool = subject.cluster.pool
-    described = {node.name: _described(pool.drives_of(node.id)) for node in subject.members}
-    for usual, _ in Counter(described.values()).most_common(1):
-        like = [name for name, drives in described.items() if drives == usual]
-        for name, drives in described.items():
-            if drives != usual:
-                text = f"{name} has different drives than the other nodes."
-                detail = f"It has {drives}, but {names_text(like)} {'has' if len(like) == 1 else 'have'} {usual}."
-                remedy = "Use the same number, type and size of drives in all nodes."
-                yield warning_finding(
-                    name,
-                    text,
-                    remedy,
-                    code="uneven-drives",
-                    consequence="Some of the pool's capacity may be wasted.",
-                    detail=detail,
-                    of=subject.named((name,)),
-                )
+    drives_by_node = {node.name: _drives_text(pool.drives_of(node.id)) for node in subject.members}
+    if not drives_by_node:
+        return
+    usual_drives, _ = Counter(drives_by_node.values()).most_common(1)[0]
+    usual_nodes = [name for name, drives in drives_by_node.items() if drives == usual_drives]
+    verb = "has" if len(usual_nodes) == 1 else "have"
+    for name, drives in drives_by_node.items():
+        if drives != usual_drives:
+            yield warning_finding(
+                name,
+                f"{name} has different drives than the other nodes.",
+                "Use the same number, type and size of drives in all nodes.",
+                code="uneven-drives",
+                consequence="Some of the pool's capacity may be wasted.",
+                detail=f"It has {drives}, but {names_text(usual_nodes)} {verb} {usual_drives}.",
+                of=subject.named((name,)),
+            )
+
+
+def _check_drives(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    pool = subject.cluster.pool
+    yield from _check_equal_drives(subject)
     for drive, finding in failed_drives(subject.cluster):
         yield from_finding(finding, "drive-failed", fails_test=drive.state is DriveState.FAILED)
     for drive in pool.weak_drives:
@@ -95,10 +101,11 @@ def _drives(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             yield from_finding(weak_drive(subject.cluster, drive), "drive-failing")
 
 
-def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     for lun, state in subject.each(health(cluster).items()):
-        name, remedy = pool_volume_name(cluster, lun), "Restore the missing nodes and drives, and wait for the repair."
+        name = pool_volume_name(cluster, lun)
+        remedy = "Restore the missing nodes and drives, and wait for the repair."
         if state is Health.OFFLINE:
             yield failure_finding(
                 name, f"{name} is offline because {why_offline(cluster, lun)}.", remedy, code="pool-volume-offline"
@@ -109,14 +116,16 @@ def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _reserve(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    cluster, name = subject.cluster, _pool_name(subject)
+def _check_reserve(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    cluster = subject.cluster
+    name = _pool_name(subject)
     yield from (from_statement(statement, name) for statement in pool_space_statements(cluster))
     without_room = [from_statement(statement, name) for statement in pool_reserve_statements(cluster)]
     yield from without_room
     space = capacity(cluster.pool)
     if not without_room and space.reserve_left_bytes < space.reserve_bytes:
-        left, reserve = format_bytes(space.reserve_left_bytes), format_bytes(space.reserve_bytes)
+        left = format_bytes(space.reserve_left_bytes)
+        reserve = format_bytes(space.reserve_bytes)
         yield warning_finding(
             name,
             "The pool has less than the recommended reserve.",
@@ -127,11 +136,12 @@ def _reserve(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
 
 
-def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    cluster, count = subject.cluster, len(subject.cluster.pool.nodes)
-    least = SMALL_POOL_BYTES_PER_SECOND if count <= SMALL_POOL_NODES else LARGE_POOL_BYTES_PER_SECOND
-    single: dict[str, list[str]] = {}
-    slow: dict[tuple[str, float], list[str]] = {}
+def _check_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    cluster = subject.cluster
+    count = len(subject.cluster.pool.nodes)
+    advised_speed = SMALL_POOL_BYTES_PER_SECOND if count <= SMALL_POOL_NODES else LARGE_POOL_BYTES_PER_SECOND
+    nodes_by_only_network: dict[str, list[str]] = {}
+    nodes_by_slow_network: dict[tuple[str, float], list[str]] = {}
     for node in subject.nodes:
         networks = [cluster.networks[network] for network in storage_networks(cluster, node.id)]
         if not networks:
@@ -144,12 +154,12 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 of=(node,),
             )
         elif len(networks) == 1:
-            single.setdefault(networks[0].name, []).append(node.name)
+            nodes_by_only_network.setdefault(networks[0].name, []).append(node.name)
         for network in networks:
             link = cluster.links[node.id, network.id]
-            if link.bytes_per_second < least and subject.knows_speed(link):
-                slow.setdefault((network.name, link.bytes_per_second), []).append(node.name)
-    for name, nodes in single.items():
+            if link.bytes_per_second < advised_speed and subject.knows_speed(link):
+                nodes_by_slow_network.setdefault((network.name, link.bytes_per_second), []).append(node.name)
+    for name, nodes in nodes_by_only_network.items():
         text = f"{name} is the only storage network of {names_text(nodes)}."
         yield warning_finding(
             name,
@@ -159,13 +169,13 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             consequence="One broken link or device interrupts the storage traffic of a node.",
             of=_named_networks(subject, name),
         )
-    for (name, speed), nodes in slow.items():
+    for (name, speed), nodes in nodes_by_slow_network.items():
         text = f"{name} has {format_link_speed(speed)} on {names_text(nodes)}."
         rdma = " with RDMA" if count > SMALL_POOL_NODES else ""
         yield warning_finding(
             name,
             text,
-            f"Use at least {format_link_speed(least)}{rdma} for {count} nodes.",
+            f"Use at least {format_link_speed(advised_speed)}{rdma} for {count} nodes.",
             code="slow-storage-network",
             consequence="That slows down writes and repairs.",
             of=_named_networks(subject, name),
@@ -176,9 +186,11 @@ def _named_networks(subject: ValidatedCluster, name: str) -> list[Network]:
     return [network for network in subject.cluster.networks.values() if network.name == name]
 
 
-def _witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    cluster, model = subject.cluster, model_of(subject.cluster)
-    count, remedy = len(cluster.pool.nodes), "Configure a file share witness or a cloud witness."
+def _check_witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    cluster = subject.cluster
+    model = model_of(subject.cluster)
+    count = len(cluster.pool.nodes)
+    remedy = "Configure a file share witness or a cloud witness."
     if model.needs_disk:
         yield failure_finding(
             cluster.name,
@@ -191,28 +203,32 @@ def _witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         yield from_finding(subject.no_witness, "no-witness", fails_test=count == 2)
 
 
-def _of_pool(
+def _pool_test(
     name: str, title: str, about: str, check: Check, listing: Callable[[ValidatedCluster], Listing] | None = None
 ) -> ValidationTest:
     return ValidationTest(f"storage.pool-{name}", Category.STORAGE, title, about, check, needs_pool, listing)
 
 
 TESTS = (
-    _of_pool(
+    _pool_test(
         "drives",
         "Validate Pool Drives",
         "Checks that all nodes have the same drives for Storage Spaces Direct, and that these work.",
-        _drives,
-        _drive_listing,
+        _check_drives,
+        _list_drives,
     ),
-    _of_pool("volumes", "Validate Pool Volumes", "Checks that all volumes of the pool are healthy.", _volumes),
-    _of_pool("reserve", "Validate Pool Reserve", "Checks that the pool has room to rebuild a failed drive.", _reserve),
-    _of_pool(
+    _pool_test("volumes", "Validate Pool Volumes", "Checks that all volumes of the pool are healthy.", _check_volumes),
+    _pool_test(
+        "reserve", "Validate Pool Reserve", "Checks that the pool has room to rebuild a failed drive.", _check_reserve
+    ),
+    _pool_test(
         "networks",
         "Validate Pool Networks",
         "Checks that every node has two storage networks that are fast enough.",
-        _networks,
+        _check_networks,
     ),
-    _of_pool("witness", "Validate Pool Witness", "Checks that the witness suits Storage Spaces Direct.", _witness),
+    _pool_test(
+        "witness", "Validate Pool Witness", "Checks that the witness suits Storage Spaces Direct.", _check_witness
+    ),
 )
 """In the order of the wizard."""

@@ -28,9 +28,9 @@ from hvgui.lab.validation.definitions import (
     warning_finding,
 )
 
-_WORKGROUPS_FROM = 9
-"""The functional levels from which a cluster needs no domain (2016), and can live migrate VMs without one (2025)."""
-_COMPARED: dict[str, tuple[bases.Bases, Misconfiguration | None]] = {
+_FIRST_LEVEL_WITH_WORKGROUPS = 9
+"""The functional level from which a cluster needs no domain: Windows Server 2016."""
+_COMPARED_FACTS: dict[str, tuple[bases.Bases, Misconfiguration | None]] = {
     "uneven-releases": (bases.RELEASES, Misconfiguration.RELEASE),
     "uneven-service-packs": (bases.RELEASES, Misconfiguration.SERVICE_PACK),
     "uneven-updates": (bases.UPDATES, Misconfiguration.UPDATE),
@@ -42,7 +42,7 @@ _COMPARED: dict[str, tuple[bases.Bases, Misconfiguration | None]] = {
     "uneven-vendors": (bases.PROCESSORS, None),
 }
 """For each comparison of the nodes: the fact that it needs, and how the lab simulates a difference."""
-_DIFFERENCES = {
+_DIFFERENCE_TEXTS = {
     "uneven-releases": ("The nodes run different releases of Windows.", "The cluster fails validation."),
     "uneven-service-packs": ("The nodes have different service packs.", "The cluster fails validation."),
     "uneven-updates": ("The nodes have different software updates.", "They may behave differently."),
@@ -68,46 +68,48 @@ _DIFFERENCES = {
 """What each comparison says, and the consequence."""
 
 
-def _alike(
+def _sameness_check(
     code: str, value: Callable[[ValidatedCluster, Node], str], remedy: str, *, fails: bool = True
 ) -> Callable[[ValidatedCluster], Iterator[ValidationFinding]]:
     """Return a check that all nodes have the same value. The smallest group is named first."""
 
-    say = failure_finding if fails else warning_finding
-    text, consequence = _DIFFERENCES[code]
+    make_finding = failure_finding if fails else warning_finding
+    text, consequence = _DIFFERENCE_TEXTS[code]
 
     def check(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         groups: defaultdict[str, list[str]] = defaultdict(list)
-        for node in subject.comparable(*_COMPARED[code]):
+        for node in subject.comparable(*_COMPARED_FACTS[code]):
             groups[value(subject, node)].append(node.name)
         if len(groups) < 2:
             return
         fewest_first = sorted(groups.items(), key=lambda group: (len(group[1]), group[0]))
-        shown = "; ".join(f"{names_text(nodes)}: {value or 'none'}" for value, nodes in fewest_first)
-        yield say(
-            names_text(fewest_first[0][1]),
+        detail = "; ".join(f"{names_text(nodes)}: {group_value or 'none'}" for group_value, nodes in fewest_first)
+        _, smallest_group = fewest_first[0]
+        yield make_finding(
+            names_text(smallest_group),
             text,
             remedy,
             code=code,
             consequence=consequence,
-            detail=f"{shown}.",
-            of=subject.named(fewest_first[0][1]),
+            detail=f"{detail}.",
+            of=subject.named(smallest_group),
         )
 
     return check
 
 
-def _versions(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_versions(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check the Windows versions. Two consecutive releases mean that a rolling upgrade is in progress."""
     profile = capabilities(subject.cluster.profile)
     releases = {capabilities(release_of(subject.cluster, node.id)).functional_level for node in subject.nodes}
     if profile.features.rolling_upgrade and releases == {profile.functional_level, profile.functional_level + 1}:
         upgraded = [node.name for node in subject.nodes if has_next(subject.cluster, node.id)]
-        done, verb = names_text(upgraded), "runs" if len(upgraded) == 1 else "run"
+        upgraded_names = names_text(upgraded)
+        verb = "runs" if len(upgraded) == 1 else "run"
         text = "A rolling upgrade is unfinished."
-        detail = f"{done} already {verb} the next release."
+        detail = f"{upgraded_names} already {verb} the next release."
         yield warning_finding(
-            done,
+            upgraded_names,
             text,
             "Upgrade the other nodes within four weeks.",
             code="mixed-releases",
@@ -117,9 +119,9 @@ def _versions(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
         vms = [vm.name for vm in subject.cluster.vms.values() if _is_too_old(subject.cluster, vm)]
         if vms:
-            text = f"{done} can't run {names_text(vms)} because the configuration version is too old."
+            text = f"{upgraded_names} can't run {names_text(vms)} because the configuration version is too old."
             yield warning_finding(
-                done,
+                upgraded_names,
                 text,
                 "Shut them down, and update their configuration version.",
                 code="vm-version-too-old",
@@ -127,7 +129,10 @@ def _versions(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 of=subject.named(upgraded),
             )
         return
-    yield from _alike("uneven-releases", ValidatedCluster.system_of, "Install the same release on all nodes.")(subject)
+    check_releases = _sameness_check(
+        "uneven-releases", ValidatedCluster.system_of, "Install the same release on all nodes."
+    )
+    yield from check_releases(subject)
 
 
 def _is_too_old(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -136,15 +141,19 @@ def _is_too_old(cluster: Cluster, vm: VirtualMachine) -> bool:
     return vm.highly_available and following is not None and not runs_version(following, version_of(cluster, vm))
 
 
-def _domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    wanted = subject.cluster.domain.lower()
+def _check_domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    cluster_domain = subject.cluster.domain.lower()
     level = subject.cluster.profile.functional_level
     nodes = [
         node
         for node in subject.nodes
         if subject.knows(bases.DOMAIN, node) or Misconfiguration.DOMAIN.value in node.set_up_wrongly
     ]
-    if level >= _WORKGROUPS_FROM and len(nodes) == len(subject.nodes) and not any(node.domain for node in nodes):
+    if (
+        level >= _FIRST_LEVEL_WITH_WORKGROUPS
+        and len(nodes) == len(subject.nodes)
+        and not any(node.domain for node in nodes)
+    ):
         if level < LIVE_WORKGROUPS_FROM:
             text = "No node is joined to a domain."
             yield warning_finding(
@@ -167,7 +176,7 @@ def _domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 consequence="It can't join the cluster again.",
                 of=(node,),
             )
-        elif wanted and node.domain.lower() != wanted:
+        elif cluster_domain and node.domain.lower() != cluster_domain:
             text = (
                 f"{node.name} is joined to the domain {node.domain}, but the cluster belongs to "
                 f"{subject.cluster.domain}."
@@ -180,18 +189,18 @@ def _domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 consequence="All nodes of a cluster must be in the same domain.",
                 of=(node,),
             )
-    if not wanted and len(domains) > 1:
-        shown = ", ".join(sorted(domains))
+    if not cluster_domain and len(domains) > 1:
+        domain_names = ", ".join(sorted(domains))
         yield failure_finding(
             subject.cluster.name,
-            f"The nodes are joined to different domains: {shown}.",
+            f"The nodes are joined to different domains: {domain_names}.",
             "Join all nodes to the same domain.",
             code="uneven-domains",
             consequence="All nodes of a cluster must be in the same domain.",
         )
 
 
-def _drivers(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_drivers(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if node.installation.unsigned_drivers:
             text = f"{node.name} has unsigned drivers: {names_text(node.installation.unsigned_drivers)}."
@@ -205,7 +214,7 @@ def _drivers(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _cluster_service(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_cluster_service(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.cluster_service_automatic:
             text = f"The Cluster service of {node.name} doesn't start automatically."
@@ -219,7 +228,7 @@ def _cluster_service(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _services(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_required_services(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if node.installation.stopped_services:
             text = (
@@ -236,7 +245,7 @@ def _services(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _dump(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_memory_dump(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.memory_dump:
             text = f"{node.name} doesn't save a memory dump."
@@ -250,7 +259,7 @@ def _dump(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _virtualisation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_virtualization(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.hardware_virtualisation:
             text = f"{node.name} has no hardware virtualization, or it is disabled in the firmware."
@@ -264,13 +273,13 @@ def _virtualisation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_processor_features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for features that a node lacks but others of its vendor have. A VM booted on those can't move to it."""
     nodes = subject.comparable(bases.PROCESSORS)
     for vendor in dict.fromkeys(node.processor.vendor for node in nodes):
-        here = [node for node in nodes if node.processor.vendor == vendor]
-        offered = dict.fromkeys(feature for node in here for feature in node.processor.features)
-        for node in here:
+        vendor_nodes = [node for node in nodes if node.processor.vendor == vendor]
+        offered = dict.fromkeys(feature for node in vendor_nodes for feature in node.processor.features)
+        for node in vendor_nodes:
             lacking = [feature for feature in offered if feature not in node.processor.features]
             if lacking:
                 yield warning_finding(
@@ -308,21 +317,25 @@ def _features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
 
 
-def _hardware(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    yield from _alike("uneven-memory", lambda _, node: format_bytes(node.memory_bytes), _SAME_HARDWARE, fails=False)(
-        subject
+def _check_hardware(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    check_memory = _sameness_check(
+        "uneven-memory", lambda _, node: format_bytes(node.memory_bytes), _UNEVEN_HARDWARE_ADVICE, fails=False
     )
-    yield from _alike("uneven-processors", lambda _, node: _processor(node), _SAME_HARDWARE, fails=False)(subject)
+    check_processors = _sameness_check(
+        "uneven-processors", lambda _, node: _processor_text(node), _UNEVEN_HARDWARE_ADVICE, fails=False
+    )
+    yield from check_memory(subject)
+    yield from check_processors(subject)
 
 
-_SAME_HARDWARE = "Plan for the smallest node, which must be able to replace the largest one."
+_UNEVEN_HARDWARE_ADVICE = "Plan for the smallest node, which must be able to replace the largest one."
 
 
-def _processor(node: Node) -> str:
+def _processor_text(node: Node) -> str:
     return f"{node.processor.sockets} × {node.processor.model} ({node.processor.logical} logical)"
 
 
-def _limits(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_limits(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for sentence in subject.each(beyond_limits(subject.cluster.record())):
         about = sentence.partition(":")[0]
         yield failure_finding(
@@ -335,81 +348,81 @@ def _limits(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         )
 
 
-def _test(name: str, title: str, about: str, check: Check, needs: Need = always_applicable) -> ValidationTest:
+def _system_test(name: str, title: str, about: str, check: Check, needs: Need = always_applicable) -> ValidationTest:
     return ValidationTest(f"system.{name}", Category.SYSTEM, title, about, check, needs)
 
 
 TESTS = (
-    _test(
+    _system_test(
         "active-directory",
         "Validate Active Directory Configuration",
         "Checks that all nodes are joined to the same domain.",
-        _domain,
+        _check_domain,
     ),
-    _test("drivers", "Validate All Drivers Signed", "Checks that all drivers are signed.", _drivers),
-    _test(
+    _system_test("drivers", "Validate All Drivers Signed", "Checks that all drivers are signed.", _check_drivers),
+    _system_test(
         "cluster-service",
         "Validate Cluster Service and Driver Settings",
         "Checks that the Cluster service starts automatically.",
-        _cluster_service,
+        _check_cluster_service,
     ),
-    _test(
+    _system_test(
         "memory-dump",
         "Validate Memory Dump Settings",
         "Checks that nodes save a memory dump when Windows stops unexpectedly.",
-        _dump,
+        _check_memory_dump,
     ),
-    _test(
+    _system_test(
         "installation-option",
         "Validate Operating System Installation Option",
         "Checks that all nodes use the full installation, or all use Server Core.",
-        _alike(
+        _sameness_check(
             "uneven-options",
             lambda _, node: node.installation.option.value,
             "Use the same installation option on all nodes.",
         ),
         needs_several_nodes,
     ),
-    _test(
+    _system_test(
         "required-services",
         "Validate Required Services",
         "Checks that the services that a cluster requires are running.",
-        _services,
+        _check_required_services,
     ),
-    _test(
+    _system_test(
         "architecture",
         "Validate Same Processor Architecture",
         "Checks that all nodes have the same processor architecture.",
-        _alike(
+        _sameness_check(
             "uneven-architectures",
             lambda _, node: node.installation.architecture,
             "Use x64 servers for all nodes.",
         ),
         needs_several_nodes,
     ),
-    _test(
+    _system_test(
         "versions",
         "Validate Operating System Versions",
         "Checks that all nodes run the same release of Windows.",
-        _versions,
+        _check_versions,
         needs_several_nodes,
     ),
-    _test(
+    _system_test(
         "service-packs",
         "Validate Service Pack Levels",
         "Checks that all nodes have the same service pack.",
-        _alike(
+        _sameness_check(
             "uneven-service-packs",
             lambda _, node: node.installation.service_pack,
             "Install the same service pack on all nodes.",
         ),
         needs_several_nodes,
     ),
-    _test(
+    _system_test(
         "updates",
         "Validate Software Update Levels",
         "Checks that all nodes have the same software updates.",
-        _alike(
+        _sameness_check(
             "uneven-updates",
             lambda _, node: ", ".join(sorted(node.installation.updates)),
             "Install the same updates on all nodes.",
@@ -417,54 +430,54 @@ TESTS = (
         ),
         needs_several_nodes,
     ),
-    _test(
+    _system_test(
         "system-drive",
         "Validate System Drive Variable",
         "Checks that all nodes have the same system drive letter.",
-        _alike(
+        _sameness_check(
             "uneven-system-drives",
             lambda _, node: node.system_drive.upper(),
             "Use the same system drive letter on all nodes.",
         ),
         needs_several_nodes,
     ),
-    _test(
+    _system_test(
         "manufacturers",
         "Validate Matching Processor Manufacturers",
         "Checks that all processors are from the same vendor. Virtual machines can't live migrate between Intel "
         "and AMD.",
-        _alike(
+        _sameness_check(
             "uneven-vendors",
             lambda _, node: node.processor.vendor,
             "Use processors from the same vendor in all nodes.",
         ),
         needs_several_nodes,
     ),
-    _test(
+    _system_test(
         "features",
         "Validate Processor Features",
         "Checks that the processors of all nodes support the same features.",
-        _features,
+        _check_processor_features,
         needs_several_nodes,
     ),
-    _test(
+    _system_test(
         "hardware",
         "Validate Memory and Processors",
         "Checks that all nodes have the same amount of memory and processors.",
-        _hardware,
+        _check_hardware,
         needs_several_nodes,
     ),
-    _test(
+    _system_test(
         "virtualisation",
         "Validate Hardware Virtualization",
         "Checks that virtual machines can run on all nodes.",
-        _virtualisation,
+        _check_virtualization,
     ),
-    _test(
+    _system_test(
         "limits",
         "Validate Platform Limits",
         "Checks that nodes and virtual machines are within the limits of the platform.",
-        _limits,
+        _check_limits,
     ),
 )
 """In the order of the wizard."""

@@ -1,4 +1,4 @@
-"""The ways in which the lab of an imported cluster can lack a fact that a test needs."""
+"""Describes the facts that a validation test needs, and that the lab of an imported cluster may lack."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from hvgui.cluster.values.names import list_names
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
-_TEST_CLUSTER = "Run Test-Cluster on the real cluster."
+_RUN_TEST_CLUSTER = "Run Test-Cluster on the real cluster."
 _MAX_NAMES = 4
 
 
@@ -41,29 +41,31 @@ class UnknownFact(NamedTuple):
 
     def as_finding(self, cluster: Cluster) -> ValidationFinding:
         """Return the reason why a test wasn't checked."""
-        about = list_names([thing.name for thing in self.objects], _MAX_NAMES) if self.objects else cluster.name
+        about = cluster.name
+        if self.objects:
+            about = list_names([thing.name for thing in self.objects], _MAX_NAMES)
         code = NOT_READ if self.is_doubt else NOT_COLLECTED
         return ValidationFinding(Verdict.NOT_CHECKED, about, self.sentence, self.remedy, code, self.objects)
 
 
 Basis = Callable[[Cluster], Iterable[UnknownFact]]
-"""Something that a test rests on. Returns what an imported cluster lacks of it."""
+"""A fact that a test depends on, as a function that returns what an imported cluster lacks of it."""
 
 
-def is_assumed(cluster: Cluster, what: Input, subject: Subject) -> bool:
+def is_assumed(cluster: Cluster, model_input: Input, subject: Subject) -> bool:
     """Return whether a value was neither read nor entered."""
-    origin = origin_of(cluster, what, subject)
+    origin = origin_of(cluster, model_input, subject)
     return origin is not None and origin.source.is_guess
 
 
 def never_read(phrase: str) -> Basis:
     """Return the basis for something that no import has."""
-    return lambda _: (UnknownFact(f"The import has no data on {phrase}.", _TEST_CLUSTER),)
+    return lambda _: (UnknownFact(f"The import has no data on {phrase}.", _RUN_TEST_CLUSTER),)
 
 
 def read(*topics: Topic) -> Basis:
     """Return the basis for facts that the collector reads, and that a file can lack."""
-    return lambda cluster: [_of_gap(cluster, gap) for gap in open_gaps(cluster) if gap.topic in topics]
+    return lambda cluster: [_unknown_fact_of_gap(cluster, gap) for gap in open_gaps(cluster) if gap.topic in topics]
 
 
 def read_if_asked(*topics: Topic) -> Basis:
@@ -73,10 +75,10 @@ def read_if_asked(*topics: Topic) -> Basis:
 
 def node_failures(cluster: Cluster) -> list[UnknownFact]:
     """Return what the verdict on the failure of a node lacks. This is a basis itself."""
-    return [_of_gap(cluster, gap) for gap in FailureVerdicts(cluster).doubts_on_nodes()]
+    return [_unknown_fact_of_gap(cluster, gap) for gap in FailureVerdicts(cluster).doubts_on_nodes()]
 
 
-def _of_gap(cluster: Cluster, gap: FactGap) -> UnknownFact:
+def _unknown_fact_of_gap(cluster: Cluster, gap: FactGap) -> UnknownFact:
     objects = (
         *(ValidatedObject("node", cluster.nodes[node].name, node) for node in gap.nodes if node in cluster.nodes),
         *(ValidatedObject("vm", cluster.vms[vm].name, vm) for vm in gap.vms if vm in cluster.vms),
@@ -93,7 +95,7 @@ def of_nodes(phrase: str, is_lacking: Callable[[Cluster, Node], bool]) -> Basis:
 
     def unknown(cluster: Cluster) -> Iterator[UnknownFact]:
         nodes = (node for node in cluster.nodes.values() if node.is_member and is_lacking(cluster, node))
-        return _lacking(phrase, tuple(ValidatedObject("node", node.name, node.id) for node in nodes))
+        return _unknown_fact_of_objects(phrase, tuple(ValidatedObject("node", node.name, node.id) for node in nodes))
 
     return unknown
 
@@ -103,18 +105,20 @@ def of_volumes(phrase: str, is_lacking: Callable[[Cluster, Volume], bool]) -> Ba
 
     def unknown(cluster: Cluster) -> Iterator[UnknownFact]:
         volumes = (volume for volume in cluster.volumes.values() if is_lacking(cluster, volume))
-        return _lacking(phrase, tuple(ValidatedObject("volume", volume.name, volume.id) for volume in volumes))
+        return _unknown_fact_of_objects(
+            phrase, tuple(ValidatedObject("volume", volume.name, volume.id) for volume in volumes)
+        )
 
     return unknown
 
 
 def of_cluster(phrase: str, is_lacking: Callable[[Cluster], bool]) -> Basis:
     """Return the basis for a value of the whole cluster."""
-    unknown = UnknownFact(f"The import has no data on {phrase}.", _TEST_CLUSTER)
+    unknown = UnknownFact(f"The import has no data on {phrase}.", _RUN_TEST_CLUSTER)
     return lambda cluster: (unknown,) if is_lacking(cluster) else ()
 
 
-def _lacking(phrase: str, objects: tuple[ValidatedObject, ...]) -> Iterator[UnknownFact]:
+def _unknown_fact_of_objects(phrase: str, objects: tuple[ValidatedObject, ...]) -> Iterator[UnknownFact]:
     if objects:
         names = list_names([thing.name for thing in objects], _MAX_NAMES)
-        yield UnknownFact(f"The import has no data on {phrase} of {names}.", _TEST_CLUSTER, objects)
+        yield UnknownFact(f"The import has no data on {phrase} of {names}.", _RUN_TEST_CLUSTER, objects)

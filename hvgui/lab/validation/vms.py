@@ -38,13 +38,13 @@ from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MAX_VMS_TRIED = 32_000
 """How many VMs the trials of node failures simulate together."""
-_MORE_MEMORY = "Add memory or a node, or shut down less important virtual machines."
+_MORE_MEMORY_ADVICE = "Add memory or a node, or shut down less important virtual machines."
 
 
-def _owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_possible_owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     up = {node.id for node in subject.nodes}
     members = {node.id for node in subject.members}
-    several = len(members) > 1
+    has_several_nodes = len(members) > 1
     for vm in subject.each(subject.clustered_vms):
         possible = vm.possible_owners
         if possible is None:
@@ -65,11 +65,11 @@ def _owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 code="node-not-up",
                 of=(vm,),
             )
-        elif several and has_one_owner(vm, members):
+        elif has_several_nodes and has_one_owner(vm, members):
             yield from_finding(one_owner(subject.cluster, vm, stays_offline=True), "one-owner")
-        strange = [subject.name(node) for node in vm.preferred_owners if node not in possible]
-        if strange and possible:
-            text = f"{names_text(strange)} is a preferred owner of {vm.name}, but not a possible owner."
+        impossible_preferred = [subject.name(node) for node in vm.preferred_owners if node not in possible]
+        if impossible_preferred and possible:
+            text = f"{names_text(impossible_preferred)} is a preferred owner of {vm.name}, but not a possible owner."
             yield warning_finding(
                 vm.name,
                 text,
@@ -80,7 +80,7 @@ def _owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _storage(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_storage(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for clustered VMs with disks on a node's local storage. They can't move, and fail with the node."""
     cluster = subject.cluster
     with_local_disks = {vm.id for vm in subject.clustered_vms for disk in vm.disks if disk.local_node is not None}
@@ -93,7 +93,7 @@ def _storage(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             yield from_finding(local_iso(cluster, vm, stays_offline=True), "local-iso")
 
 
-def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_cluster_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that a VM's network is available on every node that the VM may move to."""
     cluster = subject.cluster
     missing: dict[NetworkId, set[NodeId]] = {
@@ -119,8 +119,8 @@ def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 )
 
 
-def _switches(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    """Nodes whose virtual switches differ: VMs that use the missing ones can't move there."""
+def _check_switches(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    """Check for nodes that lack a virtual switch. VMs that use it can't move there."""
     cluster = subject.cluster
     for switch in every_switch(cluster):
         lacking = [node for node in subject.nodes if not switch.is_on(node.id)]
@@ -136,12 +136,12 @@ def _has_switch_nowhere_else(subject: ValidatedCluster, vm: VirtualMachine, swit
     return vm.state.holds_memory and not any(map(switch.is_on, others))
 
 
-def _all_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    yield from _networks(subject)
-    yield from _switches(subject)
+def _check_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    yield from _check_cluster_networks(subject)
+    yield from _check_switches(subject)
 
 
-def _components(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_integration_services(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
         if not vm.guest.integration_components:
             text = f"Integration services aren't installed in {vm.name}."
@@ -174,7 +174,7 @@ def _loss_by_rule(verdicts: FailureVerdicts, node: NodeId) -> LossResult:
     return verdicts.spare.in_detail((node,))
 
 
-def _spare_memory(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_failover_capacity(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Report the verdict on each node whose failure has a price, isn't sustained, or isn't known to be."""
     verdicts = FailureVerdicts(subject.cluster)
     losses = {node.id: _loss_by_rule(verdicts, node.id) for node in subject.each(subject.nodes)}
@@ -191,20 +191,21 @@ def _spare_memory(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         # A fact that wasn't read is named for the whole test, which then isn't checked.
         if not verdict.reasons or verdict.reasons[0].gap is not None:
             continue
-        sentence, reason = failure_sentence(verdicts.cluster, verdict), verdict.reasons[0]
+        sentence = failure_sentence(verdicts.cluster, verdict)
+        reason = verdict.reasons[0]
         # Others stay offline for a cause that has its own test, such as a missing switch.
-        short = [vm for vm, why in loss.reasons.items() if why.lacks_memory or vm in loss.stopped]
-        if reason.code is ReasonCode.NO_MEMORY and short:
-            sentence = f"{sentence.removesuffix('.')} for {vm_names(subject.cluster, list(short), 4)}."
-        remedy = _MORE_MEMORY if loss.lacks_memory else "Use What if to see each virtual machine."
-        say = failure_finding if verdict.value is VerdictValue.NO else warning_finding
-        yield say(node.name, sentence, remedy, code=reason.code.value, of=(node,))
+        vms_without_memory = [vm for vm, why in loss.reasons.items() if why.lacks_memory or vm in loss.stopped]
+        if reason.code is ReasonCode.NO_MEMORY and vms_without_memory:
+            sentence = f"{sentence.removesuffix('.')} for {vm_names(subject.cluster, vms_without_memory, 4)}."
+        remedy = _MORE_MEMORY_ADVICE if loss.lacks_memory else "Use What if to see each virtual machine."
+        make_finding = failure_finding if verdict.value is VerdictValue.NO else warning_finding
+        yield make_finding(node.name, sentence, remedy, code=reason.code.value, of=(node,))
 
 
-def _hosts(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+def _check_current_owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for running VMs on a node that isn't a possible owner."""
     for vm in subject.each(subject.clustered_vms):
-        if vm.possible_owners is not None and vm.owner not in vm.possible_owners and vm.possible_owners:
+        if vm.possible_owners and vm.owner not in vm.possible_owners:
             text = f"{vm.name} is on {subject.name(vm.owner)}, which isn't one of its possible owners."
             yield warning_finding(
                 vm.name,
@@ -216,9 +217,9 @@ def _hosts(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
             )
 
 
-def _all_owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    yield from _owners(subject)
-    yield from _hosts(subject)
+def _check_owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    yield from _check_possible_owners(subject)
+    yield from _check_current_owners(subject)
 
 
 TESTS = (
@@ -227,7 +228,7 @@ TESTS = (
         Category.CLUSTER,
         "Validate Possible Owners",
         "Checks that each virtual machine can run on more than one node that is up.",
-        _all_owners,
+        _check_owners,
         needs_vms,
     ),
     ValidationTest(
@@ -235,7 +236,7 @@ TESTS = (
         Category.CLUSTER,
         "Validate Hyper-V Virtual Machine Storage Configuration",
         "Checks that the disks of clustered virtual machines are on shared storage.",
-        _storage,
+        _check_storage,
         needs_vms,
     ),
     ValidationTest(
@@ -243,7 +244,7 @@ TESTS = (
         Category.CLUSTER,
         "Validate Hyper-V Virtual Machine Network Configuration",
         "Checks that the networks and virtual switches of virtual machines exist on all of their possible owners.",
-        _all_networks,
+        _check_networks,
         needs_vms,
     ),
     ValidationTest(
@@ -251,7 +252,7 @@ TESTS = (
         Category.CLUSTER,
         "Validate Hyper-V Integration Services Version",
         "Checks that integration services are installed in all guests.",
-        _components,
+        _check_integration_services,
         needs_vms,
     ),
     ValidationTest(
@@ -259,7 +260,7 @@ TESTS = (
         Category.CLUSTER,
         "Validate Capacity for Failover",
         "Checks that the remaining nodes can restart all virtual machines if any node fails.",
-        _spare_memory,
+        _check_failover_capacity,
         needs_vms_and_nodes,
     ),
 )
