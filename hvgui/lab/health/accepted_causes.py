@@ -18,13 +18,16 @@ from hvgui.requests.health.report import HealthFinding, Urgency
 def with_accepted_causes(
     cluster: Cluster, time_ns: int, question: CapacityQuestion, pause: Callable[[], None] = lambda: None
 ) -> CapacityQuestion:
-    """Return a question with what the accepted findings on a failure are about, unless an open one is about it too."""
+    """Return the question with the VMs of accepted findings on a failure, except those in an open finding too."""
     if not cluster.accepted_risks.risks:
         return replace(question, accepted=AcceptedCauses())
     evidence = HealthEvidence(cluster, time_ns)
     evidence.pause = pause
-    accepted, still_open = [], []
-    for finding in (finding for finding in findings_of(evidence) if finding.urgency is Urgency.ON_FAILURE):
+    accepted = []
+    still_open = []
+    for finding in findings_of(evidence):
+        if finding.urgency is not Urgency.ON_FAILURE:
+            continue
         if cluster.accepted_risks.covers(finding.key, finding.severity.value):
             accepted.append(finding)
         elif finding.severity is CRITICAL:
@@ -32,18 +35,18 @@ def with_accepted_causes(
     critical = [finding for finding in accepted if finding.severity is CRITICAL]
     # A large VM that only fails over at the cost of others is a mere warning.
     large = [finding for finding in accepted if finding.kind == "vm-too-large"]
-    tied = [finding for finding in still_open if finding.kind not in ("vm-too-large", "no-reserve")]
+    open_for_other_causes = [finding for finding in still_open if finding.kind not in ("vm-too-large", "no-reserve")]
     causes = AcceptedCauses(
-        frozenset(_vms_of(critical) - _vms_of(tied)),
-        frozenset(_vms_of(large)),
-        _is_of_cluster(critical) and not _is_of_cluster(still_open),
+        frozenset(_vm_ids_in(critical) - _vm_ids_in(open_for_other_causes)),
+        frozenset(_vm_ids_in(large)),
+        _concern_whole_cluster(critical) and not _concern_whole_cluster(still_open),
     )
     return replace(question, accepted=causes)
 
 
-def _vms_of(findings: Sequence[HealthFinding]) -> set[VmId]:
+def _vm_ids_in(findings: Sequence[HealthFinding]) -> set[VmId]:
     return {VmId(thing.id) for finding in findings for thing in finding.objects if thing.kind == "vm"}
 
 
-def _is_of_cluster(findings: Sequence[HealthFinding]) -> bool:
+def _concern_whole_cluster(findings: Sequence[HealthFinding]) -> bool:
     return any(thing.kind == "cluster" for finding in findings for thing in finding.objects)

@@ -35,8 +35,9 @@ from hvgui.requests.verdicts.failure_text import (
     state_each_place,
 )
 
-_NODE, _NIGHT = "If a node fails", "In a patch night"
-_NIGHT_TROUBLES = {
+_NODE_QUESTION = "If a node fails"
+_NIGHT_QUESTION = "In a patch night"
+_NIGHT_ANSWERS = {
     FindingKind.NO_QUORUM: "Quorum is lost",
     FindingKind.TOO_LONG: "It exceeds the window",
     FindingKind.RULE: "A rule is broken",
@@ -46,45 +47,53 @@ _NIGHT_TROUBLES = {
     FindingKind.NOTE: "Fix the faults first",
     FindingKind.ASSUMED: "It may exceed the window",
 }
-_INTERRUPTING = (
+_INTERRUPTING_KINDS = (
     *("local-iso", "local-disk", "one-owner", "not-clustered", "missing-switch", "processors", "cannot-move"),
     *("saved-by-drains", "vm-too-large", "vms-unavailable", "no-restart", "share-on-node"),
     *("local-file", "bound-device", "no-tpm-certificates", "no-virtual-san", "protected-inner-switch"),
 )
 """The kinds of findings that explain why their VMs are interrupted in a patch night."""
+_NIGHT_SPOILING_KINDS = (
+    *("node", "quorum", "single-node", "no-reserve", "no-spare-vote"),
+    *("no-migration-network", "switch-not-external"),
+)
+"""The kinds of findings that explain whatever goes wrong in a patch night."""
 
 
 def cards_of(evidence: HealthEvidence) -> tuple[HealthCard, ...]:
     """Return the four cards."""
-    night = _with_doubt(evidence.cluster, _night_card(evidence), evidence.verdicts.doubts_on_drains())
+    night = _unknown_if_facts_lack(evidence.cluster, _night_card(evidence), evidence.verdicts.doubts_on_drains())
     return _node_card(evidence), _storage_card(evidence), night, growth_card(evidence)
 
 
-def _with_doubt(cluster: Cluster, card: HealthCard, gaps: Sequence[FactGap]) -> HealthCard:
-    """As in a verdict, only a no is left standing by facts that weren't read."""
+def _unknown_if_facts_lack(cluster: Cluster, card: HealthCard, gaps: Sequence[FactGap]) -> HealthCard:
+    """Return the card with the answer Unknown if facts weren't read. As in a verdict, a bad answer holds anyway."""
     if not gaps or card.rating is Rating.BAD:
         return card
     return replace(card, rating=Rating.UNKNOWN, answer="Unknown", detail=capitalized(gap_clause(cluster, gaps[0])))
 
 
 def _node_card(evidence: HealthEvidence) -> HealthCard:
-    stated, verdicts = evidence.node_failure, evidence.node_verdicts
+    stated = evidence.node_failure
+    verdicts = evidence.node_verdicts
     if not verdicts:
-        return HealthCard("node", _NODE, stated.rating, stated.answer)
-    (node,), rating = stated.worst.nodes, stated.rating
+        return HealthCard("node", _NODE_QUESTION, stated.rating, stated.answer)
+    (node,) = stated.worst.nodes
+    rating = stated.rating
     detail = f"{stated.harmless:,} of {count_of(stated.judged, 'node')} can fail safely"
     if stated.value is VerdictValue.UNKNOWN:
         reason = verdicts[node].reasons[0]
         detail = capitalized(reason_clause(evidence.cluster, reason))
         if reason.code in OF_RULE_ALONE and not evidence.is_complete:
-            rating, detail = Rating.IN_PROGRESS, "The failures are being simulated"
+            rating = Rating.IN_PROGRESS
+            detail = "The failures are being simulated"
         elif reason.code is ReasonCode.UNSETTLED:
             detail = "VMs are waiting for a node"
     elif stated.value is VerdictValue.YES and evidence.crashes:
         node = max(evidence.crashes, key=lambda node: evidence.crashes[node].longest_down_seconds)
         if seconds := evidence.crashes[node].longest_down_seconds:
             detail = f"They are down for {about(seconds)}"
-    return HealthCard("node", _NODE, rating, stated.answer, detail, WhatIfCase(WhatIfKind.CRASH, (node,)))
+    return HealthCard("node", _NODE_QUESTION, rating, stated.answer, detail, WhatIfCase(WhatIfKind.CRASH, (node,)))
 
 
 def _storage_card(evidence: HealthEvidence) -> HealthCard:
@@ -92,29 +101,29 @@ def _storage_card(evidence: HealthEvidence) -> HealthCard:
     if len({place.name for place in places(cluster) if place.kind == "site"}) > 1:
         return _site_card(evidence)
     if cluster.pool.exists:
-        return _with_doubt(cluster, _drive_card(evidence), doubts(cluster, Question.STORAGE))
+        return _unknown_if_facts_lack(cluster, _drive_card(evidence), doubts(cluster, Question.STORAGE))
     question = "If the storage fails"
     if cluster.has_pool:
         return HealthCard("storage", question, Rating.UNKNOWN, "Unknown", "The pool's drives weren't read")
-    using = {
+    vms_by_san = {
         san.name: [vm for vm in vms_on_san(cluster, san.id) if cluster.vms[vm].is_running]
         for san in cluster.sans.values()
     }
-    name = max(using, key=lambda name: len(using[name]), default="")
+    name = max(vms_by_san, key=lambda name: len(vms_by_san[name]), default="")
     unread = [gap for gap in doubts(cluster, Question.SPACE) if gap.topic in (Topic.NODE, Topic.VMS, Topic.VM_DISKS)]
-    if unread and not using.get(name):
+    if unread and not vms_by_san.get(name):
         return HealthCard("storage", question, Rating.UNKNOWN, "Unknown", capitalized(gap_clause(cluster, unread[0])))
-    if not using.get(name):
+    if not vms_by_san.get(name):
         return HealthCard("storage", question, Rating.UNKNOWN, "No VM uses shared storage")
-    answer = f"{some_vms(cluster, using[name])} {plural(len(using[name]), 'stops', 'stop')}"
-    rating, detail = _redundancy(cluster)
+    answer = f"{some_vms(cluster, vms_by_san[name])} {plural(len(vms_by_san[name]), 'stops', 'stop')}"
+    rating, detail = _san_redundancy(cluster)
     if unread:
         answer = "The VMs on it stop"
         detail = detail if rating.is_trouble else capitalized(gap_clause(cluster, unread[0]))
     return HealthCard("storage", question, rating, answer, detail)
 
 
-def _redundancy(cluster: Cluster) -> tuple[Rating, str]:
+def _san_redundancy(cluster: Cluster) -> tuple[Rating, str]:
     """Return what is known of the paths to the SAN. Windows can't see inside it, so that is never a yes."""
     up = [node for node in cluster.nodes.values() if node.is_up]
     faulty = {fault.name for fault in open_faults(cluster) if fault.kind in PATH_STATES}
@@ -126,7 +135,8 @@ def _redundancy(cluster: Cluster) -> tuple[Rating, str]:
 
 
 def _site_card(evidence: HealthEvidence) -> HealthCard:
-    cluster, question = evidence.cluster, "If a site fails"
+    cluster = evidence.cluster
+    question = "If a site fails"
     cases = {case.failure: case for case in fault_domain_cases(cluster) if case.kind is WhatIfKind.SITE}
     if not (verdicts := evidence.verdicts.of_each_place().get("site")):
         return HealthCard("site", question, Rating.UNKNOWN, "Unknown")
@@ -141,7 +151,8 @@ def _site_card(evidence: HealthEvidence) -> HealthCard:
 
 
 def _drive_card(evidence: HealthEvidence) -> HealthCard:
-    cluster, question = evidence.cluster, "If a drive fails"
+    cluster = evidence.cluster
+    question = "If a drive fails"
     trials = sorted(evidence.drive_failures, key=lambda trial: (not trial.is_survived, trial.repair_seconds or 0.0))
     case = trials[-1].case if trials else None
     if down := [volume.lun for volume in cluster.pool.volumes if not cluster.luns[volume.lun].up]:
@@ -162,9 +173,11 @@ def _night_card(evidence: HealthEvidence) -> HealthCard:
     if tried is None:
         return _night_card_without_night(evidence)
     if tried.night.stopped:
-        return HealthCard("patch-night", _NIGHT, Rating.BAD, "It can't be completed", "Plan maintenance shows why")
+        return HealthCard(
+            "patch-night", _NIGHT_QUESTION, Rating.BAD, "It can't be completed", "Plan maintenance shows why"
+        )
     rating, answer = _worst_of_night(evidence, tried)
-    return HealthCard("patch-night", _NIGHT, rating, answer, f"Takes {about(tried.night.seconds)}")
+    return HealthCard("patch-night", _NIGHT_QUESTION, rating, answer, f"Takes {about(tried.night.seconds)}")
 
 
 def _worst_of_night(evidence: HealthEvidence, tried: Tried) -> tuple[Rating, str]:
@@ -181,59 +194,73 @@ def _worst_of_night(evidence: HealthEvidence, tried: Tried) -> tuple[Rating, str
         return Rating.WARNING, "No vote to spare"
     if troubles:
         worst = max(troubles, key=lambda finding: (finding.rating.rank, finding.kind is FindingKind.NOTE))
-        return worst.rating, _NIGHT_TROUBLES.get(worst.kind, "The plan has a warning")
+        return worst.rating, _NIGHT_ANSWERS.get(worst.kind, "The plan has a warning")
     return Rating.GOOD, "No VM is interrupted"
 
 
 def _night_card_without_night(evidence: HealthEvidence) -> HealthCard:
-    cluster, detail = evidence.cluster, "Plan maintenance simulates it" if evidence.is_complete else ""
-    held = [*evidence.bound, *(vm for node in evidence.up for vm in not_clustered(cluster, node.id))]
-    if held:
-        return HealthCard("patch-night", _NIGHT, Rating.WARNING, f"{some_vms(cluster, held)} can't move", detail)
+    cluster = evidence.cluster
+    detail = "Plan maintenance simulates it" if evidence.is_complete else ""
+    immovable_vms = [*evidence.bound, *(vm for node in evidence.up for vm in not_clustered(cluster, node.id))]
+    if immovable_vms:
+        return HealthCard(
+            "patch-night", _NIGHT_QUESTION, Rating.WARNING, f"{some_vms(cluster, immovable_vms)} can't move", detail
+        )
     if evidence.is_complete:
-        return HealthCard("patch-night", _NIGHT, Rating.UNKNOWN, "Not simulated", detail)
-    return HealthCard("patch-night", _NIGHT, Rating.IN_PROGRESS, "Being simulated")
+        return HealthCard("patch-night", _NIGHT_QUESTION, Rating.UNKNOWN, "Not simulated", detail)
+    return HealthCard("patch-night", _NIGHT_QUESTION, Rating.IN_PROGRESS, "Being simulated")
 
 
 def night_findings(evidence: HealthEvidence, others: Collection[HealthFinding]) -> Iterator[HealthFinding]:
     """Return what goes wrong in the simulated patch night for a cause that has no finding yet."""
-    cluster, tried, fix = evidence.cluster, evidence.night, HealthFix("Try the ways out in Plan maintenance.")
+    tried = evidence.night
     if tried is None:
         return
     kinds = {finding.kind for finding in others}
-    if (
-        not kinds.isdisjoint(("node", "quorum", "single-node", "no-reserve", "no-spare-vote", "no-migration-network"))
-        or "switch-not-external" in kinds
-        or evidence.without_quorum
-        or any(finding.kind == "storage" and finding.severity is CRITICAL for finding in others)
-    ):
+    has_storage_failure = any(finding.kind == "storage" and finding.severity is CRITICAL for finding in others)
+    if not kinds.isdisjoint(_NIGHT_SPOILING_KINDS) or evidence.without_quorum or has_storage_failure:
         return
+    fix = HealthFix("Try the ways out in Plan maintenance.")
+    objects = (of_cluster(evidence.cluster),)
     if tried.night.stopped and kinds.isdisjoint(("drive-failed", "pool", "vm-too-large", "volume-full")):
-        title, objects = "A patch night can't be completed", (of_cluster(cluster),)
+        title = "A patch night can't be completed"
         yield HealthFinding(
             "patch-night:stops", WARNING, title, tried.night.stopped, objects, fix, Urgency.IN_MAINTENANCE
         )
-    overloads = [found for found in tried.findings if found.kind is FindingKind.OVERLOAD and found.rating.is_trouble]
+    troubles = [finding for finding in tried.findings if finding.rating.is_trouble]
+    overloads = [finding for finding in troubles if finding.kind is FindingKind.OVERLOAD]
     if overloads and "overload" not in kinds:
-        title, objects = "A patch night overloads a node", (of_cluster(cluster),)
+        title = "A patch night overloads a node"
         yield HealthFinding(
             "patch-night:overload", INFO, title, overloads[0].text, objects, fix, Urgency.IN_MAINTENANCE
         )
-    causes = (finding for finding in others if finding.kind in _INTERRUPTING)
-    told = {thing.id for finding in causes for thing in finding.objects if thing.kind == "vm"}
-    if vms := [vm.vm for vm in tried.night.vms if vm.is_interrupted and vm.vm not in told]:
-        texts = [found.text for found in tried.findings if not set(vms).isdisjoint(found.vms)]
-        is_down = any(vm.downtimes for vm in tried.night.vms if vm.vm in vms)
-        yield HealthFinding(
-            "patch-night:interrupts",
-            WARNING if is_down else INFO,
-            f"{some_vms(cluster, vms)} can't move unnoticed",
-            f"In every patch night, {plural(len(vms), 'it is', 'they are')} down for a while."
-            if is_down
-            else "Clients notice the migrations of a patch night.",
-            of_vms(cluster, vms),
-            fix,
-            Urgency.IN_MAINTENANCE,
-            len(vms),
-            details=tuple(texts[:5]),
-        )
+    causes = (finding for finding in others if finding.kind in _INTERRUPTING_KINDS)
+    explained_vms = {thing.id for finding in causes for thing in finding.objects if thing.kind == "vm"}
+    yield from _interruption_findings(evidence.cluster, tried, explained_vms, fix)
+
+
+def _interruption_findings(
+    cluster: Cluster, tried: Tried, explained_vms: Collection[int], fix: HealthFix
+) -> Iterator[HealthFinding]:
+    """Yield the finding on the VMs that the patch night interrupts for no known cause, if there are any."""
+    vms = [vm.vm for vm in tried.night.vms if vm.is_interrupted and vm.vm not in explained_vms]
+    if not vms:
+        return
+    details = [finding.text for finding in tried.findings if not set(vms).isdisjoint(finding.vms)]
+    if any(vm.downtimes for vm in tried.night.vms if vm.vm in vms):
+        severity = WARNING
+        consequence = f"In every patch night, {plural(len(vms), 'it is', 'they are')} down for a while."
+    else:
+        severity = INFO
+        consequence = "Clients notice the migrations of a patch night."
+    yield HealthFinding(
+        "patch-night:interrupts",
+        severity,
+        f"{some_vms(cluster, vms)} can't move unnoticed",
+        consequence,
+        of_vms(cluster, vms),
+        fix,
+        Urgency.IN_MAINTENANCE,
+        len(vms),
+        details=tuple(details[:5]),
+    )

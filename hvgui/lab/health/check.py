@@ -43,12 +43,12 @@ from hvgui.lab.health.findings.replication import replication_findings
 from hvgui.lab.health.findings.settings import setting_findings
 from hvgui.lab.health.findings.space import space_findings
 from hvgui.lab.health.findings.validated import validated_findings
+from hvgui.lab.health.findings.votes_and_witness import quorum_findings
 from hvgui.lab.health.logged_outages import with_lost_nodes, with_outages
 from hvgui.lab.health.not_read import not_read_findings
 from hvgui.lab.health.only_in_lab import RealFindings, may_lack_findings, only_in_lab, packed_as_read, real_cluster
 from hvgui.lab.health.questions import with_questions
-from hvgui.lab.health.quorum import quorum_findings
-from hvgui.lab.health.since import compared
+from hvgui.lab.health.since import compare_readings
 from hvgui.lab.maintenance.patch_night import MAX_VMS_OF_NIGHT, patch_night
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.what_if.analysis import drive_cases
@@ -68,38 +68,45 @@ Progress = Callable[[float], None]
 """Gets the share that is done. It may raise an exception to cancel."""
 
 _MAX_DRIVE_TRIALS = 4
-_REAL_LOOK, _REAL_CHECK = RealFindings(), RealFindings()
+_REAL_FIRST_LOOK_CACHE = RealFindings()
+_REAL_CHECK_CACHE = RealFindings()
 _SEVERITIES = [severity.value for severity in HealthSeverity]
-_PART_OF = {
+_COVERING_KEYS = {
     "full-nodes:memory": "no-reserve",
     "full-nodes:processors": "overload:processors",
     "not-read:quorum": "no-witness",
 }
-"""Findings that have the same cause as another one, if that is there."""
+"""For the key of a finding: that of another one with the same cause, which replaces it if both are there."""
 
 
 def first_look(cluster: Cluster, time_ns: int = 0, since: Reading | None = None) -> HealthReport:
     """Return the findings that need no simulated failure. `since`: by default, the reading before the last one."""
-    return _first_report(HealthEvidence(cluster, time_ns), since)
+    return _first_look_report(HealthEvidence(cluster, time_ns), since)
 
 
 def check_health(world: World, on_progress: Progress = lambda _: None, since: Reading | None = None) -> HealthReport:
     """Return the complete health check, without changing the simulation."""
     real = real_cluster(world.cluster)
-    if real is None or replace(real, accepted_risks=world.cluster.accepted_risks) == world.cluster.record():
-        evidence = _simulated(world, on_progress)
-        return _report(evidence, findings_of(evidence), since, None if real is None else ())
-    share_of_lab = 0.5 if _REAL_CHECK.known(real, world.seed) is None else 1.0
-    evidence = _simulated(world, lambda share: on_progress(share_of_lab * share))
+    if real is None:
+        evidence = _simulate_failures(world, on_progress)
+        return _build_report(evidence, findings_of(evidence), since, None)
+    is_unchanged = replace(real, accepted_risks=world.cluster.accepted_risks) == world.cluster.record()
+    if is_unchanged:
+        evidence = _simulate_failures(world, on_progress)
+        return _build_report(evidence, findings_of(evidence), since, ())
+    share_of_lab = 0.5 if _REAL_CHECK_CACHE.known(real, world.seed) is None else 1.0
+    evidence = _simulate_failures(world, lambda share: on_progress(share_of_lab * share))
     findings = findings_of(evidence)
 
     def check_real() -> list[HealthFinding]:
-        return findings_of(_simulated(new_world(real, world.seed), lambda share: on_progress(0.5 + 0.5 * share)))
+        return findings_of(
+            _simulate_failures(new_world(real, world.seed), lambda share: on_progress(0.5 + 0.5 * share))
+        )
 
-    return _report(evidence, findings, since, _REAL_CHECK.of(real, check_real, world.seed))
+    return _build_report(evidence, findings, since, _REAL_CHECK_CACHE.of(real, check_real, world.seed))
 
 
-def _simulated(world: World, on_progress: Progress) -> HealthEvidence:
+def _simulate_failures(world: World, on_progress: Progress) -> HealthEvidence:
     cluster = world.cluster
     evidence = HealthEvidence(cluster, world.now_ns, is_complete=True)
     crashes = [WhatIfCase(WhatIfKind.CRASH, (node.id,)) for node in evidence.up]
@@ -126,7 +133,7 @@ def first_look_from_state(data: bytes, on_progress: Progress) -> HealthReport:
     world = saved_world.restore(data)
     evidence = HealthEvidence(world.cluster, world.now_ns, world=world)
     evidence.pause = partial(on_progress, 0.0)
-    return _first_report(evidence, None)
+    return _first_look_report(evidence, None)
 
 
 def check_health_from_state(data: bytes, on_progress: Progress, lab_file: Path | None = None) -> HealthReport:
@@ -176,33 +183,40 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
         *apart_findings(evidence),
         *not_read_findings(evidence),
     ]
-    keys, symptoms = {finding.key for finding in findings}, symptom_keys(evidence.cluster)
+    keys = {finding.key for finding in findings}
+    symptoms = symptom_keys(evidence.cluster)
     findings = [
-        finding for finding in findings if _PART_OF.get(finding.key) not in keys and finding.key not in symptoms
+        finding for finding in findings if _COVERING_KEYS.get(finding.key) not in keys and finding.key not in symptoms
     ]
     findings += [*night_findings(evidence, findings), *validated_findings(evidence, findings)]
     findings = list(with_questions(evidence.cluster, findings))
     # Among findings of the same rank, the one about a VM of higher priority comes first.
-    by_priority = sorted(_with_unique_keys(findings), key=lambda finding: -_priority(evidence.cluster, finding))
-    return sorted(by_priority, key=_rank)
+    by_priority = sorted(
+        _with_unique_keys(findings), key=lambda finding: -_highest_vm_priority(evidence.cluster, finding)
+    )
+    return sorted(by_priority, key=_sort_key)
 
 
-def _priority(cluster: Cluster, finding: HealthFinding) -> Priority:
+def _highest_vm_priority(cluster: Cluster, finding: HealthFinding) -> Priority:
     vms = (cluster.vms.get(VmId(thing.id)) for thing in finding.objects if thing.kind == "vm")
     return max((vm.priority for vm in vms if vm is not None), default=Priority.MEDIUM)
 
 
-def _rank(finding: HealthFinding) -> tuple[bool, int, int, float, int]:
+def _sort_key(finding: HealthFinding) -> tuple[bool, int, int, float, int]:
     days = inf if finding.days_left is None else finding.days_left
     return finding.is_accepted, _SEVERITIES.index(finding.severity.value), finding.urgency, days, -finding.vms_affected
 
 
 def _with_unique_keys(findings: Iterable[HealthFinding]) -> Iterator[HealthFinding]:
     """Number the findings on objects with the same name."""
-    seen = Counter[str]()
+    counts = Counter[str]()
     for finding in findings:
-        seen[finding.key] += 1
-        yield finding if seen[finding.key] == 1 else replace(finding, key=f"{finding.key} #{seen[finding.key]}")
+        counts[finding.key] += 1
+        number = counts[finding.key]
+        if number == 1:
+            yield finding
+        else:
+            yield replace(finding, key=f"{finding.key} #{number}")
 
 
 def _drive_cases(cluster: Cluster) -> list[WhatIfCase]:
@@ -213,34 +227,38 @@ def _drive_cases(cluster: Cluster) -> list[WhatIfCase]:
     return [*weak[:_MAX_DRIVE_TRIALS], *drive_cases(cluster, with_nodes=False)[:_MAX_DRIVE_TRIALS]]
 
 
-def _first_report(evidence: HealthEvidence, since: Reading | None) -> HealthReport:
-    cluster, findings = evidence.cluster, findings_of(evidence)
+def _first_look_report(evidence: HealthEvidence, since: Reading | None) -> HealthReport:
+    cluster = evidence.cluster
+    findings = findings_of(evidence)
     if cluster.readings.as_read.packed and not may_lack_findings(cluster, findings):
-        return _report(evidence, findings, since, ())
+        return _build_report(evidence, findings, since, ())
     real = real_cluster(cluster)
     if real is None:
-        return _report(evidence, findings, since, None)
-    of_real = HealthEvidence(Cluster(real))
-    of_real.pause = evidence.pause
-    return _report(evidence, findings, since, _REAL_LOOK.of(real, partial(findings_of, of_real)))
+        return _build_report(evidence, findings, since, None)
+    real_evidence = HealthEvidence(Cluster(real))
+    real_evidence.pause = evidence.pause
+    return _build_report(
+        evidence, findings, since, _REAL_FIRST_LOOK_CACHE.of(real, partial(findings_of, real_evidence))
+    )
 
 
-def _report(
+def _build_report(
     evidence: HealthEvidence, findings: list[HealthFinding], since: Reading | None, real: Sequence[HealthFinding] | None
 ) -> HealthReport:
-    """`real`: see `only_in_lab`."""
+    """Return the report on these findings. `real`: the findings of the real cluster, as for `only_in_lab`."""
     cluster = evidence.cluster
     lacking = only_in_lab(cluster, findings, real)
-    summary, new_keys = compared(cluster.readings, since, real or findings)
+    summary, new_keys = compare_readings(cluster.readings, since, real or findings)
     for row, finding in enumerate(findings):
         risk = cluster.accepted_risks.of(finding.key)
-        holds = cluster.accepted_risks.covers(finding.key, finding.severity.value)
-        findings[row] = replace(finding, accepted=risk.note if risk and holds else None, is_new=finding.key in new_keys)
+        is_accepted = cluster.accepted_risks.covers(finding.key, finding.severity.value)
+        note = risk.note if risk and is_accepted else None
+        findings[row] = replace(finding, accepted=note, is_new=finding.key in new_keys)
     checked, not_checked = coverage(evidence)
     return HealthReport(
         cluster.name,
         evidence.time_ns,
-        tuple(sorted(findings, key=_rank)),
+        tuple(sorted(findings, key=_sort_key)),
         cards_of(evidence),
         evidence.is_complete,
         checked,

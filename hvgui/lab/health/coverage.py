@@ -17,7 +17,7 @@ from hvgui.lab.health.findings.replication import replication_coverage
 from hvgui.requests.health.report import PATCH_NIGHT
 from hvgui.requests.verdicts.assessment import FURTHER_LOW_MEMORY
 
-_NAMED_OTHERWISE = (
+_UNLISTED_TOPICS = (
     *(Topic.DETAILS, Topic.OTHER, *FAULT_TOPICS, Topic.DOMAINS, Topic.SYSTEM_NAMES),
     *(Topic.SYSTEM_DRIVES, Topic.ARCHITECTURES, Topic.INSTALLATION_OPTIONS),
     *(Topic.CHECKPOINT_EVENTS, Topic.DISK_CHAINS, Topic.BACKUPS, Topic.REPLICATION, Topic.REPLICA_CERTIFICATES),
@@ -33,35 +33,44 @@ _NEVER_READ = (
 
 def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]]:
     """Return what was checked, and what wasn't."""
-    cluster, gaps = evidence.cluster, open_gaps(evidence.cluster)
+    cluster = evidence.cluster
+    gaps = open_gaps(evidence.cluster)
     lacking = {gap.topic for gap in gaps if not _is_only_of_shares(cluster, gap)}
     checked = [] if evidence.node_failure.value == "unknown" else ["the failure of each node"]
     if Topic.SETUP in lacking:  # A table only lists VMs.
         lacking |= {Topic.QUORUM, Topic.UPDATES, Topic.PROCESSOR_MODELS, Topic.SWITCHES, Topic.ROLES}
     if cluster.gaps.is_recorded and Check.CHECKPOINTS not in cluster.gaps.checks:
         lacking.add(Topic.CHECKPOINTS)
-    listed = [check for check in HEALTH_CHECKS if check.listed_as and _applies(cluster, check.reads)]
+    listed = [check for check in HEALTH_CHECKS if check.listed_as and _is_check_applicable(cluster, check.reads)]
     skipped = [check for check in listed if not _has_facts(cluster, check, lacking)]
-    checked += _phrases([check for check in listed if check not in skipped])
+    checked += _check_phrases([check for check in listed if check not in skipped])
     checked.append("the tests of Validate that take no disk offline")
     if cluster.pool.exists and Topic.POOL not in lacking:
         checked.append("the drives and the reserve of the pool")
     done = (FURTHER_LOW_MEMORY,) if evidence.is_complete else ()
     not_checked = [phrase for phrase in evidence.assessment.not_checked if phrase not in done]
-    not_checked += [gap_phrase(cluster, gap) for gap in gaps if gap.topic not in _NAMED_OTHERWISE]
+    not_checked += [gap_phrase(cluster, gap) for gap in gaps if gap.topic not in _UNLISTED_TOPICS]
     if Topic.CHECKPOINTS in lacking and all(gap.topic is not Topic.CHECKPOINTS for gap in gaps):
         not_checked.append("checkpoints")
     # The gaps have named what the other checks lack.
-    not_checked += _phrases([check for check in skipped if check.reads])
-    protection = (backup_coverage, replication_coverage) if is_imported(cluster) else (backup_coverage,)
-    for done_phrases, open_phrases in (of_subject(cluster) for of_subject in protection):
-        checked += done_phrases
-        not_checked += open_phrases
-    not_checked += [_NEVER_CHECKED, *(_NEVER_READ if is_imported(cluster) else ())]
-    (not_checked if evidence.night is None else checked).append(PATCH_NIGHT)
+    not_checked += _check_phrases([check for check in skipped if check.reads])
+    protection = [backup_coverage(cluster)]
+    if is_imported(cluster):
+        protection.append(replication_coverage(cluster))
+    for checked_phrases, unchecked_phrases in protection:
+        checked += checked_phrases
+        not_checked += unchecked_phrases
+    not_checked.append(_NEVER_CHECKED)
+    if is_imported(cluster):
+        not_checked += _NEVER_READ
+    if evidence.night is None:
+        not_checked.append(PATCH_NIGHT)
+    else:
+        checked.append(PATCH_NIGHT)
     if cluster.volumes:
         has_growth = all(volume_trend(cluster.readings, volume.name) for volume in cluster.volumes.values())
-        (checked if has_growth else not_checked).append("how fast volumes fill")
+        phrases = checked if has_growth else not_checked
+        phrases.append("how fast volumes fill")
     if Topic.NODE in lacking:
         checked = [phrase.replace(" of the nodes", " of the nodes that answered") for phrase in checked]
     return tuple(checked), tuple(dict.fromkeys(not_checked))
@@ -80,7 +89,7 @@ def _has_facts(cluster: Cluster, check: HealthCheck, lacking: set[Topic]) -> boo
     return lacking.isdisjoint(set(check.needs) - {Topic.NODE_CONDITION})
 
 
-def _phrases(checks: list[HealthCheck]) -> list[str]:
+def _check_phrases(checks: list[HealthCheck]) -> list[str]:
     phrases = []
     if general := [check.listed_as for check in checks if not check.is_of_nodes]:
         phrases.append(list_names(general, len(general)))
@@ -89,7 +98,7 @@ def _phrases(checks: list[HealthCheck]) -> list[str]:
     return phrases
 
 
-def _applies(cluster: Cluster, check: Check | None) -> bool:
+def _is_check_applicable(cluster: Cluster, check: Check | None) -> bool:
     if check is None:
         return True
     if not is_imported(cluster):

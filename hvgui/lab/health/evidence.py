@@ -34,7 +34,7 @@ from hvgui.requests.verdicts.failures import FailureVerdicts
 _MAX_VMS_AT_FIRST_LOOK = 100
 _MAX_VMS_TRIED = 500
 """How many VMs the trials of a first look simulate together."""
-COST_OF_HOMELESS = 10
+COST_OF_UNPLACED_VM = 10
 """A VM that finds no node is tried again and again, which takes about as long as placing so many others."""
 
 
@@ -45,11 +45,13 @@ class HealthEvidence:
         self, cluster: Cluster, time_ns: int = 0, *, is_complete: bool = False, world: World | None = None
     ) -> None:
         self._state = ClusterState(cluster, time_ns, world)
-        self.cluster, self.time_ns, self.is_complete = cluster, time_ns, is_complete
+        self.cluster = cluster
+        self.time_ns = time_ns
+        self.is_complete = is_complete
         self.pause: Callable[[], None] = lambda: None
         """Called during long work. It may raise an exception to cancel."""
         self.nodes_judged = 0
-        """How far `losses` has come."""
+        """The number of nodes whose failure `losses` has calculated so far."""
         self.crashes: dict[NodeId, WhatIfOutcome] = {}
         self.drive_failures: list[WhatIfOutcome] = []
         self.night: Tried | None = None
@@ -62,7 +64,7 @@ class HealthEvidence:
 
     @cached_property
     def verdicts(self) -> FailureVerdicts:
-        """Return what judges failures."""
+        """Return the object that judges failures."""
         return FailureVerdicts(self.cluster)
 
     @property
@@ -91,25 +93,29 @@ class HealthEvidence:
 
     @cached_property
     def _trials(self) -> dict[NodeId, WhatIfOutcome]:
-        """A first look only tries the failures that the rule doesn't find harmless."""
+        """Return the simulated failures. A first look only tries those that the rule doesn't find harmless."""
         if self.crashes or self.verdicts.is_unsettled:
             return self.crashes
         return try_harmful_crashes(self._state, self._losses_by_rule, _MAX_VMS_TRIED, self.pause)
 
     @cached_property
     def _losses_by_rule(self) -> dict[NodeId, LossResult]:
-        """A first look leaves a failure unknown where placing its VMs would take long."""
-        found, to_place, max_effort = {}, MAX_PLACED, MAX_PLACED
+        """Return the losses by the N-1 rule. A first look leaves one unknown where placing its VMs would take long."""
+        losses = {}
+        placements_left = MAX_PLACED
+        effort_left = MAX_PLACED
         for node in self.up:
             self.pause()
-            result = self.spare.without((node.id,), max_effort=max_effort)
-            max_effort -= result.effort
+            result = self.spare.without((node.id,), max_effort=effort_left)
+            effort_left -= result.effort
             has_details = bool(result.offline or result.restarts)
-            if not has_details and (self.is_complete or (not result.is_harmless and to_place > 0)):
+            wants_details = self.is_complete or (not result.is_harmless and placements_left > 0)
+            if wants_details and not has_details:
                 result = self.spare.in_detail((node.id,))
-                to_place -= self.cluster.vm_count_on(node.id) + COST_OF_HOMELESS * len(result.offline)
-            found[node.id], self.nodes_judged = result, len(found) + 1
-        return found
+                placements_left -= self.cluster.vm_count_on(node.id) + COST_OF_UNPLACED_VM * len(result.offline)
+            losses[node.id] = result
+            self.nodes_judged = len(losses)
+        return losses
 
     @cached_property
     def without_quorum(self) -> list[Node]:
@@ -119,19 +125,23 @@ class HealthEvidence:
     @cached_property
     def bound(self) -> dict[VmId, Stay]:
         """Return the running clustered VMs that a drain can't move, however much memory is free."""
-        several = sum(node.is_member for node in self.cluster.nodes.values()) > 1
-        return {vm: stay for node in self.up if several for vm, stay in bound_vms(self.cluster, node.id).items()}
+        if sum(node.is_member for node in self.cluster.nodes.values()) <= 1:
+            return {}
+        return {vm: stay for node in self.up for vm, stay in bound_vms(self.cluster, node.id).items()}
 
     @cached_property
     def node_verdicts(self) -> dict[NodeId, FailureVerdict]:
         """Return the verdict on the failure of each node, from its simulation if there is one."""
-        verdicts, by_node = self.verdicts, {}
+        verdicts = self.verdicts
+        by_node = {}
         for node, loss in self._losses_by_rule.items():
-            by_rule = verdicts.loss_of(Failure((node,))) if verdicts.is_unsettled else loss
+            failure = Failure((node,))
+            loss_by_rule = verdicts.loss_of(failure) if verdicts.is_unsettled else loss
             trial = self._trials.get(node)
-            by_node[node] = (
-                verdict_of_trial(verdicts, trial, by_rule) if trial else verdicts.of(Failure((node,)), by_rule)
-            )
+            if trial:
+                by_node[node] = verdict_of_trial(verdicts, trial, loss_by_rule)
+            else:
+                by_node[node] = verdicts.of(failure, loss_by_rule)
         return by_node
 
     @cached_property
@@ -156,9 +166,12 @@ class HealthEvidence:
         result = self.losses.get(vm.owner)
         if result is None or not vm.state.holds_memory:
             return False
-        return vm.id in result.offline or (result.answer != "yes" and not result.offline and not result.restarts)
+        is_unknown = result.answer != "yes" and not result.offline and not result.restarts
+        return vm.id in result.offline or is_unknown
 
     def down_seconds(self, vm: VirtualMachine) -> float | None:
         """Return for how long a VM is down after its node has failed. None: that wasn't simulated, or it stays down."""
         outcome = self.crashes.get(vm.owner)
-        return next((fate.down_seconds for fate in outcome.fates if fate.vm == vm.id), None) if outcome else None
+        if outcome:
+            return next((fate.down_seconds for fate in outcome.fates if fate.vm == vm.id), None)
+        return None

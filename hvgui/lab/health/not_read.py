@@ -40,24 +40,24 @@ def not_read_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
             yield _absent_nodes_finding(cluster, gap)
         elif gap.topic is Topic.VM_MEMORY and gap.vms:
             if vms := tuple(vm for vm in gap.vms if vm not in on_unread_nodes):
-                yield _finding(cluster, replace(gap, vms=vms))
+                yield _gap_finding_with_fix(cluster, replace(gap, vms=vms))
         elif gap.topic not in FAULT_TOPICS and not (gap.topic is Topic.POOL and has_pool_finding):
-            yield _finding(cluster, gap)
+            yield _gap_finding_with_fix(cluster, gap)
 
 
-def _finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
-    return replace(gap_finding(cluster, gap), fix=_fix(cluster, gap))
+def _gap_finding_with_fix(cluster: Cluster, gap: FactGap) -> HealthFinding:
+    return replace(gap_finding(cluster, gap), fix=_gap_fix(cluster, gap))
 
 
 def _absent_nodes_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
     """That the nodes are down has a finding of its own."""
     consequence = "No answer depends on a node while it's down and empty."
     fix = HealthFix("Read the cluster again when it's up.")
-    finding = replace(_finding(cluster, gap), questions=())
+    finding = replace(_gap_finding_with_fix(cluster, gap), questions=())
     return replace(finding, severity=INFO, consequence=consequence, fix=fix, urgency=Urgency.SOMEDAY)
 
 
-def _fix(cluster: Cluster, gap: FactGap) -> HealthFix:
+def _gap_fix(cluster: Cluster, gap: FactGap) -> HealthFix:
     """The nodes of a cluster are often alike, so the memory that was assumed may only need confirming."""
     if gap.topic is Topic.TABLE_QUESTION:
         question = " ".join((*gap.notes, "Does the lab have all VMs at their full size?"))

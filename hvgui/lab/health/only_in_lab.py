@@ -53,7 +53,10 @@ class RealFindings:
     def known(self, real: ClusterRecord, seed: int = 0) -> Sequence[HealthFinding] | None:
         """Return the findings, if they don't have to be calculated."""
         last = self._last
-        return last[1] if last is not None and last[0] == (real, seed) else None
+        if last is None:
+            return None
+        key, findings = last
+        return findings if key == (real, seed) else None
 
     def of(
         self, real: ClusterRecord, check: Callable[[], Sequence[HealthFinding]], seed: int = 0
@@ -77,8 +80,8 @@ def gone_or_milder(real: Iterable[HealthFinding], in_lab: Iterable[HealthFinding
 
 
 def may_lack_findings(lab: Cluster, in_lab: Sequence[HealthFinding]) -> bool:
-    """Return whether a first look at the real cluster is worth its time, by the one that the import took."""
-    stored = _stored(lab.readings.own)
+    """Return whether the lab differs from the findings that the import stored, so the real cluster needs a look."""
+    stored = _stored_findings(lab.readings.own)
     severities = {finding.key: finding.severity for finding in in_lab}
     return stored is None or any(severities.get(key) is not finding.severity for key, finding in stored.items())
 
@@ -90,17 +93,18 @@ def only_in_lab(
 
     `real`: those of `real_cluster`, as far as that had to be checked. None: the lab only has what its import noted.
     """
-    readings, keys = lab.readings, {finding.key for finding in in_lab}
+    readings = lab.readings
+    keys = {finding.key for finding in in_lab}
     lacking = {
         finding.key: RealFinding(finding.key, finding.severity, finding.title, finding.consequence, finding.key in keys)
         for finding in gone_or_milder(real or (), in_lab)
         if not _was_entered(lab, finding)
     }
-    own = _stored(readings.own) or {}
+    own = _stored_findings(readings.own) or {}
     if real is None or readings.as_read.is_first_state:
-        lacking = {finding.key: finding for finding in _not_among(own.values(), keys)} | lacking
+        lacking = {finding.key: finding for finding in _missing_from_lab(own.values(), keys)} | lacking
     if readings.by_date and readings.by_date[-1] != readings.own:
-        lacking = _after_reading(lacking, own, readings.by_date[-1], keys)
+        lacking = _updated_by_reading(lacking, own, readings.by_date[-1], keys)
     still_open = (
         finding for finding in lacking.values() if not lab.accepted_risks.covers(finding.key, finding.severity.value)
     )
@@ -118,28 +122,28 @@ def _was_entered(lab: Cluster, finding: HealthFinding) -> bool:
 
 
 def _has_tried_size(lab: Cluster, subject: Subject) -> bool:
-    return any(is_tried(lab, what, subject) for what in inputs_of(subject) if what in SIZES)
+    return any(is_tried(lab, model_input, subject) for model_input in inputs_of(subject) if model_input in SIZES)
 
 
-def _after_reading(
+def _updated_by_reading(
     lacking: dict[str, RealFinding], own: dict[str, RealFinding], newest: Reading, keys: set[str]
 ) -> dict[str, RealFinding]:
-    """Return them without those that a later reading no longer has, and with those that are new in it."""
-    later = _stored(newest)
+    """Return `lacking` without the findings that the newest reading no longer has, and with its new ones."""
+    later = _stored_findings(newest)
     if later is None:
         return lacking
     new = [finding for key, finding in later.items() if key not in own and key not in lacking]
     # A reading that lacks facts also lacks the findings about them.
     if not any(finding.kind == NOT_READ for finding in new):
         lacking = {key: finding for key, finding in lacking.items() if key in later or key not in own}
-    return lacking | {finding.key: replace(finding, is_later=True) for finding in _not_among(new, keys)}
+    return lacking | {finding.key: replace(finding, is_later=True) for finding in _missing_from_lab(new, keys)}
 
 
-def _not_among(stored: Iterable[RealFinding], keys: set[str]) -> Iterator[RealFinding]:
+def _missing_from_lab(stored: Iterable[RealFinding], keys: set[str]) -> Iterator[RealFinding]:
     return (finding for finding in stored if finding.key not in keys and finding.kind not in _KINDS_THAT_VARY)
 
 
-def _stored(reading: Reading | None) -> dict[str, RealFinding] | None:
+def _stored_findings(reading: Reading | None) -> dict[str, RealFinding] | None:
     """Return what the import's first look found, by key. None: it took none, or the reading is damaged."""
     try:
         health = None if reading is None else reading.details().health

@@ -8,11 +8,11 @@ from typing import NamedTuple
 from hvgui.cluster.results.maintenance_plan import WEAK_DRIVES, FindingKind, MaintenanceChoices, NightFinding, WayOut
 from hvgui.requests.health.report import HealthFinding
 
-_HOLD_VMS = frozenset(
+_VM_BINDING_KINDS = frozenset(
     {"local-disk", "one-owner", "not-clustered", "missing-switch", "local-iso", "local-file", "protected-inner-switch"}
 )
 """The kinds of Health's findings that keep a VM on its node."""
-_OF_HELD_VMS = (FindingKind.DOWNTIME, FindingKind.PROTECTED, FindingKind.STOPS)
+_PLAN_KINDS_OF_BOUND_VMS = (FindingKind.DOWNTIME, FindingKind.PROTECTED, FindingKind.STOPS)
 
 
 class FixesAndWays(NamedTuple):
@@ -25,7 +25,7 @@ class FixesAndWays(NamedTuple):
 
 def may_have_fixes(finding: NightFinding) -> bool:
     """Return whether a fix of Health might remove a finding."""
-    holds_vms = finding.kind in _OF_HELD_VMS and finding.rating.is_trouble and bool(finding.vms)
+    holds_vms = finding.kind in _PLAN_KINDS_OF_BOUND_VMS and finding.rating.is_trouble and bool(finding.vms)
     return holds_vms or finding.subject == WEAK_DRIVES
 
 
@@ -37,15 +37,15 @@ def fixes_and_ways(finding: NightFinding, choices: MaintenanceChoices, health: S
         drives = (cause for cause in health if cause.kind == "drive-failing" and cause.fix.requests)
         return FixesAndWays(tuple(drives), finding.ways_out)
     vms: set[int] = set(finding.vms)
-    fixable = (cause for cause in health if cause.kind in _HOLD_VMS and cause.fix.requests)
-    causes = tuple(cause for cause in fixable if vms & _vms_of(cause))
-    if vms <= {vm for cause in causes if cause.kind == "local-iso" for vm in _vms_of(cause)}:
+    fixable = (cause for cause in health if cause.kind in _VM_BINDING_KINDS and cause.fix.requests)
+    causes = tuple(cause for cause in fixable if vms & _vm_ids_in(cause))
+    if vms <= {vm for cause in causes if cause.kind == "local-iso" for vm in _vm_ids_in(cause)}:
         # The plan itself can eject ISOs. But it only offers that if it frees all VMs of the finding.
         causes = tuple(cause for cause in causes if cause.kind != "local-iso")
-    if vms.difference(*map(_vms_of, causes)):
+    if vms.difference(*map(_vm_ids_in, causes)):
         return FixesAndWays(causes, finding.ways_out)
     return FixesAndWays(causes, tuple(way for way in finding.ways_out if way.keeps_all_nodes_of(choices)))
 
 
-def _vms_of(cause: HealthFinding) -> set[int]:
+def _vm_ids_in(cause: HealthFinding) -> set[int]:
     return {thing.id for thing in cause.objects if thing.kind == "vm"}

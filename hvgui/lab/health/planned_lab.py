@@ -65,10 +65,10 @@ def preview_lab(plan: LabPlan, on_progress: Progress = lambda _: None) -> LabPre
     on_progress(0.2)
     assessment = assess(cluster)
     on_progress(0.3)
-    failures = _findings(validation, Verdict.FAILED)
+    failures = _sentences_with_verdict(validation, Verdict.FAILED)
     lacks_reserve = assessment.n_minus_1 == "no"
     remarks = [*_health_remarks(cluster, lacks_reserve=lacks_reserve), *_san_remarks(plan, cluster)]
-    verdict = _verdict(cluster, failures, assessment, on_progress)
+    verdict = _verdict_remark(cluster, failures, assessment, on_progress)
     details = (_validation_detail(validation), rests_on(assessment))
     return LabPreview(
         plan=plan,
@@ -86,7 +86,7 @@ def _preview_node(cluster: Cluster, node: Node) -> PreviewNode:
     return PreviewNode(node, cluster.free_bytes_on(node.id), tuple((vm.id, vm.name, vm.memory_bytes) for vm in vms))
 
 
-def _verdict(cluster: Cluster, failures: list[str], assessment: Assessment, on_progress: Progress) -> Remark:
+def _verdict_remark(cluster: Cluster, failures: list[str], assessment: Assessment, on_progress: Progress) -> Remark:
     if failures:
         return Remark(Rating.BAD, failures[0])
     (statement,) = assessment.about(Aspect.N_MINUS_1)
@@ -132,7 +132,7 @@ def _san_remarks(plan: LabPlan, cluster: Cluster) -> Iterator[Remark]:
         )
 
 
-def _findings(report: ValidationReport, verdict: Verdict) -> list[str]:
+def _sentences_with_verdict(report: ValidationReport, verdict: Verdict) -> list[str]:
     sentences: list[str] = []
     for result in report.results:
         sentences += [str(finding) for finding in result.findings if finding.verdict is verdict]
@@ -140,8 +140,8 @@ def _findings(report: ValidationReport, verdict: Verdict) -> list[str]:
 
 
 def _validation_detail(report: ValidationReport) -> Detail:
-    failures = _findings(report, Verdict.FAILED)
-    warnings = _findings(report, Verdict.WARNING)
+    failures = _sentences_with_verdict(report, Verdict.FAILED)
+    warnings = _sentences_with_verdict(report, Verdict.WARNING)
     if failures:
         summary = "failed"
     elif len(warnings) > 1:

@@ -14,37 +14,45 @@ from hvgui.requests.findings.parts import count_of
 from hvgui.requests.health.report import HealthFinding, HealthSeverity, HealthSince, SinceLine
 
 _Topic = Literal["findings", "vms", "memory", "storage", "updates", "moves", "other"]
-_MAX_SINGLE = 4
-"""How many changes are told one by one."""
+_MAX_LISTED_CHANGES = 4
+"""How many changes are listed one by one."""
 
 
-class Compared(NamedTuple):
+class ChangesAndNewFindings(NamedTuple):
     """The summary, and the keys of the findings that are new."""
 
     since: HealthSince | None = None
     new_keys: frozenset[str] = frozenset()
 
 
-def compared(readings: Readings, earlier: Reading | None, findings: Sequence[HealthFinding]) -> Compared:
+def compare_readings(
+    readings: Readings, earlier: Reading | None, findings: Sequence[HealthFinding]
+) -> ChangesAndNewFindings:
     """Compare the lab's own reading with an earlier one, or by default the last two readings.
 
     `findings` stand in for those of the lab's own reading if that has none stored.
     """
     if earlier is not None:
         later = readings.own
+    elif len(readings.by_date) >= 2:
+        earlier, later = readings.by_date[-2:]
     else:
-        earlier, later = (None, None, *readings.by_date)[-2:]
-    if earlier is None or later is None:
-        return Compared()
+        return ChangesAndNewFindings()
+    if later is None:
+        return ChangesAndNewFindings()
     try:
-        changes, before, now = changes_since(earlier, later), earlier.details().health, later.details().health
+        changes = changes_since(earlier, later)
+        before = earlier.details().health
+        now = later.details().health
     except ValueError:
-        return Compared()  # The window of the readings says that one is damaged.
+        return ChangesAndNewFindings()  # The window of the readings says that one is damaged.
     if now is None and later == readings.own:
         now = tuple((finding.key, finding.severity.value, finding.title) for finding in findings)
-    new, gone = {}, {}
+    new = {}
+    gone = {}
     if before is not None and now is not None:
-        old_keys, keys = {key for key, _, _ in before}, {key for key, _, _ in now}
+        old_keys = {key for key, _, _ in before}
+        keys = {key for key, _, _ in now}
         new = {key: (severity, title) for key, severity, title in now if key not in old_keys}
         gone = {key: title for key, _, title in before if key not in keys}
         lines = [_findings_line(new, len(gone))]
@@ -53,25 +61,29 @@ def compared(readings: Readings, earlier: Reading | None, findings: Sequence[Hea
     # Volumes grow between any two readings. What somebody has changed is more likely to explain a new finding.
     changes = tuple(sorted(changes, key=lambda change: change.fact == "used"))
     lines += _change_lines(changes) if changes else [SinceLine("other", "No changes")]
-    title = f"Since {format_date(earlier.date.date())}" if earlier.date else "Since the first reading"
+    title = "Since the first reading"
+    if earlier.date:
+        title = f"Since {format_date(earlier.date.date())}"
     titles = tuple(title for _, title in new.values())
     since = HealthSince(earlier.collected, title, tuple(lines), titles, tuple(gone.values()), tuple(map(str, changes)))
-    return Compared(since, frozenset(new))
+    return ChangesAndNewFindings(since, frozenset(new))
 
 
-def _findings_line(new: Mapping[str, tuple[str, str]], gone: int) -> SinceLine:
+def _findings_line(new: Mapping[str, tuple[str, str]], gone_count: int) -> SinceLine:
     severities = {severity for severity, _ in new.values()}
-    worst = next((one.rating for one in HealthSeverity if one.value in severities), Rating.GOOD)
+    worst = next((level.rating for level in HealthSeverity if level.value in severities), Rating.GOOD)
     text = count_of(len(new), "new finding") if new else "No new findings"
-    return SinceLine("findings", f"{text}, {gone:,} gone" if gone else text, worst)
+    return SinceLine("findings", f"{text}, {gone_count:,} gone" if gone_count else text, worst)
 
 
 def _change_lines(changes: Sequence[InventoryChange]) -> Iterator[SinceLine]:
     counted = (ChangeKind.ADDED, ChangeKind.REMOVED, ChangeKind.MOVED)
     of_vms = Counter(change.kind for change in changes if change.what == "VM" and change.kind in counted)
     added, removed, moved = (of_vms[kind] for kind in counted)
-    if added:
-        yield SinceLine("vms", f"{count_of(added, 'VM')} added" + (f", {removed:,} removed" if removed else ""))
+    if added and removed:
+        yield SinceLine("vms", f"{count_of(added, 'VM')} added, {removed:,} removed")
+    elif added:
+        yield SinceLine("vms", f"{count_of(added, 'VM')} added")
     elif removed:
         yield SinceLine("vms", f"{count_of(removed, 'VM')} removed")
     rest = [change for change in changes if change.what != "VM" or change.kind not in counted]
@@ -79,11 +91,11 @@ def _change_lines(changes: Sequence[InventoryChange]) -> Iterator[SinceLine]:
     if len(updated) > 1:
         yield SinceLine("updates", f"The updates of {len(updated):,} nodes changed")
         rest = [change for change in rest if not _is_of_updates(change)]
-    yield from map(_single_line, rest[:_MAX_SINGLE])
+    yield from map(_single_line, rest[:_MAX_LISTED_CHANGES])
     if moved:
         yield SinceLine("moves", f"{count_of(moved, 'VM')} moved")
-    if rest[_MAX_SINGLE:]:
-        yield SinceLine("other", count_of(len(rest) - _MAX_SINGLE, "more change"))
+    if rest[_MAX_LISTED_CHANGES:]:
+        yield SinceLine("other", count_of(len(rest) - _MAX_LISTED_CHANGES, "more change"))
 
 
 def _is_of_updates(change: InventoryChange) -> bool:

@@ -27,9 +27,10 @@ from hvgui.requests.health.report import FixFigure, FixTrial, HealthFinding, Hea
 from hvgui.requests.nodes.random_failures import StopChaos
 from hvgui.requests.verdicts.storage_statements import fullness
 
-_LONGEST_NS = 3 * DAY_NS
-_NOW, _AFTER = "Now", "After the fix"
-_RESULTS = {
+_MAX_WAIT_NS = 3 * DAY_NS
+_NOW_LABEL = "Now"
+_AFTER_LABEL = "After the fix"
+_RESULT_SENTENCES = {
     "missing-updates": "The node has the updates of the others.",
     "missing-switch": "All nodes have the switch.",
     "no-witness": "The cluster has a witness.",
@@ -44,37 +45,54 @@ _RESULTS = {
 
 def try_fix(world: World, finding: HealthFinding, on_progress: Progress = lambda _: None) -> FixTrial:
     """Return what the fix of a finding does, without changing the simulation."""
-    before = _volume_figure(world.cluster, finding, _NOW) or FixFigure(
-        _NOW, finding.consequence, finding.severity.rating
-    )
+    before = _volume_figure(world.cluster, finding, _NOW_LABEL)
+    if before is None:
+        before = FixFigure(_NOW_LABEL, finding.consequence, finding.severity.rating)
     fork = world.fork()
     run.apply(fork, StopChaos(), Silent())
-    refused = (
-        carry_out(fork, finding.fix.requests, partial(on_progress, 0.0)) if finding.fix.requests else finding.fix.advice
-    )
+    if finding.fix.requests:
+        refused = carry_out(fork, finding.fix.requests, partial(on_progress, 0.0))
+    else:
+        refused = finding.fix.advice
     if refused:
         return FixTrial(finding.key, before, before, is_fixed=False, refused=refused)
-    then, seconds = _evidence(fork, partial(on_progress, 0.6)), in_seconds(fork.now_ns - world.now_ns)
-    left = {found.key: found for found in findings_of(then)}
-    known = {found.key: found for found in findings_of(_evidence(world, partial(on_progress, 0.8)))}
+    evidence_after = _evidence_of(fork, partial(on_progress, 0.6))
+    seconds = in_seconds(fork.now_ns - world.now_ns)
+    findings_after = _findings_by_key(evidence_after)
+    findings_before = _findings_by_key(_evidence_of(world, partial(on_progress, 0.8)))
     # More room doesn't end a rise, which then has a milder finding.
     rising_key = finding.key.replace("volume-full:", "volume-rising:", 1)
-    rest = left.get(finding.key) or left.pop(rising_key, None)
-    after = _volume_figure(fork.cluster, finding, _AFTER)
-    if after is not None and rest is not None and rest.kind in ("volume-full", "volume-rising"):
-        condition = " if the rise goes on" if rest.kind == "volume-rising" else ""
-        after = replace(after, text=after.text + condition, rating=rest.severity.rating)
-    if after is None and rest is not None:
-        after = FixFigure(_AFTER, f"{rest.title}. {rest.fix.advice}", rest.severity.rating)
+    remaining = findings_after.get(finding.key) or findings_after.pop(rising_key, None)
+    after = _volume_figure(fork.cluster, finding, _AFTER_LABEL)
+    if remaining is not None:
+        after = _figure_with_remaining(after, remaining)
+    also_fixed = [other for key, other in findings_before.items() if key not in findings_after and key != finding.key]
+    caused = [other for key, other in findings_after.items() if key not in findings_before]
     return FixTrial(
         finding.key,
         before,
-        after or _result(then, finding, seconds),
-        rest is None,
+        after or _fixed_figure(evidence_after, finding, seconds),
+        remaining is None,
         seconds,
-        tuple(found.title for key, found in known.items() if key not in left and key != finding.key),
-        tuple(found.title for key, found in left.items() if key not in known and found.severity is not INFO),
+        tuple(other.title for other in also_fixed),
+        tuple(other.title for other in caused if other.severity is not INFO),
     )
+
+
+def _findings_by_key(evidence: HealthEvidence) -> dict[str, HealthFinding]:
+    return {finding.key: finding for finding in findings_of(evidence)}
+
+
+def _figure_with_remaining(volume_figure: FixFigure | None, remaining: HealthFinding) -> FixFigure:
+    """Return the figure after a fix that has left a finding."""
+    rating = remaining.severity.rating
+    if volume_figure is None:
+        return FixFigure(_AFTER_LABEL, f"{remaining.title}. {remaining.fix.advice}", rating)
+    if remaining.kind == "volume-rising":
+        return replace(volume_figure, text=f"{volume_figure.text} if the rise goes on", rating=rating)
+    if remaining.kind == "volume-full":
+        return replace(volume_figure, rating=rating)
+    return volume_figure
 
 
 def try_fix_from_state(data: bytes, on_progress: Progress, *, finding: HealthFinding) -> FixTrial:
@@ -96,7 +114,7 @@ def carry_out(world: World, requests: Sequence[Request], pause: Callable[[], Non
 
     run.advance_to(world, world.now_ns, sink)
     if not is_over():
-        run.advance_to(world, world.now_ns + _LONGEST_NS, sink, is_over)
+        run.advance_to(world, world.now_ns + _MAX_WAIT_NS, sink, is_over)
         run.advance_to(world, world.now_ns, sink)
 
     def have_volumes_settled() -> bool:
@@ -109,7 +127,7 @@ def carry_out(world: World, requests: Sequence[Request], pause: Callable[[], Non
     return ""
 
 
-def _evidence(world: World, pause: Callable[[], None]) -> HealthEvidence:
+def _evidence_of(world: World, pause: Callable[[], None]) -> HealthEvidence:
     evidence = HealthEvidence(world.cluster, world.now_ns, world=world)
     evidence.pause = pause
     return evidence
@@ -123,48 +141,50 @@ def _volume_figure(cluster: Cluster, finding: HealthFinding, label: str) -> FixF
         return None
     days = days_until_full(cluster, volume)
     text = f"{format_bytes(max(0, volume.size_bytes - volume.used_bytes))} free"
-    text += "" if days is None else f", enough for about {span_text(days)}"
+    if days is not None:
+        text += f", enough for about {span_text(days)}"
     rating = fullness(volume)
-    if label == _NOW and finding.kind == "volume-full":
+    if label == _NOW_LABEL and finding.kind == "volume-full":
         rating = finding.severity.rating
     return FixFigure(label, text, rating, min(1.0, volume.used_bytes / max(1, volume.size_bytes)))
 
 
-def _result(then: HealthEvidence, finding: HealthFinding, seconds: float) -> FixFigure:
+def _fixed_figure(evidence: HealthEvidence, finding: HealthFinding, seconds: float) -> FixFigure:
     """Return what has become of the consequence of a finding that is gone."""
     first = finding.objects[0]
-    if finding.kind in _RESULTS:
-        return FixFigure(_AFTER, _RESULTS[finding.kind], Rating.GOOD)
+    if finding.kind in _RESULT_SENTENCES:
+        return FixFigure(_AFTER_LABEL, _RESULT_SENTENCES[finding.kind], Rating.GOOD)
     if first.kind == "drive":
-        degraded = next(iter(then.assessment.about(Aspect.POOL_HEALTH)), None)
+        degraded = next(iter(evidence.assessment.about(Aspect.POOL_HEALTH)), None)
         if degraded is not None:
-            return FixFigure(_AFTER, degraded.sentence, degraded.rating)
-        return FixFigure(
-            _AFTER, f"All volumes are healthy{f' after {about(seconds)}' if seconds else ''}.", Rating.GOOD
-        )
-    figure, gaps = _after_failure(then, first), doubts(then.cluster, Question.FAILOVER)
+            return FixFigure(_AFTER_LABEL, degraded.sentence, degraded.rating)
+        duration = f" after {about(seconds)}" if seconds else ""
+        return FixFigure(_AFTER_LABEL, f"All volumes are healthy{duration}.", Rating.GOOD)
+    figure = _node_failure_figure(evidence, first)
+    gaps = doubts(evidence.cluster, Question.FAILOVER)
     if gaps and figure.rating is not Rating.BAD:
-        text = f"{figure.text} That isn't certain, because {gap_clause(then.cluster, gaps[0])}."
+        text = f"{figure.text} That isn't certain, because {gap_clause(evidence.cluster, gaps[0])}."
         return replace(figure, text=text, rating=Rating.UNKNOWN)
     return figure
 
 
-def _after_failure(then: HealthEvidence, first: HealthObject) -> FixFigure:
+def _node_failure_figure(evidence: HealthEvidence, first: HealthObject) -> FixFigure:
     """Return what the failure of a node, or of a VM's node, now does."""
-    cluster = then.cluster
+    cluster = evidence.cluster
     vm = cluster.vms.get(VmId(first.id)) if first.kind == "vm" else None
     node = vm.owner if vm is not None else NodeId(first.id)
-    if node not in then.losses or (vm is not None and not vm.state.holds_memory):
-        return FixFigure(_AFTER, "Other nodes can start it.", Rating.GOOD)
-    result = then.losses[node]
+    if node not in evidence.losses or (vm is not None and not vm.state.holds_memory):
+        return FixFigure(_AFTER_LABEL, "Other nodes can start it.", Rating.GOOD)
+    result = evidence.losses[node]
     if result.is_harmless and not result.restarts:
-        result = then.spare.in_detail((node,))
+        result = evidence.spare.in_detail((node,))
     start = f"If {cluster.nodes[node].name} fails,"
     if vm is not None and vm.id in result.restarts:
         text = f"{start} {vm.name} restarts on {cluster.nodes[result.restarts[vm.id]].name}"
         if vm.id in result.stopped.values():
-            return FixFigure(_AFTER, f"{text}, where other VMs give way.", Rating.WARNING)
-        return FixFigure(_AFTER, f"{text}.", Rating.GOOD)
+            return FixFigure(_AFTER_LABEL, f"{text}, where other VMs give way.", Rating.WARNING)
+        return FixFigure(_AFTER_LABEL, f"{text}.", Rating.GOOD)
     if result.answer == "yes":
-        return FixFigure(_AFTER, f"{start} its clustered VMs restart.", Rating.GOOD)
-    return FixFigure(_AFTER, f"{start} {result.why}.", Rating.BAD if result.answer == "no" else Rating.UNKNOWN)
+        return FixFigure(_AFTER_LABEL, f"{start} its clustered VMs restart.", Rating.GOOD)
+    rating = Rating.BAD if result.answer == "no" else Rating.UNKNOWN
+    return FixFigure(_AFTER_LABEL, f"{start} {result.why}.", rating)

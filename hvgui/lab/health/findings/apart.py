@@ -19,32 +19,33 @@ from hvgui.requests.findings.parts import INFO, WARNING, about, key_of, of_node,
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.migration.live_migration import LiveMigrate
 
-_CONTROLLERS = "domain controllers"
-_MAX_GUESSED = 3
+_CONTROLLERS_GROUP = "domain controllers"
+_MAX_GUESSED_GROUP_SIZE = 3
 """More VMs with the same name on one node are a farm or a test, and not a pair."""
 
 
 def apart_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     """Return the broken rules, and the VMs that seem to need one."""
     cluster = evidence.cluster
-    yield from (_broken(evidence, found) for found in evidence.assessment.about(Aspect.RULES))
+    yield from (_broken_rule_finding(evidence, statement) for statement in evidence.assessment.about(Aspect.RULES))
     if len(evidence.up) < 2:
         return
     for name, vms in groups_on_one_node(cluster):
-        yield _together(evidence, name, vms)
+        yield _same_node_finding(evidence, name, vms)
 
 
 def groups_on_one_node(cluster: Cluster) -> Iterator[tuple[str, list[VirtualMachine]]]:
     """Return the VMs that seem to stand in for each other, share a node and have no rule, with a name for them."""
     running = [vm for vm in cluster.vms.values() if vm.is_running]
-    controllers = _controllers(running)
-    groups: dict[str, list[VirtualMachine]] = {_CONTROLLERS: controllers}
+    controllers = _domain_controllers(running)
+    groups: dict[str, list[VirtualMachine]] = {_CONTROLLERS_GROUP: controllers}
     for vm in running:
-        if (stem := name_stem(vm)) and vm.priority > Priority.LOW and all(vm is not other for other in controllers):
+        stem = name_stem(vm)
+        if stem and vm.priority > Priority.LOW and all(vm is not controller for controller in controllers):
             groups.setdefault(stem, []).append(vm)
     for name, vms in groups.items():
-        is_few = len(vms) <= _MAX_GUESSED or name == _CONTROLLERS
-        if is_few and _share_a_node(vms) and not _is_ruled(cluster, vms):
+        is_few = len(vms) <= _MAX_GUESSED_GROUP_SIZE or name == _CONTROLLERS_GROUP
+        if is_few and _share_a_node(vms) and not _has_placement_rule(cluster, vms):
             yield name, vms
 
 
@@ -52,7 +53,7 @@ def _share_a_node(vms: Sequence[VirtualMachine]) -> bool:
     return len(vms) > 1 and len({vm.owner for vm in vms}) == 1
 
 
-def _controllers(running: Sequence[VirtualMachine]) -> list[VirtualMachine]:
+def _domain_controllers(running: Sequence[VirtualMachine]) -> list[VirtualMachine]:
     """Return the domain controllers. Names only count while fewer than two are known, and never against a fact."""
     known = [vm for vm in running if vm.guest.is_domain_controller]
     if len(known) > 1:
@@ -68,47 +69,59 @@ def _controllers(running: Sequence[VirtualMachine]) -> list[VirtualMachine]:
     return next(filter(_share_a_node, by_stem.values()), guessed)
 
 
-def _is_ruled(cluster: Cluster, vms: Sequence[VirtualMachine]) -> bool:
+def _has_placement_rule(cluster: Cluster, vms: Sequence[VirtualMachine]) -> bool:
     """Return whether a rule already says where they belong."""
     first, second = vms[:2]
     is_named = any(second.id in rule.vms for rule in cluster.affinity.naming(first.id))
     return is_named or not set(first.anti_affinity).isdisjoint(second.anti_affinity)
 
 
-def _all_down(evidence: HealthEvidence, vms: Sequence[VirtualMachine]) -> str:
-    seconds = min((found for vm in vms if (found := evidence.down_seconds(vm))), default=None)
-    how_long = f"for {about(seconds)}" if seconds else "at the same time"
-    node = evidence.cluster.nodes[vms[0].owner].name
-    return f"If {node} fails, {'both' if len(vms) == 2 else 'all of them'} are down {how_long}."
+def _all_down_text(evidence: HealthEvidence, vms: Sequence[VirtualMachine]) -> str:
+    down_times = (evidence.down_seconds(vm) for vm in vms)
+    shortest_seconds = min((seconds for seconds in down_times if seconds), default=None)
+    how_long = f"for {about(shortest_seconds)}" if shortest_seconds else "at the same time"
+    node_name = evidence.cluster.nodes[vms[0].owner].name
+    subject = "both" if len(vms) == 2 else "all of them"
+    return f"If {node_name} fails, {subject} are down {how_long}."
 
 
-def _together(evidence: HealthEvidence, name: str, vms: Sequence[VirtualMachine]) -> HealthFinding:
-    cluster, node = evidence.cluster, evidence.cluster.nodes[vms[0].owner]
-    who, is_known = some_vms(cluster, [vm.id for vm in vms]), all(vm.guest.is_domain_controller for vm in vms)
-    what = "are domain controllers" if name == _CONTROLLERS else "stand in for each other"
-    guess = f"Their names suggest that they {what}. That's a guess."
+def _same_node_finding(evidence: HealthEvidence, name: str, vms: Sequence[VirtualMachine]) -> HealthFinding:
+    cluster = evidence.cluster
+    node = evidence.cluster.nodes[vms[0].owner]
+    vm_names = some_vms(cluster, [vm.id for vm in vms])
+    is_known = all(vm.guest.is_domain_controller for vm in vms)
+    relation = "are domain controllers" if name == _CONTROLLERS_GROUP else "stand in for each other"
+    details: tuple[str, ...] = ()
+    if is_known:
+        reason = f"They {relation}."
+        question = ""
+    else:
+        guess = "be domain controllers" if name == _CONTROLLERS_GROUP else "belong apart"
+        reason = f"By their names, they may {guess}."
+        question = f"Keep {vm_names} apart? Only their names suggest that they {relation}."
+        details = (f"Their names suggest that they {relation}. That's a guess.",)
     fix = HealthFix("Move one of them to another node, and give them a common anti-affinity class.")
     if moves := moves_apart(cluster, vms):
         advice = f"{_moves_text(cluster, moves)}, and keep them apart with an anti-affinity class."
-        question = "" if is_known else f"Keep {who} apart? Only their names suggest that they {what}."
         requests: list[Request] = [*anti_affinity_requests(name, vms), *moves]
         fix = offered(cluster, "Keep apart", advice, requests, question)
+    quantifier = "both" if len(vms) == 2 else "all"
     return HealthFinding(
         key_of("together", name),
-        WARNING if name == _CONTROLLERS else INFO,
-        f"{who} {'both' if len(vms) == 2 else 'all'} run on {node.name}",
-        f"{_all_down(evidence, vms)} {f'They {what}.' if is_known else f'By their names, they may {_may(name)}.'}",
+        WARNING if name == _CONTROLLERS_GROUP else INFO,
+        f"{vm_names} {quantifier} run on {node.name}",
+        f"{_all_down_text(evidence, vms)} {reason}",
         (*of_vms(cluster, (vm.id for vm in vms)), of_node(node)),
         fix,
         Urgency.ON_FAILURE,
         len(vms),
-        details=() if is_known else (guess,),
+        details=details,
     )
 
 
 def anti_affinity_requests(name: str, vms: Sequence[VirtualMachine]) -> list[SetFailoverPolicy]:
     """Return the requests that give one of `groups_on_one_node` a common class."""
-    group = "Domain controllers" if name == _CONTROLLERS else name.upper()
+    group = "Domain controllers" if name == _CONTROLLERS_GROUP else name.upper()
     return [
         SetFailoverPolicy(vm.id, vm.failover, (*vm.anti_affinity, group), vm.start_delay_seconds, vm.priority)
         for vm in vms
@@ -116,28 +129,27 @@ def anti_affinity_requests(name: str, vms: Sequence[VirtualMachine]) -> list[Set
     ]
 
 
-def _may(name: str) -> str:
-    return "be domain controllers" if name == _CONTROLLERS else "belong apart"
-
-
-def _broken(evidence: HealthEvidence, found: Statement) -> HealthFinding:
+def _broken_rule_finding(evidence: HealthEvidence, statement: Statement) -> HealthFinding:
     cluster = evidence.cluster
-    vms = [cluster.vms[vm] for vm in found.vms]
-    rule = next((rule for rule in cluster.affinity.in_force if rule.name == found.rule), None)
-    crowd = [vm for vm in vms if vm.owner == found.node]
-    is_apart = (rule is None or rule.kind is AffinityKind.DIFFERENT_NODE) and len(crowd) > 1
+    vms = [cluster.vms[vm] for vm in statement.vms]
+    rule = next((rule for rule in cluster.affinity.in_force if rule.name == statement.rule), None)
+    vms_on_node = [vm for vm in vms if vm.owner == statement.node]
+    is_apart = (rule is None or rule.kind is AffinityKind.DIFFERENT_NODE) and len(vms_on_node) > 1
     moves = moves_apart(cluster, vms) if is_apart else []
-    fix = offered(cluster, "Move apart", f"{_moves_text(cluster, moves)}.", moves) if moves else None
+    if moves:
+        fix = offered(cluster, "Move apart", f"{_moves_text(cluster, moves)}.", moves)
+    else:
+        fix = HealthFix("Migrate the VMs so that the rule holds, or change the rule.")
     return HealthFinding(
-        key_of("rule-broken", found.subject),
+        key_of("rule-broken", statement.subject),
         WARNING,
-        found.title,
-        _all_down(evidence, crowd) if is_apart else found.sentence,
-        of_vms(cluster, found.vms),
-        fix or HealthFix("Migrate the VMs so that the rule holds, or change the rule."),
+        statement.title,
+        _all_down_text(evidence, vms_on_node) if is_apart else statement.sentence,
+        of_vms(cluster, statement.vms),
+        fix,
         Urgency.ON_FAILURE,
         len(vms),
-        details=(found.sentence,) if is_apart else (),
+        details=(statement.sentence,) if is_apart else (),
     )
 
 
@@ -158,8 +170,11 @@ def moves_apart(cluster: Cluster, vms: Sequence[VirtualMachine]) -> list[LiveMig
         if vm.owner not in staying:
             staying.add(vm.owner)
             continue
-        tried = (LiveMigrate(vm.id, node, queue=True) for node in nodes if not affinity_conflict(cluster, vm, node))
-        if move := next((move for move in tried if not obstacles(move.check(cluster))), None):
+        candidates = (
+            LiveMigrate(vm.id, node, queue=True) for node in nodes if not affinity_conflict(cluster, vm, node)
+        )
+        move = next((candidate for candidate in candidates if not obstacles(candidate.check(cluster))), None)
+        if move is not None:
             moves.append(move)
             nodes.remove(move.to)
     return moves

@@ -25,7 +25,7 @@ from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 def backup_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     """Return the findings on the backups and disk chains of an imported cluster."""
     vms = [vm for vm in cluster.vms.values() if vm.can_run]
-    yield from _old_backups(_in_use(cluster))
+    yield from _old_backup_findings(_vms_in_use(cluster))
     yield from (finding for vm in cluster.vms.values() if (finding := damaged_chain(vm)))
     yield from one_if_many(
         [finding for vm in vms if not vm.protection.is_fragile and (finding := leftover_files(vm))],
@@ -34,22 +34,26 @@ def backup_findings(cluster: Cluster) -> Iterator[HealthFinding]:
         "Find out why the backups don't finish. Then merge the files of each VM with Merge-VHD while it is off.",
     )
     # A pass-through disk that isn't the cluster's has a finding of its own.
-    told = {vm for gap in open_gaps(cluster) if gap.topic is Topic.UNSHARED_DISKS for vm in gap.vms}
+    explained_vms = {vm for gap in open_gaps(cluster) if gap.topic is Topic.UNSHARED_DISKS for vm in gap.vms}
     yield from one_if_many(
-        [finding for vm in _in_use(cluster) if vm.id not in told and (finding := _inconsistent(vm))],
+        [
+            finding
+            for vm in _vms_in_use(cluster)
+            if vm.id not in explained_vms and (finding := _inconsistent_backup_finding(vm))
+        ],
         "{vms} can't be backed up consistently from the host",
         "Such a backup fails, lacks a disk, or is like one after a crash.",
         "Turn on their integration service for backup, or back them up from inside their guests.",
     )
     yield from one_if_many(
-        [finding for vm in vms if (finding := _old_format(cluster, vm))],
+        [finding for vm in vms if (finding := _old_format_finding(cluster, vm))],
         "{vms} have differencing disks in the old VHD format",
         "A power failure can damage them.",
         "Merge each disk into its parent, and convert that to VHDX while its VM is off.",
     )
 
 
-def _in_use(cluster: Cluster) -> list[VirtualMachine]:
+def _vms_in_use(cluster: Cluster) -> list[VirtualMachine]:
     """Return the VMs whose data changes."""
     return [vm for vm in cluster.vms.values() if vm.state.holds_memory]
 
@@ -58,14 +62,14 @@ def _backup_ages(vms: Sequence[VirtualMachine]) -> list[tuple[VirtualMachine, in
     return [(vm, age) for vm in vms if (age := vm.protection.backup_age_seconds) is not None]
 
 
-def _are_dates_kept(vms: Sequence[VirtualMachine]) -> bool:
+def _has_recent_backup(vms: Sequence[VirtualMachine]) -> bool:
     """Not every backup program tells Hyper-V, so an old date only counts beside a recent one."""
     return any(age <= RECENT_BACKUP_SECONDS for _, age in _backup_ages(vms))
 
 
-def _old_backups(vms: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+def _old_backup_findings(vms: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
     overdue = [(vm, age) for vm, age in _backup_ages(vms) if age > RECENT_BACKUP_SECONDS]
-    if overdue and not _are_dates_kept(vms):
+    if overdue and not _has_recent_backup(vms):
         yield HealthFinding(
             "no-recent-backup",
             WARNING,
@@ -89,43 +93,53 @@ def _old_backups(vms: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
         )
         for vm, age in overdue
     ]
-    title, advice = "{vms} have had no backup for over a week", "Check their jobs in your backup program."
+    title = "{vms} have had no backup for over a week"
+    advice = "Check their jobs in your backup program."
     yield from one_if_many(findings, title, consequence, advice)
 
 
-def _inconsistent(vm: VirtualMachine) -> HealthFinding | None:
+def _inconsistent_backup_finding(vm: VirtualMachine) -> HealthFinding | None:
     title = f"{vm.name} can't be backed up consistently from the host"
     if IntegrationService.BACKUP in vm.services_off:
-        fails = vm.checkpoints is CheckpointType.PRODUCTION_ONLY
-        result = "its production checkpoints fail" if fails else "a backup is like one after a crash"
-        consequence, advice = f"Its integration service for backup is off, so {result}.", "Turn on that service."
-        return on_vm("backup-inconsistent", vm, WARNING if fails else INFO, title, consequence, advice)
+        if vm.checkpoints is CheckpointType.PRODUCTION_ONLY:
+            severity = WARNING
+            result = "its production checkpoints fail"
+        else:
+            severity = INFO
+            result = "a backup is like one after a crash"
+        consequence = f"Its integration service for backup is off, so {result}."
+        return on_vm("backup-inconsistent", vm, severity, title, consequence, "Turn on that service.")
     if names := [disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL or is_shared_vhdx(disk)]:
         consequence = f"Such a backup fails, or lacks the pass-through or shared disk {list_names(names, 2)}."
         return on_vm("backup-inconsistent", vm, INFO, title, consequence, "Back it up from inside the guest.")
     return None
 
 
-def _old_format(cluster: Cluster, vm: VirtualMachine) -> HealthFinding | None:
+def _old_format_finding(cluster: Cluster, vm: VirtualMachine) -> HealthFinding | None:
     differencing = (disk for disk in vm.disks if disk.kind is DiskKind.DIFFERENCING)
     names = [disk.name for disk in differencing if disk.path.lower().endswith((".vhd", ".avhd"))]
     if not names or extension(cluster) == "vhd" or vm.protection.is_fragile:
         return None
-    title, consequence = f"{vm.name} has a differencing disk in the old VHD format", "A power failure can damage"
+    title = f"{vm.name} has a differencing disk in the old VHD format"
+    consequence = f"A power failure can damage {list_names(names, 2)}."
     advice = "Merge it into its parent, and convert that to VHDX while the VM is off."
-    return on_vm("differencing-vhd", vm, WARNING, title, f"{consequence} {list_names(names, 2)}.", advice)
+    return on_vm("differencing-vhd", vm, WARNING, title, consequence, advice)
 
 
 def backup_coverage(cluster: Cluster) -> tuple[list[str], list[str]]:
     """Return what was checked of the backups and disk chains of a cluster, and what wasn't."""
-    in_use, vms = _in_use(cluster), cluster.vms.values()
+    in_use = _vms_in_use(cluster)
+    vms = cluster.vms.values()
     unread = {
         "the disk chains": [vm.name for vm in vms if vm.protection.has_unread_chain],
         "failed checkpoints": [vm.name for vm in vms if vm.protection.has_unread_events],
     }
-    if _are_dates_kept(in_use):
+    if _has_recent_backup(in_use):
         unread["the last backup"] = [vm.name for vm in in_use if vm.protection.backup_age_seconds is None]
-        checked, not_checked = ["the age of backups"], ["VSS writers, and whether a restore works"]
+        checked = ["the age of backups"]
+        not_checked = ["VSS writers, and whether a restore works"]
     else:
-        checked, not_checked = [], ["backups"]
-    return checked, [*not_checked, *(f"{what} of {list_names(names)}" for what, names in unread.items() if names)]
+        checked = []
+        not_checked = ["backups"]
+    not_checked += [f"{topic} of {list_names(names)}" for topic, names in unread.items() if names]
+    return checked, not_checked

@@ -18,7 +18,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import in_seconds
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.health.findings.host_needs import is_offline_for, lacking_on_nodes, missed_later
+from hvgui.lab.health.findings.host_needs import future_shortage_findings, is_offline_for, node_shortage_findings
 from hvgui.lab.health.findings.space import roomiest_volume
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
 from hvgui.requests.checks.host_needs import binding_device, binding_files
@@ -63,68 +63,75 @@ from hvgui.requests.vms.settings import SetDvdDrive
 
 def bound_vm_findings(evidence: HealthEvidence) -> list[HealthFinding]:
     """Return a finding for each cause that keeps VMs on their node."""
-    cluster, nodes = evidence.cluster, members(evidence.cluster)
+    cluster = evidence.cluster
+    nodes = members(evidence.cluster)
     if len(nodes) < 2:
-        return list(missed_later(cluster, ()))
+        return list(future_shortage_findings(cluster, ()))
     clustered = [vm for vm in cluster.vms.values() if vm.highly_available and vm.can_run and vm.owner in nodes]
-    found: list[HealthFinding] = []
+    findings: list[HealthFinding] = []
     for vm in cluster.vms.values():
-        if vm.can_run and vm.owner in nodes:
-            found += _of_clustered(evidence, vm, nodes) if vm.highly_available else _not_clustered(evidence, vm)
+        if not vm.can_run or vm.owner not in nodes:
+            continue
+        if vm.highly_available:
+            findings += _clustered_vm_findings(evidence, vm, nodes)
+        else:
+            findings += _not_clustered_findings(evidence, vm)
     for switch in every_switch(cluster):
-        found += _missing_switch(evidence, switch, nodes)
-    found += lacking_on_nodes(evidence, clustered)
-    told = {thing.id for finding in found for thing in finding.objects if thing.kind == "vm"}
+        findings += _missing_switch_findings(evidence, switch, nodes)
+    findings += node_shortage_findings(evidence, clustered)
+    explained = {thing.id for finding in findings for thing in finding.objects if thing.kind == "vm"}
     if cluster.migration.excludes_all_networks:  # That has a finding of its own.
-        told |= {vm for vm, stay in evidence.bound.items() if "networks-excluded" in dict(stay.obstacles)}
-    told |= vms_without_switch(cluster)
-    found += _held_otherwise(evidence, [vm for vm in evidence.bound if vm not in told], nodes)
-    return [*found, *_saved_by_drains(evidence), *missed_later(cluster, clustered)]
+        explained |= {vm for vm, stay in evidence.bound.items() if "networks-excluded" in dict(stay.obstacles)}
+    explained |= vms_without_switch(cluster)
+    findings += _other_obstacle_findings(evidence, [vm for vm in evidence.bound if vm not in explained], nodes)
+    return [*findings, *_saved_by_drains_findings(evidence), *future_shortage_findings(cluster, clustered)]
 
 
 def migration_fixes(cluster: Cluster, vm: VirtualMachine, to: NodeId, problems: Sequence[Problem]) -> list[HealthFix]:
     """Return the fixes for the problems of a migration that have one."""
-    codes, fixes = {problem.code for problem in problems}, []
+    codes = {problem.code for problem in problems}
+    fixes = []
     if "not-clustered" in codes:
-        return [_cluster_it(cluster, vm)]
+        return [_make_highly_available_fix(cluster, vm)]
     if "local-dvd" in codes and vm.dvd is not None:
-        fixes.append(_eject(cluster, vm, vm.dvd.file_name))
+        fixes.append(_eject_fix(cluster, vm, vm.dvd.file_name))
     if "not-possible-owner" in codes and vm.possible_owners is not None and to not in vm.possible_owners:
-        fixes.append(_allow_all(cluster, vm))
+        fixes.append(_allow_all_nodes_fix(cluster, vm))
     if "local-disk" in codes:
-        fixes.append(_to_shared_storage(cluster, vm))
+        fixes.append(_move_storage_fix(cluster, vm))
     elif "local-file" in codes:
-        fixes.append(_move_file(cluster, vm, binding_files(vm)[0]))
+        fixes.append(_move_file_fix(cluster, vm, binding_files(vm)[0]))
     if "protected-inner-switch" in codes:
         requests = [SetAdapter(vm.id, index, protected=False) for index in protected_inner_adapters(cluster, vm)]
         fixes.append(offered(cluster, "Turn off", "Turn off Protected network for that adapter.", requests))
     if "no-switch" in codes:
         lacking = lacking_switches(cluster, vm, to)
-        fixes += (_add_switch(cluster, switch, [to]) for switch in every_switch(cluster) if switch.name in lacking)
+        fixes += (_add_switch_fix(cluster, switch, [to]) for switch in every_switch(cluster) if switch.name in lacking)
     return fixes
 
 
-def _eject(cluster: Cluster, vm: VirtualMachine, file_name: str) -> HealthFix:
+def _eject_fix(cluster: Cluster, vm: VirtualMachine, file_name: str) -> HealthFix:
     return offered(cluster, "Eject", f"Eject {file_name}.", [SetDvdDrive(vm.id)])
 
 
-def _allow_all(cluster: Cluster, vm: VirtualMachine) -> HealthFix:
+def _allow_all_nodes_fix(cluster: Cluster, vm: VirtualMachine) -> HealthFix:
     question = f"Let {vm.name} run on every node? It may have been restricted on purpose, as for a license."
     request = SetOwners(vm.id, tuple(node for node in vm.preferred_owners if node in cluster.nodes))
     return offered(cluster, "Allow all nodes", "Make all nodes its possible owners.", [request], question)
 
 
-def _cluster_it(cluster: Cluster, vm: VirtualMachine) -> HealthFix:
+def _make_highly_available_fix(cluster: Cluster, vm: VirtualMachine) -> HealthFix:
     if any(disk.local_node is not None for disk in vm.disks):
-        return _to_shared_storage(cluster, vm, " Then make it highly available.")
+        return _move_storage_fix(cluster, vm, " Then make it highly available.")
     if files := binding_files(vm):
-        return _move_file(cluster, vm, files[0], " Then make it highly available.")
-    eject: list[Request] = [SetDvdDrive(vm.id)] if vm.dvd is not None and vm.dvd.node is not None else []
-    advice = "Eject its ISO, and make it highly available." if eject else "Make it highly available."
-    return offered(cluster, "Cluster it", advice, [*eject, MakeHighlyAvailable(vm.id)])
+        return _move_file_fix(cluster, vm, files[0], " Then make it highly available.")
+    if vm.dvd is not None and vm.dvd.node is not None:
+        requests: list[Request] = [SetDvdDrive(vm.id), MakeHighlyAvailable(vm.id)]
+        return offered(cluster, "Cluster it", "Eject its ISO, and make it highly available.", requests)
+    return offered(cluster, "Cluster it", "Make it highly available.", [MakeHighlyAvailable(vm.id)])
 
 
-def _add_switch(cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[NodeId]) -> HealthFix:
+def _add_switch_fix(cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[NodeId]) -> HealthFix:
     names = list_names([cluster.nodes[node].name for node in nodes])
     request = AddSwitch(
         switch.name, switch.kind, switch.network, tuple(nodes), switch.team, switch.host_shares, switch.host_vlan
@@ -132,7 +139,7 @@ def _add_switch(cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[NodeId]
     return offered(cluster, "Add switch", f"Add {switch.name} to {names}.", [request])
 
 
-def _saved_by_drains(evidence: HealthEvidence) -> Iterator[HealthFinding]:
+def _saved_by_drains_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
     running = (vm for vm in cluster.vms.values() if vm.is_running and vm.highly_available)
     saved = [vm for vm in running if vm.id not in evidence.bound and is_saved_by_drains(cluster, vm)]
@@ -140,7 +147,8 @@ def _saved_by_drains(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     saved = [vm for vm in saved if vm.priority is not Priority.NO_AUTO_START or vm.move_type is MoveType.QUICK]
     if not saved:
         return
-    vms, quick = [vm.id for vm in saved], [vm for vm in saved if vm.move_type is MoveType.QUICK]
+    vms = [vm.id for vm in saved]
+    quick = [vm for vm in saved if vm.move_type is MoveType.QUICK]
     requests: list[Request] = [SetMoveType(vm.id, MoveType.LIVE) for vm in quick]
     if any(vm.priority < move_type_threshold(cluster) for vm in saved):
         requests.append(SetMigrationSettings(move_type_threshold=0))
@@ -156,39 +164,51 @@ def _saved_by_drains(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     )
 
 
-def _of_clustered(evidence: HealthEvidence, vm: VirtualMachine, nodes: Sequence[NodeId]) -> Iterator[HealthFinding]:
+def _clustered_vm_findings(
+    evidence: HealthEvidence, vm: VirtualMachine, nodes: Sequence[NodeId]
+) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
     stays_offline = partial(evidence.stays_offline, vm)
     if vm.dvd is not None and vm.dvd.node is not None:
-        yield replace(local_iso(cluster, vm, stays_offline()), fix=_eject(cluster, vm, vm.dvd.file_name))
+        yield replace(local_iso(cluster, vm, stays_offline()), fix=_eject_fix(cluster, vm, vm.dvd.file_name))
     if any(disk.local_node is not None for disk in vm.disks):
-        yield replace(local_disk(cluster, vm, stays_offline()), fix=_to_shared_storage(cluster, vm))
+        yield replace(local_disk(cluster, vm, stays_offline()), fix=_move_storage_fix(cluster, vm))
     elif vm.local_files and (files := binding_files(vm)):
-        yield replace(local_file(cluster, vm, stays_offline()), fix=_move_file(cluster, vm, files[0]))
+        yield replace(local_file(cluster, vm, stays_offline()), fix=_move_file_fix(cluster, vm, files[0]))
     if device := binding_device(cluster, vm):
         yield bound_device(cluster, vm, device, stays_offline())
     if has_one_owner(vm, nodes):
-        yield replace(one_owner(cluster, vm, stays_offline()), fix=_allow_all(cluster, vm))
+        yield replace(one_owner(cluster, vm, stays_offline()), fix=_allow_all_nodes_fix(cluster, vm))
     if vm.state.holds_memory and (vm.priority is Priority.NO_AUTO_START or vm.failover.most_failures == 0):
-        yield from _never_restarted(evidence, vm)
+        yield from _never_restarted_findings(evidence, vm)
     elif vm.state.holds_memory and has_no_failover_left(cluster, vm) and evidence.stays_offline(vm):
-        yield _used_up_failovers(cluster, vm)
+        yield _used_up_failovers_finding(cluster, vm)
 
 
-def _never_restarted(evidence: HealthEvidence, vm: VirtualMachine) -> Iterator[HealthFinding]:
+def _never_restarted_findings(evidence: HealthEvidence, vm: VirtualMachine) -> Iterator[HealthFinding]:
     if not evidence.stays_offline(vm):
         return
-    cluster, is_manual = evidence.cluster, vm.priority is Priority.NO_AUTO_START
-    policy = replace(vm.failover, most_failures=None) if vm.failover.most_failures == 0 else vm.failover
-    priority = Priority.MEDIUM if is_manual else vm.priority
+    cluster = evidence.cluster
+    policy = vm.failover
+    if policy.most_failures == 0:
+        policy = replace(policy, most_failures=None)
+    consequence = f"It stays offline if {cluster.nodes[vm.owner].name} fails, until you start it."
+    if vm.priority is Priority.NO_AUTO_START:
+        priority = Priority.MEDIUM
+        title = f"{vm.name} has the priority No Auto Start"
+        advice = "Give it the priority Medium."
+        if is_saved_by_drains(cluster, vm):
+            consequence += " Drains save it."
+    else:
+        priority = vm.priority
+        title = f"{vm.name} is allowed no failover"
+        advice = "Give it the usual failover policy."
     request = SetFailoverPolicy(vm.id, policy, vm.anti_affinity, vm.start_delay_seconds, priority)
-    advice = "Give it the priority Medium." if is_manual else "Give it the usual failover policy."
-    saved = " Drains save it." if is_manual and is_saved_by_drains(cluster, vm) else ""
     yield HealthFinding(
         key_of("no-restart", vm.name),
         CRITICAL,
-        f"{vm.name} has the priority No Auto Start" if is_manual else f"{vm.name} is allowed no failover",
-        f"It stays offline if {cluster.nodes[vm.owner].name} fails, until you start it.{saved}",
+        title,
+        consequence,
         (of_vm(vm),),
         offered(cluster, "Let it restart", advice, [request]),
         Urgency.ON_FAILURE,
@@ -196,7 +216,7 @@ def _never_restarted(evidence: HealthEvidence, vm: VirtualMachine) -> Iterator[H
     )
 
 
-def _used_up_failovers(cluster: Cluster, vm: VirtualMachine) -> HealthFinding:
+def _used_up_failovers_finding(cluster: Cluster, vm: VirtualMachine) -> HealthFinding:
     policy = replace(vm.failover, most_failures=len(vm.failed_over_ns) + 1)
     request = SetFailoverPolicy(vm.id, policy, vm.anti_affinity, vm.start_delay_seconds, vm.priority)
     period = f"{vm.failover.period_hours:g} hours"
@@ -212,29 +232,36 @@ def _used_up_failovers(cluster: Cluster, vm: VirtualMachine) -> HealthFinding:
     )
 
 
-def _to_shared_storage(cluster: Cluster, vm: VirtualMachine, then: str = "") -> HealthFix:
+def _move_storage_fix(cluster: Cluster, vm: VirtualMachine, next_step: str = "") -> HealthFix:
     volume = roomiest_volume(cluster, vm)
     if volume is None:
-        return HealthFix(f"Make room on a shared volume, and move its storage there.{then}")
+        return HealthFix(f"Make room on a shared volume, and move its storage there.{next_step}")
     return offered(
-        cluster, "Move storage", f"Move its storage to {volume.name}.{then}", [MoveStorage(vm.id, volume.id)]
+        cluster, "Move storage", f"Move its storage to {volume.name}.{next_step}", [MoveStorage(vm.id, volume.id)]
     )
 
 
-def _move_file(cluster: Cluster, vm: VirtualMachine, file: LocalFile, then: str = "") -> HealthFix:
+def _move_file_fix(cluster: Cluster, vm: VirtualMachine, file: LocalFile, next_step: str = "") -> HealthFix:
     if file.use is FileUse.PARENT_DISK:
-        return HealthFix(f"Shut it down, copy {file.path} to a shared volume, and set the new parent (Set-VHD).{then}")
-    fix = _to_shared_storage(cluster, vm, f" On the real cluster, its {file.use.value} alone has to move.{then}")
-    return fix if fix.requests else HealthFix(f"Move its {file.use.value} to a shared volume.{then}")
+        return HealthFix(
+            f"Shut it down, copy {file.path} to a shared volume, and set the new parent (Set-VHD).{next_step}"
+        )
+    fix = _move_storage_fix(cluster, vm, f" On the real cluster, its {file.use.value} alone has to move.{next_step}")
+    if fix.requests:
+        return fix
+    return HealthFix(f"Move its {file.use.value} to a shared volume.{next_step}")
 
 
-def _not_clustered(evidence: HealthEvidence, vm: VirtualMachine) -> Iterator[HealthFinding]:
-    cluster, node = evidence.cluster, evidence.cluster.nodes[vm.owner]
+def _not_clustered_findings(evidence: HealthEvidence, vm: VirtualMachine) -> Iterator[HealthFinding]:
+    cluster = evidence.cluster
+    node = evidence.cluster.nodes[vm.owner]
     if not vm.state.holds_memory and not vm.is_awaited:
         return
-    fix = _cluster_it(cluster, vm)
+    fix = _make_highly_available_fix(cluster, vm)
     seconds = _night_down_seconds(evidence, vm.id)
-    night = f"for {about(seconds)} in every patch night" if seconds else f"whenever {node.name} restarts"
+    night = f"whenever {node.name} restarts"
+    if seconds:
+        night = f"for {about(seconds)} in every patch night"
     yield HealthFinding(
         key_of("not-clustered", vm.name),
         WARNING,
@@ -253,7 +280,7 @@ def _night_down_seconds(evidence: HealthEvidence, vm: VmId) -> float:
     return in_seconds(sum(down.end_ns - down.start_ns for down in downtimes if down.end_ns is not None))
 
 
-def _missing_switch(
+def _missing_switch_findings(
     evidence: HealthEvidence, switch: VirtualSwitch, nodes: Sequence[NodeId]
 ) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
@@ -263,70 +290,77 @@ def _missing_switch(
     using = [vm for vm in vms_on_switch(cluster, switch.name) if cluster.vms[vm].highly_available]
     offline = [vm for vm in using if is_offline_for(evidence, cluster.vms[vm], RefusalCode.NO_SWITCH)]
     finding = missing_switch(cluster, switch, lacking, using, offline)
-    held = of_vms(cluster, (vm for vm in using if vm in offline or vm in evidence.bound))
-    fix = _add_switch(cluster, switch, [node.id for node in lacking])
-    yield replace(finding, objects=(*finding.objects, *held), fix=fix)
+    stuck_vms = of_vms(cluster, (vm for vm in using if vm in offline or vm in evidence.bound))
+    fix = _add_switch_fix(cluster, switch, [node.id for node in lacking])
+    yield replace(finding, objects=(*finding.objects, *stuck_vms), fix=fix)
 
 
-def _held_otherwise(evidence: HealthEvidence, vms: Sequence[VmId], nodes: Sequence[NodeId]) -> Iterator[HealthFinding]:
+def _other_obstacle_findings(
+    evidence: HealthEvidence, vms: Sequence[VmId], nodes: Sequence[NodeId]
+) -> Iterator[HealthFinding]:
     """Return the findings on processors, rules, devices and releases, with the VMs of a node together."""
     cluster = evidence.cluster
     with_processors: dict[NodeId, list[VmId]] = {}
     by_cause: dict[tuple[NodeId, Hashable], list[VmId]] = {}
-    for vm in map(cluster.vms.__getitem__, vms):
+    for vm_id in vms:
+        vm = cluster.vms[vm_id]
         if all(blockers(processor_problems(cluster, vm, node)) for node in nodes if node != vm.owner):
             with_processors.setdefault(vm.owner, []).append(vm.id)
         else:
-            by_cause.setdefault((vm.owner, _cause(cluster, vm, evidence.bound[vm.id])), []).append(vm.id)
-    yield from (_other_processors(evidence, owner, held, nodes) for owner, held in with_processors.items())
-    yield from (_cannot_move(evidence, owner, held) for (owner, _), held in by_cause.items())
+            by_cause.setdefault((vm.owner, _grouping_key(cluster, vm, evidence.bound[vm.id])), []).append(vm.id)
+    yield from (
+        _different_processors_finding(evidence, owner, stuck_vms, nodes) for owner, stuck_vms in with_processors.items()
+    )
+    yield from (_cannot_move_finding(evidence, owner, stuck_vms) for (owner, _), stuck_vms in by_cause.items())
 
 
-def _cause(cluster: Cluster, vm: VirtualMachine, stay: Stay) -> Hashable:
+def _grouping_key(cluster: Cluster, vm: VirtualMachine, stay: Stay) -> Hashable:
     """Return what the VMs of one finding have in common. Each affinity rule is a cause of its own."""
     conflicts = (affinity_conflict(cluster, vm, nodes[0]) for code, nodes in stay.obstacles if code == "affinity")
     return stay.code, stay.obstacles, *(conflict.rule.name for conflict in conflicts if conflict is not None)
 
 
-def _other_processors(
-    evidence: HealthEvidence, owner: NodeId, held: Sequence[VmId], nodes: Sequence[NodeId]
+def _different_processors_finding(
+    evidence: HealthEvidence, owner: NodeId, stuck_vms: Sequence[VmId], nodes: Sequence[NodeId]
 ) -> HealthFinding:
     """Return the finding on VMs that only move by restarting. Other processors don't keep them from failing over."""
-    cluster, node = evidence.cluster, evidence.cluster.nodes[owner]
+    cluster = evidence.cluster
+    node = evidence.cluster.nodes[owner]
     return HealthFinding(
         key_of("processors", node.name),
         WARNING,
         f"{node.name} has different processors",
-        f"{some_vms(cluster, held)} can't leave it without downtime in a patch night.",
-        (of_node(node), *of_vms(cluster, held)),
-        HealthFix(_match_processors(cluster, owner, nodes)),
+        f"{some_vms(cluster, stuck_vms)} can't leave it without downtime in a patch night.",
+        (of_node(node), *of_vms(cluster, stuck_vms)),
+        HealthFix(_processor_advice(cluster, owner, nodes)),
         Urgency.IN_MAINTENANCE,
-        len(held),
-        details=(_stay_detail(evidence, held[0]),),
+        len(stuck_vms),
+        details=(_stay_detail(evidence, stuck_vms[0]),),
         explains=("uneven-vendors", "uneven-features", "uneven-processors", "uneven-memory"),
     )
 
 
-def _cannot_move(evidence: HealthEvidence, owner: NodeId, held: Sequence[VmId]) -> HealthFinding:
-    cluster, node = evidence.cluster, evidence.cluster.nodes[owner]
+def _cannot_move_finding(evidence: HealthEvidence, owner: NodeId, stuck_vms: Sequence[VmId]) -> HealthFinding:
+    cluster = evidence.cluster
+    node = evidence.cluster.nodes[owner]
     # A lack of memory has a finding of its own.
     lacking_memory = {vm for vm, why in evidence.losses[owner].reasons.items() if why.lacks_memory}
-    offline = [vm for vm in held if evidence.stays_offline(cluster.vms[vm]) and vm not in lacking_memory]
+    offline = [vm for vm in stuck_vms if evidence.stays_offline(cluster.vms[vm]) and vm not in lacking_memory]
     if offline:
         stay = plural(len(offline), "stays", "stay")
         consequence = f"{some_vms(cluster, offline)} {stay} offline if {node.name} fails."
     else:
-        consequence = f"{plural(len(held), 'It is', 'They are')} interrupted in a patch night."
+        consequence = f"{plural(len(stuck_vms), 'It is', 'They are')} interrupted in a patch night."
     return HealthFinding(
-        key_of("cannot-move", cluster.vms[held[0]].name),
+        key_of("cannot-move", cluster.vms[stuck_vms[0]].name),
         CRITICAL if offline else WARNING,
-        f"{some_vms(cluster, held)} can't leave {node.name}",
+        f"{some_vms(cluster, stuck_vms)} can't leave {node.name}",
         consequence,
-        (*of_vms(cluster, held), of_node(node)),
-        HealthFix(evidence.bound[held[0]].remedy),
+        (*of_vms(cluster, stuck_vms), of_node(node)),
+        HealthFix(evidence.bound[stuck_vms[0]].remedy),
         Urgency.ON_FAILURE if offline else Urgency.IN_MAINTENANCE,
-        len(held),
-        details=(_stay_detail(evidence, held[0]),),
+        len(stuck_vms),
+        details=(_stay_detail(evidence, stuck_vms[0]),),
     )
 
 
@@ -334,7 +368,7 @@ def _stay_detail(evidence: HealthEvidence, vm: VmId) -> str:
     return f"{evidence.cluster.vms[vm].name}: {capitalized(evidence.bound[vm].reason)}."
 
 
-def _match_processors(cluster: Cluster, owner: NodeId, nodes: Sequence[NodeId]) -> str:
+def _processor_advice(cluster: Cluster, owner: NodeId, nodes: Sequence[NodeId]) -> str:
     vendor = cluster.nodes[owner].processor.vendor
     if any(node != owner and cluster.nodes[node].processor.vendor == vendor for node in nodes):
         return "Shut the VMs down, turn on their processor compatibility, and start them again."

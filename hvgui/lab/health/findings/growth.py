@@ -30,11 +30,13 @@ def growth_card(evidence: HealthEvidence) -> HealthCard:
     report = evidence.capacity
     if report is None and evidence.has_history:
         return HealthCard("growth", _QUESTION, Rating.IN_PROGRESS, "Being calculated")
-    known = [resource for resource in report.resources if resource.runway.is_known] if report else []
+    resources = report.resources if report else ()
+    known = [resource for resource in resources if resource.runway.is_known]
     if report is None or not any(resource.has_growth for resource in known):
         return HealthCard("growth", _QUESTION, Rating.UNKNOWN, "Unknown", "There is too little history")
     first = min(known, key=lambda resource: resource.runway.days)
-    runway, months = first.runway, report.question.months
+    runway = first.runway
+    months = report.question.months
     rising = min(known, key=lambda resource: resource.days_if_rise_goes_on)
     if rising.days_if_rise_goes_on <= SOON_DAYS < runway.days:
         return HealthCard("growth", _QUESTION, Rating.WARNING, f"{rising.label}: rising fast", rising.rise_text)
@@ -44,17 +46,23 @@ def growth_card(evidence: HealthEvidence) -> HealthCard:
 
 
 def _card_with_date(report: CapacityReport, first: CapacityResource) -> HealthCard:
-    runway, months = first.runway, report.question.months
+    runway = first.runway
+    months = report.question.months
     if runway.is_over:
         return HealthCard("growth", _QUESTION, Rating.BAD, f"{first.label}: used up")
     rating = report.runway.rating(months) if runway.lasts(months) else runway.rating(months)
-    rating = Rating.WARNING if rating is Rating.BAD and runway.days > CRITICAL_DAYS else rating
-    detail = runway.range_text if first.is_stored else _obstacle(report) or runway.range_text
+    if rating is Rating.BAD and runway.days > CRITICAL_DAYS:
+        rating = Rating.WARNING
+    detail = runway.range_text
+    if not first.is_stored:
+        detail = _obstacle_text(report) or detail
     return HealthCard("growth", _QUESTION, rating, f"{first.label}: until {runway.text}", detail)
 
 
-def _obstacle(report: CapacityReport) -> str:
-    return "Assumes that failovers are fixed first" if report.room is not None and report.room.obstacles else ""
+def _obstacle_text(report: CapacityReport) -> str:
+    if report.room is not None and report.room.obstacles:
+        return "Assumes that failovers are fixed first"
+    return ""
 
 
 def _why_no_date(report: CapacityReport) -> str:
@@ -68,7 +76,7 @@ def _why_no_date(report: CapacityReport) -> str:
     if days < TRUSTED_DAYS:
         return f"But {days:,.0f} days of history can't confirm that"
     doubt = next((resource.doubt for resource in together if resource.doubt), "")
-    return _obstacle(report) or (f"But {doubt}" if doubt else report.runway.range_text)
+    return _obstacle_text(report) or (f"But {doubt}" if doubt else report.runway.range_text)
 
 
 def growth_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
@@ -77,20 +85,25 @@ def growth_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     if report is None:
         return
     for resource in report.resources:
-        runway, trend = resource.runway, resource.trend
+        runway = resource.runway
+        trend = resource.trend
         if resource.kind in ("volume", "storage") or trend is None or runway.is_over:
             continue
         if runway.days <= SOON_DAYS:
-            days, title, when = runway.days, f"{resource.label} will run out by {runway.text}", "In"
+            days = runway.days
+            title = f"{resource.label} will run out by {runway.text}"
+            when = "In"
         elif trend.rise is not None and trend.rise.is_pace and resource.days_if_rise_goes_on <= RISE_WARNING_DAYS:
-            days, title, when = resource.days_if_rise_goes_on, resource.rise_text, "At that pace, in"
+            days = resource.days_if_rise_goes_on
+            title = resource.rise_text
+            when = "At that pace, in"
         else:
             continue
         yield HealthFinding(
             f"runs-out:{resource.kind}",
             WARNING,
             title,
-            f"{when} about {span_text(days)}, {_effect(resource, report)}.",
+            f"{when} about {span_text(days)}, {_effect_clause(resource, report)}.",
             (of_cluster(evidence.cluster),),
             HealthFix("Compare the options in Capacity."),
             Urgency.SOON,
@@ -99,7 +112,7 @@ def growth_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         )
 
 
-def _effect(resource: CapacityResource, report: CapacityReport) -> str:
+def _effect_clause(resource: CapacityResource, report: CapacityReport) -> str:
     if resource.kind == "pool":
         return "no volume can be extended"
     if report.node_failure is not None and report.node_failure.value is VerdictValue.NO:

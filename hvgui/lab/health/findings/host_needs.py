@@ -44,9 +44,9 @@ from hvgui.requests.vms.settings import SetDvdDrive
 _MAX_DETAILS = 20
 
 
-def lacking_on_nodes(evidence: HealthEvidence, clustered: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+def node_shortage_findings(evidence: HealthEvidence, clustered: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
     """Return the findings on certificates and virtual SANs that nodes lack, and on adapters that fail migrations."""
-    yield from _lacking(
+    yield from _unmet_need_findings(
         evidence,
         [vm for vm in clustered if vm.tpm_guardians],
         lambda node, vm: not can_unlock_tpm(node, vm),
@@ -55,7 +55,7 @@ def lacking_on_nodes(evidence: HealthEvidence, clustered: Sequence[VirtualMachin
         f"Export the certificates in '{TPM_STORE}' with their private keys, and import them on every node. Keep a copy"
         " elsewhere: without them, an encrypted guest needs its recovery key.",
     )
-    yield from _lacking(
+    yield from _unmet_need_findings(
         evidence,
         [vm for vm in clustered if vm.virtual_sans],
         lambda node, vm: bool(lacking_sans(node, vm)),
@@ -63,14 +63,14 @@ def lacking_on_nodes(evidence: HealthEvidence, clustered: Sequence[VirtualMachin
         "a virtual Fibre Channel SAN",
         "Create virtual SANs of the same names on every node, each with a Fibre Channel port.",
     )
-    yield from _protected_inner_adapters(evidence, clustered)
+    yield from _protected_adapter_findings(evidence, clustered)
 
 
-def missed_later(cluster: Cluster, clustered: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+def future_shortage_findings(cluster: Cluster, clustered: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
     """Return the findings that keep no VM on its node today."""
-    yield from _missing_isos(cluster)
+    yield from _missing_iso_findings(cluster)
     yield from local_folders(cluster, clustered)
-    yield from _no_room_to_save(cluster)
+    yield from _no_room_to_save_findings(cluster)
 
 
 def is_offline_for(evidence: HealthEvidence, vm: VirtualMachine, code: RefusalCode) -> bool:
@@ -83,74 +83,76 @@ def is_offline_for(evidence: HealthEvidence, vm: VirtualMachine, code: RefusalCo
     return stay is not None and code.value in stay.problem_codes and evidence.stays_offline(vm)
 
 
-def _lacking(
+def _unmet_need_findings(
     evidence: HealthEvidence,
     vms: Sequence[VirtualMachine],
     lacks: Callable[[Node, VirtualMachine], bool],
     code: RefusalCode,
-    what: str,
+    need_text: str,
     advice: str,
 ) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
     members = [node for node in cluster.nodes.values() if node.is_member]
     nodes_by_need: dict[object, list[Node]] = {}
-    refused: dict[int, list[Node]] = {}
+    refusing_nodes_by_vm: dict[int, list[Node]] = {}
     for vm in vms:
         need = vm.tpm_guardians, vm.virtual_sans, vm.possible_owners
         if need not in nodes_by_need:
             owners = (node for node in members if vm.possible_owners is None or node.id in vm.possible_owners)
             nodes_by_need[need] = [node for node in owners if lacks(node, vm)]
         if nodes_by_need[need]:
-            refused[vm.id] = nodes_by_need[need]
-    held = [vm for vm in vms if vm.id in refused]
-    if not held:
+            refusing_nodes_by_vm[vm.id] = nodes_by_need[need]
+    affected_vms = [vm for vm in vms if vm.id in refusing_nodes_by_vm]
+    if not affected_vms:
         return
     lacking_ids = {node.id for nodes in nodes_by_need.values() for node in nodes}
     nodes = [node for node in members if node.id in lacking_ids]
-    offline = [vm for vm in held if is_offline_for(evidence, vm, code)]
+    offline = [vm for vm in affected_vms if is_offline_for(evidence, vm, code)]
     if offline:
-        there = [vm.id for vm in offline if vm.owner == offline[0].owner]
-        stay, owner = plural(len(there), "stays", "stay"), cluster.nodes[offline[0].owner]
-        consequence = f"{some_vms(cluster, there)} {stay} offline if {owner.name} fails."
+        on_same_node = [vm.id for vm in offline if vm.owner == offline[0].owner]
+        stay = plural(len(on_same_node), "stays", "stay")
+        owner = cluster.nodes[offline[0].owner]
+        consequence = f"{some_vms(cluster, on_same_node)} {stay} offline if {owner.name} fails."
     else:
-        consequence = f"{some_vms(cluster, [vm.id for vm in held])} can't run on every node."
+        consequence = f"{some_vms(cluster, [vm.id for vm in affected_vms])} can't run on every node."
     yield HealthFinding(
         code.value,
         CRITICAL if offline else WARNING,
-        f"{list_names([node.name for node in nodes])} {plural(len(nodes), 'lacks', 'lack')} {what}",
+        f"{list_names([node.name for node in nodes])} {plural(len(nodes), 'lacks', 'lack')} {need_text}",
         consequence,
-        (*map(of_vm, offline or held), *map(of_node, nodes)),
+        (*map(of_vm, offline or affected_vms), *map(of_node, nodes)),
         HealthFix(advice),
         Urgency.ON_FAILURE,
-        len(offline or held),
+        len(offline or affected_vms),
         details=tuple(
-            f"{vm.name} can't run on {list_names([node.name for node in refused[vm.id]])}."
-            for vm in held[:_MAX_DETAILS]
+            f"{vm.name} can't run on {list_names([node.name for node in refusing_nodes_by_vm[vm.id]])}."
+            for vm in affected_vms[:_MAX_DETAILS]
         ),
     )
 
 
-def _protected_inner_adapters(evidence: HealthEvidence, vms: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+def _protected_adapter_findings(evidence: HealthEvidence, vms: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
     cluster = evidence.cluster
     by_switch: dict[str, list[SetAdapter]] = {}
     for vm in vms:
         for index in protected_inner_adapters(cluster, vm):
             by_switch.setdefault(vm.adapters[index].switch or "", []).append(SetAdapter(vm.id, index, protected=False))
     for switch, requests in by_switch.items():
-        held = list(dict.fromkeys(request.vm for request in requests))
+        affected_vms = list(dict.fromkeys(request.vm for request in requests))
+        verb = plural(len(affected_vms), "has", "have")
         yield HealthFinding(
             key_of("protected-inner-switch", switch),
-            WARNING if any(cluster.vms[vm].state.holds_memory for vm in held) else INFO,
-            f"{some_vms(cluster, held)} {plural(len(held), 'has', 'have')} a protected adapter on {switch}",
-            f"That isn't an external switch, so {plural(len(held), 'its', 'their')} live migrations fail.",
-            of_vms(cluster, held),
+            WARNING if any(cluster.vms[vm].state.holds_memory for vm in affected_vms) else INFO,
+            f"{some_vms(cluster, affected_vms)} {verb} a protected adapter on {switch}",
+            f"That isn't an external switch, so {plural(len(affected_vms), 'its', 'their')} live migrations fail.",
+            of_vms(cluster, affected_vms),
             offered(cluster, "Turn off", f"Turn off Protected network for the adapters on {switch}.", requests),
             Urgency.IN_MAINTENANCE,
-            len(held),
+            len(affected_vms),
         )
 
 
-def _missing_isos(cluster: Cluster) -> Iterator[HealthFinding]:
+def _missing_iso_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     for name, finding in missing_isos(cluster, cluster.vms.values()).items():
         vms = [cluster.vms[VmId(thing.id)] for thing in finding.objects]
         # A VM's local discs are ejected first, and have a finding of their own.
@@ -158,36 +160,39 @@ def _missing_isos(cluster: Cluster) -> Iterator[HealthFinding]:
         yield with_button(cluster, finding, "Eject", [SetDvdDrive(vm.id) for vm in ready])
 
 
-def _no_room_to_save(cluster: Cluster) -> Iterator[HealthFinding]:
+def _no_room_to_save_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     by_home: dict[VirtualDisk, list[VirtualMachine]] = {}
     for vm in cluster.vms.values():
         if vm.is_running and not vm.devices and not reserves_memory_file(cluster.profile, vm):
-            by_home.setdefault(VirtualDisk("", 0, volume=memory_file_volume(vm), lun=memory_file_lun(vm)), []).append(
-                vm
-            )
+            # A stand-in for a disk in the place where the VM would save its memory.
+            home = VirtualDisk("", 0, volume=memory_file_volume(vm), lun=memory_file_lun(vm))
+            by_home.setdefault(home, []).append(vm)
     for home, vms in by_home.items():
-        place, needed_bytes = place_of(cluster, home), sum(vm.memory_bytes for vm in vms)
-        if place is None or needed_bytes <= place[2] or not _is_space_known(cluster, home):
+        place = place_of(cluster, home)
+        needed_bytes = sum(vm.memory_bytes for vm in vms)
+        if place is None:
             continue
         name, _, free_bytes = place
+        if needed_bytes <= free_bytes or not _is_space_known(cluster, home):
+            continue
         too_large = [vm.id for vm in vms if vm.memory_bytes > free_bytes]
-        held = too_large or [vm.id for vm in vms]
+        affected_vms = too_large or [vm.id for vm in vms]
         if too_large:
-            consequence = f"Saving or quick migrating {plural(len(held), 'it', 'them')} fails."
+            consequence = f"Saving or quick migrating {plural(len(affected_vms), 'it', 'them')} fails."
         else:
             consequence = "Each fits, but shutting down the cluster by saving them all fails."
         volumes = () if home.volume is None else (of_volume(cluster.volumes[home.volume]),)
         yield HealthFinding(
             key_of("no-room-to-save", name),
             WARNING if too_large else INFO,
-            f"{name} has no room to save {some_vms(cluster, held)}",
+            f"{name} has no room to save {some_vms(cluster, affected_vms)}",
             consequence,
-            (*volumes, *of_vms(cluster, held)),
+            (*volumes, *of_vms(cluster, affected_vms)),
             HealthFix(
                 f"Free {format_bytes(needed_bytes - free_bytes)} there, or shut VMs down instead of saving them."
             ),
             Urgency.IN_MAINTENANCE,
-            len(held),
+            len(affected_vms),
         )
 
 

@@ -28,10 +28,10 @@ def migration_network_findings(cluster: Cluster) -> Iterator[HealthFinding]:
             Urgency.IN_MAINTENANCE,
         )
     elif cluster.migration.networks:
-        yield from _slow_choice(cluster)
+        yield from _slow_network_findings(cluster)
 
 
-def _slow_choice(cluster: Cluster) -> Iterator[HealthFinding]:
+def _slow_network_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     for vm, target in _one_move_for_each_pair(cluster):
         used = migration_network(cluster, vm, target)
         if used is None:

@@ -35,7 +35,8 @@ _MAX_NEW_DRIVES = 12
 
 def pool_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     """Return the findings on the pool. A missing node or drive stands for the degraded volumes that it causes."""
-    cluster, assessment = evidence.cluster, evidence.assessment
+    cluster = evidence.cluster
+    assessment = evidence.assessment
     for doubt in assessment.about(Aspect.POOL):
         consequence = "What failures and patch nights do to its volumes may differ from the simulation."
         fix = HealthFix("Read the cluster again with the current collector, once its pool is healthy.")
@@ -45,43 +46,45 @@ def pool_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         )
     if not cluster.pool.exists:
         return
-    failed = [_failed_drive(evidence, drive, finding) for drive, finding in failed_drives(cluster)]
+    failed = [_failed_drive_finding(evidence, drive, finding) for drive, finding in failed_drives(cluster)]
     yield from failed
-    yield from (_weak_drive(evidence, drive) for drive in cluster.pool.weak_drives if drive.node in cluster.nodes)
+    yield from (
+        _weak_drive_finding(evidence, drive) for drive in cluster.pool.weak_drives if drive.node in cluster.nodes
+    )
     is_explained = any(finding.severity is CRITICAL for finding in failed)
     is_explained = is_explained or any(not node.is_up for node in evidence.absent)
     for statement in assessment.about(Aspect.POOL_HEALTH):
         if statement.rating is Rating.BAD or not is_explained:
-            yield _unhealthy_volumes(cluster, statement)
+            yield _unhealthy_volumes_finding(cluster, statement)
     yield from _space_findings(evidence)
     if not failed:
-        for found in assessment.about(Aspect.POOL_RESERVE):
-            finding = as_finding(found, "pool-reserve", (of_pool(cluster),), Urgency.ON_FAILURE)
+        for statement in assessment.about(Aspect.POOL_RESERVE):
+            finding = as_finding(statement, "pool-reserve", (of_pool(cluster),), Urgency.ON_FAILURE)
             fix = more_drives_fix(cluster, _has_reserve) or finding.fix
             yield replace(finding, fix=fix, explains=("pool-reserve",))
     unhealthy = assessment.about(Aspect.POOL_HEALTH)
     is_offline = any(statement.rating is Rating.BAD for statement in unhealthy)
-    if not (is_explained or is_offline or evidence.without_quorum) and (risk := _at_risk(evidence)):
+    if not (is_explained or is_offline or evidence.without_quorum) and (risk := _risk_sentence(evidence)):
         # That one more failure takes volumes offline is another fact, which is more serious than their state.
-        fix = HealthFix(_until_healthy(cluster) if unhealthy else "Add a witness, nodes or drives.")
+        fix = HealthFix(_repair_advice(cluster) if unhealthy else "Add a witness, nodes or drives.")
         title = "The pool can't lose every node or drive"
         yield HealthFinding(POOL_AT_RISK, CRITICAL, title, risk, (of_pool(cluster),), fix, Urgency.ON_FAILURE)
-    yield from _two_copies(cluster)
+    yield from _two_copies_findings(cluster)
 
 
-def _unhealthy_volumes(cluster: Cluster, statement: Statement) -> HealthFinding:
+def _unhealthy_volumes_finding(cluster: Cluster, statement: Statement) -> HealthFinding:
     finding = as_finding(statement, key_of("pool", statement.subject), (of_pool(cluster),))
     if statement.rating is Rating.BAD:
         return replace(finding, fix=HealthFix("Restore the missing nodes and drives."))
     return replace(
         finding,
         consequence="Don't take out a node until they are healthy.",
-        fix=HealthFix(_until_healthy(cluster)),
+        fix=HealthFix(_repair_advice(cluster)),
         details=(statement.sentence,),
     )
 
 
-def _two_copies(cluster: Cluster) -> Iterator[HealthFinding]:
+def _two_copies_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     """Return the volumes in use that have two copies, although there are nodes for three."""
     pool = cluster.pool
     if len(pool.nodes) < 3 or pool.spans_racks or cluster.pool_doubt:
@@ -102,7 +105,8 @@ def _two_copies(cluster: Cluster) -> Iterator[HealthFinding]:
 
 def more_drives_fix(cluster: Cluster, is_enough: Callable[[Cluster], bool]) -> HealthFix | None:
     """Return the fix with the fewest new drives per node that are enough. None: the lab can't add that many now."""
-    pool, grown = cluster.pool, cluster.fork()
+    pool = cluster.pool
+    grown = cluster.fork()
     for request in map(AddDrives, range(1, _MAX_NEW_DRIVES + 1)):
         if pool.assumed or request.refusals(cluster):
             return None
@@ -128,7 +132,7 @@ def _space_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
         yield replace(finding, fix=fix, explains=("pool-reserve",))
 
 
-def _until_healthy(cluster: Cluster) -> str:
+def _repair_advice(cluster: Cluster) -> str:
     if cluster.pool.drained:
         return "Resume the paused node when the work is done, and wait for the repair."
     if cluster.pool.in_maintenance:
@@ -136,20 +140,22 @@ def _until_healthy(cluster: Cluster) -> str:
     return "Wait for the repair."
 
 
-def _at_risk(evidence: HealthEvidence) -> str:
+def _risk_sentence(evidence: HealthEvidence) -> str:
     """Return a sentence on the single failure that takes volumes offline. Empty: there is none."""
-    found = (statement for statement in evidence.assessment.about(Aspect.POOL_FAILURES) if statement.rating.is_trouble)
-    return next((statement.sentence for statement in found), "")
+    for statement in evidence.assessment.about(Aspect.POOL_FAILURES):
+        if statement.rating.is_trouble:
+            return statement.sentence
+    return ""
 
 
-def _failed_drive(evidence: HealthEvidence, drive: Drive, finding: HealthFinding) -> HealthFinding:
+def _failed_drive_finding(evidence: HealthEvidence, drive: Drive, finding: HealthFinding) -> HealthFinding:
     """While the drive is critical, its finding also tells what a further failure does."""
-    if finding.severity is CRITICAL and (risk := _at_risk(evidence)):
+    if finding.severity is CRITICAL and (risk := _risk_sentence(evidence)):
         finding = replace(finding, consequence=f"{finding.consequence} {risk}")
     return with_button(evidence.cluster, finding, "Replace", [ReplaceDrive(drive.node, drive.number)])
 
 
-def _weak_drive(evidence: HealthEvidence, drive: Drive) -> HealthFinding:
+def _weak_drive_finding(evidence: HealthEvidence, drive: Drive) -> HealthFinding:
     cluster = evidence.cluster
     repairs = (outcome.repair_seconds for outcome in evidence.drive_failures if outcome.case.drive == drive.key)
     finding = weak_drive(cluster, drive, next(repairs, None))

@@ -26,16 +26,20 @@ _ADVICE_IF_STOPPED = {
 }
 
 
-def _replicated(cluster: Cluster) -> list[tuple[VirtualMachine, Replication]]:
-    """A test replica is a copy to try out, and protects nothing."""
-    pairs = ((vm, vm.protection.replication) for vm in cluster.vms.values())
-    return [(vm, each) for vm, each in pairs if each is not None and each.role is not ReplicationRole.TEST_REPLICA]
+def _replicated_vms(cluster: Cluster) -> list[tuple[VirtualMachine, Replication]]:
+    """Return the VMs with their replications. A test replica is a copy to try out, and protects nothing."""
+    replicated = []
+    for vm in cluster.vms.values():
+        replication = vm.protection.replication
+        if replication is not None and replication.role is not ReplicationRole.TEST_REPLICA:
+            replicated.append((vm, replication))
+    return replicated
 
 
 def replication_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     """Return the findings on the VMs that are replicated, and on the replicas that wait here."""
-    replicated = _replicated(cluster)
-    behind = [finding for vm, replication in replicated if (finding := _behind(vm, replication))]
+    replicated = _replicated_vms(cluster)
+    behind = [finding for vm, replication in replicated if (finding := _outdated_replica_finding(vm, replication))]
     yield from one_if_many(
         behind,
         "The replicas of {vms} aren't up to date",
@@ -43,34 +47,47 @@ def replication_findings(cluster: Cluster) -> Iterator[HealthFinding]:
         f"{_FIND_THE_CAUSE}, and resume each replication.",
     )
     yield from one_if_many(
-        [_lacks_disks(vm) for vm, _ in replicated if unreplicated_disks(vm)],
+        [_unreplicated_disks_finding(vm) for vm, _ in replicated if unreplicated_disks(vm)],
         "The replicas of {vms} lack disks",
         "A disaster loses the data on these disks, although the replications look healthy.",
         "Add the disks with Set-VMReplication -ReplicatedDisks, or accept the risk if they only hold paging files.",
     )
     yield from certificate_findings(cluster, (vm for vm, _ in replicated))
-    yield from _without_room(cluster)
+    yield from _replica_room_findings(cluster)
 
 
-def _behind(vm: VirtualMachine, replication: Replication) -> HealthFinding | None:
-    state, health, age_seconds = replication.state, replication.health, replication.age_seconds
+def _outdated_replica_texts(vm: VirtualMachine, replication: Replication, *, lags: bool) -> tuple[str, str]:
+    """Return the title and the consequence of the finding on a replica that isn't up to date."""
+    state = replication.state
+    health = replication.health
+    health_sentence = "Its health wasn't read."
+    if health:
+        health_sentence = f"Hyper-V rates its health as {health.value}."
+    if lags and replication.age_seconds is not None:
+        replica = f"The replica {vm.name}" if replication.is_copy else f"{vm.name}'s replica"
+        title = f"{replica} is {age_text(replication.age_seconds)} old"
+        if state and state is not ReplicationState.REPLICATING:
+            return title, f"The replication {STATE_CLAUSES[state]}. A disaster loses all changes since."
+        if health is ReplicationHealth.NORMAL:
+            return title, "Hyper-V rates its health as Normal, but a disaster loses all changes since."
+        return title, f"{health_sentence} A disaster loses all changes since."
+    if state is not None and state in _ADVICE_IF_STOPPED:
+        title = f"The replication of {vm.name} {STATE_CLAUSES[state]}"
+        if state in (ReplicationState.NOT_STARTED, ReplicationState.FAILED_OVER):
+            return title, "No replica could take over in a disaster."
+        return title, "Its replica gets no changes."
+    return f"The replication of {vm.name} isn't healthy", health_sentence
+
+
+def _outdated_replica_finding(vm: VirtualMachine, replication: Replication) -> HealthFinding | None:
+    state = replication.state
+    health = replication.health
+    age_seconds = replication.age_seconds
     lags = is_lagging(vm, replication)
     is_stopped = state in _ADVICE_IF_STOPPED
     if not (is_stopped or lags or health in (ReplicationHealth.WARNING, ReplicationHealth.CRITICAL)):
         return None
-    rated = f"Hyper-V rates its health as {health.value}." if health else "Its health wasn't read."
-    cause = f"The replication {STATE_CLAUSES[state]}." if state and state is not ReplicationState.REPLICATING else rated
-    if lags and age_seconds is not None:
-        whose = f"The replica {vm.name}" if replication.is_copy else f"{vm.name}'s replica"
-        title, consequence = f"{whose} is {age_text(age_seconds)} old", f"{cause} A disaster loses all changes since."
-        if cause == rated and health is ReplicationHealth.NORMAL:
-            consequence = "Hyper-V rates its health as Normal, but a disaster loses all changes since."
-    elif state is not None and is_stopped:
-        title = f"The replication of {vm.name} {STATE_CLAUSES[state]}"
-        has_no_copy = state in (ReplicationState.NOT_STARTED, ReplicationState.FAILED_OVER)
-        consequence = "No replica could take over in a disaster." if has_no_copy else "Its replica gets no changes."
-    else:
-        title, consequence = f"The replication of {vm.name} isn't healthy", rated
+    title, consequence = _outdated_replica_texts(vm, replication, lags=lags)
     is_long = lags and (age_seconds or 0) >= DAY_SECONDS and health is not ReplicationHealth.NORMAL
     is_critical = is_long or state is ReplicationState.FAILED or health is ReplicationHealth.CRITICAL
     # Hyper-V keeps warning of missed cycles after the replica has caught up.
@@ -78,7 +95,9 @@ def _behind(vm: VirtualMachine, replication: Replication) -> HealthFinding | Non
     details = [f"The other end is {replication.partner}."] if replication.partner else []
     if is_stopped and not replication.is_copy and state is not ReplicationState.FAILED_OVER:
         details.append("Meanwhile, its change logs (.hrl files) can fill its volume.")
-    advice = f"{_FIND_THE_CAUSE}." if state is None else _ADVICE_IF_STOPPED.get(state, f"{_FIND_THE_CAUSE}.")
+    advice = f"{_FIND_THE_CAUSE}."
+    if state is not None:
+        advice = _ADVICE_IF_STOPPED.get(state, advice)
     milder = INFO if has_caught_up else WARNING
     return HealthFinding(
         key_of("replication", vm.name),
@@ -93,7 +112,7 @@ def _behind(vm: VirtualMachine, replication: Replication) -> HealthFinding | Non
     )
 
 
-def _lacks_disks(vm: VirtualMachine) -> HealthFinding:
+def _unreplicated_disks_finding(vm: VirtualMachine) -> HealthFinding:
     names = [disk.name for disk in unreplicated_disks(vm)]
     them = plural(len(names), "it", "them")
     return HealthFinding(
@@ -108,7 +127,7 @@ def _lacks_disks(vm: VirtualMachine) -> HealthFinding:
     )
 
 
-def _without_room(cluster: Cluster) -> Iterator[HealthFinding]:
+def _replica_room_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     waiting = waiting_replicas(cluster)
     if waiting.without_room and not doubts(cluster, Question.FAILOVER):
         yield HealthFinding(
@@ -125,7 +144,7 @@ def _without_room(cluster: Cluster) -> Iterator[HealthFinding]:
 
 def replication_coverage(cluster: Cluster) -> tuple[list[str], list[str]]:
     """Return what was checked of Hyper-V Replica in an imported cluster, and what wasn't."""
-    replicated = _replicated(cluster)
+    replicated = _replicated_vms(cluster)
     vms = [vm for vm in cluster.vms.values() if not vm.is_template]
     unread = [vm for vm in vms if vm.protection.replication is None and not vm.protection.is_unreplicated]
     if not replicated and len(unread) == len(vms):
@@ -135,8 +154,10 @@ def replication_coverage(cluster: Cluster) -> tuple[list[str], list[str]]:
         for phrase in _unread_parts(cluster, vm, replication):
             names_by_phrase.setdefault(phrase, []).append(vm.name)
     not_checked = [phrase.format(list_names(names)) for phrase, names in names_by_phrase.items()]
-    never_read = ["test failovers and the certificates of replica servers"] if replicated else []
-    return [] if not_checked else ["Hyper-V Replica"], [*not_checked, *never_read]
+    checked = [] if not_checked else ["Hyper-V Replica"]
+    if replicated:
+        not_checked.append("test failovers and the certificates of replica servers")
+    return checked, not_checked
 
 
 def _unread_parts(cluster: Cluster, vm: VirtualMachine, replication: Replication) -> Iterator[str]:

@@ -20,19 +20,21 @@ def setting_findings(cluster: Cluster) -> Iterator[HealthFinding]:
     if cluster.gaps.is_recorded:
         if is_witness_in_dfs(cluster):
             yield witness_in_dfs(cluster)
-        yield from _strict_heartbeats(cluster)
+        yield from _strict_heartbeat_findings(cluster)
 
 
-def _strict_heartbeats(cluster: Cluster) -> Iterator[HealthFinding]:
-    beat, usual = cluster.heartbeat, usual_heartbeat(cluster.profile)
-    seconds, usual_seconds = (settings.delay_seconds() * settings.threshold() for settings in (beat, usual))
+def _strict_heartbeat_findings(cluster: Cluster) -> Iterator[HealthFinding]:
+    heartbeat = cluster.heartbeat
+    usual = usual_heartbeat(cluster.profile)
+    seconds = heartbeat.delay_seconds() * heartbeat.threshold()
+    usual_seconds = usual.delay_seconds() * usual.threshold()
     if seconds >= usual_seconds:
         return
     relaxed = replace(
-        beat,
+        heartbeat,
         same_subnet_delay_ms=usual.same_subnet_delay_ms,
         same_subnet_threshold=usual.same_subnet_threshold,
-        cross_subnet_threshold=max(beat.cross_subnet_threshold, usual.cross_subnet_threshold),
+        cross_subnet_threshold=max(heartbeat.cross_subnet_threshold, usual.cross_subnet_threshold),
     )
     advice = f"Allow {usual_seconds:g} s, the default of this release."
     yield HealthFinding(

@@ -19,10 +19,11 @@ from hvgui.requests.health.report import HealthFinding, HealthFix
 def with_cost_of_slow_link(
     cluster: Cluster, finding: HealthFinding, troubles: Sequence[ValidationFinding]
 ) -> HealthFinding:
-    """Return the finding on Validate's troubles with the speed of links, told for the slowest ones."""
+    """Return the finding on Validate's troubles with link speeds, reworded to be about the slowest links."""
     slow = [link for trouble in troubles for link in links_of(cluster, trouble)]
     worst = min(slow, key=lambda link: (not carries_migrations(cluster, link), link.bytes_per_second))
-    network, speed = cluster.networks[worst.network], worst.bytes_per_second
+    network = cluster.networks[worst.network]
+    speed = worst.bytes_per_second
     slowest = [link for link in slow if (link.network, link.bytes_per_second) == (network.id, speed)]
     fastest = max(SLOW_LINK, *(link.bytes_per_second for link in cluster.links.values() if link.network == network.id))
     nodes = [cluster.nodes[link.node] for link in slowest]
@@ -33,22 +34,27 @@ def with_cost_of_slow_link(
     factor = round(fastest / speed, 1)
     cost = f"Transfers over it take up to {factor:,g} times as long as at {format_link_speed(fastest)}."
     if migrating := [link for link in slowest if carries_migrations(cluster, link)]:
-        cost = _drain_cost(cluster, max(migrating, key=lambda link: cluster.assigned_bytes_on(link.node)), fastest)
+        cost = _drain_cost_sentence(
+            cluster, max(migrating, key=lambda link: cluster.assigned_bytes_on(link.node)), fastest
+        )
     is_of_pool = any(carries_pool_traffic(cluster, link) for link in slow)
+    if is_of_pool:
+        cost += " The pool's writes and repairs are slower too."
     return replace(
         finding,
         title=title,
-        consequence=f"{cost} The pool's writes and repairs are slower too." if is_of_pool else cost,
+        consequence=cost,
         objects=tuple(dict.fromkeys((*map(of_node, nodes), *finding.objects))),
         fix=HealthFix(f"Check the cable, the switch port and the adapter of {names}, or use a faster adapter."),
         explains=("slow-storage-network",) if is_of_pool else (),
     )
 
 
-def _drain_cost(cluster: Cluster, link: Link, fast_bytes_per_second: float) -> str:
-    size = cluster.assigned_bytes_on(link.node)
+def _drain_cost_sentence(cluster: Cluster, link: Link, fast_bytes_per_second: float) -> str:
+    memory_bytes = cluster.assigned_bytes_on(link.node)
+    slow_time = about(memory_bytes / link.bytes_per_second)
+    fast_time = about(memory_bytes / fast_bytes_per_second)
     return (
-        f"To drain {cluster.nodes[link.node].name}, the link needs {about(size / link.bytes_per_second)} for "
-        f"{format_bytes(size)} of uncompressed memory, instead of {about(size / fast_bytes_per_second)} at "
-        f"{format_link_speed(fast_bytes_per_second)}."
+        f"To drain {cluster.nodes[link.node].name}, the link needs {slow_time} for {format_bytes(memory_bytes)} of "
+        f"uncompressed memory, instead of {fast_time} at {format_link_speed(fast_bytes_per_second)}."
     )

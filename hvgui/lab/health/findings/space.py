@@ -53,18 +53,22 @@ from hvgui.requests.verdicts.storage_statements import fullness
 from hvgui.requests.vms.lifecycle import ResumeVm
 from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots, merging_of, why_pending
 
-OLD_DAYS, LARGE_BYTES = 7, 100 * GIB
-"""Our own limits: a checkpoint is a finding from this age on, and a warning once it takes this much."""
+OLD_DAYS = 7
+"""Our own limit: a checkpoint is a finding from this age on."""
+LARGE_BYTES = 100 * GIB
+"""Our own limit: old checkpoints are a warning once they take this much."""
 _BACKUP_DAYS = 1
 """A backup that hasn't deleted its checkpoint by then didn't finish."""
 _BACKUP_NAME = re.compile("backup|recovery", re.IGNORECASE)
-RISE_WARNING_DAYS, RISE_DAYS = 180, 730
-"""A rise that hasn't ended is a warning, or a note, if it would use up what is left in so many days."""
+RISE_WARNING_DAYS = 180
+"""A rise that hasn't ended is a warning if it would use up what is left in so many days."""
+RISE_DAYS = 730
+"""The same limit for a mere note."""
 _FIND_CAUSE = "Find out what is growing there, such as a checkpoint, a log or a copy job."
 _MAX_MOVES = 30
 
 
-class _Old(NamedTuple):
+class _OldCheckpoints(NamedTuple):
     """The old checkpoints of a VM."""
 
     vm: VirtualMachine
@@ -80,7 +84,9 @@ class _Old(NamedTuple):
     @property
     def volume(self) -> VolumeId | None:
         """Return the volume of the VM's largest changes."""
-        return max(self.vm.disks, key=lambda disk: disk.file_bytes).volume if self.vm.disks else None
+        if self.vm.disks:
+            return max(self.vm.disks, key=lambda disk: disk.file_bytes).volume
+        return None
 
     @property
     def requests(self) -> list[Request]:
@@ -94,48 +100,57 @@ def space_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     with_checkpoints = [
         vm for vm in cluster.vms.values() if vm.snapshots and vm.can_run and not vm.protection.is_fragile
     ]
-    olds = [old for vm in with_checkpoints if (old := _old_checkpoints(evidence, vm))]
+    old_sets = [old for vm in with_checkpoints if (old := _find_old_checkpoints(evidence, vm))]
     paused = [vm for vm in cluster.vms.values() if vm.lacks_room]
     for volume in cluster.volumes.values():
         evidence.pause()
-        if found := _full_volume(cluster, volume, [old for old in olds if old.volume == volume.id]):
-            yield found
-        yield from _left_paused(cluster, volume, paused)
-    yield from (_old_checkpoint(cluster, old) for old in olds)
-    told = {old.vm.id for old in olds}
+        if finding := _volume_space_finding(cluster, volume, [old for old in old_sets if old.volume == volume.id]):
+            yield finding
+        yield from _left_paused_findings(cluster, volume, paused)
+    yield from (_old_checkpoints_finding(cluster, old) for old in old_sets)
+    vms_with_old_checkpoints = {old.vm.id for old in old_sets}
     for vm in with_checkpoints:
-        if vm.id not in told and deleted(vm.snapshots) and vm.task is None:
-            yield from _unmerged(cluster, vm)
+        if vm.id not in vms_with_old_checkpoints and deleted(vm.snapshots) and vm.task is None:
+            yield from _unmerged_findings(cluster, vm)
 
 
 def roomiest_volume(cluster: Cluster, vm: VirtualMachine) -> Volume | None:
     """Return the volume with the most room for a VM's files, if they don't make it nearly full."""
     room = spare_bytes_by_volume(cluster)
     best = max(room, key=room.__getitem__, default=None)
-    return cluster.volumes[best] if best is not None and room[best] >= stored_bytes(cluster, vm) else None
+    if best is not None and room[best] >= stored_bytes(cluster, vm):
+        return cluster.volumes[best]
+    return None
 
 
-def _full_volume(cluster: Cluster, volume: Volume, olds: Sequence[_Old]) -> HealthFinding | None:
+def _volume_space_finding(
+    cluster: Cluster, volume: Volume, old_sets: Sequence[_OldCheckpoints]
+) -> HealthFinding | None:
     """Return the finding on a volume's space, with a fix that makes room for its growth."""
     growth = past_use_of(cluster, volume).trend
     free_bytes = max(0, room_bytes(cluster, volume))
     finding = full_volume(cluster, volume)
     if finding is None:
-        return _rising_volume(volume, growth.rise, free_bytes) if growth and growth.rise else None
+        if growth and growth.rise:
+            return _rising_volume_finding(volume, growth.rise, free_bytes)
+        return None
     growth_bytes = growth.gain(WARNING_DAYS + 1) if growth else 0.0
     if growth is not None and growth.rise is not None and growth.rise.is_pace:
         growth_bytes = min(growth_bytes, free_bytes + RISE_SHARE * volume.size_bytes)
-    fix = _free_space(cluster, volume, olds, round(growth_bytes))
+    fix = _free_space_fix(cluster, volume, old_sets, round(growth_bytes))
     if growth is not None and growth.rise is not None:
         fix = replace(fix, advice=f"{_FIND_CAUSE} This only buys time: {fix.advice}")
     details = list(finding.details)
-    if olds:
-        size, whose = format_bytes(sum(old.size_bytes for old in olds)), some_vms(cluster, [old.vm.id for old in olds])
-        details.append(f"{in_terms_of(cluster.profile, 'Old snapshots')} of {whose} take {size}.")
+    if old_sets:
+        size = format_bytes(sum(old.size_bytes for old in old_sets))
+        vm_names = some_vms(cluster, [old.vm.id for old in old_sets])
+        details.append(f"{in_terms_of(cluster.profile, 'Old snapshots')} of {vm_names} take {size}.")
     return replace(finding, fix=fix, details=tuple(details))
 
 
-def _left_paused(cluster: Cluster, volume: Volume, paused: Sequence[VirtualMachine]) -> Iterator[HealthFinding]:
+def _left_paused_findings(
+    cluster: Cluster, volume: Volume, paused: Sequence[VirtualMachine]
+) -> Iterator[HealthFinding]:
     """Yield the finding on VMs that a full volume has paused. They don't resume by themselves once it has room."""
     stored_here = (vm for vm in paused if any(disk.volume == volume.id for disk in vm.disks))
     vms = [vm.id for vm in stored_here if not without_room(cluster, vm)]
@@ -154,7 +169,7 @@ def _left_paused(cluster: Cluster, volume: Volume, paused: Sequence[VirtualMachi
     )
 
 
-def _rising_volume(volume: Volume, rise: UseRise, free_bytes: int) -> HealthFinding | None:
+def _rising_volume_finding(volume: Volume, rise: UseRise, free_bytes: int) -> HealthFinding | None:
     """Return the finding on a rise that hasn't ended, but doesn't surely fill the volume soon."""
     days = rise.days_for(free_bytes)
     if days > (RISE_DAYS if rise.is_pace else WARNING_DAYS):
@@ -173,28 +188,31 @@ def _rising_volume(volume: Volume, rise: UseRise, free_bytes: int) -> HealthFind
     )
 
 
-def _free_space(cluster: Cluster, volume: Volume, olds: Sequence[_Old], growth_bytes: int) -> HealthFix:
+def _free_space_fix(
+    cluster: Cluster, volume: Volume, old_sets: Sequence[_OldCheckpoints], growth_bytes: int
+) -> HealthFix:
     """Merge the old checkpoints, and move VMs until the merges have room and the volume is no longer nearly full."""
     busy = (task for task in cluster.tasks.values() if task.kind in (TaskKind.MERGE, TaskKind.STORAGE_MIGRATION))
     if not {task.vm for task in busy}.isdisjoint(cluster.vms_on_volume(volume.id)):
         return HealthFix(f"Wait until the files on {volume.name} have been moved or merged.")
     if not cluster.luns[volume.lun].up:
         return more_space_fix(volume)
-    olds = [old for old in olds if _merges_now(cluster, old)]
+    old_sets = [old for old in old_sets if _can_merge_now(cluster, old)]
     free_bytes = volume.size_bytes - volume.used_bytes
-    wanted_bytes = max(round((1 - ROOMY) * volume.size_bytes), growth_bytes) - sum(old.freed_bytes for old in olds)
-    lacking_bytes = max(wanted_bytes, _merge_room_bytes(olds)) - free_bytes
-    moves = _moves_away(cluster, volume, lacking_bytes, {old.vm.id for old in olds})
-    if moves is None or not (moves or olds):
+    wanted_bytes = max(round((1 - ROOMY) * volume.size_bytes), growth_bytes) - sum(old.freed_bytes for old in old_sets)
+    lacking_bytes = max(wanted_bytes, _merge_room_bytes(old_sets)) - free_bytes
+    moves = _moves_away(cluster, volume, lacking_bytes, {old.vm.id for old in old_sets})
+    if moves is None or not (moves or old_sets):
         return _extension_fix(cluster, volume, growth_bytes)
-    if not olds:
+    if not old_sets:
         return offered(cluster, "Move VMs", f"{_move_text(cluster, moves)}.", moves)
-    return _merge_fix(cluster, olds, moves)
+    return _merge_fix(cluster, old_sets, moves)
 
 
 def _extension_fix(cluster: Cluster, volume: Volume, free_bytes: int) -> HealthFix:
     """Extend a volume until it's no longer nearly full and has so much free. Its pool may need more drives."""
-    in_pool, planned_bytes = cluster.pool.volume(volume.lun), NEARLY_FULL * (volume.used_bytes + free_bytes)
+    in_pool = cluster.pool.volume(volume.lun)
+    planned_bytes = NEARLY_FULL * (volume.used_bytes + free_bytes)
     if in_pool is None:
         # The same size as in Capacity's option. A pool's space is better left to all of its volumes.
         trend = volume_trend(cluster.readings, volume.name)
@@ -206,38 +224,41 @@ def _extension_fix(cluster: Cluster, volume: Volume, free_bytes: int) -> HealthF
     if in_pool is not None and in_pool.is_thin and more_bytes < GIB:
         return more_drives_fix(cluster, lambda grown: room_bytes(grown, volume) >= free_bytes) or more_space_fix(volume)
     request = ExtendVolume(volume.id, volume.size_bytes + more_bytes)
-    what = f"{volume.name} to {format_bytes(request.size_bytes)}"
+    extension_text = f"{volume.name} to {format_bytes(request.size_bytes)}"
     if in_pool is not None and request.size_bytes > request.extension(cluster).largest_bytes():
         drives = more_drives_fix(cluster, lambda grown: request.size_bytes <= request.extension(grown).largest_bytes())
         if drives is None or present_outage(cluster):
             return HealthFix(f"Add drives to the pool and extend {volume.name}, or delete files on it.")
-        advice = f"{drives.advice.removesuffix('.')}, and extend {what}."
+        advice = f"{drives.advice.removesuffix('.')}, and extend {extension_text}."
         return replace(drives, advice=advice, requests=(*drives.requests, request))
     san = cluster.sans[cluster.luns[volume.lun].san].name
-    question = f"Extend {what}? hvgui doesn't know whether {san} has another {format_bytes(more_bytes)} free."
+    question = f"Extend {extension_text}? hvgui doesn't know whether {san} has another {format_bytes(more_bytes)} free."
     if in_pool is not None or not is_imported(cluster):
         question = ""
-    return offered(cluster, "Extend", f"Extend {what}.", [request], question)
+    return offered(cluster, "Extend", f"Extend {extension_text}.", [request], question)
 
 
-def _merge_room_bytes(olds: Sequence[_Old]) -> int:
+def _merge_room_bytes(old_sets: Sequence[_OldCheckpoints]) -> int:
     """Return the free space for merging, with a margin for what guests write meanwhile."""
-    return round(1.1 * sum(old.needed_bytes for old in olds))
+    return round(1.1 * sum(old.needed_bytes for old in old_sets))
 
 
-def _merges_now(cluster: Cluster, old: _Old) -> bool:
+def _can_merge_now(cluster: Cluster, old: _OldCheckpoints) -> bool:
     is_free = not any(request.refusals(cluster) for request in old.requests)
     return is_free and (cluster.profile.features.live_merge or not old.vm.state.holds_memory)
 
 
-def _merge_fix(cluster: Cluster, olds: Sequence[_Old], moves: Sequence[MoveStorage]) -> HealthFix:
-    count, whose = sum(len(old.checkpoints) for old in olds), some_vms(cluster, [old.vm.id for old in olds])
-    what = f"the old {in_terms_of(cluster.profile, plural(count, 'snapshot', 'snapshots'))} of {whose}"
-    advice = f"{_move_text(cluster, moves)}, and merge {what}." if moves else f"Merge {what}."
-    question = f"Delete {what}? On the real cluster, that can't be undone."
-    if any(_is_of_backup(checkpoint) for old in olds for checkpoint in old.checkpoints):
+def _merge_fix(cluster: Cluster, old_sets: Sequence[_OldCheckpoints], moves: Sequence[MoveStorage]) -> HealthFix:
+    count = sum(len(old.checkpoints) for old in old_sets)
+    vm_names = some_vms(cluster, [old.vm.id for old in old_sets])
+    checkpoints_text = f"the old {in_terms_of(cluster.profile, plural(count, 'snapshot', 'snapshots'))} of {vm_names}"
+    advice = f"{_move_text(cluster, moves)}, and merge {checkpoints_text}." if moves else f"Merge {checkpoints_text}."
+    question = f"Delete {checkpoints_text}? On the real cluster, that can't be undone."
+    if any(_is_of_backup(checkpoint) for old in old_sets for checkpoint in old.checkpoints):
         question += " Make sure that no backup is running."
-    return offered(cluster, "Merge", advice, [*moves, *(request for old in olds for request in old.requests)], question)
+    return offered(
+        cluster, "Merge", advice, [*moves, *(request for old in old_sets for request in old.requests)], question
+    )
 
 
 def _move_text(cluster: Cluster, moves: Sequence[MoveStorage]) -> str:
@@ -266,13 +287,16 @@ def _age_days(evidence: HealthEvidence, checkpoint: Snapshot) -> float | None:
     now = calendar.moment(calendar.present_ns(evidence.time_ns))
     if checkpoint.created and now is not None:
         with suppress(ValueError, OverflowError):
-            created, collected = datetime.fromisoformat(checkpoint.created), evidence.cluster.collected
+            created = datetime.fromisoformat(checkpoint.created)
+            collected = evidence.cluster.collected
             # The collector writes dates in UTC, and the lab's clock shows the cluster's own time.
             if created.tzinfo and collected and (zone := datetime.fromisoformat(collected).tzinfo):
                 created = created.astimezone(zone)
             return (now - created.replace(tzinfo=None)).days
     # Those that the lab began with were taken at an unknown time before.
-    return (evidence.time_ns - checkpoint.taken_ns) / DAY_NS if checkpoint.taken_ns else None
+    if checkpoint.taken_ns:
+        return (evidence.time_ns - checkpoint.taken_ns) / DAY_NS
+    return None
 
 
 def _is_of_backup(checkpoint: Snapshot) -> bool:
@@ -289,24 +313,32 @@ def _is_recovery_point(vm: VirtualMachine, checkpoint: Snapshot) -> bool:
     return checkpoint.purpose is CheckpointPurpose.RECOVERY_POINT
 
 
-def _old_checkpoints(evidence: HealthEvidence, vm: VirtualMachine) -> _Old | None:
+def _find_old_checkpoints(evidence: HealthEvidence, vm: VirtualMachine) -> _OldCheckpoints | None:
     checkpoints = [checkpoint for checkpoint in shown(vm.snapshots) if not _is_recovery_point(vm, checkpoint)]
     ages = {checkpoint.id: _age_days(evidence, checkpoint) for checkpoint in checkpoints}
     sizes = {number: grown_bytes(vm.snapshots, number, vm.current_snapshot, vm.disks) for number in ages}
 
     def is_old(checkpoint: Snapshot) -> bool:
         limit_days = _BACKUP_DAYS if checkpoint.purpose is CheckpointPurpose.BACKUP else OLD_DAYS
-        return sizes[checkpoint.id] >= LARGE_BYTES if (age := ages[checkpoint.id]) is None else age >= limit_days
+        if (age := ages[checkpoint.id]) is None:
+            return sizes[checkpoint.id] >= LARGE_BYTES
+        return age >= limit_days
 
     # The younger checkpoints of a backup that keeps failing are leftovers too, except the one that it is using.
     of_backups = [checkpoint for checkpoint in checkpoints if _is_of_backup(checkpoint)]
-    chain = {checkpoint.id for checkpoint in of_backups} if any(map(is_old, of_backups)) else set()
+    chain: set[int] = set()
+    if any(map(is_old, of_backups)):
+        chain = {checkpoint.id for checkpoint in of_backups}
     in_use = of_backups[-1].id if of_backups and vm.protection.is_backing_up else None
-    old = tuple(held for held in checkpoints if is_old(held) or (held.id in chain and held.id != in_use))
+    old = tuple(
+        checkpoint
+        for checkpoint in checkpoints
+        if is_old(checkpoint) or (checkpoint.id in chain and checkpoint.id != in_use)
+    )
     if not old:
         return None
     mergings = [merging_of(vm, checkpoint) for checkpoint in old]
-    return _Old(
+    return _OldCheckpoints(
         vm,
         old,
         max((age for checkpoint in old if (age := ages[checkpoint.id]) is not None), default=None),
@@ -316,58 +348,86 @@ def _old_checkpoints(evidence: HealthEvidence, vm: VirtualMachine) -> _Old | Non
     )
 
 
-def _old_checkpoint(cluster: Cluster, old: _Old) -> HealthFinding:
-    vm, count = old.vm, len(old.checkpoints)
+def _old_checkpoints_finding(cluster: Cluster, old: _OldCheckpoints) -> HealthFinding:
+    vm = old.vm
+    count = len(old.checkpoints)
     volume = None if old.volume is None else cluster.volumes[old.volume]
-    word = in_terms_of(cluster.profile, "snapshot")
-    of_backups = sum(checkpoint.purpose is CheckpointPurpose.BACKUP for checkpoint in old.checkpoints)
-    if of_backups == count:
-        title = f"{plural(count, 'A backup has', 'Backups have')} left {count_of(count, word)} on {vm.name}"
-    elif count > 1:
-        title = f"{vm.name} has {count_of(count, f'old {word}')}"
-    else:
-        title = f"{vm.name} has a " + (f"{word} that is {span_text(old.days)} old" if old.days else f"large {word}")
-    consequence = f"{plural(count, 'It takes', 'They take')} {format_bytes(old.size_bytes)}"
-    consequence += f" of {volume.name}" if volume else ""
-    if not old.size_bytes:
-        # Inventories often don't have the size.
-        consequence = f"{plural(count, 'It takes', 'They take')} an unknown amount of space"
-        consequence += f" on {volume.name}" if volume else ""
+    backup_count = sum(checkpoint.purpose is CheckpointPurpose.BACKUP for checkpoint in old.checkpoints)
+    consequence = _space_taken_clause(old, volume)
     moves: list[MoveStorage] | None = []
-    free_bytes = max(0, room_bytes(cluster, volume)) if volume else None
-    is_stuck = free_bytes is not None and old.needed_bytes > free_bytes
-    if volume is not None and free_bytes is not None and is_stuck:
+    free_bytes = max(0, room_bytes(cluster, volume)) if volume else 0
+    lacks_room_to_merge = volume is not None and old.needed_bytes > free_bytes
+    if volume is not None and lacks_room_to_merge:
         consequence += f", and merging needs {format_bytes(old.needed_bytes - free_bytes)} more than is free there."
         moves = _moves_away(cluster, volume, _merge_room_bytes([old]) - free_bytes, (vm.id,))
+    elif vm.is_running:
+        consequence += f", and {plural(count, 'grows', 'grow')} with what the guest writes."
     else:
-        consequence += f", and {plural(count, 'grows', 'grow')} with what the guest writes." if vm.is_running else "."
-    fix = _merge_fix(cluster, [old], moves or ())
+        consequence += "."
     if moves is None:
-        fix = HealthFix(f"Extend the volume, and then delete the {word}.")
-        if volume is not None and _merges_now(cluster, old):
-            larger, merge = _extension_fix(cluster, volume, _merge_room_bytes([old])), _merge_fix(cluster, [old], ())
-            if larger.requests:
-                advice, question = f"{larger.advice} {merge.advice}", f"{larger.question} {merge.question}".strip()
-                fix = HealthFix(advice, merge.label, (*larger.requests, *merge.requests), question)
-    elif vm.state.holds_memory and not cluster.profile.features.live_merge:
-        fix = replace(fix, advice=f"{fix.advice} The files are merged when {vm.name} is next off.")
-    if of_backups:
+        fix = _extend_and_merge_fix(cluster, old, volume)
+    else:
+        fix = _merge_fix(cluster, [old], moves)
+        if vm.state.holds_memory and not cluster.profile.features.live_merge:
+            fix = replace(fix, advice=f"{fix.advice} The files are merged when {vm.name} is next off.")
+    if backup_count:
         fix = replace(fix, advice=f"{fix.advice} First check that no backup of {vm.name} is running.")
-    checkpoints = (HealthObject("checkpoint", held.name, vm.id, held.id) for held in old.checkpoints)
+    objects = [HealthObject("checkpoint", checkpoint.name, vm.id, checkpoint.id) for checkpoint in old.checkpoints]
+    objects.append(of_vm(vm))
+    if volume:
+        objects.append(of_volume(volume))
+    details: tuple[str, ...] = ()
+    if old.size_bytes:
+        details = (f"Merging frees an estimated {format_bytes(max(0, old.freed_bytes))}.",)
     return HealthFinding(
         key_of("old-checkpoint", vm.name),
-        WARNING if is_stuck or of_backups or old.size_bytes >= LARGE_BYTES else INFO,
-        title,
+        WARNING if lacks_room_to_merge or backup_count or old.size_bytes >= LARGE_BYTES else INFO,
+        _old_checkpoints_title(cluster, old, are_all_of_backups=backup_count == count),
         consequence,
-        (*checkpoints, of_vm(vm), *((of_volume(volume),) if volume else ())),
+        tuple(objects),
         fix,
         Urgency.SOON if volume and fullness(volume).is_trouble else Urgency.SOMEDAY,
         1,
-        details=(f"Merging frees an estimated {format_bytes(max(0, old.freed_bytes))}.",) if old.size_bytes else (),
+        details=details,
     )
 
 
-def _unmerged(cluster: Cluster, vm: VirtualMachine) -> Iterator[HealthFinding]:
+def _old_checkpoints_title(cluster: Cluster, old: _OldCheckpoints, *, are_all_of_backups: bool) -> str:
+    name = old.vm.name
+    count = len(old.checkpoints)
+    word = in_terms_of(cluster.profile, "snapshot")
+    if are_all_of_backups:
+        return f"{plural(count, 'A backup has', 'Backups have')} left {count_of(count, word)} on {name}"
+    if count > 1:
+        return f"{name} has {count_of(count, f'old {word}')}"
+    if old.days:
+        return f"{name} has a {word} that is {span_text(old.days)} old"
+    return f"{name} has a large {word}"
+
+
+def _space_taken_clause(old: _OldCheckpoints, volume: Volume | None) -> str:
+    subject = plural(len(old.checkpoints), "It takes", "They take")
+    if old.size_bytes:
+        place = f" of {volume.name}" if volume else ""
+        return f"{subject} {format_bytes(old.size_bytes)}{place}"
+    # Inventories often don't have the size.
+    place = f" on {volume.name}" if volume else ""
+    return f"{subject} an unknown amount of space{place}"
+
+
+def _extend_and_merge_fix(cluster: Cluster, old: _OldCheckpoints, volume: Volume | None) -> HealthFix:
+    """Return the fix for checkpoints that have no room to merge, even if other VMs move away."""
+    if volume is not None and _can_merge_now(cluster, old):
+        extension = _extension_fix(cluster, volume, _merge_room_bytes([old]))
+        if extension.requests:
+            merge = _merge_fix(cluster, [old], ())
+            advice = f"{extension.advice} {merge.advice}"
+            question = f"{extension.question} {merge.question}".strip()
+            return HealthFix(advice, merge.label, (*extension.requests, *merge.requests), question)
+    return HealthFix(f"Extend the volume, and then delete the {in_terms_of(cluster.profile, 'snapshot')}.")
+
+
+def _unmerged_findings(cluster: Cluster, vm: VirtualMachine) -> Iterator[HealthFinding]:
     """Return the finding that the files of a deleted checkpoint wait, unless they only hold other checkpoints."""
     why = why_pending(cluster, vm)
     if why is not None and why.code != "branches":

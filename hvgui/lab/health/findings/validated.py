@@ -16,7 +16,9 @@ from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject,
 _MAX_DETAILS = 20
 
 
-class _Pausing(ValidationProgress):
+class _EvidenceProgress(ValidationProgress):
+    """Passes the pauses of a validation on to the health check, which may cancel it."""
+
     def __init__(self, evidence: HealthEvidence) -> None:
         self._evidence = evidence
 
@@ -30,7 +32,7 @@ def validated_findings(evidence: HealthEvidence, others: Sequence[HealthFinding]
         return
     explained = {code for finding in others for code in finding.explains}
     plan = ValidationPlan(tuple(BY_ID[test] for test in KEYS_OF_CAUSES))
-    for result in validate(evidence.cluster, plan, _Pausing(evidence)).results:
+    for result in validate(evidence.cluster, plan, _EvidenceProgress(evidence)).results:
         keys = KEYS_OF_CAUSES[result.id]
         by_key: dict[str, list[ValidationFinding]] = {}
         for trouble in result.findings:
@@ -38,7 +40,7 @@ def validated_findings(evidence: HealthEvidence, others: Sequence[HealthFinding]
                 by_key.setdefault(keys[trouble.code], []).append(trouble)
         for key, troubles in by_key.items():
             troubles.sort(key=_worst_first)
-            finding = _finding(evidence.cluster, key_of("validate", f"{result.id} {key}"), troubles)
+            finding = _health_finding(evidence.cluster, key_of("validate", f"{result.id} {key}"), troubles)
             if troubles[0].code in SLOW_LINK_CODES:
                 finding = with_cost_of_slow_link(evidence.cluster, finding, troubles)
             explained.update(finding.explains)
@@ -49,8 +51,9 @@ def _worst_first(trouble: ValidationFinding) -> tuple[int, bool]:
     return list(HealthSeverity).index(HealthSeverity(trouble.severity)), trouble.verdict is not Verdict.FAILED
 
 
-def _finding(cluster: Cluster, key: str, troubles: list[ValidationFinding]) -> HealthFinding:
-    worst, others = troubles[0], len(troubles) - 1
+def _health_finding(cluster: Cluster, key: str, troubles: list[ValidationFinding]) -> HealthFinding:
+    worst = troubles[0]
+    others = len(troubles) - 1
     title = worst.title
     urgency = URGENT_CAUSES.get(worst.code, Urgency.SOMEDAY)
     details = [trouble.sentence for trouble in troubles[:_MAX_DETAILS]]

@@ -23,12 +23,13 @@ from hvgui.requests.findings.witness import witness_inside, witness_on_any_node
 from hvgui.requests.health.report import HealthFinding, HealthFix, Urgency
 from hvgui.requests.verdicts.quorum_findings import cluster_stops_text, no_witness, single_node
 
-_ELSEWHERE = "or choose your own under Configure Cluster Quorum Settings"
+_OWN_WITNESS_HINT = "or choose your own under Configure Cluster Quorum Settings"
 
 
 def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
     """Return the findings on quorum. If nodes are missing, their findings tell what a further failure does."""
-    cluster, objects = evidence.cluster, (of_cluster(evidence.cluster),)
+    cluster = evidence.cluster
+    objects = (of_cluster(evidence.cluster),)
     count = len(members(cluster))
     running = sum(vm.is_running for vm in cluster.vms.values())
     if count == 1:
@@ -65,10 +66,12 @@ def witness_fix(cluster: Cluster) -> HealthFix:
         return offered(cluster, "Add witness", "Configure a disk witness.", [SetQuorum(QuorumModel.NODE_AND_DISK)])
     name = re.sub(r"[^a-z0-9]", "", cluster.name.lower())[:17]
     if cluster.profile.failures.cloud_witness:
-        kind, example = "cloud", f"the storage account {name}witness"
+        kind = "cloud"
+        example = f"the storage account {name}witness"
         request = SetQuorum(QuorumModel.NODE_AND_CLOUD, cloud_account=f"{name}witness")
     else:
         request = SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share=f"\\\\fileserver\\{name}witness")
-        kind, example = "file share", f"the share {request.witness_share}"
-    question = f"Use {example}? That name is made up: create it before you run the runbook, {_ELSEWHERE}."
+        kind = "file share"
+        example = f"the share {request.witness_share}"
+    question = f"Use {example}? That name is made up: create it before you run the runbook, {_OWN_WITNESS_HINT}."
     return offered(cluster, "Add witness", f"Configure a {kind} witness.", [request], question)
