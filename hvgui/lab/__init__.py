@@ -8,8 +8,10 @@ Begin with `running/session`. The folders, from the top down:
 - `scenarios` (TOML files with a cluster and timed requests) and `importing` (real clusters and samples).
 - `health`, `capacity` and `maintenance`: the answers to an administrator's three questions.
 - `what_if` (failures on copies of the simulation) and `past` (the timeline, and how branches differ).
-- `forecasts`: `forecast_pool` (the processes) -> `forecast` (ranges from runs on copies) -> `forecast_text`. A
-  `preview` is one run with its time series. Beside it is `validation` (`running` lists the tests).
+- `forecasts`: `start_forecast` (where one begins) -> `forecast_pool` (the processes) -> `forecast` (ranges from runs on
+  copies) -> `forecast_text`. A `preview` is one run with its time series.
+- `validation`: the tests of Validate, which `running` lists. `failures`: trials and verdicts on failing nodes.
+- `replay`: an outage simulated again, with the changes that would have helped.
 - `file`: `schema` (the format), `opening`, `autosave` (what is saved, and when) -> `lab_file` (the one writer),
   `reading`, `locking`, `upgrade` and `salvage`.
 - `workers`: `pacing` (how fast time passes), `process_pool` and `progress`.

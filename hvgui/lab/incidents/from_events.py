@@ -62,11 +62,11 @@ def account_of_log(log: IncidentLog, cluster: Cluster, now_ns: int) -> WhatHappe
 def account_of_incident(log: IncidentLog, cluster: Cluster, incident: Incident) -> IncidentAccount:
     """Return the account of one incident of a log."""
     if incident.cached_account is None:
-        incident.cached_account = _AccountBuilder(log, cluster).account(incident)
+        incident.cached_account = _EventAccountBuilder(log, cluster).account(incident)
     return incident.cached_account
 
 
-class _AccountBuilder:
+class _EventAccountBuilder:
     """Gives the objects of an incident the names of its time."""
 
     def __init__(self, log: IncidentLog, cluster: Cluster) -> None:

@@ -12,7 +12,7 @@ import stat
 import tomllib
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from pathlib import Path
-from typing import Protocol, TypeVar, cast
+from typing import Any, Protocol, TypeVar, cast
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES
@@ -233,7 +233,7 @@ class Table:
         value = self._value(key)
         if value is None:
             return None
-        items = value if isinstance(value, list) else [value]
+        items: list[Any] = value if isinstance(value, list) else [value]
         if not all(map(_is_usable_number, items)):
             raise self._type_error(key, value, "a list of numbers, none below 0")
         return tuple(float(item) for item in items)
