@@ -260,8 +260,7 @@ def _handle_entry(world: World, ending_flow: int | None) -> bool:
             world.procedures[task].flow_ended(world)
         return False
     agenda = world.agenda
-    counts = agenda.counts(agenda.first(), world)
-    _, _, _, entry = agenda.pop()
+    entry, counts = agenda.pop_and_check(world)
     if counts:
         HANDLERS[type(entry)](world, entry)
     if not agenda.is_due(world.now_ns) or not isinstance(entry, _TOGETHER):
@@ -306,7 +305,8 @@ def _react(world: World) -> None:
     freed = pending.freed_nodes
     pending.freed_nodes = {}
     # Whoever comes first gets the free capacity: tasks that have begun, then failed VMs, then moves that can wait.
-    start_waiting(world, freed)
+    if world.queued_migrations:
+        start_waiting(world, freed)
     start_queued(world, freed)
     failover.place_failed_vms(world, freed, anywhere=anywhere)
     if world.drains:
@@ -325,11 +325,12 @@ def _react_to_storage(world: World) -> None:
     pending = world.pending
     # Both read the changes before `lost_access` takes them.
     may_merge = snapshots.vms_to_merge(world)
-    if world.failed_vms and not pending.retry_all_placements:
+    if pending.changed_luns and world.failed_vms and not pending.retry_all_placements:
         on_changed_luns = (vm for lun in pending.changed_luns for vm in vms_above(world.cluster, lun))
         pending.host_needed(*(vm for vm in on_changed_luns if vm in world.failed_vms))
     lost_access.reevaluate(world)
-    snapshots.start_merges(world, may_merge)
+    if may_merge:
+        snapshots.start_merges(world, may_merge)
 
 
 def _deliver(world: World, sink: Sink) -> None:

@@ -223,7 +223,7 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def takes_vms(self) -> bool:
         """Return whether the cluster can move VMs to the node."""
-        return self.state is NodeState.UP and self.service is ServiceState.RUNNING
+        return self.state._value_ == "up" and self.service._value_ == "running"  # by value, which is quicker
 
     @property
     def is_losing_vms(self) -> bool:

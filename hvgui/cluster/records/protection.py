@@ -118,7 +118,9 @@ class VmProtection(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     @property
     def is_fragile(self) -> bool:
         """Return whether merging or moving the VM's files could lose data."""
-        return self.failed_checkpoint_age_seconds is not None or any(chain.missing_path for chain in self.chains)
+        if self.failed_checkpoint_age_seconds is not None:
+            return True
+        return bool(self.chains) and any(chain.missing_path for chain in self.chains)
 
 
 NOT_READ = VmProtection()

@@ -45,7 +45,7 @@ class TaskKind(enum.Enum):
     @property
     def is_migration(self) -> bool:
         """Return whether the task moves the VM to another owner."""
-        return self is TaskKind.LIVE_MIGRATION or self is TaskKind.QUICK_MIGRATION or self is TaskKind.MOVE
+        return self._value_ in ("live-migrate", "quick-migrate", "move")  # by value, which is quicker
 
     @property
     def creates_vm(self) -> bool:

@@ -145,7 +145,10 @@ def reaches_lun(cluster: Cluster, node: NodeId, lun: Lun) -> bool:
 def luns_lost_with(cluster: Cluster, nodes: Collection[NodeId]) -> list[LunId]:
     """Return what these nodes serve to others: their shares, and volumes whose last paths to the SAN are theirs."""
     luns = [volume.lun for volume in shares_on(cluster, nodes)]
+    is_any_left = any(node.is_up and node.id not in nodes for node in cluster.nodes.values())
     for volume in cluster.volumes.values():
+        if is_any_left and is_open_to_all(cluster, volume):
+            continue  # nearly always
         if volume.share or any(node not in nodes for node in _connected_to(cluster, volume)):
             continue
         is_online = next(_connected_to(cluster, volume), None) is not None

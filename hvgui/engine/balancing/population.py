@@ -152,6 +152,7 @@ def population(
     row_of = {node.id: row for row, node in enumerate(nodes)}
     on_luns = {vm for lun in cluster.luns for vm in cluster.vms_on_lun(lun)}
     movable, stays = _movable_and_fixed_vms(cluster, row_of, absent, on_luns)
+    vm_ids = tuple([vm.id for vm in movable])
     reach = Reach(cluster, nodes, emptied)
     use = _uses(movable, loads)
     remaining = _RemainingCapacity(cluster, nodes, row_of)
@@ -178,7 +179,7 @@ def population(
         classes = [reach.class_of(vm) if vm.owner in sources else staying for vm in movable]
     apart, apart_from_fixed = _kept_apart(cluster.affinity, movable, stays, row_of)
     return Population(
-        vm_ids=tuple(vm.id for vm in movable),
+        vm_ids=vm_ids,
         node_ids=tuple(node.id for node in nodes),
         owner=owner,
         memory_bytes=use[BalancedColumns.MEMORY].copy(),
@@ -201,7 +202,7 @@ def population(
         apart=apart,
         apart_from_fixed=apart_from_fixed,
         handover_seconds=_handover_seconds(cluster, movable, reach, on_luns),
-        restarts=RestartNeeds(cluster, tuple(vm.id for vm in movable), tuple(row_of)),
+        restarts=RestartNeeds(cluster, vm_ids, tuple(row_of)),
         no_network=reach.no_network(),
         reserves=reserves,
         free_reserves=remaining.free_reserves,

@@ -29,8 +29,6 @@ from collections.abc import Iterable
 from itertools import chain
 from typing import TYPE_CHECKING
 
-from msgspec.structs import replace
-
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import ServiceState
 from hvgui.cluster.records.vm_settings import StartAction
@@ -110,10 +108,10 @@ class _PlacementRound:
                 world.pending.host_needed(*(later for later in in_turn[position:] if later not in handled))
                 return
             vm = cluster.vms.get(vm_id)
+            if vm is not None and chances is not None and not chances.has_chance(vm):
+                continue
             if vm is None or not vm.is_awaited:
                 world.failed_vms.pop(vm_id, None)
-                continue
-            if chances is not None and not chances.has_chance(vm):
                 continue
             if vm_id in handled or vm.task is not None or _is_left_to_its_owner(world, vm):
                 continue
@@ -143,8 +141,9 @@ class _PlacementRound:
         """Place a VM with those that share a LUN or an affinity rule with it. Returns the VMs that were dealt with."""
         world = self._world
         group = moving_group(world.cluster, first)
-        if any(_is_left_to_its_owner(world, vm) for vm in group):
-            return []
+        for partner in group[1:]:
+            if _is_left_to_its_owner(world, partner):
+                return []
         # A VM that won't be started needs no capacity, and must not keep others from starting.
         for vm in group:
             if _stays_off(vm):
@@ -194,7 +193,7 @@ class _PlacementRound:
     def _wait_for_node(self, vm: VirtualMachine, why: WhyOffline, *, may_preempt: bool) -> None:
         """Let a VM that no node can host wait, while others are saved for it if that helps."""
         world = self._world
-        outcome = RoomOutcome.NO_ROOM
+        outcome = None
         if may_preempt:
             outcome = self.preemption.help_with(vm, why, may_fail_over=retries.may_fail_over(world, vm))
         if outcome is RoomOutcome.LEFT_FAILED:
@@ -216,7 +215,7 @@ def _is_left_to_its_owner(world: World, vm: VirtualMachine) -> bool:
     owner = world.cluster.nodes[vm.owner]
     if owner.is_unnoticed or vm.owner in world.silent_nodes:
         return True
-    if owner.service is ServiceState.HUNG and owner.is_up:
+    if owner.is_up and owner.service is ServiceState.HUNG:
         return True
     return owner.isolated_since_ns is not None and (stays_until_ns(world.cluster, vm) or 0) > world.now_ns
 
@@ -246,7 +245,7 @@ def mark_waiting(world: World, vm: VirtualMachine, why: str, *, is_without_host:
     """
     world.without_host.pop(vm.id, None)
     if vm.pending != why and not _is_saved_for_service_stop(world, vm):
-        register.keep_vm(world, replace(vm, pending=why))
+        register.set_pending(world, vm, why)
         world.log_event("failover-pending", why, Level.WARNING, vm=vm.id, node=vm.owner)
     if is_without_host:
         world.without_host[vm.id] = None
@@ -292,13 +291,15 @@ class _Chances:
         """Return the failed VMs that have a chance, and those that are gone."""
         vms = self._world.cluster.vms
         failed = self._world.failed_vms
-        if max(self._room_bytes.values()) <= 0:
-            return [vm for vm in self._changed if vm in failed]
+        changed = self._changed
+        room_bytes = self._room_bytes
+        if max(room_bytes.values()) <= 0:
+            return [vm for vm in changed if vm in failed]
         # This is `has_chance` without a call, because thousands may wait, and each end of a task comes here.
         worth_trying = []
         for vm_id in failed:
             vm = vms.get(vm_id)
-            if vm is None or vm_id in self._changed or vm.memory_bytes <= self._room_bytes[vm.priority]:
+            if vm is None or vm_id in changed or vm.memory_bytes <= room_bytes[vm.priority]:
                 worth_trying.append(vm_id)
         return worth_trying
 

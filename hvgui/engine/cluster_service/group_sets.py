@@ -54,7 +54,9 @@ class StartOrder:
         """Return what a failed VM is waiting for, as a sentence. Empty: it can start."""
         world = self._world
         group_set = self._set_of.get(vm.id)
-        before = () if group_set is None else world.cluster.group_sets.before_set(group_set)
+        if group_set is None:
+            return ""
+        before = world.cluster.group_sets.before_set(group_set)
         unstarted = next((earlier for earlier in before if not self._lets_others_start(earlier)), None)
         if unstarted is None:
             return ""

@@ -31,7 +31,7 @@ def move_from(world: World, node: NodeId, rooms: PlainRooms | None = None) -> No
 
 def move_from_removed_nodes(world: World, rooms: PlainRooms) -> None:
     """Try again to move the VMs that found no other node when theirs was removed."""
-    for node in list(world.cluster.nodes.values()):
+    for node in [node for node in world.cluster.nodes.values() if not node.is_up]:
         may_return = node.is_unnoticed or node.id in world.silent_nodes or node.isolated_since_ns is not None
         if node.state in (NodeState.DOWN, NodeState.ISOLATED) and not may_return:
             move_from(world, node.id, rooms)

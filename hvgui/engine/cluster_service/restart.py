@@ -179,8 +179,10 @@ def start_queued(world: World, nodes: Iterable[NodeId]) -> None:
     if not world.boots_on:
         return  # No start has ever been counted, so none is queued.
     for node in nodes:
-        for task in world.cluster.tasks_on(node):
-            procedure = world.procedures.get(task.id)
+        if not register.has_boot_slot(world, node):
+            continue
+        for task in world.cluster.task_ids_on(node):
+            procedure = world.procedures.get(task)
             if procedure is None or procedure.target != node or not procedure.waits_to_start:
                 continue
             if not register.has_boot_slot(world, node):

@@ -106,6 +106,15 @@ class Agenda:
         while self.heap and self.heap[0][0] <= until_ns and not self.counts(self.heap[0], world):
             self.pop()
 
+    def pop_and_check(self, world: World) -> tuple[AgendaEntry, bool]:
+        """Remove the next event. Returns it, and whether it still applies."""
+        time_ns, _, serial, entry = heapq.heappop(self.heap)
+        if _can_revive(type(entry)):
+            if self._newest.get((time_ns, entry)) != serial:
+                return entry, False
+            del self._newest[time_ns, entry]
+        return entry, entry.counts(world)
+
     def pop(self) -> Item:
         """Remove the next event and return it."""
         item = heapq.heappop(self.heap)

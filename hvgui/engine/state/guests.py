@@ -44,7 +44,8 @@ _CURVE_OF = {
     Use.NETWORK: attrgetter("network_bytes_per_second"),
     Use.GROWTH: attrgetter("disk_growth_bytes_per_second"),
 }
-_RUNNING_STATES = (VmState.RUNNING, VmState.STARTING, VmState.STOPPING)
+_RUNNING_STATES = (VmState.RUNNING.value, VmState.STARTING.value, VmState.STOPPING.value)
+"""By value, because states are compared in Python."""
 
 
 class SharingSettings(NamedTuple):
@@ -289,7 +290,7 @@ class Guests(VmColumns):
     def update_state(self, vm: VirtualMachine, *, stands_still: bool) -> None:
         """Read only where a VM is, whether it runs, and how much memory it has."""
         self.owner[vm.id] = vm.owner
-        self.running[vm.id] = 1.0 if vm.state in _RUNNING_STATES and not stands_still else 0.0
+        self.running[vm.id] = 1.0 if vm.state._value_ in _RUNNING_STATES and not stands_still else 0.0
         self.assigned_bytes[vm.id] = vm.assigned_bytes
 
     def assign(self, vm: VmId, assigned_bytes: int) -> None:

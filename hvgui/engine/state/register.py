@@ -87,6 +87,14 @@ def _keep_with_task(world: World, vm: VirtualMachine) -> None:
     _update_stream(world, vm)
 
 
+def set_pending(world: World, vm: VirtualMachine, why: str) -> None:
+    """Write into a VM's record what it waits for. For a failed VM, no table or sum has to follow."""
+    if vm.is_awaited and not vm.lacks_room and vm is world.cluster.vms[vm.id]:
+        world.cluster.put_alike(replace(vm, pending=why))
+    else:
+        keep_vm(world, replace(vm, pending=why))
+
+
 def _recheck_witness(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
     """Count the votes again if the VM with the file share witness has come, gone, stopped, started or moved."""
     if before and after and (before.state, before.owner, before.name) == (after.state, after.owner, after.name):
@@ -519,12 +527,13 @@ def update_memory_file(world: World, before: VirtualMachine | None, after: Virtu
         old_volume = memory_file_volume(before)
     if after is not None:
         new_bytes = memory_file_bytes(profile, after)
-        new_volume = memory_file_volume(after)
+        has_same_disks = before is not None and before.disks is after.disks
+        new_volume = old_volume if has_same_disks else memory_file_volume(after)
+    if old_bytes == new_bytes and old_volume == new_volume:
+        return
     has_stopped = after is None or not after.state.holds_memory or not new_bytes
     if old_bytes != new_bytes:
         _watch_lun(world, memory_file_lun(vm), new_bytes - old_bytes, may_help=has_stopped)
-    if (old_bytes, old_volume) == (new_bytes, new_volume):
-        return
     counted = old_bytes - world.uncounted_bytes.pop(vm.id, 0)
     if old_volume != new_volume:
         _book_on_volume(world, old_volume, -counted, may_help=True)

@@ -117,11 +117,13 @@ def _time_outages(world: World, luns: Iterable[LunId]) -> None:
 
 
 def _possibly_affected(world: World, vms: list[VmId]) -> Iterator[VmId]:
-    """Leave out the VMs that are sure to run on. That's nearly all of them when a node leaves or joins."""
+    """Leave out the VMs that are down or sure to run on. That's nearly all of them when a node leaves or joins."""
     cluster, running = world.cluster, VmState.RUNNING
     working = {node.id for node in cluster.nodes.values() if node.is_up}
     sound = {volume.id for volume in cluster.volumes.values() if _is_sound(cluster, volume)}
     for vm in map(cluster.vms.__getitem__, vms):
+        if vm.state is not running and vm.task is None and not vm.state.holds_memory:
+            continue
         if vm.state is not running or vm.task is not None or vm.owner not in working or vm.id in world.waiting_for_disk:
             yield vm.id
             continue
@@ -193,7 +195,7 @@ def _is_sound(cluster: Cluster, volume: Volume | None) -> bool:
 
 def _check_access(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
     vm = world.cluster.vms[vm_id]
-    if _runs_on(world, vm) or (vm.task is None and not vm.state.holds_memory):
+    if vm.task is None and (not vm.state.holds_memory or _runs_on(world, vm)):
         return
     lost = _lost_disk_reason(world.cluster, vm, known)
     if vm.task is not None:

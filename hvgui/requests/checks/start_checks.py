@@ -226,7 +226,9 @@ def more_vcpus_problems(
 ) -> Iterator[Problem]:
     """Check that a node may run more VMs in addition to its own and those on their way. VMs are only examined one by
     one if their number alone doesn't decide, because this runs for every VM and node."""
-    vcpus = cluster.vcpus_on(node.id) + sum(vm.vcpus for vm in (*coming, *more))
+    vcpus = cluster.vcpus_on(node.id)
+    for vm in (*coming, *more):
+        vcpus += vm.vcpus
     if vcpus > min_vcpus(cluster, node):
         yield from ratio_problems(cluster, node, [*guests_on(cluster, node.id), *coming, *more])
 

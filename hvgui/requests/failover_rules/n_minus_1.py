@@ -7,7 +7,7 @@ and only answer where the rule can't end differently. `FailureVerdicts` adds the
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
-from functools import cached_property, reduce
+from functools import cached_property, partial, reduce
 from itertools import chain, combinations, compress
 from operator import and_
 
@@ -431,25 +431,21 @@ class SpareCapacity:
         if self._cut_off and any(self._outages.network(vm, node) for node in self._cut_off):
             return 0
         # Thousands of VMs are asked for, and most of them are alike.
-        key = (
-            vm.version,
-            vm.vcpus,
-            vm.possible_owners,
-            vm.dvd,
-            needs_key(vm),
-            *[(adapter.switch, adapter.network) for adapter in vm.adapters],
-        )
+        key: tuple[Hashable, ...] = (vm.version, vm.vcpus, vm.possible_owners, vm.dvd, needs_key(vm))
+        for adapter in vm.adapters:
+            key += (adapter.switch, adapter.network)
         mask = self._masks.get(key)
         if mask is None:
-            bare = replace(vm, disks=(), assigned_bytes=0, state=VmState.CRITICAL)
-            mask = self._mask(
-                key,
-                # Whether a parent disk is needed depends on the disks, which the bare VM lacks.
-                lambda node: meets_needs(cluster, vm, node) and not refusal_of(cluster, (bare,), node, _PLENTY_BYTES),
-            )
+            mask = self._mask(key, partial(self._accepts, vm))
         for disk in vm.disks:
             mask &= self._hosts_with(disk) if disk.volume is None else self._hosts_by_volume[disk.volume]
         return mask
+
+    def _accepts(self, vm: VirtualMachine, node: NodeId) -> bool:
+        """Return whether a node accepts a VM, apart from its memory and the access to its disks."""
+        bare = replace(vm, disks=(), assigned_bytes=0, state=VmState.CRITICAL)
+        # Whether a parent disk is needed depends on the disks, which the bare VM lacks.
+        return meets_needs(self.cluster, vm, node) and not refusal_of(self.cluster, (bare,), node, _PLENTY_BYTES)
 
     @cached_property
     def _hosts_by_volume(self) -> dict[VolumeId, int]:

@@ -56,6 +56,7 @@ class RoomMaking(ABC):
         self._promised: dict[NodeId, tuple[int, list[VmId]]] = {}
         self._able: dict[NodeId, list[VirtualMachine]] = {}
         self._running: dict[NodeId, list[VirtualMachine]] = {}
+        self._preemptable_bytes: dict[NodeId, dict[Priority, int]] = {}
         for saved_vm, to in preempted.items():
             self._note(saved_vm, to)
 
@@ -97,11 +98,12 @@ class RoomMaking(ABC):
 
     def _preemptable_bytes_on(self, node: NodeId) -> dict[Priority, int]:
         """Return the memory of the VMs that could be saved there, by priority from the lowest."""
-        used_bytes = dict.fromkeys(_PRIORITIES, 0)
-        if self._cluster.profile.failures.preempts:
-            for vm in self._running_on(node):
-                used_bytes[vm.priority] += vm.assigned_bytes
-        return used_bytes
+        if node not in self._preemptable_bytes:
+            used_bytes = self._preemptable_bytes[node] = dict.fromkeys(_PRIORITIES, 0)
+            if self._cluster.profile.failures.preempts:
+                for vm in self._running_on(node):
+                    used_bytes[vm.priority] += vm.assigned_bytes
+        return self._preemptable_bytes[node]
 
     def help_with(self, vm: VirtualMachine, why: WhyOffline, *, may_fail_over: bool) -> RoomOutcome:
         """Make room for a VM that finds no node, if that lets it start. `may_fail_over`: it's within its limit."""
@@ -129,6 +131,7 @@ class RoomMaking(ABC):
         if giving:
             self.save(giving, vm, node)
             self._running.pop(node, None)
+            self._preemptable_bytes.pop(node, None)
             self._rooms.reread_reclaimable(node)
         self.hold_room()
         return True

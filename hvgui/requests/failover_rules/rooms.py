@@ -12,14 +12,13 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from operator import attrgetter
 
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import VirtualDisk
-from hvgui.cluster.records.vms import Priority, VirtualMachine
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
 from hvgui.cluster.rules.dynamic_memory import can_release_memory, reclaimable_bytes
 from hvgui.cluster.rules.storage_access import is_open_to_all
 from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
@@ -147,7 +146,6 @@ class Rooms(PlainRooms):
         self._refusals: dict[Hashable, Refusals] = {}
         # These last for the round.
         self._unwilling: dict[NodeId, NodeRefusal | None] = {}
-        self._outranks: dict[Priority, bool] = {}
         self._out_of_reach: dict[tuple[VolumeId | None, LunId | None], bool] = {}
 
     def reread(self, node: NodeId) -> None:
@@ -170,22 +168,18 @@ class Rooms(PlainRooms):
         return self._reclaimable_bytes[node]
 
     def hold(self, held_bytes: Mapping[NodeId, int]) -> None:
-        if any(held_bytes.get(node, 0) < before for node, before in self._held_bytes.items()):
+        if self._refusals and any(held_bytes.get(node, 0) < before for node, before in self._held_bytes.items()):
             self._refusals.clear()
         super().hold(held_bytes)
 
     def may_outrank(self, priority: Priority) -> bool:
-        if priority <= self._lowest_priority:
-            return False
-        if priority not in self._outranks:
-            vms = self._cluster.vms.values()
-            lower = (vm for vm in vms if vm.priority < priority and vm.is_running)
-            self._outranks[priority] = any(vm.highly_available for vm in lower)
-        return self._outranks[priority]
+        return priority > self._lowest_running_priority
 
     @cached_property
-    def _lowest_priority(self) -> Priority:
-        return min(map(attrgetter("priority"), self._cluster.vms.values()), default=Priority.HIGH)
+    def _lowest_running_priority(self) -> Priority:
+        running = VmState.RUNNING
+        vms = self._cluster.vms.values()
+        return min([vm.priority for vm in vms if vm.state is running and vm.highly_available], default=Priority.HIGH)
 
     def why_unwilling(self, node: NodeId) -> NodeRefusal | None:
         if node not in self._unwilling:
