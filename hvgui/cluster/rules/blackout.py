@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.results.time_range import TimeRange
 
 LONG_BLACKOUT_SECONDS = 2.0
 """From here on, users feel a blackout even if their connections survive. An estimate."""
@@ -11,6 +12,20 @@ LONG_BLACKOUT_SECONDS = 2.0
 def is_long_blackout(blackout_seconds: float) -> bool:
     """Return whether users feel a blackout, whichever kind of migration causes it."""
     return blackout_seconds >= LONG_BLACKOUT_SECONDS
+
+
+def is_long_at_slow_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
+    """Return whether a forecast blackout is long if the guessed speed turns out to be low."""
+    if time_range is None:
+        return False
+    return is_long_blackout(blackout_seconds * time_range.high_seconds / time_range.seconds)
+
+
+def is_short_at_fast_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
+    """Return whether a forecast blackout is short if the guessed speed turns out to be high."""
+    if time_range is None:
+        return False
+    return not is_long_blackout(blackout_seconds * time_range.low_seconds / time_range.seconds)
 
 
 def clients_notice(blackout_seconds: float, connections_lost: int, streams_stalled: int) -> bool:

@@ -207,9 +207,24 @@ def migration_range_seconds(cluster: Cluster, seconds: float) -> tuple[float, fl
     return seconds / MIGRATION_FACTOR, seconds * MIGRATION_FACTOR
 
 
+def planned_range(cluster: Cluster, seconds: float) -> TimeRange | None:
+    """Return the range of live migrations that weren't simulated, so that their network isn't known."""
+    ends = migration_range_seconds(cluster, seconds)
+    if ends is None or not seconds:
+        return None
+    low_seconds, high_seconds = ends
+    if all(_is_unread(cluster, link) for link in cluster.links.values()):
+        return TimeRange(seconds, seconds / _UNREAD_LINK_FASTER, high_seconds, Guess.LINK_SPEED)
+    return TimeRange(seconds, low_seconds, high_seconds, Guess.MIGRATION_SPEED)
+
+
 def _has_unread_link(cluster: Cluster, task: Task) -> bool:
-    origins = (origin_of(cluster, Input.LINK_SPEED, link) for link in _links_of(cluster, task))
-    return any(origin is not None and origin.source.is_guess for origin in origins)
+    return any(_is_unread(cluster, link) for link in _links_of(cluster, task))
+
+
+def _is_unread(cluster: Cluster, link: Link) -> bool:
+    origin = origin_of(cluster, Input.LINK_SPEED, link)
+    return origin is not None and origin.source.is_guess
 
 
 # Whole jobs
@@ -237,6 +252,11 @@ def time_range_of(cluster: Cluster, tasks: Iterable[Task], seconds: float) -> Ti
     work = _widest(works)
     name = _storage_name(cluster, work)
     return TimeRange(seconds, low_seconds, high_seconds, guess, work.san, name, size_bytes, work.volume)
+
+
+def range_of_task(cluster: Cluster, task: Task) -> TimeRange | None:
+    """Return the range of one simulated task, without the wait for its turn."""
+    return time_range_of(cluster, (task,), busy_seconds((task,)))
 
 
 def _storage_name(cluster: Cluster, work: StorageWork) -> str:

@@ -71,6 +71,8 @@ def _with_labels(routes: list[Route], layout: CardsLayout, inks: CardStyle) -> t
         taken += map(_filled_rect, layout.cards.values())
         taken += (rect for _, rect in layout.volumes)
         for placed in layout.cards.values():
+            well = placed.well.translated(placed.rect.topLeft())
+            taken.append(well.adjusted(0, well.height() - inks.line - 6, 0, 0))  # The text on its free memory.
             resting = placed.rects[len(placed.card.tiles) :]
             if resting:
                 taken.append(resting[0].united(resting[-1]).translated(placed.rect.topLeft()))

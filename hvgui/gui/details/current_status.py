@@ -388,6 +388,8 @@ def _task_title(cluster: Cluster, task: Task) -> str:
 
 def _running_title(cluster_view: ClusterView, task: Task) -> str:
     cluster = cluster_view.cluster
+    if cluster_view.bridge.task_log.is_of_balancer(task):
+        return tr("{title}, started by automatic balancing", title=_task_title(cluster, task))
     if task.kind not in _RUNNING_TITLES or task.vm not in cluster.vms:
         return _task_title(cluster, task)
     title = tr(_RUNNING_TITLES[task.kind], vm=cluster.vms[task.vm].name, node=node_name(cluster, task.target))

@@ -51,14 +51,14 @@ class PassBar:
     """Outlined around a measured bar, whose `to_send_bytes` is 0 if no reading has seen it."""
     note: str | None = None
     """Written below a measured bar instead of `seconds`."""
-    rough_seconds: int = 0
-    """Written below a forecast bar instead of `seconds`, as their upper limit."""
+    rough_text: str = ""
+    """The same for a forecast bar whose time is a guess."""
 
     @property
     def below(self) -> str:
         """The line below its title."""
-        if self.rough_seconds:
-            return tr("up to {count} s", count=self.rough_seconds)
+        if self.rough_text:
+            return self.rough_text
         if self.note is not None:
             return self.note
         return format_seconds(self.seconds)

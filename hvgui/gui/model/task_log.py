@@ -30,18 +30,25 @@ class TaskLog:
             self._keep(ended_task)
         self.memory_changes: dict[VmId, Event] = {}
         """The last one of each VM. Without a restart it has no task, and only this event tells of it."""
-        self._keep_memory_changes(events)
+        self._balanced_ns: dict[VmId, int] = {}
+        self._note_events(events)
 
     def take(self, frame: Frame) -> None:
         """Note the tasks that end in a frame. Call it before its changes are applied, which may remove their VMs."""
         for task in frame.ended_tasks:
             self._keep(EndedTask(task, self.vm_name_of(task)))
-        self._keep_memory_changes(frame.events)
+        self._note_events(frame.events)
 
-    def _keep_memory_changes(self, events: Iterable[Event]) -> None:
+    def _note_events(self, events: Iterable[Event]) -> None:
         for event in events:
             if event.code == "memory-changed" and event.vm is not None:
                 self.memory_changes[event.vm] = event
+            elif event.code == "vm-balanced" and event.vm is not None:
+                self._balanced_ns[event.vm] = event.time_ns
+
+    def is_of_balancer(self, task: Task) -> bool:
+        """Return whether the cluster's automatic balancing has begun a task."""
+        return self._balanced_ns.get(task.vm) == task.asked_ns
 
     def _keep(self, ended: EndedTask) -> None:
         task = ended.task

@@ -5,10 +5,13 @@ from __future__ import annotations
 import msgspec
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.metrics import MigrationProgress
+from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules.blackout import is_noticed
+from hvgui.cluster.rules.time_ranges import planned_range, range_of_task
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.model.migration import share_of, steps_in
@@ -26,6 +29,8 @@ class MoveCourse(msgspec.Struct, frozen=True):
     failure: str = ""
     """Why the VM doesn't arrive."""
     kind: TaskKind = TaskKind.LIVE_MIGRATION
+    task: Task | None = None
+    """The task that has succeeded in this way. A plan has none."""
 
     @classmethod
     def of_task(cls, task: Task) -> MoveCourse:
@@ -37,12 +42,19 @@ class MoveCourse(msgspec.Struct, frozen=True):
         if task.result is None:
             return cls(start_ns, end_ns, kind=task.kind)
         result = task.result
-        return cls(start_ns, end_ns, result.blackout_seconds, is_noticed(task), result.connections_lost, kind=task.kind)
+        lost = result.connections_lost
+        return cls(start_ns, end_ns, result.blackout_seconds, is_noticed(task), lost, kind=task.kind, task=task)
 
     @property
     def seconds(self) -> float:
         """How long it takes, without the wait for its turn."""
         return in_seconds(self.end_ns - self.start_ns)
+
+    def time_range(self, cluster: Cluster) -> TimeRange | None:
+        """Return the range of a forecast, where a real cluster's speed is a guess."""
+        if self.task is None:
+            return planned_range(cluster, self.seconds)
+        return range_of_task(cluster, self.task)
 
     def delayed(self, delay_ns: int) -> MoveCourse:
         """Return the same course, later."""

@@ -251,8 +251,8 @@ class _MoveDelegate(QStyledItemDelegate):
 
 
 def _write_at_right(painter: QPainter, line: QRectF, text: str, inks: CardStyle, ink: QColor) -> QRectF:
-    """Return what is left of the line. The text at its start keeps at least a third."""
-    width = min(text_width(inks.small, text) + 2, 2 * line.width() / 3)
+    """Return what is left of the line. The text at its start keeps at least a quarter."""
+    width = min(text_width(inks.small, text) + 2, 3 * line.width() / 4)
     write(painter, line.adjusted(line.width() - width, 0, 0, 0), text, inks.small, ink, RIGHT)
     return line.adjusted(0, 0, -width - _GAP, 0)
 

@@ -7,8 +7,7 @@ from typing import TYPE_CHECKING, NamedTuple
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.time_range import blackout_text, format_time_range
-from hvgui.cluster.rules.time_ranges import migration_range_seconds
+from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.model.labels.jobs import format_time_left
@@ -79,11 +78,15 @@ def _route(move: VmMove, cluster: Cluster) -> str:
 def _as_expected(row: MoveRow, course: MoveCourse, cluster: Cluster) -> MoveRow:
     if course.failure:
         return row._replace(status=tr("Will fail"), rating=Rating.BAD, note=course.failure)
-    duration = format_seconds(course.seconds)
-    if ends := migration_range_seconds(cluster, course.seconds):
-        duration = format_time_range(*ends)
-    blackout = blackout_text(course.blackout_seconds or 0.0, is_real=is_imported(cluster))
-    return _with_figures(row, course, duration, blackout)
+    time_range = course.time_range(cluster)
+    blackout = blackout_text(course.blackout_seconds or 0.0, time_range, is_real=is_imported(cluster))
+    if time_range is None:
+        return _with_figures(row, course, format_seconds(course.seconds), blackout)
+    row = _with_figures(row, course, time_range.text, blackout)
+    if course.is_noticed:
+        return row
+    # Two ranges don't fit into one line, so the tooltip has the blackout that nobody notices.
+    return row._replace(figures=time_range.text, note=f"{row.figures}. {row.note}".rstrip())
 
 
 def _as_running(row: MoveRow, move: VmMove, task: Task, now_ns: int) -> MoveRow:

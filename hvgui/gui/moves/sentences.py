@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import blackout_text
+from hvgui.cluster.rules.blackout import is_long_at_slow_end, is_short_at_fast_end
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.style.translate import tr
 
@@ -22,30 +26,52 @@ def progress_text(moves: Sequence[VmMove]) -> str:
     return tr("{moved} of {count} VMs have moved.", moved=moved, count=due)
 
 
-def troubles_of(moves: Sequence[VmMove], *, is_real: bool, knows_clients: bool = True) -> list[Remark]:
+def troubles_of(moves: Sequence[VmMove], cluster: Cluster, *, knows_clients: bool = True) -> list[Remark]:
     """Return which migrations have failed, whose clients have noticed, and whose will."""
     troubles: list[Remark] = []
     for move in moves:
         if move.task is not None and move.task.state is TaskState.FAILED and len(troubles) < _MAX_FAILURES:
             troubles.append(Remark(Rating.BAD, f"{move.task.message.removesuffix('.')}."))
-    past = "Clients of {vms} noticed: the longest blackout was {blackout}."
-    future = "Clients of {vms} will notice: the longest blackout is {blackout}."
-    if not knows_clients:
-        past = "{vms} had a long blackout, of up to {blackout}."
-        future = "{vms} will have a long blackout, of up to {blackout}."
-    troubles += _noticed([move for move in moves if move.has_arrived], past, is_rough=False)
-    troubles += _noticed([move for move in moves if move.is_ahead], future, is_rough=is_real)
-    return troubles
+    arrived = _noticed([move for move in moves if move.has_arrived])
+    if arrived:
+        words = "Clients of {vms} noticed: the longest blackout was {blackout}."
+        if not knows_clients:
+            words = "{vms} had a long blackout, of up to {blackout}."
+        blackout = format_seconds(_blackout_seconds(arrived[0]))
+        troubles.append(Remark(Rating.WARNING, tr(words, vms=_names(arrived), blackout=blackout)))
+    return troubles + _coming_blackouts([move for move in moves if move.is_ahead], cluster, knows_clients)
 
 
-def _noticed(moves: Sequence[VmMove], words: str, *, is_rough: bool) -> list[Remark]:
-    blackouts: dict[str, float] = {}
-    for move in moves:
-        course = move.course
-        if course is not None and course.is_noticed:
-            blackouts[move.name] = course.blackout_seconds or 0.0
-    if not blackouts:
+def _coming_blackouts(moves: Sequence[VmMove], cluster: Cluster, knows_clients: bool) -> list[Remark]:
+    noticed = _noticed(moves)
+    worst = max(noticed or moves, key=_blackout_seconds, default=None)
+    if worst is None or worst.expected is None:
         return []
-    worst_first = sorted(blackouts, key=blackouts.__getitem__, reverse=True)
-    longest = blackout_text(blackouts[worst_first[0]], is_real=is_rough)
-    return [Remark(Rating.WARNING, tr(words, vms=list_names(worst_first), blackout=longest))]
+    seconds = _blackout_seconds(worst)
+    time_range = worst.expected.time_range(cluster)
+    if not noticed and not is_long_at_slow_end(seconds, time_range):
+        return []
+    is_harmless_if_fast = worst.expected.kind is TaskKind.LIVE_MIGRATION and is_short_at_fast_end(seconds, time_range)
+    words = "Clients of {vms} will notice: the longest blackout is {blackout}."
+    if not noticed or is_harmless_if_fast:
+        words = "Clients of {vms} may notice: the longest blackout is {blackout}."
+    elif not knows_clients:
+        words = "{vms} will have a long blackout. The longest is {blackout}."
+    blackout = blackout_text(seconds, time_range, is_real=is_imported(cluster))
+    return [Remark(Rating.WARNING, tr(words, vms=_names(noticed or [worst]), blackout=blackout))]
+
+
+def _noticed(moves: Sequence[VmMove]) -> list[VmMove]:
+    """Return the moves that clients notice, the worst first."""
+    noticed = (move for move in moves if move.course is not None and move.course.is_noticed)
+    return sorted(noticed, key=_blackout_seconds, reverse=True)
+
+
+def _blackout_seconds(move: VmMove) -> float:
+    if move.course is None:
+        return 0.0
+    return move.course.blackout_seconds or 0.0
+
+
+def _names(moves: Sequence[VmMove]) -> str:
+    return list_names(list(dict.fromkeys(move.name for move in moves)))

@@ -36,7 +36,7 @@ from hvgui.lab.forecasts.consequences import consequences
 from hvgui.lab.forecasts.finding_remarks import critical_warnings, with_warnings
 from hvgui.lab.forecasts.guessed_times import doubt_of, with_time_range
 from hvgui.lab.messages.frames import Forecast, Milestones, RestartSummary, Span
-from hvgui.requests.checks.drain_checks import stay_lines, still_there
+from hvgui.requests.checks.drain_checks import stay_lines, still_there, why_it_stays
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import FailPlace
@@ -129,10 +129,12 @@ def forecast_drain(
     basis = rests_on(worse)
     if estimate := unmeasured_speed_text(world.cluster, ended):
         basis = Detail(basis.link, (estimate, *basis.lines))
-    headline = text
-    if result == "failed" and left_behind:
-        headline = f"{text.removesuffix('.')}, but not all can leave."
-    brief = brief_of(headline, RATINGS.get(result, Rating.BAD), (*stays, *forecast_remarks(worse), *notes), (basis,))
+    rating = RATINGS.get(result, Rating.BAD)
+    if result == "failed" and stays:
+        # The VM that stays leads the answer, and the time of the others goes below it.
+        stays[0] = Remark(Rating.BAD, stays[0].text, _code_of_first_stay(fork, drains))
+        rating = Rating.GOOD
+    brief = brief_of(text, rating, (*stays, *forecast_remarks(worse), *notes), (basis,))
     draft = Forecast(
         result,
         " ".join(filter(None, (text, doubt_of(time_range), *unread, *left_behind, worse.warning, drives))),
@@ -173,6 +175,15 @@ def _left_behind(fork: World, request: Drain, events: Sequence[Event]) -> list[s
         texts = (f"{event.message.rstrip('.')}." for event in reports)
         return [_STOPS.sub(" will stop ", _SAVED.sub(" will be saved ", text)) for text in texts]
     return stay_lines(fork.cluster, still_there(fork.cluster, request.node), fork.silent_nodes)
+
+
+def _code_of_first_stay(fork: World, drains: Sequence[Drain]) -> str:
+    """Return the code of the problem that keeps the first VM on its node. Empty: it's none, or several."""
+    vm = next((vm for drain in drains for vm in still_there(fork.cluster, drain.node)), None)
+    if vm is None:
+        return ""
+    codes = why_it_stays(fork.cluster, vm, fork.silent_nodes).problem_codes
+    return min(codes) if len(codes) == 1 else ""
 
 
 def _result_text(result: str, seconds: float, ended: Sequence[Task], time_range: TimeRange | None) -> str:

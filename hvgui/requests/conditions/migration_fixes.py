@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.cluster.rules.switches import lacking_switches, protected_inner_adapters, switch_named
+from hvgui.cluster.values.ids import NodeId
+from hvgui.requests.checks.drain_checks import still_there
 from hvgui.requests.checks.migration_checks import faster_network, migration_network
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.conditions.migration_unknowns import Migration
@@ -55,6 +59,13 @@ def eject(cluster: Cluster, request: Migration, problem: Problem) -> Fix | None:
     if problem.code not in ("local-dvd", "missing-iso"):
         return None
     return _offered(cluster, "Eject the ISO", SetDvdDrive(request.vm))
+
+
+def eject_local_discs(cluster: Cluster, nodes: Iterable[NodeId]) -> Fix | None:
+    """Eject the discs that tie clustered VMs to these nodes."""
+    vms = [vm for node in nodes for vm in still_there(cluster, node)]
+    ejections = [SetDvdDrive(vm.id) for vm in vms if vm.dvd is not None and vm.dvd.node is not None]
+    return _offered(cluster, "Eject the ISO" if len(ejections) == 1 else "Eject the ISOs", *ejections)
 
 
 def allow_target(cluster: Cluster, request: Migration, problem: Problem) -> Fix | None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
+from operator import itemgetter
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityRule
@@ -11,10 +12,12 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.blackout import is_long_blackout
+from hvgui.cluster.results.time_range import blackout_text
+from hvgui.cluster.rules.blackout import is_long_blackout, is_short_at_fast_end
 from hvgui.cluster.rules.quorum import (
     fault_domains,
 )
+from hvgui.cluster.rules.time_ranges import range_of_task
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds
@@ -61,7 +64,7 @@ def _lack_of_space(cluster: Cluster, vms: list[VirtualMachine]) -> str:
 
 def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ...]:
     """Return a statement if these tasks have dropped connections, stalled video streams or had long blackouts."""
-    blackouts: dict[VmId, float] = {}
+    blackouts: list[tuple[float, Task]] = []
     vms: dict[VmId, None] = {}
     for task in ended:
         vm = cluster.vms.get(task.vm)
@@ -73,7 +76,7 @@ def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ..
         if has_restarted or (result is not None and (result.connections_lost or result.streams_stalled)):
             vms[vm.id] = None
         elif result is not None and task.kind.is_migration and is_long_blackout(result.blackout_seconds):
-            blackouts[vm.id] = max(result.blackout_seconds, blackouts.get(vm.id, 0.0))
+            blackouts.append((result.blackout_seconds, task))
     if not vms:
         return _long_blackouts(cluster, blackouts)
     names = vm_names(cluster, list(vms))
@@ -82,14 +85,20 @@ def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ..
     return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients are affected", sentence, forecast, amount=len(vms)),)
 
 
-def _long_blackouts(cluster: Cluster, seconds_by_vm: dict[VmId, float]) -> tuple[Statement, ...]:
-    if not seconds_by_vm:
+def _long_blackouts(cluster: Cluster, blackouts: list[tuple[float, Task]]) -> tuple[Statement, ...]:
+    if not blackouts:
         return ()
-    names = vm_names(cluster, list(seconds_by_vm))
-    longest = format_seconds(max(seconds_by_vm.values()))
-    sentence = f"Clients of {names} noticed a blackout of up to {longest}."
-    forecast = f"Clients of {names} will notice a blackout of up to {longest}."
-    return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients notice", sentence, forecast, amount=len(seconds_by_vm)),)
+    vms = list(dict.fromkeys(task.vm for _, task in blackouts))
+    names = vm_names(cluster, vms)
+    seconds, longest = max(blackouts, key=itemgetter(0))
+    sentence = f"Clients of {names} noticed a blackout of up to {format_seconds(seconds)}."
+    forecast = f"Clients of {names} will notice a blackout of up to {format_seconds(seconds)}."
+    if time_range := range_of_task(cluster, longest):
+        may_be_short = longest.kind is TaskKind.LIVE_MIGRATION and is_short_at_fast_end(seconds, time_range)
+        verb = "may" if may_be_short else "will"
+        blackout = blackout_text(seconds, time_range, is_real=True)
+        forecast = f"Clients of {names} {verb} notice: the longest blackout is {blackout}."
+    return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients notice", sentence, forecast, amount=len(vms)),)
 
 
 def broken_rules(cluster: Cluster) -> Iterator[Statement]:

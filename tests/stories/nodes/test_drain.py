@@ -19,6 +19,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
+from hvgui.requests.vms.settings import SetDvdDrive
 from small_cluster import small_record, small_vm
 from user_actions import cluster_of, run_command, select_object, visible_widget
 
@@ -195,3 +196,16 @@ def test_warning_of_a_finding_offers_the_fix_of_health(qtbot, furnished):
     if fix.question:
         visible_widget(app, QuestionDialog).buttons.main.click()
     qtbot.waitUntil(lambda: not cluster_of(app).pool.weak_drives)
+
+
+@pytest.mark.thorough
+def test_a_local_disc_leads_the_answer_and_can_be_ejected(qtbot, furnished):
+    app = furnished(three_on_first_node())
+    app.bridge.submit(SetDvdDrive(VmId(0), "C:\\ISO\\setup.iso"))
+    qtbot.waitUntil(lambda: cluster_of(app).vms[VmId(0)].dvd is not None)
+    dialog = opened(qtbot, app)
+    brief = dialog.answer.brief
+    assert (brief.sentence.split(" because ")[0], brief.rating) == ("VM00 can't leave NODE1", Rating.BAD)
+    assert brief.outcome.endswith("2 virtual machines will move.")
+    dialog.apply_fix(dialog.remedy_for(brief))
+    qtbot.waitUntil(lambda: "3 VMs will move." in dialog.answer.text)

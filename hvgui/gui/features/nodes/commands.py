@@ -135,7 +135,15 @@ SERVICE_COMMANDS = (
         explanation="Pauses the node, and moves its VMs to other nodes.",
     ),
     with_real_step(
-        Command("node.resume", "Resume", NODE_MENU, NODE, "player-play", request=partial(_node, ResumeNode))
+        Command(
+            "node.resume",
+            "Resume",
+            NODE_MENU,
+            NODE,
+            "player-play",
+            request=partial(_node, ResumeNode),
+            explanation="The node can host VMs again. Its drained VMs only return if you fail roles back.",
+        )
     ),
     Command(
         "node.fail-back",

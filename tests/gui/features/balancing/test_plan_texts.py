@@ -8,7 +8,9 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
+from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.balancing.balance.expected_cluster import ExpectedCluster
 from hvgui.gui.features.balancing.balance.plan_texts import nothing_to_move, plan_brief
@@ -115,3 +117,14 @@ def test_verdict_begins_with_the_n_minus_1_capacity_that_a_plan_costs(office_bri
     assert brief.sentence == f"The cluster will no longer survive the failure of {name}."
     assert "The load will be less even." in brief.text
     assert brief.rating.value == "warning"
+
+
+@pytest.mark.parametrize(("was_covered", "rating"), [(False, Rating.GOOD), (True, Rating.BAD)])
+def test_only_capacity_that_the_plan_costs_colors_it(office_bridge: Bridge, was_covered: bool, rating: Rating) -> None:
+    plan = plan_over(office_bridge.cluster)
+    first = replace(plan.nodes[0], covered_before=was_covered, covered_after=False)
+    statement = Statement(Aspect.N_MINUS_1, Rating.BAD, "No N-1", "VM stays offline.", "Then VM stays offline.")
+    plan = replace(plan, nodes=(first, *plan.nodes[1:]), assessment=Assessment((statement,), "no"))
+    brief = plan_brief(office_bridge.cluster, plan)
+    assert brief.rating is rating
+    assert "VM stays offline." in brief.text

@@ -9,7 +9,6 @@ from hvgui.cluster.records.balancing import Tip, TipState
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.balancing.balance.job import BalanceJob
 from hvgui.gui.features.balancing.balance.plan_texts import plan_brief
@@ -26,7 +25,7 @@ from hvgui.requests.core.problems import blockers, vm_names
 
 def balance_answer(job: BalanceJob, moves: Sequence[VmMove]) -> Brief:
     """Return the answer for the job's phase."""
-    troubles = troubles_of(moves, is_real=is_imported(job.cluster), knows_clients=job.venue.is_simulated)
+    troubles = troubles_of(moves, job.cluster, knows_clients=job.venue.is_simulated)
     if job.phase is JobPhase.DRAFTING:
         return _before(job, troubles)
     if job.phase.is_active:

@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import Signal
 
 from hvgui.cluster.results.balance_plan import PlannedMove
+from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules.time_ranges import planned_range
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.features.balancing.balance.draft import BalanceDraft
@@ -78,6 +80,16 @@ class BalanceJob(Job[BalanceDraft]):
     @property
     def has_current_forecast(self) -> bool:
         return not self.draft.is_checking
+
+    @property
+    def time_range(self) -> TimeRange | None:
+        if self.phase is not JobPhase.DRAFTING or self.draft.plan is None:
+            return None
+        return planned_range(self.cluster, self.draft.plan.seconds)
+
+    @property
+    def drawn_range(self) -> TimeRange | None:
+        return self.time_range
 
     def question(self) -> None:
         """The plan is its own forecast."""

@@ -7,13 +7,13 @@ from operator import itemgetter
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance
 from hvgui.cluster.results.brief import Brief, Detail, Remark, extended, forecast_remarks, rests_on, sentences_of
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.time_range import format_time_range
-from hvgui.cluster.rules.time_ranges import migration_range_seconds
+from hvgui.cluster.results.time_range import duration_text
+from hvgui.cluster.rules.time_ranges import planned_range
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import counted, tr
@@ -35,7 +35,7 @@ def score_explained() -> str:
 def plan_brief(cluster: Cluster, plan: BalancePlan) -> Brief:
     """Return what the plan achieves, and the problems that remain."""
     brief = _with_moves(cluster, plan) if plan.moves else Brief(*_without_moves(cluster, plan))
-    remarks = forecast_remarks(plan.assessment)
+    remarks = _remaining_problems(plan)
     if plan.doubt:
         remarks.append(Remark(Rating.UNKNOWN, tr("N-1 capacity is unknown: {doubt}.", doubt=plan.doubt)))
     scores = tr("It goes from {before} to {after}.", before=f"{plan.score_before:.4f}", after=f"{plan.score_after:.4f}")
@@ -48,6 +48,19 @@ def plan_brief(cluster: Cluster, plan: BalancePlan) -> Brief:
         rests_on(plan.assessment),
     )
     return extended(brief, remarks, details)
+
+
+def _remaining_problems(plan: BalancePlan) -> list[Remark]:
+    """N-1 capacity that is missing anyway is no price of the plan, so it doesn't color the answer."""
+    was_missing = not all(row.covered_before for row in plan.nodes)
+    loses_cover = any(row.covered_before and not row.covered_after for row in plan.nodes)
+    if not plan.moves or plan.doubt or loses_cover or not was_missing or plan.assessment.n_minus_1 != "no":
+        return forecast_remarks(plan.assessment)
+    remarks = forecast_remarks(plan.assessment.without(Aspect.N_MINUS_1))
+    for statement in plan.assessment.about(Aspect.N_MINUS_1):
+        words = tr("With or without the plan, there is no N-1 capacity. {why}", why=statement.sentence)
+        remarks.append(Remark(Rating.IN_PROGRESS, words))
+    return remarks
 
 
 def _with_moves(cluster: Cluster, plan: BalancePlan) -> Brief:
@@ -80,14 +93,11 @@ def _lost_cover_text(cluster: Cluster, plan: BalancePlan) -> str:
 
 
 def _effort_text(cluster: Cluster, plan: BalancePlan) -> str:
-    duration = tr("about {span}", span=format_seconds(plan.seconds))
-    if ends := migration_range_seconds(cluster, plan.seconds):
-        duration = format_time_range(*ends)
     return tr(
         "This takes {moves} in {rounds} and {time}.",
         moves=counted(len(plan.moves), "{count} live migration", "{count} live migrations"),
         rounds=counted(plan.rounds, "{count} round", "{count} rounds"),
-        time=duration,
+        time=duration_text(plan.seconds, planned_range(cluster, plan.seconds)),
     )
 
 

@@ -13,7 +13,7 @@ from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QPushButton, QSizePolicy, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -116,16 +116,16 @@ class MigrationGraphs(QWidget):
             self._past_share = _PAST_SHARE
         course = self._courses.course_of(scene)
         self.steps = steps_in_words(self._bridge, scene, course.whole)
-        if self._is_live:
-            bars = with_forecast(bars_of(course.so_far), bars_of(course.ahead, is_forecast=True))
-            if scene.task is None and is_imported(cluster):
-                bars = tuple(map(_with_rough_blackout, bars))
-            self.passes.show_passes(bars, scene.vm.name, why_no_passes, cluster.profile.pass_rule.max_passes)
-        else:
-            self.route.show_route(*route_of(cluster, scene, self.steps))
         time_range = None
         if scene.task is None and scene.expected is not None:
             time_range = time_range_of(cluster, (scene.expected,), whole_seconds(scene.expected))
+        if self._is_live:
+            bars = with_forecast(bars_of(course.so_far), bars_of(course.ahead, is_forecast=True))
+            if scene.task is None and is_imported(cluster):
+                bars = tuple(_with_rough_blackout(bar, time_range) for bar in bars)
+            self.passes.show_passes(bars, scene.vm.name, why_no_passes, cluster.profile.pass_rule.max_passes)
+        else:
+            self.route.show_route(*route_of(cluster, scene, self.steps))
         self._draw_course(course, self._span_of(scene, time_range), time_range)
 
     def _span_of(self, scene: MigrationScene, time_range: TimeRange | None) -> TimeSpan:
@@ -266,11 +266,11 @@ class MigrationGraphs(QWidget):
         }
 
 
-def _with_rough_blackout(bar: PassBar) -> PassBar:
+def _with_rough_blackout(bar: PassBar, time_range: TimeRange | None) -> PassBar:
     """A real cluster's blackout isn't promised to the millisecond."""
     if not bar.is_pause:
         return bar
-    return replace(bar, rough_seconds=math.ceil(bar.seconds))
+    return replace(bar, rough_text=blackout_text(bar.seconds, time_range, is_real=True).removeprefix("about "))
 
 
 def _steady_span(start_seconds: float, seconds: float, past_share: float) -> TimeSpan:

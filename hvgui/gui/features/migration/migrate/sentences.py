@@ -10,7 +10,13 @@ from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind, TaskSta
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, blackout_text
-from hvgui.cluster.rules.blackout import clients_notice, is_long_blackout, is_noticed
+from hvgui.cluster.rules.blackout import (
+    clients_notice,
+    is_long_at_slow_end,
+    is_long_blackout,
+    is_noticed,
+    is_short_at_fast_end,
+)
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.migration.migrate.figures import middle_of, whole_seconds
@@ -62,7 +68,7 @@ def verdict_before(
     outcome = tr("It will be on {node} after {span}.", **values)
     if _will_be_noticed(forecast):
         words = "Clients will notice: {vm} will have a blackout of {blackout}."
-        if kind is TaskKind.LIVE_MIGRATION and _is_short_at_fast_end(blackout_seconds, forecast.time_range):
+        if kind is TaskKind.LIVE_MIGRATION and is_short_at_fast_end(blackout_seconds, forecast.time_range):
             words = "Clients may notice: {vm} will have a blackout of {blackout}."
         elif not knows_clients:
             words = "{vm} will have a long blackout of {blackout}."
@@ -70,25 +76,13 @@ def verdict_before(
         return Brief(tr(words, **values), Rating.WARNING, losses, outcome=outcome, code=CLIENTS_NOTICE)
     if not blackout_seconds:
         return Brief(tr("{vm} will be on {node} after {span}.", **values), Rating.GOOD)
-    if _is_long_at_slow_end(blackout_seconds, forecast.time_range):
+    if is_long_at_slow_end(blackout_seconds, forecast.time_range):
         words = "Clients may notice: {vm} will have a blackout of {blackout}."
         return Brief(tr(words, **values), Rating.WARNING, outcome=outcome)
     words = "Clients won't notice: {vm} will have a blackout of {blackout}."
     if not knows_clients:
         words = "{vm} will have a blackout of {blackout}."
     return Brief(tr(words, **values), Rating.GOOD, outcome=outcome)
-
-
-def _is_long_at_slow_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
-    if time_range is None:
-        return False
-    return is_long_blackout(blackout_seconds * time_range.high_seconds / time_range.seconds)
-
-
-def _is_short_at_fast_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
-    if time_range is None:
-        return False
-    return not is_long_blackout(blackout_seconds * time_range.low_seconds / time_range.seconds)
 
 
 def _will_be_noticed(forecast: Forecast) -> bool:
@@ -223,7 +217,7 @@ def several_before(
         if not knows_clients:
             words = "{vms} will have a long blackout, of up to {blackout}."
         brief = Brief(tr(words, **tally.values), Rating.WARNING, outcome=outcome, code=CLIENTS_NOTICE)
-    elif _is_long_at_slow_end(longest_seconds, time_range):
+    elif is_long_at_slow_end(longest_seconds, time_range):
         words = "Clients may notice: the longest blackout is {blackout}."
         brief = Brief(tr(words, **tally.values), Rating.WARNING, outcome=outcome)
     else:

@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hvgui.cluster.records.tasks import TaskState
-from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, rests_on, sentences_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import duration_text
-from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.nodes.drain.form import names_of_nodes
 from hvgui.gui.features.nodes.drain.job import DrainJob, Goal
@@ -50,7 +49,7 @@ def drain_answer(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
 
 
 def _troubles(job: DrainJob, moves: Sequence[VmMove]) -> list[Remark]:
-    return troubles_of(moves, is_real=is_imported(job.cluster), knows_clients=job.venue.is_simulated)
+    return troubles_of(moves, job.cluster, knows_clients=job.venue.is_simulated)
 
 
 # Before it is sent
@@ -75,6 +74,8 @@ def _before(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
     brief = preview.forecast.brief
     if preview.forecast.result == "succeeded":
         brief = extended(_outcome(job, preview, moves), brief.reasons, brief.details)
+    if not preview.forecast.consequences.about(Aspect.CLIENTS):
+        notes += _troubles(job, moves)
     return extended(brief, notes)
 
 

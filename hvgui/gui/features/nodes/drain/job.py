@@ -25,6 +25,8 @@ from hvgui.gui.model.live_query import user_changes
 from hvgui.gui.moves.move import MoveCourse, VmMove
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.preview import PreviewQuestion
+from hvgui.requests.conditions.condition import Fix
+from hvgui.requests.conditions.migration_fixes import eject_local_discs
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode, drained_vms
 
@@ -60,6 +62,11 @@ class DrainDraft(Draft):
 
     goal: Goal = Goal.PAUSE
     nodes: tuple[NodeId, ...] = ()
+
+    def fix_for(self, cluster: Cluster, code: str) -> Fix | None:
+        if code == "local-dvd":
+            return eject_local_discs(cluster, self.nodes)
+        return super().fix_for(cluster, code)
 
     def what_was_checked(self, cluster: Cluster) -> Detail:
         """List the warnings. The forecast says most of them better, but they also say what to do."""

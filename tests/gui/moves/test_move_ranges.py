@@ -1,0 +1,36 @@
+"""A guessed blackout has the same range in a forecast, in the answer on many migrations, and in their rows."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from disk_cases import Grove
+from hvgui.cluster.rules.blackout import LONG_BLACKOUT_SECONDS
+from hvgui.cluster.rules.time_ranges import MIGRATION_FACTOR
+from hvgui.gui.moves.move import MoveCourse, VmMove
+from hvgui.gui.moves.sentences import troubles_of
+from hvgui.lab.forecasts.forecast import forecast
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.verdicts.vm_statements import lost_clients
+
+
+@pytest.mark.thorough
+def test_a_guessed_blackout_is_told_up_to_its_slow_end(tmp_path):
+    grove = Grove(tmp_path)
+    cluster = grove.cluster
+    vm = grove.vm("ERP")
+    task = next(task for task in forecast(grove.lab.world, DrainNode(vm.owner)).tasks if task.vm == vm.id)
+
+    def answers(blackout_seconds):
+        result = replace(task.result, blackout_seconds=blackout_seconds, connections_lost=0, streams_stalled=0)
+        slow = replace(task, result=result)
+        move = VmMove(vm.id, vm.name, vm.memory_bytes, task.target, MoveCourse.of_task(slow))
+        texts = [remark.text for remark in troubles_of([move], cluster)]
+        return texts + [statement.forecast for statement in lost_clients(cluster, [slow])]
+
+    in_dialog, in_forecast = answers(11.9)
+    assert in_dialog == in_forecast
+    assert int(in_dialog.split()[-2]) >= 11.9 * MIGRATION_FACTOR
+    assert "may notice" in answers(0.9 * LONG_BLACKOUT_SECONDS)[0]
+    assert not answers(0.1)
