@@ -141,6 +141,12 @@ def incident_chart(
     return _IncidentDrawing(account, rows, now_ns, clock, room).chart()
 
 
+def _state_label(row: IncidentRow, span: StateSpan) -> str:
+    if row.down_label and span.state is SpanState.DOWN:
+        return row.down_label
+    return span_label(span)
+
+
 def _moments(spans: Sequence[StateSpan]) -> Iterator[int]:
     for span in spans:
         yield span.began_ns
@@ -259,9 +265,10 @@ class _IncidentDrawing(MarkDrawing):
             left = round(self._scale.x(bar.began_ns))
             width = max(_MIN_BAR_WIDTH, round(self._scale.x(bar.ended_ns)) - left - 1)
             box = ChartBox(left, row_box.y + 3, width, self._bar_height)
-            self._add_bar(bar, box, self._caption(bar, width))
+            self._add_bar(bar, box, self._caption(row, bar, width))
             if bar.span is not None:
-                spots.append(ChartSpot(box, f"{row.title}\n{self._span_text(bar.span, is_forecast=bar.is_forecast)}"))
+                text = self._span_text(row, bar.span, is_forecast=bar.is_forecast)
+                spots.append(ChartSpot(box, f"{row.title}\n{text}"))
         self._add_ending(row, middle)
         return ChartSpot(row_box, row.tip), *spots
 
@@ -303,11 +310,11 @@ class _IncidentDrawing(MarkDrawing):
         for bar in _bars(row.coming, from_ns, self._scale.end_ns):
             yield bar._replace(is_forecast=True)
 
-    def _caption(self, bar: _Bar, width: float) -> str:
+    def _caption(self, row: IncidentRow, bar: _Bar, width: float) -> str:
         """Return the longest caption that fits. The legend explains a state that has none anywhere."""
         if bar.span is None:
             return ""
-        word = span_label(bar.span)
+        word = _state_label(row, bar.span)
         texts = [word]
         if bar.is_forecast:
             self._legend["Forecast"] = bar._replace(span=None)
@@ -365,8 +372,8 @@ class _IncidentDrawing(MarkDrawing):
         if self._measure(text, False) <= room:
             self._write(x, y, text, "muted" if row.coming else "text")
 
-    def _span_text(self, span: StateSpan, *, is_forecast: bool) -> str:
-        word = span_label(span)
+    def _span_text(self, row: IncidentRow, span: StateSpan, *, is_forecast: bool) -> str:
+        word = _state_label(row, span)
         began = self._clock.exact(span.began_ns)
         if span.ended_ns is None and is_forecast:
             return f"Forecast: stays {word.lower()}"

@@ -69,6 +69,8 @@ class IncidentRow(NamedTuple):
     """Whether its spans are a forecast themselves, as far as they lie ahead."""
     is_up_otherwise: bool = True
     """False: nothing is said about the time outside its spans."""
+    down_label: str = ""
+    """What is written in place of `Down`."""
     is_part: bool = False
     is_member: bool = False
     fold: RowFold | None = None
@@ -146,6 +148,8 @@ def _part_row(number: int, part: IncidentPart, forecast: RecoveryForecast) -> In
     if part.cause is not IncidentCause.UNKNOWN:
         tip = f"{title}\n{cause_text(part)}"
     row = IncidentRow(f"part {number}", title, tip, part.spans, is_part=True, node=part.node)
+    if part.is_partitioned:
+        row = row._replace(down_label="Partitioned")
     last = part.spans[-1]
     if last.ended_ns is not None and last.state is not SpanState.MOVING:  # A drained node may stay paused.
         return row._replace(ending="Up")

@@ -55,7 +55,9 @@ def node_forecast_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureText:
     verdict = _verdict_of(cluster, outcome)
     stated = state_failure(cluster, verdict)
     why = [stated.sentence if verdict.reasons else ""]
-    if verdict.reasons and (gap := verdict.reasons[0].gap):
+    if verdict.reasons and verdict.reasons[0].code is ReasonCode.NO_HOST and outcome.clustered_down:
+        why = [outcome.clustered_down[0].why]  # The verdict's sentence would only repeat its title.
+    elif verdict.reasons and (gap := verdict.reasons[0].gap):
         why.append(gap_remedy(cluster, gap))
     elif verdict.value.answer == "yes" and outcome.longest_down_seconds:
         span = format_seconds(max(1, round(outcome.longest_down_seconds)))
@@ -88,6 +90,10 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
     span = format_seconds(max(1, round(fate.down_seconds)))
     lost = counted(fate.connections_lost, "{count} connection is lost.", "{count} connections are lost.")
     certain = [reason for reason in verdict.reasons if reason.gap is None]
+    harm = tr("the cluster can't sustain it")
+    if certain and certain[0].code is ReasonCode.NO_HOST:
+        harm = state_failure(cluster, verdict).answer  # It names the other VMs, whose fate gives the line its color.
+        del certain[0]
     clauses = [reason_clause(cluster, reason) for reason in certain[:_MAX_REASONS]]
     is_lost = verdict.value is VerdictValue.NO
     doubt = _doubt_on_restart(cluster, vm, verdict)
@@ -103,7 +109,7 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
     if doubt:
         title = tr("If {node} fails: its restart is unknown, and the cluster can't sustain the failure", node=node)
     elif is_lost:
-        title = tr("{restart}, but the cluster can't sustain it", restart=title)
+        title = tr("{restart}, but {harm}", restart=title, harm=harm)
     return FailureText(verdict.rating.value, title, " ".join(filter(None, why_parts)))
 
 

@@ -137,6 +137,8 @@ def _vote_text(has_vote: bool, is_present: bool) -> str:
 def _witness_ballot(cluster: Cluster, status: QuorumStatus) -> Ballot:
     votes = cluster.quorum.witness_votes or status.model is QuorumModel.DISK_ONLY
     vote_text = _vote_text(votes, status.has_witness)
+    if not votes and status.has_witness:
+        vote_text = tr("no vote needed now")
     if status.model.needs_disk:
         lun = witness_lun(cluster)
         name = cluster.luns[lun].name if lun is not None else tr("Disk witness")
@@ -176,7 +178,8 @@ def _share_state(cluster: Cluster, status: QuorumStatus) -> str:
 def _ownership_text(cluster: Cluster, status: QuorumStatus) -> str:
     """Describe the witness's state: owned by this side, available, or unreachable."""
     if status.has_witness:
-        return tr("Owned by this side") if status.active else tr("Available")
+        is_split = any(is_alive(cluster, node) and node not in status.active for node in members(cluster))
+        return tr("Owned by this side") if status.active and is_split else tr("Available")
     reached = any(reaches_witness(cluster, node) for node in cluster.nodes)
     return tr("Owned by the other side") if reached else tr("Unavailable")
 

@@ -10,6 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, forecast_remarks, judged, rests_on
+from hvgui.cluster.results.incident_text import duration_text
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.verdict import (
     OF_LOAD,
@@ -20,7 +21,6 @@ from hvgui.cluster.results.verdict import (
 from hvgui.cluster.results.what_if import WhatIfCase
 from hvgui.cluster.rules.quorum import quorum_status, sans_of
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import format_seconds
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import World
 from hvgui.lab.failures.trial import FailureTrial, is_down
@@ -30,7 +30,7 @@ from hvgui.lab.messages.frames import Aftermath, NodeAfterward, RestartSummary
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.assessment import assess
-from hvgui.requests.verdicts.failure_text import failure_sentence
+from hvgui.requests.verdicts.failure_text import failure_sentence, verdict_rating
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MAX_REASONS = 8
@@ -73,6 +73,7 @@ def failure_brief(
     """Return what a failure does. `worse`: the problems that it causes. `failure`: what fails, if it's nodes or a
     place. The answer then has the color of their verdict."""
     before = trial.before
+    restarts = replace(restarts, down_seconds=max((fate.down_seconds or 0.0 for fate in trial.fates), default=0.0))
     verdict = None if failure is None else _verdict(trial, failure)
     stay_offline = sorted(set(aftermath.offline).difference(aftermath.made_room))
     condition = ""
@@ -91,6 +92,8 @@ def failure_brief(
     covered_aspects = [Aspect.UNAVAILABLE]
     if not aftermath.has_quorum:
         covered_aspects.append(Aspect.QUORUM)
+    if any(_lacks_storage(trial.world.cluster, trial.world.cluster.vms[vm]) for vm in stay_offline):
+        covered_aspects.append(Aspect.N_MINUS_1)  # It would only say that no node can host these VMs.
     if verdict is not None and not any(before.vms[vm].highly_available for vm in stay_offline):
         # The forecast has the load of this moment, which may be the quietest hour of the week.
         covered_aspects.append(Aspect.PROCESSORS)
@@ -108,13 +111,13 @@ def failure_brief(
         remarks.insert(0, Remark(Rating.UNKNOWN, f"That isn't known, because {reason_clause(before, unread)}."))
     details = (
         Detail("Why offline?", _offline_reasons(trial, stay_offline) if aftermath.has_quorum else ()),
-        Detail(f"Why {format_seconds(restarts.seconds)}?", restarts.phases),
+        Detail(f"Why {duration_text(restarts.seconds)}?", restarts.phases),
         rests_on(worse),
     )
     if verdict is None:
         return brief_of(sentence, rating, remarks, details)
     brief = replace(brief_of(sentence, rating, details=details), remarks=tuple(remarks))
-    return judged(brief, Remark(verdict.rating, failure_sentence(before, verdict)))
+    return judged(brief, Remark(verdict_rating(verdict), failure_sentence(before, verdict)))
 
 
 def _verdict(trial: FailureTrial, failure: Failure) -> FailureVerdict:
@@ -124,7 +127,10 @@ def _verdict(trial: FailureTrial, failure: Failure) -> FailureVerdict:
 
 def _restarts_text(restarts: RestartSummary, kind: str = "") -> str:
     """Return `16 VMs will run again after 5 min 15 s`."""
-    return f"{_vm_count_text(restarts.count, kind)} will run again after {format_seconds(restarts.seconds)}"
+    text = f"{_vm_count_text(restarts.count, kind)} will run again after {duration_text(restarts.seconds)}"
+    if 0.0 < restarts.down_seconds < restarts.seconds - 1.0:
+        return f"{text} (down for up to {duration_text(restarts.down_seconds)})"
+    return text
 
 
 def _sentence(

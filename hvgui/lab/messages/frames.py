@@ -411,6 +411,8 @@ class RestartSummary(msgspec.Struct, frozen=True):
     """Those that were saved on a node that works, to make room there."""
     note: str = ""
     """A sentence on a node that returns by itself."""
+    down_seconds: float = 0.0
+    """The longest downtime. It's less than `seconds` if the VMs keep running at first. 0: it isn't known."""
 
 
 class Forecast(msgspec.Struct, frozen=True):

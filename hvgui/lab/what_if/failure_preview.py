@@ -8,6 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.brief import Brief, Detail, Remark, extended
 from hvgui.cluster.results.failure_preview import FailurePreview
 from hvgui.cluster.results.incident import IncidentAccount, VmRecovery
@@ -25,6 +26,7 @@ from hvgui.lab.failures.trial import FailureTrial, outages_in, try_failure
 from hvgui.lab.forecasts.aftermath import aftermath_of
 from hvgui.lab.forecasts.forecast import MAX_SECONDS_FOLLOWED, failure_in, forecast_of_trial
 from hvgui.lab.what_if.trial import with_repair
+from hvgui.requests.checks.storage_checks import storage_pause_seconds
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import FailPlace
@@ -109,6 +111,13 @@ def _remarks(trial: FailureTrial, outages: Sequence[IncidentAccount], warnings: 
     if resumed:
         names = list_names([vm.name for vm in resumed])
         yield Remark(Rating.WARNING, f"{names} will be paused for {down_text(resumed)}.")
+    after = trial.world.cluster
+    paused = [after.vms[vm] for vm in trial.offline if vm in trial.world.waiting_for_disk]
+    paused = [vm for vm in paused if vm.state is VmState.PAUSED_CRITICAL]
+    if paused:
+        limit = format_seconds(min(storage_pause_seconds(after, vm) for vm in paused))
+        names = list_names(sorted(vm.name for vm in paused))
+        yield Remark(Rating.WARNING, f"{names} will pause at first. Without storage, a VM is turned off after {limit}.")
     if not all(outage.has_all_vms for outage in outages):
         yield Remark(Rating.WARNING, "Some VMs will run without their disks for a while, which guests may notice.")
     for problem in warnings:
@@ -135,8 +144,12 @@ def _sides_text(trial: FailureTrial) -> str:
     stopped = [node.name for node in trial.before.nodes.values() if node.is_up and not after.nodes[node.id].is_up]
     if not stopped:
         return "All nodes will be in the cluster afterward."
+    status = quorum_status(after)
+    side = list_names(running)
+    if status.has_witness and after.quorum.witness_votes:
+        side += " with the witness"
     return (
-        f"The cluster will keep running on {list_names(running)} ({quorum_status(after).tally}). "
+        f"The cluster will keep running on {side} ({status.tally}). "
         f"The Cluster service will stop on {list_names(stopped)}."
     )
 

@@ -77,7 +77,11 @@ def state_each_node(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Sta
     if worst.value is VerdictValue.AT_A_PRICE:
         title = f"{_PRICES[reason.code]} {if_it_fails if len(alike) == 1 else 'if a node fails'}"
         return _stated(cluster, verdicts, title, failure_sentence(cluster, worst))
-    title = f"No N-1 capacity {if_it_fails}" if len(alike) == 1 and worst.failure.nodes else "No N-1 capacity"
+    title = "No N-1 capacity"
+    if len(alike) == 1 and worst.failure.nodes:
+        if reason.code is ReasonCode.NO_HOST:  # The cause may be the VM's own, in a cluster with plenty of room.
+            title = _answer(cluster, [worst])
+        title += f" {if_it_fails}"
     sentence = f"The cluster has no N-1 capacity: {_consequence(cluster, worst)}."
     if others := [name for verdict in alike if verdict is not worst for name in _names(cluster, verdict.failure)]:
         sentence += f" It can't sustain the failure of {list_names(others, word='or')} either."
@@ -99,8 +103,7 @@ def state_each_place(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> St
         names = list_names([verdict.failure.place for verdict in verdicts if verdict.value is worst.value], word="or")
         title = f"Not protected against the loss of a {kind}"
         sentence = f"The cluster can't sustain the loss of the {kind} {names}: {_without_place(cluster, worst)}."
-        # Few clusters are built to lose a site or a rack, so not being able to is only a warning.
-        return replace(_stated(cluster, verdicts, title, sentence), rating=Rating.WARNING)
+        return replace(_stated(cluster, verdicts, title, sentence), rating=verdict_rating(worst))
     if worst.value is VerdictValue.UNKNOWN:
         title = f"Loss of a {kind} is unknown"
         sentence = f"It isn't known whether the cluster can sustain the loss of a {kind}: {_doubt(cluster, worst)}"
@@ -111,6 +114,13 @@ def state_each_place(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> St
         title = f"Any one {kind} can fail"
         sentence = f"The cluster can sustain the loss of any {kind}."
     return _stated(cluster, verdicts, title, sentence)
+
+
+def verdict_rating(verdict: FailureVerdict) -> Rating:
+    """Return the color that a failure has wherever it's judged."""
+    if verdict.failure.place and verdict.value is VerdictValue.NO:
+        return Rating.WARNING  # Few clusters are built to lose a site or a rack.
+    return verdict.rating
 
 
 def failure_sentence(cluster: Cluster, verdict: FailureVerdict) -> str:

@@ -238,7 +238,7 @@ def _of_each_node(lab: Lab, report: WhatIfReport) -> Iterator[str]:
         page, asked = node_forecast_of(cluster, outcome), lab.forecast("crash-node", node=node.name).brief
         assert asked is not None
         colors = {"its page": Rating(page.tone), "its confirmation": asked.rating}
-        colors["its row in What if"] = rating_of(outcome, cluster)
+        colors["its row in What if"] = rating_of(outcome)
         colors["What if it fails"] = scenario_brief(outcome, cluster, report).rating
         for vm in (cluster.vms[vm] for vm in cluster.vms_on(node.id) if cluster.vms[vm].is_running):
             colors[f"the page of {vm.name}"] = Rating(failure_forecast_of(cluster, vm, outcome).tone)

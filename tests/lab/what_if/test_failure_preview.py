@@ -6,6 +6,7 @@ import pytest
 
 from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.incident_text import down_text
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import nanoseconds
@@ -90,6 +91,18 @@ def test_partition_names_the_side_that_keeps_running():
     assert not _preview(_world(), PartitionNetwork(apart, MIGRATION)).lost_nodes
     nobody = _preview(_world(), PartitionNetwork(((NODE1,), (NODE2,), (NODE3,))))
     assert (nobody.has_quorum, nobody.brief.rating) == (False, Rating.BAD)
+
+
+@pytest.mark.parametrize("failure", [CrashNode(NODE3), PartitionNetwork(((NODE1, NODE2), (NODE3,)))], ids=repr)
+def test_answer_has_the_downtime_of_the_chart(failure):
+    preview = _preview(_world(), failure)
+    assert down_text(_vms(preview.outages)) in preview.brief.sentence
+
+
+def test_vms_without_their_lun_are_paused_until_the_timeout():
+    text = _preview(_world(), FailLun(LunId(0))).brief.text
+    assert "will pause at first. Without storage, a VM is turned off after 30 min" in text
+    assert "N-1" not in text
 
 
 def test_failure_that_stops_no_vm_tells_its_price():

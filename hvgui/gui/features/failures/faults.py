@@ -33,7 +33,7 @@ class FaultGroup(enum.Enum):
 
     NODE = ("A node", "server-off")
     PLACE = ("A site or rack", "sitemap")
-    NETWORK = ("A link or a network", "network")
+    NETWORK = ("Network: a link or a partition", "network")
     STORAGE = ("Storage: a path, a LUN or a drive", "database")
     WITNESS = ("The witness", "scale")
     RANDOM = ("Anything, at random", "dice-5")
@@ -255,7 +255,7 @@ def _object_name(cluster: Cluster, fault: Fault, ref: Ref) -> str:
     if ref.kind is Kind.LUN:
         volumes = [volume.name for volume in cluster.volumes.values() if volume.lun == ref.number]
         if volumes and volumes[0] != name:
-            return f"{name} ({volumes[0]})"
+            return f"{volumes[0]} ({name})"
     return name
 
 

@@ -110,7 +110,7 @@ class FailureGraphs(QWidget):
         holder.setLayout(vbox(self.chart, spring(), margins=0, spacing=0))
         chart_area = PictureArea(holder)
         chart_area.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        self.setLayout(vbox((self.picture, 1), (chart_area, 1), margins=0, spacing=8))
+        self.setLayout(vbox((self.picture, 5), (chart_area, 6), margins=0, spacing=8))
         self._foreseen: tuple[FailurePreview, IncidentAccount] | None = None
 
     def minimumSizeHint(self) -> QSize:

@@ -68,6 +68,7 @@ class ValidationPanel(Panel):
         self.message = WrappedLabel(parent=self, name="validation message")
         self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
         self.bar.setTextVisible(False)
+        self.bar.setFixedHeight(8)
         self.stop = push_button(tr("Cancel tests"), "cancel tests", self.work.stop, self)
         self.again = push_button(tr("Validate again"), "validate again", self.run_tests, self)
         self.view = push_button(tr("View report"), "view report", self._view, self)
@@ -113,7 +114,7 @@ class ValidationPanel(Panel):
         self.bar.setRange(0, len(plan.tests))
         self.bar.setValue(0)
         self.work.begin(lambda: cluster, plan, lab)
-        self._show_answer(tr("Validating..."), "", "")
+        self._show_answer(tr("Validating..."), "", tr("Preparing the tests"))
 
     def _on_test_begun(self, test: ValidationTest) -> None:
         self.counts.setText(tr("{category}: {test}", category=label(test.category), test=test.title))

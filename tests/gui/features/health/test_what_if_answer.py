@@ -15,6 +15,8 @@ from hvgui.gui.features.health.what_if.answer import badness_of, scenario_brief
 from hvgui.gui.features.health.what_if.scenarios import ScenarioKind, scenarios_of
 from hvgui.lab.health.check import first_look
 from hvgui.lab.what_if.analysis import cases_of, run_study
+from hvgui.lab.what_if.failure_preview import preview_failure
+from hvgui.requests.failover.fault_domains import FailPlace
 from small_cluster import small_record, small_vm
 
 N1, N2, N3 = (NodeId(number) for number in range(3))
@@ -77,3 +79,4 @@ def test_worst_site_has_the_color_of_its_card() -> None:
     report = run_study(world, scenarios_of(ScenarioKind.PLACE, world.cluster, 10))
     worst = max(report.outcomes, key=badness_of)
     assert (worst.case, scenario_brief(worst, world.cluster, report).rating) == (card.case, card.rating)
+    assert preview_failure(world, [FailPlace(worst.case.failure.place)], lambda: None).brief.rating is card.rating

@@ -102,7 +102,7 @@ def test_capacity_is_affirmed_only_if_other_nodes_can_host_all_vms_of_any_node()
     assert capacity(fits) == ("good", "Any one node can fail")
     # The others have 36 GB free, but not in one piece.
     split = _cluster(small_vm(0, 0, gigabytes=20), small_vm(1, 1, gigabytes=12), small_vm(2, 2, gigabytes=12))
-    assert capacity(split) == ("bad", "No N-1 capacity if NODE1 fails")
+    assert capacity(split) == ("bad", "VM00 stays offline if NODE1 fails")
     migrating = fits.fork()
     migrating.put(replace(live_task(), reserved_bytes=20 * GIB))
     assert "NODE1" not in assess(migrating, None)[0].why

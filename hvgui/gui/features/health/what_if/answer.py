@@ -27,7 +27,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name
 from hvgui.requests.failover_rules.reason_text import reason_clause, volumes_go_offline
-from hvgui.requests.verdicts.failure_text import failure_sentence, state_each_place
+from hvgui.requests.verdicts.failure_text import failure_sentence, verdict_rating
 
 _MAX_OF_A_KIND = 3
 """Remarks on single VMs. The list of VMs has the rest."""
@@ -52,10 +52,10 @@ def value_of(outcome: WhatIfOutcome) -> VerdictValue:
     return VerdictValue.YES
 
 
-def rating_of(outcome: WhatIfOutcome, cluster: Cluster) -> Rating:
-    """Return the color of a scenario. That of a place is the one of Health's card and of the overview."""
-    if outcome.verdict is not None and outcome.case.kind.is_place:
-        return state_each_place(cluster, (outcome.verdict,)).rating
+def rating_of(outcome: WhatIfOutcome) -> Rating:
+    """Return the color of a scenario."""
+    if outcome.verdict is not None:
+        return verdict_rating(outcome.verdict)
     return value_of(outcome).rating
 
 
@@ -82,7 +82,7 @@ def only_low_on_memory(outcome: WhatIfOutcome) -> set[NodeId | None]:
 
 def scenario_brief(outcome: WhatIfOutcome, cluster: Cluster, report: WhatIfReport | None = None) -> Brief:
     """Return the answer. Its remarks have their own colors, and never change that of the verdict."""
-    rating = rating_of(outcome, cluster)
+    rating = rating_of(outcome)
     sentence = scenario_sentence(outcome, cluster)
     is_single = outcome.case.kind is WhatIfKind.CRASH and len(outcome.case.nodes) == 1
     if is_single and report and report.is_complete:

@@ -218,7 +218,7 @@ class WhatIfPanel(QScrollArea):
             place = self.scenario.row_of(outcome.case)
             self._keys[outcome.case] = (self._node in outcome.case.nodes, *badness_of(outcome), -place)
             self._values[value_of(outcome)] += 1
-        self.scenario.show_outcomes(outcomes, self.run.cluster)
+        self.scenario.show_outcomes(outcomes)
         self._show_scenario()
 
     def _end(self) -> None:
@@ -237,7 +237,7 @@ class WhatIfPanel(QScrollArea):
             self.scenario.show_cases(worst_first, run.cluster)
             for first in range(0, len(run.report.outcomes), _MARKED_AT_ONCE):
                 yield
-                self.scenario.show_outcomes(run.report.outcomes[first : first + _MARKED_AT_ONCE], run.cluster)
+                self.scenario.show_outcomes(run.report.outcomes[first : first + _MARKED_AT_ONCE])
             self._show_scenario()
 
     # What is shown
@@ -319,7 +319,7 @@ class WhatIfPanel(QScrollArea):
         return tr("{done} of {whole}, about {span} left", span=format_seconds(round(seconds / step) * step), **counts)
 
     def _recolor_icons(self) -> None:
-        self.scenario.show_outcomes(self.run.outcomes.values(), self.run.cluster)
+        self.scenario.show_outcomes(self.run.outcomes.values())
 
     # Qt functions
 

@@ -45,10 +45,10 @@ class ScenarioBox(ChoiceBox[WhatIfCase | None]):
         """Return the place of a scenario in the list."""
         return self._rows[case]
 
-    def show_outcomes(self, outcomes: Iterable[WhatIfOutcome], cluster: Cluster) -> None:
+    def show_outcomes(self, outcomes: Iterable[WhatIfOutcome]) -> None:
         """Give some scenarios the icon of their result."""
         for outcome in outcomes:
-            tone = rating_of(outcome, cluster).value
+            tone = rating_of(outcome).value
             self._mark(self._rows[outcome.case], icon(TONE_ICONS[tone], tone), tr(_SPOKEN[tone]))
 
     def _mark(self, row: int, drawing: QIcon, spoken: str) -> None:
