@@ -90,13 +90,13 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
     span = format_seconds(max(1, round(fate.down_seconds)))
     lost = counted(fate.connections_lost, "{count} connection is lost.", "{count} connections are lost.")
     certain = [reason for reason in verdict.reasons if reason.gap is None]
+    doubt = _doubt_on_restart(cluster, vm, verdict)
     harm = tr("the cluster can't sustain it")
-    if certain and certain[0].code is ReasonCode.NO_HOST:
+    if certain and not doubt and certain[0].code is ReasonCode.NO_HOST:
         harm = state_failure(cluster, verdict).answer  # It names the other VMs, whose fate gives the line its color.
         del certain[0]
     clauses = [reason_clause(cluster, reason) for reason in certain[:_MAX_REASONS]]
     is_lost = verdict.value is VerdictValue.NO
-    doubt = _doubt_on_restart(cluster, vm, verdict)
     why_parts = (
         doubt,
         tr("It has no network there.") if fate.is_cut_off else "",

@@ -9,7 +9,7 @@ from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Unwatched
-from hvgui.gui.details.failure_forecast import failure_forecast_of
+from hvgui.gui.details.failure_forecast import failure_forecast_of, node_forecast_of
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.nodes.failures import CrashNode
 from small_cluster import small_record, small_vm
@@ -31,6 +31,15 @@ def test_second_fault_does_not_promise_the_restart_of_a_vm_with_an_iso_on_its_no
     assert card.tone == "bad"
     assert card.verdict.startswith("If HV2 fails: its restart is unknown")
     assert card.why.startswith("It restarts in a trial, but a file of DC1 is on a share inside the cluster.")
+
+
+def test_pages_name_the_vm_that_no_node_can_host() -> None:
+    vms = (small_vm(0, 0, gigabytes=20), small_vm(1, 1, gigabytes=14), small_vm(2, 2, gigabytes=14), small_vm(3, 0))
+    world = new_world(small_record(vms, 3), 3)
+    outcome = run_trial(world, WhatIfCase(WhatIfKind.CRASH, (vms[0].owner,)))
+
+    assert node_forecast_of(world.cluster, outcome).why.startswith("VM00 can't start because")
+    assert failure_forecast_of(world.cluster, vms[3], outcome).verdict.endswith("but VM00 stays offline")
 
 
 def test_unaffected_vm_says_what_its_forecast_waits_for_after_a_crash() -> None:
