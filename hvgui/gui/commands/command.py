@@ -69,12 +69,9 @@ HELP_MENU = "&Help"
 VM = frozenset({Kind.VM})
 VM_OR_TASK = frozenset({Kind.VM, Kind.TASK})
 TASK = frozenset({Kind.TASK})
-CLUSTER = frozenset({Kind.CLUSTER})
 NODE = frozenset({Kind.NODE})
 PLACE = frozenset({Kind.PLACE})
-NETWORK = frozenset({Kind.NETWORK})
 SWITCH = frozenset({Kind.SWITCH})
-LINK = frozenset({Kind.LINK})
 LUN = frozenset({Kind.LUN})
 SAN = frozenset({Kind.SAN})
 

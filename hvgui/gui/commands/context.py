@@ -141,9 +141,6 @@ class Window(Protocol):
     def show_tasks(self) -> None:
         """Open the list of tasks and focus it."""
 
-    def carry_out(self, command: Command) -> None:
-        """Run a command on the selection."""
-
     def run_command(self, command_id: str, page: str = "", refs: tuple[Ref, ...] = ()) -> None:
         """Run the command of another feature, and open its dialog at a page. `refs` stand in for the selection."""
 
@@ -238,9 +235,21 @@ class CommandContext:
     @property
     def cluster(self) -> Cluster:
         """The window's copy of the cluster. Raises RuntimeError if no lab is open."""
+        return self.required_bridge.cluster
+
+    @property
+    def required_bridge(self) -> Bridge:
+        """The open lab, for a command that is only available with one. Raises RuntimeError if there is none."""
         if self.bridge is None:
             raise RuntimeError("no lab is open")
-        return self.bridge.cluster
+        return self.bridge
+
+    @property
+    def required_view(self) -> ClusterView:
+        """The view of the open lab, likewise."""
+        if self.cluster_view is None:
+            raise RuntimeError("no lab is open")
+        return self.cluster_view
 
     @property
     def one_vm(self) -> VmId | None:

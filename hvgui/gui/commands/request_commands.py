@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.availability import FEW
 from hvgui.gui.commands.command import MenuEntry
 from hvgui.gui.commands.context import CommandContext
@@ -28,6 +29,11 @@ def not_one_vm(context: CommandContext) -> str:
 def no_vm(context: CommandContext) -> str:
     """Return why a command that needs VMs is unavailable."""
     return "" if context.vms() else tr("Select a virtual machine first.")
+
+
+def first_refusal(request: Request, cluster: Cluster) -> str:
+    """Return the first reason why a request is refused, with its remedy, or an empty string."""
+    return next(map(str, request.refusals(cluster)), "")
 
 
 def always_refused(context: CommandContext, request: Request, code: str) -> str:

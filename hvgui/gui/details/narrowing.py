@@ -123,7 +123,7 @@ def san_speed(san: SanId, context: CommandContext) -> RequestForm:
     rows: list[QWidget] = [Explanation(tr("An earlier copy"), role="section"), size, took, Explanation(about)]
     if not record.is_pool:
         rows = [rate, iops, odx, *rows]
-    page = FormPage(tr("Correct the speed of {name}", name=record.name), "", "san speed", rows)
+    page = FormPage(tr("Correct the speed of {name}", name=record.name), "san speed", rows)
 
     def bars() -> list[ChartBar]:
         speeds = [form_bar(tr("Bandwidth"), rate.value, format_rate(rate.value), is_chosen=rate.is_edited)]
@@ -156,7 +156,7 @@ def migration_time(context: CommandContext) -> RequestForm:
             yield EnterMigrationTime(vm.value, took.value)
 
     about = tr("A live migration while no other one ran. That of a large VM says most.")
-    page = FormPage(tr("Enter the time of a live migration"), "", "migration time page", (vm, took, Explanation(about)))
+    page = FormPage(tr("Enter the time of a live migration"), "migration time page", (vm, took, Explanation(about)))
 
     def bars() -> list[ChartBar]:
         return [

@@ -10,7 +10,7 @@ import enum
 
 from PySide6.QtGui import QColor
 
-from hvgui.gui.style.theme import Colors, colors
+from hvgui.gui.style.theme import colors
 
 
 class ColorRole(enum.Enum):
@@ -52,10 +52,10 @@ _STACK_SHADES = (0.46, 0.24, 0.35, 0.57)
 _WIDE_BAND_OPACITY = {ColorRole.STEP: 26, ColorRole.BLACKOUT: 44, ColorRole.PAUSE: 60, ColorRole.STALL: 60}
 
 
-def line_color(role: ColorRole, scheme: Colors | None = None) -> QColor:
+def line_color(role: ColorRole) -> QColor:
     """Return the color of a line in the current scheme."""
-    known = scheme or colors()
-    return QColor((_DARK if known.is_dark else _LIGHT)[role])
+    palette = _DARK if colors().is_dark else _LIGHT
+    return QColor(palette[role])
 
 
 def band_color(role: ColorRole, *, strong: bool = True, wide: bool = False) -> QColor:

@@ -25,6 +25,7 @@ from hvgui.gui.graphs.plot import (
     Plot,
     ShadedBand,
     as_steps,
+    cosmetic_pen,
     pyqtgraph,
     value_at,
 )
@@ -333,13 +334,13 @@ class _LivePlot(Plot):
 
     def dress(self) -> None:
         super().dress()
-        self._now.setPen(_pen(QColor(colors().text), 1.0))
+        self._now.setPen(cosmetic_pen(QColor(colors().text), 1.0))
         self._hatch.setPen(QPen(Qt.PenStyle.NoPen))
         for place, (style, curve) in enumerate(zip(self._styles, self._curves, strict=True)):
             # pyqtgraph fills an area in strips, whose seams would show with antialiasing.
             curve.opts["antialias"] = not style.stacked
             curve.setZValue(-10 - place / len(self._styles) if style.stacked else 0)
-            pen = _pen(line_color(style.role), _LINE_WIDTH, dashed=style.dashed)
+            pen = cosmetic_pen(line_color(style.role), _LINE_WIDTH, dashed=style.dashed)
             curve.setPen(None if style.stacked or style.hatched else pen)
             if style.stacked:
                 curve.setFillLevel(0.0)
@@ -413,7 +414,7 @@ class _LivePlot(Plot):
             label.setVisible(line.isVisible())
             if limit is not None:
                 color = line_color(limit.role)
-                line.setPen(_pen(color, 1.0, dashed=True))
+                line.setPen(cosmetic_pen(color, 1.0, dashed=True))
                 line.setLine(QLineF(start, limit.value, end, limit.value))
                 label.setBrush(color)
                 label.setFont(self._left.label_font())
@@ -425,9 +426,3 @@ class _LivePlot(Plot):
                 height = label.boundingRect().height()
                 has_room = (1 - limit.value / top) * self.canvas.height() >= height
                 label.setTransform(QTransform.fromTranslate(6, -height if has_room else 1))
-
-
-def _pen(color: QColor, width: float, *, dashed: bool = False) -> QPen:
-    pen = QPen(color, width, Qt.PenStyle.DashLine if dashed else Qt.PenStyle.SolidLine)
-    pen.setCosmetic(True)
-    return pen

@@ -65,42 +65,43 @@ def metrics_of(vm: VmId, source: NodeId) -> tuple[Metric, Metric]:
     return ("node_sent_bytes_per_second", source), ("vm_memory_bytes", vm)
 
 
-def step_moments(scene: MigrationScene, whole: MigrationSeries | None, timings: MigrationTimings) -> tuple[float, ...]:
+def step_moments(scene: MigrationScene, series: MigrationSeries | None, timings: MigrationTimings) -> tuple[float, ...]:
     """Return when each step begins and the last one ends, or nothing if that isn't known.
 
-    `whole` is the migration from its start to its end, as it happened or as it is forecast.
+    `series` is the migration from its start to its end, as it happened or as it is forecast.
     """
     ended = scene.task if scene.task is not None and scene.task.state.has_ended else scene.expected
-    if whole is None or ended is None or ended.state is not TaskState.SUCCEEDED:
+    if series is None or ended is None or ended.state is not TaskState.SUCCEEDED:
         return ()
-    start = whole.start_seconds
-    end = whole.end_seconds
-    if scene.kind is TaskKind.LIVE_MIGRATION and whole.passes:
-        first, last = whole.passes[0], whole.passes[-1]
+    start = series.start_seconds
+    end = series.end_seconds
+    if scene.kind is TaskKind.LIVE_MIGRATION and series.passes:
+        first, last = series.passes[0], series.passes[-1]
         return start, first.start_seconds, first.end_seconds, last.end_seconds, end - timings.arp_seconds, end
-    saved = saved_after_seconds(whole)
+    saved = saved_after_seconds(series)
     if saved is not None:
         return start, start + saved, end - timings.quick_fixed_seconds, end
     if scene.kind is TaskKind.MOVE and Phase.STARTING in scene.phase_seconds:
         moving = scene.phase_seconds.get(Phase.MOVING_OWNERSHIP, 0.0)
         return start, start + moving, start + scene.phase_seconds[Phase.STARTING], end
-    is_off = scene.kind is TaskKind.MOVE and whole.blackout is None and not scene.vm.state.holds_memory
+    is_off = scene.kind is TaskKind.MOVE and series.blackout is None and not scene.vm.state.holds_memory
     return (start, start, end, end) if is_off else ()
 
 
-def steps_in_words(bridge: Bridge, scene: MigrationScene, whole: MigrationSeries | None) -> tuple[ListedStep, ...]:
+def steps_in_words(bridge: Bridge, scene: MigrationScene, series: MigrationSeries | None) -> tuple[ListedStep, ...]:
     """Return the steps with what each does, how long it takes if that is known, and how far it has come."""
     titles = step_titles(scene.kind)
-    moments = step_moments(scene, whole, bridge.cluster.profile.timings)
+    moments = step_moments(scene, series, bridge.cluster.profile.timings)
     spans: list[_Span] = [*pairwise(moments)] if moments else [None] * len(titles)
-    parts = zip(titles, _explanations(bridge, scene, whole), spans, _progress(bridge, scene.task, spans), strict=True)
-    return tuple(
-        ListedStep(title, words, None if span is None else max(0.0, span[1] - span[0]), *progress)
-        for title, words, span, progress in parts
-    )
+    parts = zip(titles, _explanations(bridge, scene, series), spans, _progress(bridge, scene.task, spans), strict=True)
+    steps = []
+    for title, explanation, span, progress in parts:
+        seconds = None if span is None else max(0.0, span[1] - span[0])
+        steps.append(ListedStep(title, explanation, seconds, *progress))
+    return tuple(steps)
 
 
-def _explanations(bridge: Bridge, scene: MigrationScene, whole: MigrationSeries | None) -> tuple[str, ...]:
+def _explanations(bridge: Bridge, scene: MigrationScene, series: MigrationSeries | None) -> tuple[str, ...]:
     node = tr("the target") if scene.target is None else node_name(bridge.cluster, scene.target)
     values = {"vm": scene.vm.name, "node": node, "memory": format_bytes(scene.vm.memory_bytes)}
     if scene.kind is TaskKind.QUICK_MIGRATION:
@@ -110,21 +111,19 @@ def _explanations(bridge: Bridge, scene: MigrationScene, whole: MigrationSeries 
             tr("Resumes {vm} and sends an ARP packet", **values),
         )
     if scene.kind is TaskKind.MOVE:
-        if whole is not None and whole.blackout is None and not scene.vm.state.holds_memory:
+        if series is not None and series.blackout is None and not scene.vm.state.holds_memory:
             return tr("Not needed: it isn't running"), tr("{node} takes over its disks", **values), tr("Not needed")
         return tr("Its clients are disconnected"), tr("{node} takes over its disks", **values), tr("The guest boots")
     switch = tr("The blackout begins: sends the rest", **values)
     most = bridge.cluster.profile.pass_rule.max_passes
-    if whole is not None and whole.passes and whole.blackout is not None:
-        rest = format_bytes(whole.passes[-1].rest_bytes or 0.0)
+    repeating = "Until little is left, {most} passes at most" if most else "Pass after pass, until little is left"
+    if series is not None and series.passes and series.blackout is not None:
+        rest = format_bytes(series.passes[-1].rest_bytes or 0.0)
         switch = tr("The blackout begins: sends {rest}", rest=rest, **values)
     return (
         tr("Reserves {memory} on {node}", **values),
         _first_pass_text(bridge, scene),
-        tr(
-            "Until little is left, {most} passes at most" if most else "Pass after pass, until little is left",
-            most=most,
-        ),
+        tr(repeating, most=most),
         switch,
         tr("An ARP packet tells the switch"),
     )
@@ -157,18 +156,18 @@ def _progress(bridge: Bridge, task: Task | None, spans: list[_Span]) -> list[tup
     latest = None if recording is None else recording.latest
     if task.state.has_ended and latest is not None:  # It has stopped in the step that was last seen.
         task = replace(task, phase=latest.phase, pass_number=latest.pass_number)
-    found = []
+    states = []
     for step, span in zip(steps_in(task, latest), spans, strict=True):
         if not step.is_present:
-            found.append((StepState.DONE if step.done else StepState.PENDING, step.done))
+            states.append((StepState.DONE if step.done else StepState.PENDING, step.done))
         elif task.state.has_ended:
-            found.append((StepState.STOPPED, step.done))
+            states.append((StepState.STOPPED, step.done))
         elif task.phase is Phase.COPYING and task.pass_number <= 1:
             # The share of its memory, as in the list of tasks. That of its time would be another number.
-            found.append((StepState.CURRENT, min(_ALMOST, step.done)))
+            states.append((StepState.CURRENT, min(_ALMOST, step.done)))
         elif span is not None and span[1] > span[0]:
             share = (in_seconds(bridge.time_ns) - span[0]) / (span[1] - span[0])
-            found.append((StepState.CURRENT, min(_ALMOST, max(0.0, share))))
+            states.append((StepState.CURRENT, min(_ALMOST, max(0.0, share))))
         else:
-            found.append((StepState.CURRENT, step.done))
-    return found
+            states.append((StepState.CURRENT, step.done))
+    return states

@@ -283,10 +283,10 @@ def _sent_of_passes(
 def _rates_of_passes(passes: tuple[PassSpan, ...]) -> tuple[tuple[Series, Series], tuple[Series, Series]]:
     """Return the average rates of changed and sent memory per pass, as steps."""
     lasting = [span for span in passes if span.end_seconds > span.start_seconds]
-    times = np.array([moment for one in lasting for moment in (one.start_seconds, one.end_seconds)])
-    lengths = np.array([one.end_seconds - one.start_seconds for one in lasting])
-    dirty = np.array([one.rest_bytes or 0.0 for one in lasting])
-    sent = np.array([one.sent_bytes for one in lasting])
+    times = np.array([(span.start_seconds, span.end_seconds) for span in lasting]).ravel()
+    lengths = np.array([span.end_seconds - span.start_seconds for span in lasting])
+    dirty = np.array([span.rest_bytes or 0.0 for span in lasting])
+    sent = np.array([span.sent_bytes for span in lasting])
     return (times, np.repeat(dirty / lengths, 2)), (times, np.repeat(sent / lengths, 2))
 
 

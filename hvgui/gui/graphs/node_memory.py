@@ -101,12 +101,12 @@ class HostMemoryPanel(MetricsPanel):
         self._show_values()
         seen, overhead, shadow = self.history.overhead_series(self.node, start)
         now = Quantity.OVERHEAD.words(float(overhead[-1])) if len(overhead) else tr("unknown")
-        words = tr("address translation and emulation take {share}", share=now)
-        self.overhead.draw(Drawing(((seen, overhead),), start, end, words=words))
+        description = tr("address translation and emulation take {share}", share=now)
+        self.overhead.draw(Drawing(((seen, overhead),), start, end, words=description))
         self.shadow.setVisible(bool(len(shadow)) and float(shadow.max()) > 0.0)
         if not self.shadow.isHidden():
-            words = tr("shadow page tables take {size}", size=format_bytes(float(shadow[-1])))
-            self.shadow.draw(Drawing(((seen, shadow),), start, end, words=words))
+            description = tr("shadow page tables take {size}", size=format_bytes(float(shadow[-1])))
+            self.shadow.draw(Drawing(((seen, shadow),), start, end, words=description))
 
     def _show_values(self) -> None:
         cluster = self.bridge.cluster
@@ -121,9 +121,9 @@ class HostMemoryPanel(MetricsPanel):
             return
         free = max(0, cluster.free_bytes_on(self.node))
         ratio = overcommitment(cluster, self.node)
-        tone = "Memory isn't overcommitted: the VMs' maximum memory is {ratio} × the memory for VMs."
+        overcommitted = "Memory isn't overcommitted: the VMs' maximum memory is {ratio} × the memory for VMs."
         if ratio > 1.0:
-            tone = "Memory is overcommitted: the VMs' maximum memory is {ratio} × the memory for VMs."
+            overcommitted = "Memory is overcommitted: the VMs' maximum memory is {ratio} × the memory for VMs."
         shadow = cluster.shadow_bytes_on(self.node)
         reserved = "{reserve} is reserved for the host."
         if shadow:
@@ -134,7 +134,7 @@ class HostMemoryPanel(MetricsPanel):
                 free=format_bytes(free),
                 whole=format_bytes(record.memory_for_vms_bytes),
             ),
-            tr(tone, ratio=f"{ratio:.2f}"),
+            tr(overcommitted, ratio=f"{ratio:.2f}"),
             tr(reserved, reserve=format_bytes(record.root_reserve_bytes), shadow=format_bytes(shadow)),
         )
         self.figures.setText(" ".join(lines))
@@ -269,9 +269,9 @@ class StackView(QWidget):
         painter.drawRect(place)
         painter.setPen(QColor(scheme.muted))
         for height, value in ((level, capacity), (place.bottom(), 0.0)):
-            words = format_bytes(value) if value else "0"
+            label = format_bytes(value) if value else "0"
             baseline = min(max(height + metrics.ascent() // 2, metrics.ascent()), self.height() - 2)
-            painter.drawText(QPoint(place.left() - 6 - metrics.horizontalAdvance(words), baseline), words)
+            painter.drawText(QPoint(place.left() - 6 - metrics.horizontalAdvance(label), baseline), label)
 
     def _color_of(self, layer: Layer) -> QColor:
         palette = _DARK if colors().is_dark else _LIGHT
@@ -284,11 +284,11 @@ class StackView(QWidget):
         width = max(1e-9, stack.end_seconds - stack.start_seconds)
         most = max(2, place.width() // 90)
         painter.setPen(QColor(colors().muted))
-        for moment, words in time_ticks(Clock.LAB, stack.start_seconds, stack.end_seconds, most):
+        for moment, label in time_ticks(Clock.LAB, stack.start_seconds, stack.end_seconds, most):
             across = place.left() + round((moment - stack.start_seconds) / width * place.width())
-            left = across - metrics.horizontalAdvance(words) // 2
-            if place.left() <= left and left + metrics.horizontalAdvance(words) <= place.right():
-                painter.drawText(left, place.bottom() + 2 + metrics.ascent(), words)
+            left = across - metrics.horizontalAdvance(label) // 2
+            if place.left() <= left and left + metrics.horizontalAdvance(label) <= place.right():
+                painter.drawText(left, place.bottom() + 2 + metrics.ascent(), label)
 
     def _paint_legend(self, painter: QPainter, stack: Stack, place: QRect) -> None:
         scheme = colors()
@@ -318,11 +318,11 @@ def _height(place: QRect, values: Series, top: float) -> Series:
     return heights
 
 
-def _paint_area(painter: QPainter, across: Series, lower: Series, upper: Series, colour: QColor) -> None:
+def _paint_area(painter: QPainter, across: Series, lower: Series, upper: Series, color: QColor) -> None:
     points = [QPointF(x, y) for x, y in zip(across.tolist(), upper.tolist(), strict=True)]
     points += [QPointF(x, y) for x, y in zip(across[::-1].tolist(), lower[::-1].tolist(), strict=True)]
     painter.setPen(Qt.PenStyle.NoPen)
-    painter.setBrush(colour)
+    painter.setBrush(color)
     painter.drawPolygon(QPolygonF(points))
 
 
@@ -340,9 +340,9 @@ def stack_of(
     assigned = memory.assigned_bytes
     peaks = np.nan_to_num(assigned).max(axis=0, initial=0.0)
     known = [place for place, vm in enumerate(memory.vms) if vm in cluster.vms]
-    shown = sorted(known, key=lambda place: (memory.vms[place] != first, -peaks[place]))[:max_layers]
-    layers = [Layer(vm_label(cluster, cluster.vms[memory.vms[place]]), assigned[:, place]) for place in shown]
-    if others := len(memory.vms) - len(shown):
+    named = sorted(known, key=lambda place: (memory.vms[place] != first, -peaks[place]))[:max_layers]
+    layers = [Layer(vm_label(cluster, cluster.vms[memory.vms[place]]), assigned[:, place]) for place in named]
+    if others := len(memory.vms) - len(named):
         name = counted(others, "{count} other VM", "{count} other VMs")
-        layers.append(Layer(name, np.delete(assigned, shown, axis=1).sum(axis=1), is_rest=True))
+        layers.append(Layer(name, np.delete(assigned, named, axis=1).sum(axis=1), is_rest=True))
     return Stack(memory.times_seconds, tuple(layers), start, end, float(cluster.nodes[node].memory_for_vms_bytes))

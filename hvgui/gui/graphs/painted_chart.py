@@ -167,8 +167,8 @@ class PaintedChart(QWidget):
 
     def describe(self) -> None:
         """Describe the selected item or the whole chart to screen readers."""
-        words = "" if self.current is None else self.text_of(self.current).replace("\n", ". ")
-        self.setAccessibleDescription(words or self.summary())
+        description = "" if self.current is None else self.text_of(self.current).replace("\n", ". ")
+        self.setAccessibleDescription(description or self.summary())
 
     def reveal(self, place: QRectF, margin: int = 8) -> None:
         """Scroll to a rectangle if the chart is in a scroll area."""
@@ -178,8 +178,8 @@ class PaintedChart(QWidget):
         content = area.widget() if area is not None else None
         if area is not None and content is not None:
             for corner in (place.bottomRight(), place.topLeft()):
-                at = self.mapTo(content, corner.toPoint())
-                area.ensureVisible(at.x(), at.y(), margin, margin)
+                point = self.mapTo(content, corner.toPoint())
+                area.ensureVisible(point.x(), point.y(), margin, margin)
 
     # Qt functions
 
@@ -270,18 +270,18 @@ class PaintedChart(QWidget):
             self.opened.emit(subject)
 
 
-def fitting(painter: QPainter, room: float, words: str, in_short: str) -> str:
-    """Return the words if there is room for them, otherwise the shorter ones."""
-    if QFontMetrics(painter.font()).horizontalAdvance(words) <= room:
-        return words
-    return in_short
+def fitting(painter: QPainter, room: float, text: str, short_text: str) -> str:
+    """Return the text if there is room for it, and otherwise the shorter one."""
+    if QFontMetrics(painter.font()).horizontalAdvance(text) <= room:
+        return text
+    return short_text
 
 
 def write(
     painter: QPainter,
     place: QRectF,
-    words: str,
-    colour: str | QColor,
+    text: str,
+    color: str | QColor,
     *,
     bold: bool = False,
     is_right: bool = False,
@@ -292,7 +292,7 @@ def write(
     font = QFont(before)
     font.setBold(bold)
     painter.setFont(font)
-    painter.setPen(QColor(colour))
-    shown = QFontMetrics(font).elidedText(words, cut, round(place.width()))
+    painter.setPen(QColor(color))
+    shown = QFontMetrics(font).elidedText(text, cut, round(place.width()))
     painter.drawText(place, (_RIGHT if is_right else _LEFT) | Qt.AlignmentFlag.AlignVCenter, shown)
     painter.setFont(before)

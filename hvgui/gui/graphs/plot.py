@@ -113,15 +113,13 @@ class Plot:
         self._view.setBackground(QColor(scheme.base))
         grid = QColor(scheme.border)
         grid.setAlpha(150)
-        self._grid.setPen(_cosmetic(grid))
+        self._grid.setPen(cosmetic_pen(grid))
         for style, curve in zip(self._styles, self._curves, strict=True):
-            pen = _cosmetic(line_color(style.role))
-            pen.setStyle(Qt.PenStyle.DashLine if style.dashed else Qt.PenStyle.SolidLine)
-            curve.setPen(pen)
+            curve.setPen(cosmetic_pen(line_color(style.role), dashed=style.dashed))
             if style.filled:
                 curve.setFillLevel(0.0)
                 curve.setBrush(QBrush(fill_color(style.role)))
-        self._cursor.setPen(_cosmetic(QColor(scheme.muted)))
+        self._cursor.setPen(cosmetic_pen(QColor(scheme.muted)))
         for band in self._bands:
             band.forget_look()
 
@@ -179,9 +177,9 @@ class Plot:
         return start + (end - start) * pixel / self.columns
 
 
-def _cosmetic(colour: QColor) -> QPen:
-    """Return a pen of one pixel at any scale."""
-    pen = QPen(colour)
+def cosmetic_pen(color: QColor, width: float = 1.0, *, dashed: bool = False) -> QPen:
+    """Return a pen that is so many pixels wide at any scale."""
+    pen = QPen(color, width, Qt.PenStyle.DashLine if dashed else Qt.PenStyle.SolidLine)
     pen.setCosmetic(True)
     return pen
 
@@ -261,18 +259,18 @@ class _BandItems:
 
     def _set_text(self, band: ShadedBand) -> None:
         if band.label != self._text:
-            colour = QColor(colors().muted) if band.role is ColorRole.STEP else line_color(band.role)
+            color = QColor(colors().muted) if band.role is ColorRole.STEP else line_color(band.role)
             ground = QColor(colors().base)
             ground.setAlpha(_LABEL_GROUND)
             self._label.fill = QBrush(ground if band.role is not ColorRole.STEP else Qt.BrushStyle.NoBrush)
-            self._label.setText(band.label, color=colour)
+            self._label.setText(band.label, color=color)
             self._text = band.label
 
 
-def _anchor(middle: float, whole: float, width: float) -> float:
+def _anchor(middle: float, plot_width: float, width: float) -> float:
     """Return the horizontal anchor of a label: centered, but inside the plot at its edges."""
     if width > 0:
-        return min(max(0.5, 1 - (whole - middle) / width), middle / width)
+        return min(max(0.5, 1 - (plot_width - middle) / width), middle / width)
     return 0.5
 
 

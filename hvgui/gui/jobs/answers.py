@@ -22,7 +22,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.requests.core.problems import blockers
 
-_RATINGS_OF_ENDS = {JobPhase.FAILED: Rating.BAD, JobPhase.CANCELED: Rating.WARNING}
+RATINGS_OF_ENDS = {JobPhase.FAILED: Rating.BAD, JobPhase.CANCELED: Rating.WARNING}
 
 
 def forecast_seconds(forecast: JobForecast) -> float | None:
@@ -78,12 +78,12 @@ def progress_answer(job: Job[Any], before_task: str) -> Brief:
 def _time_left(job: Job[Any], task: Task | None, progress: MigrationProgress | None) -> str:
     if progress is not None and (task is None or progress.phase is not task.phase):
         progress = None
-    end_ns = job.expected_end_ns()
-    if job.venue.is_simulated and end_ns is not None and end_ns > job.bridge.time_ns:
-        time = format_time_left(in_seconds(end_ns - job.bridge.time_ns))
-    elif progress is not None and progress.seconds_left_high is not None:
+    time = ""
+    if job.venue.is_simulated:
+        time = job.time_left_text()
+    if not time and progress is not None and progress.seconds_left_high is not None:
         time = format_time_left(progress.seconds_left_high)
-    else:
+    if not time:
         return ""
     if progress is None or progress.phase is Phase.FORMATTING:
         return tr("About {time} left.", time=time)
@@ -93,10 +93,10 @@ def _time_left(job: Job[Any], task: Task | None, progress: MigrationProgress | N
 def unfinished_answer(job: Job[Any], later_tasks: Sequence[Task] = ()) -> Brief:
     """Return why a job has ended without success."""
     unfinished = [part for part in job.parts if part.phase is not JobPhase.DONE]
-    remarks = [Remark(_RATINGS_OF_ENDS.get(part.phase, Rating.UNKNOWN), end_text(part)) for part in unfinished]
+    remarks = [Remark(RATINGS_OF_ENDS.get(part.phase, Rating.UNKNOWN), end_text(part)) for part in unfinished]
     for task in later_tasks:
         if task.state is not TaskState.SUCCEEDED:
-            rating = _RATINGS_OF_ENDS.get(phase_of_task(task), Rating.UNKNOWN)
+            rating = RATINGS_OF_ENDS.get(phase_of_task(task), Rating.UNKNOWN)
             remarks.append(Remark(rating, f"{task.message.removesuffix('.')}."))
     if len(job.parts) == 1 and remarks:
         return Brief(remarks[0].text, remarks[0].rating)

@@ -18,10 +18,10 @@ from hvgui.gui.jobs.button_row import JobButtons
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.keys import HistoryKeys
-from hvgui.gui.jobs.offers import TRY_AGAIN, Offers, anyway, offers_of
+from hvgui.gui.jobs.offers import TRY_AGAIN, Offers, offers_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.dialogs import Page
+from hvgui.gui.widgets.dialogs import Page, anyway
 from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, GraphDialog
 from hvgui.gui.widgets.guess_line import GuessLine
 from hvgui.gui.widgets.question import QuestionDialog

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection
 from dataclasses import dataclass
 from typing import NamedTuple
 
@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Brief, Detail, Remark
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.copy_powershell import LazyCommands
 from hvgui.requests.conditions.checked import check_conditions, checked_detail, fix_for, fix_of_health
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import Problem
@@ -27,24 +28,6 @@ class CheckedRequest(NamedTuple):
 
     request: Request
     problems: tuple[Problem, ...]
-
-
-@dataclass(frozen=True)
-class _LazyCommands:
-    """Only writes the commands that are read. A tooltip shows three, and those of 8,000 VMs take half a second."""
-
-    cluster: Cluster
-    requests: tuple[Request, ...]
-
-    def __len__(self) -> int:
-        return len(self.requests)
-
-    def __contains__(self, command: object) -> bool:
-        return any(command == written for written in self)
-
-    def __iter__(self) -> Iterator[str]:
-        for request in self.requests:
-            yield request.powershell(self.cluster)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -85,7 +68,7 @@ class Draft:
             return ()
         if len(self.requests) > _MAX_WRITTEN_AT_ONCE:
             # They may be copied after the job has changed the cluster.
-            return _LazyCommands(cluster.fork(), self.requests)
+            return LazyCommands(cluster.fork(), self.requests)
         return tuple(request.powershell(cluster) for request in self.requests)
 
     def what_was_checked(self, cluster: Cluster) -> Detail:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import dataclasses
 from collections.abc import Iterator, Sequence
 
-from PySide6.QtWidgets import QComboBox, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.gui.commands.context import CommandContext
@@ -13,15 +13,12 @@ from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.scheduling import Slices
-from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.forms.fields import sentence
 from hvgui.gui.widgets.forms.form_page import FormPage, form_of
 from hvgui.gui.widgets.step_list import StepList
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
-
-_MIN_LIST_LETTERS = 8
 
 
 class JobForm(FormPage):
@@ -35,10 +32,8 @@ class JobForm(FormPage):
         self.draft = Draft(is_checking=True)
         self._is_drafting = False
         self._field_rows = form_of(rows)
-        super().__init__(title, "", name, (self._field_rows,))
-        for field in self.fields:
-            if isinstance(field.control, QComboBox):
-                field.control.setMinimumContentsLength(_MIN_LIST_LETTERS)
+        super().__init__(title, name, (self._field_rows,))
+        self.narrow_lists()
         self.heading = WrappedLabel(title, self, role="section")
         self.steps = StepList(self)
         self.column.addWidget(self.heading)
@@ -114,11 +109,14 @@ class JobForm(FormPage):
     def _check(self) -> Iterator[None]:
         """Check one request in each step."""
         try:
-            self._require_readable_fields()
+            if reason := self.why_unreadable():
+                self.mark_unreadable()
+                self._refuse_input(reason)
+                return
             yield from self.rate_choices()
             requests = tuple(self.requests())
         except ValueError as error:
-            self._publish(self.completed(Draft(obstacle=solve_first(), input_error=sentence(error))))
+            self._refuse_input(sentence(error))
             return
         checks = []
         for request in requests:
@@ -134,13 +132,8 @@ class JobForm(FormPage):
             draft = Draft(checks=draft.checks, obstacle=solve_first())
         self._publish(self.completed(draft))
 
-    def _require_readable_fields(self) -> None:
-        unreadable = [field for field in self.fields if field.why_unread()]
-        if not unreadable:
-            return
-        for field in self.fields:
-            field.show_message(field.why_unread())
-        raise ValueError(f"{without_mnemonic(unreadable[0].caption)}: {unreadable[0].why_unread()}")
+    def _refuse_input(self, reason: str) -> None:
+        self._publish(self.completed(Draft(obstacle=solve_first(), input_error=reason)))
 
     def _publish(self, draft: Draft) -> None:
         if draft != self.draft:

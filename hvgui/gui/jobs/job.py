@@ -25,6 +25,7 @@ from hvgui.gui.jobs.venue import Venue
 from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.job_forecast import JobForecast
+from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request, vm_name
@@ -55,6 +56,8 @@ class Job(QObject, Generic[D]):
     """The button that leads from the result back to the form."""
     starts_clock: ClassVar[bool] = True
     """Whether sending it starts a paused clock."""
+    creates_vms: ClassVar[bool] = False
+    """Whether the VM of its task is a new one. Such a job has no `vms`."""
     has_real_step: ClassVar[bool] = True
     """Whether hvgui can carry out some jobs of this kind on a real cluster."""
     keeps_sent_forecast: ClassVar[bool] = True
@@ -92,7 +95,7 @@ class Job(QObject, Generic[D]):
     @classmethod
     def of_task(cls, bridge: Bridge, task: Task) -> Self:
         """Return a job for a running or finished task, whoever has started it."""
-        job = cls(bridge, (task.vm,))
+        job = cls(bridge) if cls.creates_vms else cls(bridge, (task.vm,))
         job.adopt(task)
         return job
 
@@ -391,6 +394,13 @@ class Job(QObject, Generic[D]):
         return in_seconds(self.began_ns)
 
     @property
+    def start_seconds(self) -> float:
+        """When it was sent. A draft would start now."""
+        if self.began_seconds is None:
+            return self.now_seconds
+        return self.began_seconds
+
+    @property
     def has_lost_its_vms(self) -> bool:
         """Whether every VM that it changes has left the cluster."""
         return bool(self.vms) and not any(vm in self.cluster.vms for vm in self.vms)
@@ -431,6 +441,13 @@ class Job(QObject, Generic[D]):
         running += [part.operation.id for part in self.parts if part.operation is not None and part.phase.is_active]
         end_ns = job_clock_of(self.bridge).end_ns(running)
         return end_ns or self.forecast_end_ns()
+
+    def time_left_text(self) -> str:
+        """Return the time until its expected end, such as `8 s`. Empty if that isn't known, or has passed."""
+        end_ns = self.expected_end_ns()
+        if end_ns is None or end_ns <= self.bridge.time_ns:
+            return ""
+        return format_time_left(in_seconds(end_ns - self.bridge.time_ns))
 
     def forecast_end_ns(self) -> int | None:
         """Return when the job should end according to its own forecast, which it has from the moment it's sent."""

@@ -20,6 +20,7 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.venue import Offer
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.dialogs import anyway
 
 TRY_AGAIN = "Edit and try a&gain"
 
@@ -45,13 +46,6 @@ def offers_of(job: Job[Any], rating: Rating = Rating.UNKNOWN) -> Offers:
     if job.phase.is_active:
         return _while_active(job)
     return _after_the_end(job)
-
-
-def anyway(verb: str) -> str:
-    """Return the text of a button that does harm."""
-    if verb.endswith("..."):
-        return tr("{verb} anyway...", verb=verb.removesuffix("..."))
-    return tr("{verb} anyway", verb=verb)
 
 
 def _while_drafting(job: Job[Any], rating: Rating) -> Offers:

@@ -7,24 +7,15 @@ from collections.abc import Callable, Iterator
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.brief import Brief
-from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.jobs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, PictureArea
-
-
-def bridge_of(context: CommandContext) -> Bridge:
-    """Return the open lab, which the command of a job has made sure of."""
-    if context.bridge is None:
-        raise RuntimeError("no lab is open")
-    return context.bridge
 
 
 class RequestDialog(JobDialog[RequestJob]):

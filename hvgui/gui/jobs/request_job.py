@@ -196,6 +196,17 @@ class RequestJob(Job[Draft]):
         return ListedStep(title, part.refusal, state=state, done_share=part.done_share)
 
 
+def step_state_of(phase: JobPhase) -> StepState:
+    """Return the state of the last step that a job, or a stage of it, has reached."""
+    if phase.is_active:
+        return StepState.CURRENT
+    if phase is JobPhase.DONE:
+        return StepState.DONE
+    if phase is JobPhase.UNKNOWN:
+        return StepState.PENDING
+    return StepState.STOPPED
+
+
 def step_of_task(title: str, task: Task | Operation, done_share: float = 0.0) -> ListedStep:
     """Return a step that is as far as a task or an operation."""
     state = _STEP_STATES.get(phase_of_task(task), StepState.STOPPED)

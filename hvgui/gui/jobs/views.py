@@ -65,7 +65,7 @@ def plain_curve(measured: Line, forecast: Line, role: ColorRole = ColorRole.MAIN
 
 
 def _measured_line(job: Job[Any], metric: tuple[str, int]) -> Line:
-    return history_of(job.bridge).line_of(*metric, (job.began_seconds or job.now_seconds) - SECONDS_BEFORE)
+    return history_of(job.bridge).line_of(*metric, job.start_seconds - SECONDS_BEFORE)
 
 
 def metric_view(
@@ -88,7 +88,7 @@ def step_view(job: Job[Any], title: str, before_bytes: float, after_bytes: float
 
 def _step_curves(job: Job[Any], before_bytes: float, after_bytes: float) -> list[Curve]:
     now = job.now_seconds
-    times = [max(0.0, (job.began_seconds or now) - SECONDS_BEFORE), now]
+    times = [max(0.0, job.start_seconds - SECONDS_BEFORE), now]
     values = [before_bytes, before_bytes]
     if job.phase is JobPhase.DONE and job.ended_ns is not None and in_seconds(job.ended_ns) <= now:
         times[1:1] = [in_seconds(job.ended_ns)] * 2
@@ -161,8 +161,7 @@ def _work_curves(job: Job[Any], size_bytes: float) -> list[Curve]:
     if job.draft is not job.empty_draft:
         # All of it was left until the job began. Of one that was begun elsewhere, that isn't known.
         whole_bytes = max(forecast[1].max(initial=0.0), values.max(initial=0.0)) or size_bytes
-        began_seconds = job.now_seconds if job.began_seconds is None else job.began_seconds
-        times = np.append([_work_span(job)[0], began_seconds], times)
+        times = np.append([_work_span(job)[0], job.start_seconds], times)
         values = np.append([whole_bytes, whole_bytes], values)
     curve = plain_curve((times, values), forecast)
     if job.drawn_range is not None:
@@ -188,7 +187,7 @@ def _with_band(curve: Curve, now_seconds: float, time_range: TimeRange) -> Curve
 
 def _work_span(job: Job[Any]) -> Span:
     """Return an axis that the job fills."""
-    began_seconds = job.now_seconds if job.began_seconds is None else job.began_seconds
+    began_seconds = job.start_seconds
     preview = job.forecast.preview
     if job.ended_ns is not None:
         seconds = in_seconds(job.ended_ns) - began_seconds

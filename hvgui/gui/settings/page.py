@@ -53,7 +53,7 @@ class SettingsPage(FormPage, Generic[R]):
         self._problems: dict[Setting[Any], str] = {}
         self._shape: object = None
         self._lock_note = Explanation(self.why_locked, name="reason", role="")
-        super().__init__("", "", name)
+        super().__init__("", name)
         self.column.setContentsMargins(*_MARGINS)
         self.column.insertWidget(0, self._lock_note)
         self.column.addStretch(1)

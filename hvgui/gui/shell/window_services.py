@@ -438,10 +438,6 @@ class WindowServices(QObject):
         if self._window.panes is not None:
             self._window.panes.reveal(ref)
 
-    def carry_out(self, command: Command) -> None:
-        """Run a command on the selection."""
-        self._window.registry.give(command)
-
     def run_command(self, command_id: str, page: str = "", refs: tuple[Ref, ...] = ()) -> None:
         """Run the command of another feature, and open its dialog at a page. `refs` stand in for the selection."""
         context = self._window.context

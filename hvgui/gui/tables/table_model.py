@@ -14,7 +14,7 @@ from itertools import count
 from typing import Any
 
 import msgspec
-from PySide6.QtCore import QMimeData, QModelIndex, QObject, QPersistentModelIndex, QSignalBlocker, Qt, Signal
+from PySide6.QtCore import QMimeData, QModelIndex, QObject, QPersistentModelIndex, QSignalBlocker, Qt
 from PySide6.QtGui import QColor, QStandardItemModel
 
 from hvgui.gui.style.icons import icon
@@ -34,8 +34,6 @@ _RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
 
 Drawing = tuple[str, str]
 """Name and tint of an icon."""
-
-_CHECK_STATE = int(Qt.ItemDataRole.CheckStateRole)
 
 
 class TableModel(QStandardItemModel):
@@ -84,11 +82,6 @@ class TableModel(QStandardItemModel):
     def rows(self) -> tuple[Any, ...]:
         """The rows in their current order."""
         return tuple(self._rows)
-
-    @property
-    def all_rows(self) -> tuple[Any, ...]:
-        """All rows in their original order, ignoring the filter."""
-        return tuple(self.source())
 
     @property
     def is_filtered(self) -> bool:
@@ -319,11 +312,9 @@ class Column(msgspec.Struct, frozen=True):
     per_mille: Callable[[Any, Any], int | None] | None = None
     """Returns the progress for a bar behind the text, or None."""
     tip: Callable[[Any, Any], str] | None = None
-    """Tooltip of a cell if it differs from the text. With `has_tick`, shown while check boxes can be cleared."""
+    """Tooltip of a cell if it differs from the text."""
     is_link: bool = False
     """Whether the text is a link (see `TableView.pressed_link`)."""
-    has_tick: bool = False
-    """Whether there is a check box before the text (see `CheckableTable`)."""
     is_name: bool = False
     """Whether the text is shortened in the middle, because names often differ at their ends."""
     takes_rest: bool = False
@@ -366,36 +357,3 @@ class TableKind(msgspec.Struct, frozen=True):
     """Whether the last column takes the remaining width."""
     can_drag: bool = False
     """Whether rows can be dragged (see `TableModel.dragged`). Otherwise dragging selects rows."""
-
-
-class CheckableTable(TableModel):
-    """A table with check boxes that can only be cleared. See `Column.has_tick`."""
-
-    unticked = Signal(object)
-    """Emitted with the row whose check box was clicked. The check mark stays until the rows are updated."""
-
-    def __init__(self, kind: TableKind, world: Any = None, parent: QObject | None = None) -> None:
-        super().__init__(kind, world, parent)
-        self.may_tick = True
-
-    def data(self, index: Index, role: int = int(Qt.ItemDataRole.DisplayRole)) -> object:
-        has_tick = self.may_tick and index.isValid() and self.columns[index.column()].has_tick
-        if role == _CHECK_STATE:
-            return Qt.CheckState.Checked if has_tick else None
-        if role == _TOOL_TIP and not has_tick:
-            return super().data(index)
-        return super().data(index, role)
-
-    def setData(self, index: Index, value: object, role: int = int(Qt.ItemDataRole.EditRole)) -> bool:
-        """Report that a check box was cleared."""
-        row = self.row_at(index)
-        if row is None or role != _CHECK_STATE or not self.columns[index.column()].has_tick or not self.may_tick:
-            return False
-        if Qt.CheckState(value) is Qt.CheckState.Unchecked:
-            self.unticked.emit(row)
-        return True
-
-    def flags(self, index: Index) -> Qt.ItemFlag:
-        flags = super().flags(index)
-        has_tick = self.may_tick and index.isValid() and self.columns[index.column()].has_tick
-        return flags | Qt.ItemFlag.ItemIsUserCheckable if has_tick else flags

@@ -23,7 +23,6 @@ from PySide6.QtWidgets import (
     QHeaderView,
     QLineEdit,
     QMenu,
-    QStyledItemDelegate,
     QStyleOptionViewItem,
     QToolButton,
     QTreeView,
@@ -90,10 +89,6 @@ class TableView(QTreeView):
         self._painted: list[tuple[int, int, int]] | None = None
         """The columns that `drawRow` paints."""
         self.setItemDelegate(self._cells)
-        for number, column in enumerate(kind.columns):
-            if column.has_tick:
-                self.setProperty("role", "ticks")
-                self.setItemDelegateForColumn(number, QStyledItemDelegate(self))
         self.copy_action = QAction(tr("Copy"), self)
         self.copy_action.setShortcut(QKeySequence(QKeySequence.StandardKey.Copy))
         self.copy_action.setShortcutContext(Qt.ShortcutContext.WidgetShortcut)

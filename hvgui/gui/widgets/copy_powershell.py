@@ -2,17 +2,38 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterator
+from dataclasses import dataclass
 from itertools import islice
 
 from PySide6.QtGui import QGuiApplication
 from PySide6.QtWidgets import QPushButton, QWidget
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.cmdlet_modules import qualified
+from hvgui.requests.core.request import Request
 
 _MAX_LINES = 3
 _NOTHING = "There are no commands yet."
+
+
+@dataclass(frozen=True)
+class LazyCommands:
+    """Only writes the commands that are read. A tooltip shows three, and those of 8,000 VMs take half a second."""
+
+    cluster: Cluster
+    requests: tuple[Request, ...]
+
+    def __len__(self) -> int:
+        return len(self.requests)
+
+    def __contains__(self, command: object) -> bool:
+        return command in list(self)
+
+    def __iter__(self) -> Iterator[str]:
+        for request in self.requests:
+            yield request.powershell(self.cluster)
 
 
 class CopyPowerShellButton(QPushButton):

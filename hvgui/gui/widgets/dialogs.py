@@ -18,6 +18,13 @@ BAND_PROPERTY = "band for dialogs"
 """While the main window shows a followed cluster, it has a function here that gives a dialog the same band."""
 
 
+def anyway(verb: str) -> str:
+    """Return the text of a button that does harm."""
+    if verb.endswith("..."):
+        return tr("{verb} anyway...", verb=verb.removesuffix("..."))
+    return tr("{verb} anyway", verb=verb)
+
+
 class SecondaryWindow(QDialog):
     """Deletes itself when closed."""
 
@@ -74,9 +81,9 @@ class BottomRow(QFrame):
         self.main = self.cancel if only_close else self.add("", "apply")
         self.main.setDefault(True)
 
-    def add(self, words: str, name: str, run: Callable[[], object] | None = None, *, left: bool = False) -> QPushButton:
+    def add(self, text: str, name: str, run: Callable[[], object] | None = None, *, left: bool = False) -> QPushButton:
         """Add a button at the right end, or a command at the left."""
-        button = push_button(words, name, run, self)
+        button = push_button(text, name, run, self)
         if left:
             self.put_left(button)
         else:
@@ -90,9 +97,9 @@ class BottomRow(QFrame):
             widget.setMinimumSize(_WIDTH, _HEIGHT)
         self._row.insertWidget(self._row.indexOf(self.reason), widget)
 
-    def set_main_button(self, words: str, reason: str, *, is_waiting: bool = False) -> None:
+    def set_main_button(self, text: str, reason: str, *, is_waiting: bool = False) -> None:
         """Set the main button's text and the reason why it is disabled. An empty reason enables it."""
-        self.main.setText(words)
+        self.main.setText(text)
         self.main.setEnabled(not reason)
         self.main.setToolTip(reason)
         self.reason.setText(reason)
@@ -103,7 +110,7 @@ class BottomRow(QFrame):
         """Set the main button of a dialog whose answer gives the reasons. Enter doesn't press a harmful one."""
         is_harmful = is_harmful and is_enabled
         if is_harmful:
-            verb = tr("{verb} anyway", verb=verb)
+            verb = anyway(verb)
         self.main.setText(verb)
         self.main.setEnabled(is_enabled)
         self.main.setToolTip(why_not)
@@ -121,10 +128,10 @@ class Page(QWidget):
     changed = Signal()
     """Emitted when the values or the availability of the main button have changed."""
 
-    def __init__(self, title: str, about: str, name: str) -> None:
+    def __init__(self, title: str, name: str) -> None:
         super().__init__()
         self.setObjectName(name)
-        self.title, self.about = title, about
+        self.title = title
         self.next_text = tr("&Next")
         """The text of the main button, or empty if there is none."""
         self.cancel_text = tr("Cancel")

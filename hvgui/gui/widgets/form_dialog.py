@@ -28,7 +28,7 @@ class AnswerPage(FormPage):
     opening_size = SIZE
 
     def __init__(self, title: str, name: str, rows: Sequence[QWidget] = (), picture: QWidget | None = None) -> None:
-        super().__init__(title, "", name, rows)
+        super().__init__(title, name, rows)
         self.next_text = ""
         self.cancel_text = tr("Close")
         self.answer = AnswerView(None, "verdict", picture)

@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QObject, Signal
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Brief, Remark, brief_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.command import CommandPlan, Planning, does_damage
@@ -18,7 +17,7 @@ from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
+from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton, LazyCommands
 from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.forms.fields import Field, sentence
 from hvgui.requests.core.problems import Problem
@@ -212,7 +211,7 @@ class RequestReview(QObject):
         bridge = self._context.bridge
         if bridge is None:
             return
-        commands = _PowerShellOf(self.ready, bridge.cluster)
+        commands = LazyCommands(bridge.cluster, self.ready)
         if self._context.is_following:
             from hvgui.exchange.runbook.pasting import PastedCommands  # noqa: PLC0415  a lab doesn't need it
 
@@ -247,23 +246,6 @@ class RequestReview(QObject):
         self._requests = tuple
         if self.forecast is not None:
             self.forecast.drop()
-
-
-class _PowerShellOf:
-    """The commands of requests. There can be thousands, so they are only written when they are copied."""
-
-    def __init__(self, requests: Sequence[Request], cluster: Cluster) -> None:
-        self._requests = requests
-        self._cluster = cluster
-
-    def __len__(self) -> int:
-        return len(self._requests)
-
-    def __iter__(self) -> Iterator[str]:
-        return (request.powershell(self._cluster) for request in self._requests)
-
-    def __contains__(self, command: object) -> bool:
-        return command in list(self)
 
 
 def _sentences_about(field: Field[Any], refusals: Iterable[Problem]) -> str:

@@ -48,7 +48,7 @@ class RunbookPage(FilePage):
         """`folder`: where to propose the file, instead of beside the lab."""
         self._read = read
         self._report: Path | None = None
-        self._found: Runbook | None = None
+        self._runbook: Runbook | None = None
         self._nothing = tr("this lab has no steps to save")
         kinds = (tr("PowerShell script (*.ps1)"),)
         self.file = path_field(
@@ -72,7 +72,7 @@ class RunbookPage(FilePage):
     def _reading(self, watch: Watch) -> str:
         """Find the steps. Runs on the worker thread."""
         try:
-            self._found = self._read(lambda now, until, _: watch(int(now), int(until)))
+            self._runbook = self._read(lambda now, until, _: watch(int(now), int(until)))
         except LabError as error:
             self._nothing = str(error).rstrip(".")
         return ""
@@ -87,10 +87,10 @@ class RunbookPage(FilePage):
         self.view.setToolTip(tr("Opens the list of steps in the browser."))
 
     def _list_steps(self) -> None:
-        if self._found is None:
+        if self._runbook is None:
             return
         titles = (tr("Step"), tr("Needs step"), tr("Duration"), tr("Interruption"))
-        rows = {step.number: _row(self._found, step) for step in self._found.steps}
+        rows = {step.number: _row(self._runbook, step) for step in self._runbook.steps}
         self.steps = row_checks("runbook steps", tr("Steps"), titles, rows, tuple(rows))
         self.steps.changed.connect(self.recheck)
         self._picture_column.addWidget(self.steps, 1)
@@ -111,29 +111,29 @@ class RunbookPage(FilePage):
         return " ".join(filter(None, warnings))
 
     def _missing_steps(self) -> str:
-        if self._found is None or self.steps is None:
+        if self._runbook is None or self.steps is None:
             return ""
-        warnings = self._found.only(self.steps.value).missing_steps
+        warnings = self._runbook.only(self.steps.value).missing_steps
         if len(warnings) > 1:
             return f"{warnings[0]} " + tr("The list of steps names all {count} such cases.", count=len(warnings))
         return "".join(warnings)
 
     def _unfinished_steps(self) -> str:
         """Without them, the script could shut down a VM and never start it."""
-        if self._found is None or not self._found.unfinished:
+        if self._runbook is None or not self._runbook.unfinished:
             return ""
-        words = "Still in progress, and left out: {steps}. Let the clock run, and then open this dialog again."
-        return tr(words, steps=list_names(self._found.unfinished, 3))
+        template = "Still in progress, and left out: {steps}. Let the clock run, and then open this dialog again."
+        return tr(template, steps=list_names(self._runbook.unfinished, 3))
 
     def _view_report(self) -> None:
         if self._report is not None and (failure := view_report(self._report)):
             self.answer.show_sentence(failure, Rating.WARNING)
 
     def planned_work(self) -> FileJob:
-        found, path = self._found, self.file.value
-        if found is None or self.steps is None:
+        runbook, path = self._runbook, self.file.value
+        if runbook is None or self.steps is None:
             raise ValueError(self._nothing)
-        chosen = found.only(self.steps.value)
+        chosen = runbook.only(self.steps.value)
         if not chosen.steps:
             raise ValueError(tr("select at least one step"))
         if path is None:
@@ -145,8 +145,8 @@ class RunbookPage(FilePage):
 
         def work(_watch: Watch) -> str:
             script, self._report = save_runbook(chosen, path)
-            words = "The runbook was saved as {script}, and the list of its steps as {report}."
-            return tr(words, script=script, report=self._report)
+            template = "The runbook was saved as {script}, and the list of its steps as {report}."
+            return tr(template, script=script, report=self._report)
 
         return work
 
@@ -168,7 +168,7 @@ def _free_name(lab: Path, cluster: str, folder: Path | None) -> Path:
     beside = beside if folder is None else folder / beside.name
     name = unique_name(
         lambda number: f"{beside.stem}-{number}.ps1",
-        lambda name: any(one.exists() for one in _files(beside.with_name(name))),
+        lambda name: any(file.exists() for file in _files(beside.with_name(name))),
         first=f"{beside.stem}.ps1",
     )
     return beside.with_name(name)

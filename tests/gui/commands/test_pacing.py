@@ -323,7 +323,7 @@ def test_tick_examines_only_the_oldest_of_thousands_of_futures(office_bridge: Br
 
 @pytest.mark.thorough
 def test_form_does_not_style_its_fields_before_it_is_laid_out(paced: MainWindow) -> None:
-    page = FormPage("", "", "test", (text("name", "&Name", ""),))
+    page = FormPage("", "test", (text("name", "&Name", ""),))
     assert not page["name"].control.testAttribute(Qt.WidgetAttribute.WA_WState_Polished)
     assert page.form.labelForField(page["name"]).minimumSizeHint().height() == page["name"].sizeHint().height()
 

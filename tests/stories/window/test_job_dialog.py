@@ -58,7 +58,7 @@ class LoadDialog(JobDialog[LoadJob]):
         def requests():
             return (SetLoad(vm.id, replace(vm.load, cpu=LoadCurve(level=self.level.value / 100))),)
 
-        page = FormPage("Set load", "", "load", (self.level, self.section))
+        page = FormPage("Set load", "load", (self.level, self.section))
         self._requests = requests
         self.chart = LiveChart("Load", Quantity.SHARE)
         super().__init__(context, LoadJob(context.bridge, (vm.id,)), page, self.chart)

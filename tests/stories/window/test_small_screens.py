@@ -44,7 +44,7 @@ def test_dialog_that_outgrows_the_screen_scrolls_above_its_buttons(
     qtbot: QtBot, styled_application: QApplication, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     use_screen(monkeypatch, LAPTOP_AT_150)
-    page = Page("Long", "", "long")
+    page = Page("Long", "long")
     first, last = QLineEdit(), QWidget()
     page.column.addWidget(first)
     dialog = SecondaryWindow(None, "long dialog")

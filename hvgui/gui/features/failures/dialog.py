@@ -36,11 +36,9 @@ _AROUND_CARDS = 56
 
 def failure_dialog(context: CommandContext) -> Steps:
     """Build the dialog for the selected objects, and for the page that was asked for."""
-    if context.bridge is None:
-        raise RuntimeError("no lab is open")
     form = FailureForm(context, *preselected(context.cluster, context.refs, context.page))
     yield form
-    return (yield from _around(form, FailureJob(context.bridge), context))
+    return (yield from _around(form, FailureJob(context.required_bridge), context))
 
 
 def dialog_of_job(job: FailureJob, context: CommandContext) -> Steps:
@@ -53,11 +51,9 @@ def dialog_of_job(job: FailureJob, context: CommandContext) -> Steps:
 
 
 def _around(form: FailureForm, job: FailureJob, context: CommandContext) -> Steps:
-    if context.cluster_view is None:
-        raise RuntimeError("no lab is open")
-    graphs = FailureGraphs(job, context.cluster_view)
+    graphs = FailureGraphs(job, context.required_view)
     yield graphs
-    return FailureDialog(context, context.cluster_view, job, form, graphs)
+    return FailureDialog(context, context.required_view, job, form, graphs)
 
 
 class FailureDialog(JobDialog[FailureJob]):

@@ -92,7 +92,7 @@ class FailureForm(FormPage):
     """The picture passes its clicks to `choose_node`."""
 
     def __init__(self, context: CommandContext, fault: Fault, subject: Subject) -> None:
-        super().__init__(tr("Simulate failure"), "", "failure")
+        super().__init__(tr("Simulate failure"), "failure")
         self._context = context
         self.fault = fault
         self._side_numbers = _first_sides(context)

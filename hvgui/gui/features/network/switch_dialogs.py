@@ -134,7 +134,7 @@ def new_switch(context: CommandContext) -> RequestForm:
         plural = "{switch} will be created on {count} nodes."
         return counted(len(fields.nodes.value), singular, plural, switch=fields.name.value)
 
-    page = FormPage(tr("New virtual switch"), "", "new switch", fields.rows)
+    page = FormPage(tr("New virtual switch"), "new switch", fields.rows)
     picture = titled(tr("Nodes with this switch"), fields.nodes)
     return RequestForm(
         context, page, requests, verb=tr("&Create"), picture=picture, summary=summary, form_width=_FORM_WIDTH
@@ -172,7 +172,7 @@ def connect_vms(switch: VirtualSwitch, context: CommandContext) -> RequestForm:
         plural = "{count} network adapters will be connected to {switch}."
         return counted(len(adapters.value), singular, plural, switch=switch.name)
 
-    page = FormPage(tr("Connect VMs to {switch}", switch=switch.name), "", "connect vms", (vlan,))
+    page = FormPage(tr("Connect VMs to {switch}", switch=switch.name), "connect vms", (vlan,))
     picture = titled(tr("Network adapters"), adapters)
     return RequestForm(
         context, page, requests, verb=tr("&Connect"), picture=picture, summary=summary, form_width=_NARROW_FORM_WIDTH

@@ -18,7 +18,7 @@ from hvgui.gui.jobs.answers import end_text
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog, bridge_of
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.jobs.views import GraphView, step_view
 from hvgui.gui.model.bridge import Bridge
@@ -33,7 +33,7 @@ _MAX_OLD_BARS = 4
 
 def add_node(context: CommandContext) -> Steps:
     """Build the dialog. If a server outside the cluster is selected, it's proposed."""
-    return dialog_of_job(AddNodeJob(bridge_of(context)), context)
+    return dialog_of_job(AddNodeJob(context.required_bridge), context)
 
 
 def dialog_of_job(job: AddNodeJob, context: CommandContext) -> Steps:

@@ -81,7 +81,6 @@ class NewServerForm(FormPage):
         self._pool_paths = tuple(path for path in server.paths or () if path.san not in self.sans)
         super().__init__(
             "",
-            "",
             "new server",
             (
                 text("server name", tr("&Name"), server.name, sets="name"),

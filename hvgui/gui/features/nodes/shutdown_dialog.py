@@ -32,7 +32,7 @@ def shut_down_cluster(context: CommandContext) -> RequestForm | None:
     about = tr(
         "Stops the VMs on their current nodes, then the Cluster service on all nodes. Start Cluster brings them back."
     )
-    page = FormPage(tr("Shut Down Cluster"), "", "shut down cluster", (Explanation(about), action, power_off))
+    page = FormPage(tr("Shut Down Cluster"), "shut down cluster", (Explanation(about), action, power_off))
     picture = JobPicture(context.cluster_view, "shutdown picture")
     stops = NodeMark(tr("Stops"), "warning", "server-off")
     picture.show_outlook(Outlook(nodes={node.id: stops for node in context.cluster.nodes.values() if node.is_up}))

@@ -10,10 +10,10 @@ from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.gui.commands.command import LUN, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, opens
+from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.model.labels.releases import is_of_2008
 from hvgui.gui.model.objects import Kind, Ref, record_of
 from hvgui.gui.style.translate import tr
-from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import DeleteDetachedDisk
 from hvgui.requests.storage.sans import (
@@ -37,7 +37,9 @@ def _volume(kind: type[VolumeRequest], cluster: Cluster, ref: Ref) -> Request | 
 
 
 def _lun(kind: type[LunRequest], cluster: Cluster, ref: Ref) -> Request | None:
-    return kind(lun=cluster.volumes[VolumeId(ref.number)].lun if ref.kind is Kind.VOLUME else LunId(ref.number))
+    if ref.kind is Kind.VOLUME:
+        return kind(lun=cluster.volumes[VolumeId(ref.number)].lun)
+    return kind(lun=LunId(ref.number))
 
 
 def _file(cluster: Cluster, ref: Ref) -> Request | None:
@@ -73,8 +75,7 @@ def _numbers(kinds: frozenset[Kind], context: CommandContext) -> tuple[int, ...]
 
 
 def _not_to_enable(context: CommandContext) -> str:
-    found = blockers(EnableSharedVolumes().check(context.cluster)) if context.has_lab else ()
-    return str(found[0]) if found else ""
+    return first_refusal(EnableSharedVolumes(), context.cluster) if context.has_lab else ""
 
 
 def _always_enabled(context: CommandContext) -> str:

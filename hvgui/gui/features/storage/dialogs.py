@@ -100,7 +100,7 @@ def add_storage(context: CommandContext) -> RequestForm:
         return counted(len(luns.value), singular, many, size=size)
 
     about = tr("Select the disks that become Cluster Shared Volumes. All nodes can then store VMs on them.")
-    page = FormPage(tr("Add storage"), "", "add storage", (Explanation(about, role=""),))
+    page = FormPage(tr("Add storage"), "add storage", (Explanation(about, role=""),))
     picture = titled(tr("Disks of the cluster"), luns)
     return RequestForm(
         context, page, requests, verb=tr("Add storage"), picture=picture, summary=summary, form_width=_NOTE_WIDTH
@@ -148,7 +148,7 @@ def _lun_form(
     san = choice("lun san", tr("&Storage system"), selected, sans)
     lun_name = text("lun name", tr("&Name"), _free_name(cluster), codes=("name", "name-taken"))
     capacity = quantity("lun size", tr("&Capacity"), min(size_bytes, MAX_LUN_BYTES), SIZE)
-    page = FormPage(title, "", name, (lun_name, san, capacity))
+    page = FormPage(title, name, (lun_name, san, capacity))
     # A made-up lab has no real SAN to give advice on.
     if is_imported(cluster):
         page.add_rows((Explanation(tr("On the real cluster, create the LUN with the management tools of the SAN.")),))

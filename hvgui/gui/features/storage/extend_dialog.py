@@ -16,7 +16,7 @@ from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog, bridge_of
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.jobs.views import GraphView, step_view, storage_views
 from hvgui.gui.model.bridge import Bridge
@@ -32,7 +32,7 @@ from hvgui.requests.storage.pool import MAX_ADVISED_BYTES
 
 def extend(ref: Ref, context: CommandContext) -> RequestDialog:
     """Return the dialog for a volume or a LUN."""
-    job = ExtendJob(bridge_of(context), ref)
+    job = ExtendJob(context.required_bridge, ref)
     bars = BarChart("sizes", tr("Size"), BarStyle(30, 16, width=300, has_track=True))
     return RequestDialog(job, ExtendForm(context, ref), bars, partial(_draw_sizes, bars, job))
 

@@ -46,7 +46,9 @@ def volume_sections(cluster: Cluster, volume: Volume) -> tuple[Section, ...]:
     free = format_bytes(max(0, volume.size_bytes - volume.used_bytes))
     if is_limited_by_pool(cluster, volume):
         free = tr("{free}, but the pool has room for {room}", free=free, room=format_bytes(room_bytes(cluster, volume)))
-    used, free = (format_bytes(volume.used_bytes), free) if is_use_known(cluster, volume) else (tr("Not read"),) * 2
+    used = format_bytes(volume.used_bytes)
+    if not is_use_known(cluster, volume):
+        used = free = tr("Not read")
     growth = growth_ahead_bytes(cluster, volume.id, None)
     return (
         (
@@ -103,15 +105,15 @@ def _volume_access(cluster: Cluster, volume: Volume) -> list[tuple[str, str]]:
     routes = volume_routes(cluster, volume)
     for node in list(cluster.nodes.values())[:_MAX_NODES]:
         access = volume_access(cluster, node.id, volume)
-        words = access_text(access)[0]
+        route = access_text(access)[0]
         if access is Access.DIRECT:
-            words = tr(routes[node.id].value)
+            route = tr(routes[node.id].value)
         if node.id == volume.coordinator and not volume.share:
-            words = tr("{access} (coordinator)", access=words)
+            route = tr("{access} (coordinator)", access=route)
         network = redirection_network(cluster, node.id, volume.coordinator)
         if access.value == "redirected" and network is not None:
-            words = tr("{access}, over {network}", access=words, network=cluster.networks[network].name)
-        rows.append((node.name, words))
+            route = tr("{access}, over {network}", access=route, network=cluster.networks[network].name)
+        rows.append((node.name, route))
     return rows
 
 

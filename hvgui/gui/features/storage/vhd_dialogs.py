@@ -62,7 +62,7 @@ class NewDiskPage(FilePage):
     def __init__(self, ending: str = ".vhdx") -> None:
         self._ending = ending
         self.file = path_field("disk file", tr("&Disk"), asks=PathKind.NEW_FILE, kinds=_new_file_kinds(ending))
-        self.kind = choice("type", tr("&Type"), VhdType.DYNAMIC, {kind: tr(words) for kind, words in _KINDS.items()})
+        self.kind = choice("type", tr("&Type"), VhdType.DYNAMIC, {kind: tr(title) for kind, title in _KINDS.items()})
         self.disk_size = quantity("size", tr("&Size"), None, SIZE, shown=lambda: not self._has_parent())
         self.parent_file = path_field("parent file", tr("&Parent"), kinds=disk_file_kinds(), shown=self._has_parent)
         rows = (self.file, self.kind, self.disk_size, self.parent_file)
@@ -110,7 +110,7 @@ class EditDiskPage(FilePage):
     def __init__(self, ending: str = ".vhdx") -> None:
         self._ending = ending
         self.file = path_field("disk file", tr("&Disk"), kinds=disk_file_kinds())
-        self.action = choice("doing", tr("&Action"), "compact", {key: tr(words) for key, words in _EDITS.items()})
+        self.action = choice("doing", tr("&Action"), "compact", {key: tr(title) for key, title in _EDITS.items()})
         self.disk_size = quantity("size", tr("&Size"), None, SIZE, shown=lambda: self.action.value == "expand")
         kinds = _new_file_kinds(ending)
         self.target = path_field(
@@ -174,10 +174,12 @@ class EditDiskPage(FilePage):
 
 def _format_of(path: Path | None, ending: str) -> str:
     """Return the format that a file with this name gets."""
-    return "VHDX" if path is None or is_vhdx_name(with_extension(path, ending, ".vhd", ".avhd", ".avhdx")) else "VHD"
+    if path is None or is_vhdx_name(_named(path, "", ending)):
+        return "VHDX"
+    return "VHD"
 
 
-def _refuse(found: DiskDescription, wanted: str, made: str) -> None:
+def _refuse(disk: DiskDescription, action: str, new_format: str) -> None:
     """Reject operations that this kind of disk doesn't support. Converting also changes the format."""
     reasons = {
         ("fixed", "compact"): tr("a fixed size disk can't be compacted"),
@@ -185,12 +187,12 @@ def _refuse(found: DiskDescription, wanted: str, made: str) -> None:
         ("dynamic", "convert-dynamic"): tr("the disk is already dynamically expanding"),
         ("differencing", "expand"): tr("a differencing disk always has the size of its parent"),
     }
-    if (found.kind, wanted) in reasons and not (wanted.startswith("convert") and made != found.format):
-        raise VhdError(reasons[(found.kind, wanted)])
-    if found.kind != "differencing" and wanted in ("merge-parent", "merge-new", "reconnect"):
+    if (disk.kind, action) in reasons and not (action.startswith("convert") and new_format != disk.format):
+        raise VhdError(reasons[(disk.kind, action)])
+    if disk.kind != "differencing" and action in ("merge-parent", "merge-new", "reconnect"):
         raise VhdError(tr("only differencing disks have a parent"))
-    if found.missing_parent and wanted != "reconnect":
-        raise VhdError(found.missing_parent)
+    if disk.missing_parent and action != "reconnect":
+        raise VhdError(disk.missing_parent)
 
 
 def _needed(path: Path | None, reason: str) -> Path:
@@ -255,52 +257,53 @@ class DiskInspection(QWidget):
             self.findings.setPlainText(tr("The file wasn't found.") if path is not None else "")
             return
         try:
-            found = describe_disk(path)
-            self._show_chain(found)
-            self.findings.setPlainText("\n".join(_lines(found, path)))
+            disk = describe_disk(path)
+            self._show_chain(disk)
+            self.findings.setPlainText("\n".join(_lines(disk, path)))
         except (VhdError, OSError) as error:
             self.findings.setPlainText("\n".join((error_sentence(error), *_damages(path))))
 
-    def _show_chain(self, found: DiskDescription) -> None:
-        for one in (found, *(describe_disk(Path(parent)) for parent in found.parents)):
-            sizes = (format_bytes(one.size_bytes), format_bytes(one.file_bytes))
-            path = Path(one.path)
-            self.chain.addTopLevelItem(QTreeWidgetItem([path.name, tr(one.kind), *sizes, str(path.parent)]))
+    def _show_chain(self, child: DiskDescription) -> None:
+        parents = [describe_disk(Path(parent)) for parent in child.parents]
+        for disk in (child, *parents):
+            sizes = (format_bytes(disk.size_bytes), format_bytes(disk.file_bytes))
+            path = Path(disk.path)
+            self.chain.addTopLevelItem(QTreeWidgetItem([path.name, tr(disk.kind), *sizes, str(path.parent)]))
 
 
-def _lines(found: DiskDescription, path: Path) -> list[str]:
-    if found.format == "VHD":
+def _lines(disk: DiskDescription, path: Path) -> list[str]:
+    if disk.format == "VHD":
         lines = [
-            tr("VHD, unique ID {id}, created {moment} UTC.", id=found.unique_id, moment=found.created),
+            tr("VHD, unique ID {id}, created {moment} UTC.", id=disk.unique_id, moment=disk.created),
             tr(
                 "Geometry: {cylinders} cylinders, {heads} heads, {sectors} sectors per track.",
-                cylinders=f"{found.cylinders:,}",
-                heads=found.heads,
-                sectors=found.sectors,
+                cylinders=f"{disk.cylinders:,}",
+                heads=disk.heads,
+                sectors=disk.sectors,
             ),
         ]
     else:
-        sector = f"{found.sector_bytes:,}"
-        lines = [tr("VHDX, unique ID {id}, {bytes} bytes per sector.", id=found.unique_id, bytes=sector)]
-    if found.is_open:
+        sector = f"{disk.sector_bytes:,}"
+        lines = [tr("VHDX, unique ID {id}, {bytes} bytes per sector.", id=disk.unique_id, bytes=sector)]
+    if disk.is_open:
         lines.append(tr("The disk is in use, or its host lost power. Its log was read but not changed."))
-    if found.blocks is not None:
+    if disk.blocks is not None:
         lines.append(
             tr(
                 "{used} of {all} blocks are allocated, with {size} each.",
-                used=f"{found.allocated:,}",
-                all=f"{found.blocks:,}",
-                size=format_bytes(found.block_bytes or 0),
+                used=f"{disk.allocated:,}",
+                all=f"{disk.blocks:,}",
+                size=format_bytes(disk.block_bytes or 0),
             )
         )
-    if found.parents:
+    if disk.parents:
         # Merging into the parent frees the whole file, and blocks that overlap take no extra space there.
-        lines.append(tr("Merging the disk into its parent frees up to {size}.", size=format_bytes(found.file_bytes)))
+        lines.append(tr("Merging the disk into its parent frees up to {size}.", size=format_bytes(disk.file_bytes)))
     return [*lines, *(_damages(path) or [tr("No errors were found.")])]
 
 
 def _damages(path: Path) -> list[str]:
     try:
-        return [tr("Error in the {what}.", what=str(one)) for one in check_disk(path)]
+        return [tr("Error in the {what}.", what=str(damage)) for damage in check_disk(path)]
     except VhdError as error:
         return [error_sentence(error)]

@@ -9,9 +9,9 @@ from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, calls, opens, the_vm, the_vms
 from hvgui.gui.commands.real_steps import with_real_step
+from hvgui.gui.commands.request_commands import first_refusal, not_one_vm
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
-from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.quick_migration import start_request
 from hvgui.requests.vms.create_and_delete import DeleteVm
@@ -50,21 +50,16 @@ def _life(kind: type[VmRequest], cluster: Cluster, ref: Ref) -> Request | None:
 
 def _no_start(context: CommandContext) -> str:
     """Return why the selected VM can't be started on any node, or an empty string."""
-    one = _one_vm(context)
-    if one or not context.has_lab or context.vms()[0] not in context.cluster.vms:
-        return one or tr("Select a virtual machine first.")
-    vm = context.cluster.vms[context.vms()[0]]
-    reason = ""
-    for node in (vm.owner, *(node for node in context.cluster.nodes if node != vm.owner)):
-        blocking = blockers(start_request(vm, node).check(context.cluster))
-        if not blocking:
+    if context.one_vm is None:
+        return not_one_vm(context)
+    vm = context.cluster.vms[context.one_vm]
+    first_reason = ""
+    for node in dict.fromkeys((vm.owner, *context.cluster.nodes)):
+        reason = first_refusal(start_request(vm, node), context.cluster)
+        if not reason:
             return ""
-        reason = reason or str(blocking[0])
-    return reason
-
-
-def _one_vm(context: CommandContext) -> str:
-    return "" if len(context.vms()) == 1 else tr("Select one virtual machine.")
+        first_reason = first_reason or reason
+    return first_reason
 
 
 def _delete(with_files: bool, cluster: Cluster, ref: Ref) -> Request:
@@ -109,7 +104,7 @@ NAME_COMMANDS = (
         VM,
         "tag",
         run=opens("features.vms.rename_question:rename_vm", the_vm),
-        reason=_one_vm,
+        reason=not_one_vm,
         explanation="Renames the virtual machine and its role in the cluster.",
     ),
 )
@@ -140,11 +135,6 @@ DELETE_COMMANDS = (
 """After the commands for its name."""
 
 
-def _update(cluster: Cluster, ref: Ref) -> Request:
-    del cluster
-    return UpdateVmVersion(vm=ref.vm)
-
-
 RELEASE_COMMANDS = (
     Command(
         "vm.update-version",
@@ -152,7 +142,7 @@ RELEASE_COMMANDS = (
         VM_MENU,
         VM,
         "arrow-move-right",
-        request=_update,
+        request=lambda _cluster, ref: UpdateVmVersion(vm=ref.vm),
         needs=lambda release: release.vm_version > release.oldest_vm_version,
         asks=True,
         explanation="Lets the virtual machine use the features of this release. This can't be undone.",

@@ -34,7 +34,7 @@ def new_folder_for_vms(context: CommandContext) -> QuestionDialog:
 
 
 def _new_folder(context: CommandContext, above: int, vms: list[VirtualMachine]) -> QuestionDialog:
-    folders = view_of(context).folders
+    folders = context.required_view.folders
     name = text("folder name", tr("&Name"), "", most=LONGEST_NAME)
 
     def why_not() -> str:
@@ -62,10 +62,10 @@ def _why_not_folder(folders: Folders, name: str, ref: Ref, above: int) -> str:
 
 def change_folder(ref: Ref, context: CommandContext) -> FormDialog:
     """Return the dialog that renames or moves a folder, or changes a saved search."""
-    folders = view_of(context).folders
+    folders = context.required_view.folders
     if ref.kind is Kind.SEARCH:
         search = folders.searches[ref.number]
-        return _search_dialog(context, view_of(context), ref, search.name, search.text)
+        return _search_dialog(context, context.required_view, ref, search.name, search.text)
     before = folders.folders[ref.number]
     within = folders.within(ref.number)
     name = text("folder name", tr("&Name"), before.name, most=LONGEST_NAME)
@@ -89,7 +89,7 @@ def change_folder(ref: Ref, context: CommandContext) -> FormDialog:
 
 def delete_folder(ref: Ref, context: CommandContext) -> QuestionDialog:
     """Return the question that deletes a folder or a saved search. That can't be undone."""
-    folders = view_of(context).folders
+    folders = context.required_view.folders
     name = folders.name_of(ref)
     above = Ref(Kind.SERVICES)
     place = tr("Virtual machines")
@@ -116,44 +116,37 @@ def _places(folders: Folders, without: set[int]) -> dict[int, str]:
 
 def save_search(context: CommandContext) -> FormDialog:
     """Return the dialog that saves the current filter under a name."""
-    view = view_of(context)
+    view = context.required_view
     return _search_dialog(context, view, Ref(Kind.SEARCH), "", view.folders.typed)
 
 
 def _search_dialog(context: CommandContext, view: ClusterView, ref: Ref, name: str, sought: str) -> FormDialog:
     folders = view.folders
     title = text("search name", tr("&Name"), name, most=LONGEST_NAME)
-    words = text("search text", tr("&Search for"), sought, example="state:off node:HV02", most=500)
+    filter_text = text("search text", tr("&Search for"), sought, example="state:off node:HV02", most=500)
 
     def why_not() -> str:
         if not title.value:
             return tr("Enter a name.")
-        if not SearchFilter.read(words.value):
+        if not SearchFilter.read(filter_text.value):
             return tr("Enter what to search for.")
         if not ref.number and len(folders.searches) >= MAX_SEARCHES:
             return tr("Can't save more than {count} searches. Delete one first.", count=MAX_SEARCHES)
         return folders.why_not(title.value, ref)
 
     def matching_vms() -> list[VirtualMachine]:
-        wanted = SearchFilter.read(words.value)
+        wanted = SearchFilter.read(filter_text.value)
         if not wanted:
             return []
         return [vm for vm in view.cluster.vms.values() if wanted.fits_vm(view, vm.id)]
 
     def save() -> None:
-        saved = folders.save_search(title.value, words.value, ref.number)
+        saved = folders.save_search(title.value, filter_text.value, ref.number)
         context.window.reveal(saved)
 
     heading = tr("Change saved search") if ref.number else tr("Save search")
-    page = TreeEditPage(heading, "save search", (title, words), why_not=why_not, vms=matching_vms, arrange=save)
+    page = TreeEditPage(heading, "save search", (title, filter_text), why_not=why_not, vms=matching_vms, arrange=save)
     return page.in_dialog_of(context)
-
-
-def view_of(context: CommandContext) -> ClusterView:
-    """Return the view of the open lab. Raises RuntimeError if no lab is open."""
-    if context.cluster_view is None:
-        raise RuntimeError("no lab is open")
-    return context.cluster_view
 
 
 def _question(
@@ -210,8 +203,8 @@ class TreeEditPage(AnswerPage):
             is_edited = any(field.is_edited for field in self.fields)
             self.answer.show_sentence(reason, Rating.BAD if is_edited else Rating.IN_PROGRESS)
             return
-        words = counted(len(vms), "It has {count} virtual machine now.", "It has {count} virtual machines now.")
-        self.answer.show_sentence(words, Rating.GOOD)
+        sentence = counted(len(vms), "It has {count} virtual machine now.", "It has {count} virtual machines now.")
+        self.answer.show_sentence(sentence, Rating.GOOD)
 
     def in_dialog_of(self, context: CommandContext) -> FormDialog:
         """Return the page in a dialog that closes with the lab."""

@@ -53,10 +53,15 @@ class ProcessorComparison(AnswerPage):
     def _answered(self, answer: SideBySide) -> None:
         question = self.question
         is_slat = question.subject is SideSubject.SLAT
-        self.bars.show_bars(list(_bars(_of_host(answer) if is_slat else _of_guest(answer), self._names)))
-        verdict = _slat_verdict(answer) if is_slat else _driver_verdict(self._bridge.cluster, question, answer)
+        if is_slat:
+            pairs = _of_host(answer)
+            verdict = _slat_verdict(answer)
+        else:
+            pairs = _of_guest(answer)
+            verdict = _driver_verdict(self._bridge.cluster, question, answer)
+        self.bars.show_bars(list(_bars(pairs, self._names)))
         first, *others = sentences_of(verdict) or ("",)
-        notes = (Remark(Rating.IN_PROGRESS, words) for words in others)
+        notes = (Remark(Rating.IN_PROGRESS, sentence) for sentence in others)
         self.answer.show_brief(brief_of(first, Rating.IN_PROGRESS, notes, (self._about,)))
 
     def _failed(self, why: str) -> None:
@@ -144,17 +149,16 @@ def _driver_verdict(cluster: Cluster, question: SideQuestion, answer: SideBySide
     if vm.guest.integration_components:
         return tr("{vm} is enlightened and uses the VMBus.", vm=vm.name)
     faster = _factor(answer.has, answer.lacks)
-    gain = (
-        tr("With integration services, it would be up to {factor} times as fast.", factor=f"{faster:.1f}")
-        if faster > 1.05
-        else ""
-    )
-    remedy = (
-        tr("Integration services aren't available for its operating system.")
-        if system_of(vm.guest).components == "none"
-        else tr("Install integration services, and restart the VM.")
-    )
-    return " ".join(one for one in (tr("{vm} uses emulated devices.", vm=vm.name), gain, remedy) if one)
+    sentences = [tr("{vm} uses emulated devices.", vm=vm.name)]
+    if faster > 1.05:
+        sentences.append(
+            tr("With integration services, it would be up to {factor} times as fast.", factor=f"{faster:.1f}")
+        )
+    if system_of(vm.guest).components == "none":
+        sentences.append(tr("Integration services aren't available for its operating system."))
+    else:
+        sentences.append(tr("Install integration services, and restart the VM."))
+    return " ".join(sentences)
 
 
 def _factor(has: SideFigures, lacks: SideFigures) -> float:
@@ -162,7 +166,7 @@ def _factor(has: SideFigures, lacks: SideFigures) -> float:
         (has.vm_iops, lacks.vm_iops),
         (has.vm_network_bytes_per_second, lacks.vm_network_bytes_per_second),
     )
-    return max((one / other for one, other in pairs if other > 0.0), default=1.0)
+    return max((enlightened / emulated for enlightened, emulated in pairs if emulated > 0.0), default=1.0)
 
 
 @dataclass(frozen=True)

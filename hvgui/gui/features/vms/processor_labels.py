@@ -59,9 +59,13 @@ def logical_text(cluster: Cluster, node: Node) -> str:
     )
 
 
+def _guests_in_memory(cluster: Cluster, node: Node) -> list[VirtualMachine]:
+    return [cluster.vms[vm] for vm in cluster.vms_on(node.id) if cluster.vms[vm].state.holds_memory]
+
+
 def vcpu_text(cluster: Cluster, node: Node) -> str:
     """Describe how many virtual processors run on the logical ones, with the maximum."""
-    guests = [cluster.vms[vm] for vm in cluster.vms_on(node.id) if cluster.vms[vm].state.holds_memory]
+    guests = _guests_in_memory(cluster, node)
     vcpus = sum(vm.vcpus for vm in guests)
     if node.unanswered_since_ns is not None:
         return tr("{vcpus} (last known)", vcpus=vcpus)
@@ -89,7 +93,7 @@ def integration_rows(vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
                 rate=format_rate(MAX_EMULATED_NETWORK_BYTES_PER_SECOND),
             ),
         ),
-        (tr("Unavailable features"), ", ".join(tr(one) for one in TAKEN_AWAY)),
+        (tr("Unavailable features"), ", ".join(map(tr, TAKEN_AWAY))),
     ]
     if guest.components_at_restart:
         rows.append((tr("After the next restart"), tr("VMBus, because the integration services are installed")))
@@ -102,21 +106,21 @@ def hidden_features(cluster: Cluster, vm: VirtualMachine, *, is_hiding: bool) ->
         return tr("The guest can use all features of the processor on which it starts.")
     node = cluster.nodes[vm.owner]
     seen = compatible_features(cluster, vm, vm.owner)
-    names = ", ".join(one for one in node.processor.features if one not in seen) or tr("none")
+    names = ", ".join(feature for feature in node.processor.features if feature not in seen) or tr("none")
     return tr("Features of {node}'s processor that are hidden from the guest: {names}.", node=node.name, names=names)
 
 
 def processor_ratio(cluster: Cluster, vm: VirtualMachine, vcpus: int) -> str:
     """Describe how many virtual processors the VM's node runs, including this VM."""
     node = cluster.nodes[vm.owner]
-    guests = [cluster.vms[one] for one in cluster.vms_on(node.id) if cluster.vms[one].state.holds_memory]
-    whole = sum(one.vcpus for one in guests if one.id != vm.id) + vcpus
+    guests = _guests_in_memory(cluster, node)
+    total = sum(guest.vcpus for guest in guests if guest.id != vm.id) + vcpus
     return tr(
         "With this VM, {node} runs {vcpus} virtual processors on {logical} logical processors: {ratio} per "
         "logical processor, maximum {most}.",
         node=node.name,
-        vcpus=whole,
+        vcpus=total,
         logical=node.processor.logical,
-        ratio=f"{whole / max(1, node.processor.logical):.1f}",
+        ratio=f"{total / max(1, node.processor.logical):.1f}",
         most=max_vcpus(cluster, node, [*guests, vm]),
     )

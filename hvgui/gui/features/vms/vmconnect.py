@@ -48,7 +48,8 @@ def why_no_connection(context: CommandContext) -> str:
 
 def start_vmconnect(context: CommandContext) -> None:
     """Open the selected VM's console on its present owner. That window outlives hvgui."""
-    program, session = find_vmconnect(), context.bridge and context.bridge.session
+    program = find_vmconnect()
+    session = context.bridge and context.bridge.session
     if program is None or not isinstance(session, FollowedSession) or why_no_connection(context):
         return
     vm = context.cluster.vms[context.vms()[0]]
@@ -56,13 +57,13 @@ def start_vmconnect(context: CommandContext) -> None:
     try:
         arguments = [checked_name(session.address_of(node.name)), "-G", str(uuid.UUID(vm.guid))]
     except (InventoryError, ValueError):
-        words = "Can't connect to {vm} because its ID or its node's name isn't valid. Use Hyper-V Manager."
-        context.window.show_message(tr(words, vm=vm.name), "bad")
+        template = "Can't connect to {vm} because its ID or its node's name isn't valid. Use Hyper-V Manager."
+        context.window.show_message(tr(template, vm=vm.name), "bad")
         return
     with without_own_dlls():
         has_started, _ = QProcess.startDetached(program, arguments)
     if has_started:
         context.window.show_message(tr("Opening the console of {vm} on {node}.", vm=vm.name, node=node.name))
     else:
-        words = "Can't start {program}. Check that your account may run it."
-        context.window.show_message(tr(words, program=program), "bad")
+        template = "Can't start {program}. Check that your account may run it."
+        context.window.show_message(tr(template, program=program), "bad")

@@ -42,13 +42,14 @@ class WeekPicture(QWidget):
         self._is_recorded = curve.kind is CurveKind.RECORDED
         peak = max(self.recorded)
         when = self._calendar.weekday_and_time(self.recorded.index(peak) * DAY_NS // 24)
-        words = tr("The recorded week. Its peak is {peak}, on {when}.", peak=self._write(peak), when=when)
-        self.setToolTip(words if self._is_recorded else f"{words} {tr('The line replaces it.')}")
+        description = tr("The recorded week. Its peak is {peak}, on {when}.", peak=self._write(peak), when=when)
+        self.setToolTip(description if self._is_recorded else f"{description} {tr('The line replaces it.')}")
         self.setAccessibleName(self.toolTip())
         self.update()
 
     def paintEvent(self, _event: QPaintEvent) -> None:
-        painter, scheme = QPainter(self), colors()
+        painter = QPainter(self)
+        scheme = colors()
         font = painter.font()
         font.setPointSizeF(max(6.0, font.pointSizeF() - 2))
         painter.setFont(font)

@@ -27,11 +27,6 @@ from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from hvgui.requests.nodes.shutdown import ShutDownNode
 
 
-def consequences(cluster: Cluster, requests: Sequence[Request]) -> tuple[str, ...]:
-    """Return sentences about what would be lost, or nothing."""
-    return tuple(remark.text for remark in rated_consequences(cluster, requests))
-
-
 def rated_consequences(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
     """Return what would be lost, and a warning if no vote would be left to spare."""
     changed = _cluster_after(cluster, requests)

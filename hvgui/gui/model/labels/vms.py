@@ -17,7 +17,7 @@ from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.vm_wording import is_lost_unnoticed
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
+from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.gui.model.labels.states import (
     CONFLICT_ICON,
     MIGRATING_ICON,
@@ -203,14 +203,6 @@ def _rounded_span(seconds: float) -> str:
     if rounded < 60:
         return tr("{count} s", count=rounded)
     return format_seconds(rounded)
-
-
-def elapsed(cluster_view: ClusterView, task: Task) -> str:
-    """Return how long a task has been running or took, or a dash while it is queued."""
-    if task.started_ns is None:
-        return "–"
-    end = task.ended_ns if task.ended_ns is not None else cluster_view.time_ns
-    return format_seconds(max(0.0, in_seconds(end - task.started_ns)))
 
 
 def ref_name(cluster: Cluster, ref: Ref) -> str:

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from PySide6.QtCore import QSize, Qt
 from PySide6.QtWidgets import (
     QCheckBox,
+    QComboBox,
     QFormLayout,
     QGridLayout,
     QLabel,
@@ -20,6 +21,7 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.gui.style.layout_items import add_layout
+from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.controls import Explanation, hbox, spring, vbox
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.forms.choices import ChoiceButtons
@@ -28,6 +30,7 @@ from hvgui.gui.widgets.forms.fields import Field
 W = TypeVar("W", bound=QWidget)
 
 _NARROWEST, _WIDEST = 96, 136
+_MIN_LIST_LETTERS = 8
 _ONE_LINE = 32
 """The height of a single-line field. Captions are centered beside such fields, and top-aligned for taller ones."""
 
@@ -39,8 +42,8 @@ class FormPage(Page):
     from a record and written back to it.
     """
 
-    def __init__(self, title: str, about: str, name: str, rows: Sequence[QWidget] = ()) -> None:
-        super().__init__(title, about, name)
+    def __init__(self, title: str, name: str, rows: Sequence[QWidget] = ()) -> None:
+        super().__init__(title, name)
         self._is_filling = False
         self.fields: tuple[Field[Any], ...] = ()
         self.begins_at: Field[Any] | None = None
@@ -70,6 +73,24 @@ class FormPage(Page):
         while self.form.rowCount():
             self.form.removeRow(0)
         self.add_rows(rows)
+
+    def narrow_lists(self) -> None:
+        """Let the drop-down lists become as narrow as the left side of a job's dialog needs them."""
+        for field in self.fields:
+            if isinstance(field.control, QComboBox):
+                field.control.setMinimumContentsLength(_MIN_LIST_LETTERS)
+
+    def why_unreadable(self) -> str:
+        """Return the caption and the error of the first field whose text isn't valid, or an empty string."""
+        for field in self.fields:
+            if reason := field.why_unread():
+                return f"{without_mnemonic(field.caption)}: {reason}"
+        return ""
+
+    def mark_unreadable(self) -> None:
+        """Show below each field why its text isn't valid, and clear the other messages."""
+        for field in self.fields:
+            field.show_message(field.why_unread())
 
     def __getitem__(self, name: str) -> Field[Any]:
         """Return a field by name. Raises KeyError if it doesn't exist."""

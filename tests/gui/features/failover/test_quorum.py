@@ -24,8 +24,9 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import detection_range, failover_rows, heartbeat_rows
 from hvgui.gui.model.labels.network import network_state, partition_text
 from hvgui.gui.model.labels.nodes import node_look, node_state
-from hvgui.gui.model.labels.quorum import consequences, stops_nodes
+from hvgui.gui.model.labels.quorum import rated_consequences, stops_nodes
 from hvgui.gui.model.votes import count_votes, survivals, vote_of
+from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.failures import MisconfigureNode
 from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from small_cluster import MIGRATION, small_record, small_vm
@@ -193,14 +194,18 @@ def test_partition_is_described_and_drawn_in_groups() -> None:
         assert [one.letter for one in pieces if one.place.contains(QPointF(end.x(), end.y() + 2))] == [letter]
 
 
+def _consequences(cluster: Cluster, requests: tuple[Request, ...]) -> list[str]:
+    return [remark.text for remark in rated_consequences(cluster, requests)]
+
+
 def _firewall(node: int) -> MisconfigureNode:
     return MisconfigureNode(NodeId(node), Misconfiguration.FIREWALL)
 
 
 def test_losses_are_announced_beforehand() -> None:
     cluster = _cluster(small_record(vms=(small_vm(0, owner=1),), nodes=3))
-    assert consequences(cluster, (_firewall(1),))[0].startswith("NODE2 will lose communication")
-    both = consequences(cluster, (_firewall(1), _firewall(2)))
+    assert _consequences(cluster, (_firewall(1),))[0].startswith("NODE2 will lose communication")
+    both = _consequences(cluster, (_firewall(1), _firewall(2)))
     assert both[0].startswith("The cluster will stop because it loses quorum")
     assert stops_nodes(cluster, (_firewall(1),))
     assert not stops_nodes(cluster, (EvictNode(NodeId(1)),))
@@ -238,13 +243,13 @@ def test_a_node_that_is_cut_off_is_isolated_and_its_vms_pause_from_2016_on() -> 
     record = small_record((small_vm(0, owner=2), small_vm(1, owner=2)), nodes=3, profile=PROFILES["2022"])
     record = replace(record, networks=record.networks[:1])
     cut = (_firewall(2),)
-    first, second, *_ = consequences(_cluster(record), cut)
+    first, second, *_ = _consequences(_cluster(record), cut)
     assert "If that lasts longer than 4 min, 2 VMs will start on other nodes." in first
     assert second.startswith("2 VMs will be paused until then")
-    empty, *_ = consequences(_cluster(replace(record, vms=())), cut)
+    empty, *_ = _consequences(_cluster(replace(record, vms=())), cut)
     assert empty == "NODE3 will lose communication with the other nodes. The Cluster service will stop there."
     volumes = tuple(replace(one, share="\\\\SOFS1\\VMs") for one in record.volumes)
-    assert not any("paused" in one for one in consequences(_cluster(replace(record, volumes=volumes)), cut))
+    assert not any("paused" in one for one in _consequences(_cluster(replace(record, volumes=volumes)), cut))
 
 
 def test_a_clean_leave_keeps_a_dynamic_quorum() -> None:
@@ -253,8 +258,8 @@ def test_a_clean_leave_keeps_a_dynamic_quorum() -> None:
         _down(cluster, 2)
     new.put(replace(new.nodes[NodeId(2)], has_vote=False))
     request = (StopClusterService(NodeId(1)),)
-    assert consequences(old, request)[0].startswith("The cluster will stop because it loses quorum")
-    assert not any("stops:" in one for one in consequences(new, request))
+    assert _consequences(old, request)[0].startswith("The cluster will stop because it loses quorum")
+    assert not any("stops:" in one for one in _consequences(new, request))
 
 
 def test_waiting_vm_shows_the_reason_and_remedy(office_facts: ClusterView) -> None:

@@ -61,9 +61,7 @@ def _new_job(bridge: Bridge, context: CommandContext) -> BalanceJob:
 
 def dialog_of_job(job: BalanceJob, context: CommandContext, tip_id: int | None = None) -> Steps:
     """Build the dialog for a job in any phase."""
-    cluster_view = context.cluster_view
-    if cluster_view is None:
-        raise RuntimeError("no lab is open")
+    cluster_view = context.required_view
     form = BalanceForm(job, cluster_view, tip_id)
     yield form
     view = MovesView(job, cluster_view)

@@ -43,7 +43,7 @@ class BalanceForm(FormPage):
     settings_wanted = Signal()
 
     def __init__(self, job: BalanceJob, cluster_view: ClusterView, tip_id: int | None = None) -> None:
-        super().__init__(tr("Balance {cluster}", cluster=job.cluster.name), "", "balance")
+        super().__init__(tr("Balance {cluster}", cluster=job.cluster.name), "balance")
         self._job = job
         self._plan: BalancePlan | None = None
         self._failure = ""

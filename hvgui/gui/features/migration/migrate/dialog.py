@@ -54,9 +54,7 @@ _NODES_PER_STEP = 6
 
 def migrate_dialog(vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None, context: CommandContext) -> Steps:
     """Build the dialog for a new migration. Without a `target`, the best node is proposed."""
-    if context.bridge is None:
-        raise RuntimeError("no lab is open")
-    return _building(MigrateJob(context.bridge, vms), kind, target, context)
+    return _building(MigrateJob(context.required_bridge, vms), kind, target, context)
 
 
 def dialog_of_job(job: MigrateJob, context: CommandContext) -> Steps:

@@ -106,7 +106,7 @@ class MigrateForm(FormPage):
         self._rows: dict[NodeId, TargetRow] = {}
         self._fit_counts: dict[NodeId, int] = {}
         """For several VMs: how many of them each node could host."""
-        super().__init__(tr("Migrate"), "", "migrate form", self._make_fields(kind))
+        super().__init__(tr("Migrate"), "migrate form", self._make_fields(kind))
         self.column.setContentsMargins(0, 0, 0, 0)
         self.targets.target_chosen.connect(self._choose_target)
 

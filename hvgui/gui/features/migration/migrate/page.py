@@ -43,7 +43,7 @@ class MigratePage(Page):
     """While the job is a draft, it has the form checked again whenever the cluster has changed."""
 
     def __init__(self, job: MigrateJob, form: MigrateForm) -> None:
-        super().__init__(title_of(job), "", "migrate")
+        super().__init__(title_of(job), "migrate")
         self._job = job
         self.form = form
         self.planner = MigrationPlanner(job.bridge, self)

@@ -28,7 +28,7 @@ class PlanSection(FormPage):
     """The whole plan, on which it depends what the section offers. It may have mistakes."""
 
     def __init__(self, title: str, name: str, rows: Sequence[QWidget]) -> None:
-        super().__init__(title, "", name, rows)
+        super().__init__(title, name, rows)
         # The fields of all sections begin in one column.
         caption_width = self.fontMetrics().horizontalAdvance(tr(_LONGEST_CAPTION))
         for label in self.findChildren(QLabel):

@@ -34,11 +34,9 @@ _MARKS = {
 
 def drain_dialog(nodes: tuple[NodeId, ...], request_name: str, context: CommandContext) -> Steps:
     """Build the dialog for the request with this name on some nodes."""
-    if context.bridge is None:
-        raise RuntimeError("no lab is open")
     goal = Goal(request_name)
     job_kind = FailbackJob if goal is Goal.FAIL_BACK else DrainJob
-    return _building(job_kind(context.bridge), nodes, goal, context)
+    return _building(job_kind(context.required_bridge), nodes, goal, context)
 
 
 def dialog_of_job(job: DrainJob, context: CommandContext) -> Steps:
@@ -47,11 +45,9 @@ def dialog_of_job(job: DrainJob, context: CommandContext) -> Steps:
 
 
 def _building(job: DrainJob, nodes: tuple[NodeId, ...], goal: Goal, context: CommandContext) -> Steps:
-    if context.cluster_view is None:
-        raise RuntimeError("no lab is open")
-    form = DrainForm(job, context.cluster_view, nodes, goal)
+    form = DrainForm(job, context.required_view, nodes, goal)
     yield form
-    view = MovesView(job, context.cluster_view)
+    view = MovesView(job, context.required_view)
     yield view
     return DrainDialog(context, job, form, view)
 

@@ -62,7 +62,7 @@ class DrainForm(FormPage):
     """Its fields make way for a heading once the job is sent."""
 
     def __init__(self, job: DrainJob, cluster_view: ClusterView, nodes: tuple[NodeId, ...], goal: Goal) -> None:
-        super().__init__("", "", "drain")
+        super().__init__("", "drain")
         self._job = job
         self._selection = nodes
         self._is_failback = goal is Goal.FAIL_BACK

@@ -99,9 +99,7 @@ def _last_maintenance(bridge: Bridge) -> Operation:
 
 def dialog_of_job(job: MaintenanceJob, context: CommandContext, nodes: tuple[NodeId, ...] = ()) -> Steps:
     """Build the dialog for a job in any phase."""
-    cluster_view = context.cluster_view
-    if cluster_view is None:
-        raise RuntimeError("no lab is open")
+    cluster_view = context.required_view
     page = MaintenancePage(job)
     yield page
     yield from page.build(nodes)

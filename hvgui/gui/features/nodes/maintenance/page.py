@@ -31,7 +31,7 @@ class MaintenancePage(Page):
     """Has the night planned whenever its choices or the lab have changed. Call `build` first."""
 
     def __init__(self, job: MaintenanceJob) -> None:
-        super().__init__(tr("Plan maintenance: {cluster}", cluster=job.cluster.name), "", "maintenance")
+        super().__init__(tr("Plan maintenance: {cluster}", cluster=job.cluster.name), "maintenance")
         self._job = job
         self._bridge = job.bridge
         self._is_planning = False

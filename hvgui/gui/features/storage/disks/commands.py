@@ -8,9 +8,10 @@ from hvgui.cluster.rules.vm_wording import no_disks_text, vm_state_words
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, opens, the_vm
+from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
-from hvgui.requests.core.problems import blockers, busy_problem, held_by
+from hvgui.requests.core.problems import busy_problem, held_by
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.storage.guest_disks import guest_problems
 
@@ -25,8 +26,7 @@ def _why_not_add(context: CommandContext) -> str:
     # The dialog also shows disks that are being added, and on a followed cluster anybody's job on the VM.
     task = held_by(context.cluster, vm)
     is_adding = task in context.cluster.tasks and context.cluster.tasks[task].kind is TaskKind.ADD_DISKS
-    is_followed = context.bridge is not None and context.bridge.following is not None
-    if task is not None and not is_adding and not is_followed:
+    if task is not None and not is_adding and not context.is_following:
         return str(busy_problem(context.cluster, vm, task))
     if vm.state not in (VmState.RUNNING, VmState.OFF):
         return tr(
@@ -63,14 +63,12 @@ def _disks(context: CommandContext) -> tuple[Ref, ...] | None:
 
 
 def _why_not_remove(context: CommandContext) -> str:
-    reason = ""
+    reasons = []
     for ref in context.chosen(DISK):
-        vm, slot = ref.disk
-        refusals = blockers(RemoveDisk(vm, slot).check(context.cluster))
-        if not refusals:
+        reasons.append(first_refusal(RemoveDisk(*ref.disk), context.cluster))
+        if not reasons[-1]:
             return ""
-        reason = reason or str(refusals[0])
-    return reason
+    return next(iter(reasons), "")
 
 
 COMMANDS = (

@@ -18,7 +18,8 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.command import Command, CommandPlan
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.storage.disks.partition_bars import DiskBars, DiskSelection, partition_status
+from hvgui.gui.commands.request_commands import first_refusal
+from hvgui.gui.features.storage.disks.partition_bars import DiskBars, DiskSelection, partition_name, partition_status
 from hvgui.gui.graphs.bar_chart import ChartBar
 from hvgui.gui.graphs.form_bars import bars_beside, form_bar
 from hvgui.gui.model.cluster_view import Refresh
@@ -95,7 +96,9 @@ class DiskManagement(FormDialog):
 
     def _build(self, picture: QWidget) -> None:
         is_foreign = is_linux(self._context.cluster.vms[self.vm].guest)
-        remark = WrappedLabel(tr("Linux guest, shown in Windows terms") if is_foreign else "", role="muted")
+        remark = WrappedLabel(role="muted")
+        if is_foreign:
+            remark.setText(tr("Linux guest, shown in Windows terms"))
         if is_imported(self._context.cluster):
             remark.setText(tr("Volumes and drive letters are assumed. The real guest wasn't read."))
         self.page.add_rows((self._selection, self._actions, remark))
@@ -184,9 +187,8 @@ class DiskManagement(FormDialog):
         menu.addSeparator()
         online = not disk.contents.online
         switch = SetDiskOnline(vm, slot, online=online)
-        self._add_action(
-            menu, tr("Online") if online else tr("Offline"), switch, lambda: self._context.submit((switch,))
-        )
+        title = tr("Online") if online else tr("Offline")
+        self._add_action(menu, title, switch, lambda: self._context.submit((switch,)))
         return menu
 
     def _add_partition_actions(self, menu: QMenu, pages: GuestPages, number: int) -> None:
@@ -210,11 +212,10 @@ class DiskManagement(FormDialog):
         self._add_action(menu, tr("Delete volume..."), delete, partial(self._confirm, tr("Delete volume"), delete))
 
     def _add_action(self, menu: QMenu, title: str, request: Request, run: Callable[[], object]) -> None:
-        refusals = blockers(request.check(self._context.cluster))
-        past = self._context.past_reason
+        reason = self._context.past_reason or first_refusal(request, self._context.cluster)
         action = menu.addAction(title)
-        action.setEnabled(not refusals and not past)
-        action.setToolTip(past or (str(refusals[0]) if refusals else ""))
+        action.setEnabled(not reason)
+        action.setToolTip(reason)
         action.triggered.connect(run)
 
     def _confirm(self, title: str, request: Request) -> None:
@@ -230,12 +231,10 @@ class DiskManagement(FormDialog):
 
 
 def _volume_row(disk: GuestDisk, number: int, part: Partition) -> QTreeWidgetItem:
-    letter = f"({part.letter}:)" if part.letter else part.mount_path
-    name = " ".join(word for word in (part.label, letter) if word) or tr("Volume {number}", number=number)
     free = part.size_bytes - part.used_bytes if part.file_system else part.size_bytes
     share = free / part.size_bytes if part.size_bytes else 0.0
     texts = (
-        name,
+        partition_name(part, number),
         tr("Simple"),
         part.file_system or "RAW",
         partition_status(part),
@@ -357,7 +356,7 @@ class GuestPages:
     ) -> RequestForm:
         """Build a page. `texts`: the title, the main button's text, and the answer. `number`: the volume."""
         title, verb, about = texts
-        page = FormPage(title, "", name, rows)
+        page = FormPage(title, name, rows)
         picture = bars_beside(page, tr("Disk {number}", number=self.disk.number), partial(self._bars, number))
         form = RequestForm(
             self.context, page, lambda: (request(),), verb=verb, picture=picture, summary=lambda: about, size=SMALL_SIZE

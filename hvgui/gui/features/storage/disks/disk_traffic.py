@@ -84,20 +84,23 @@ class DiskTraffic:
 
     def take_points(self, history: GraphHistory, vm: VmId) -> None:
         """Add the measurements since the last call."""
-        self._points += history.disk_activity(vm, self._points[-1][0] if self._points else -math.inf)
+        since_seconds = self._points[-1][0] if self._points else -math.inf
+        self._points += history.disk_activity(vm, since_seconds)
         if len(self._points) > _MAX_POINTS:
             older = _MAX_POINTS * 2 // 3
             self._points[:older] = self._points[:older:2]
 
     def line_of(self, group: DiskGroup) -> Line:
         """Return what the disks have read and written."""
-        points = [
-            (at, sum(rates.get(slot, 0.0) for slot in group.slots))
-            for at, rates in self._points
-            if group.since_seconds < at <= group.until_seconds
-        ]
-        first, last = ([(at, 0.0)] if math.isfinite(at) else [] for at in (group.since_seconds, group.until_seconds))
-        times, rates = np.array([*first, *points, *last]).reshape(-1, 2).T
+        points = []
+        if math.isfinite(group.since_seconds):
+            points.append((group.since_seconds, 0.0))
+        for seconds, rate_by_slot in self._points:
+            if group.since_seconds < seconds <= group.until_seconds:
+                points.append((seconds, sum(rate_by_slot.get(slot, 0.0) for slot in group.slots)))
+        if math.isfinite(group.until_seconds):
+            points.append((group.until_seconds, 0.0))
+        times, rates = np.array(points).reshape(-1, 2).T
         return times, rates
 
 

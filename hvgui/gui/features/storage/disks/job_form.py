@@ -4,24 +4,21 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from PySide6.QtWidgets import QComboBox, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.cluster_view import Refresh
-from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.forms.form_page import FormPage
-
-_MIN_LIST_LETTERS = 8
 
 
 class DiskJobForm(FormPage):
     """A form about one VM. It emits `changed` when a field changes, and when the VM or the storage does."""
 
     def __init__(self, context: CommandContext, vm: VmId, title: str, name: str) -> None:
-        super().__init__(title, "", name)
+        super().__init__(title, name)
         self._context = context
         self._vm_at_opening = context.cluster.vms[vm]
         self.form.setVerticalSpacing(12)
@@ -40,11 +37,8 @@ class DiskJobForm(FormPage):
         return self.cluster.vms.get(self._vm_at_opening.id, self._vm_at_opening)
 
     def add_rows(self, rows: Sequence[QWidget]) -> None:
-        """Let the drop-down lists become as narrow as the form needs them."""
         super().add_rows(rows)
-        for field in self.fields:
-            if isinstance(field.control, QComboBox):
-                field.control.setMinimumContentsLength(_MIN_LIST_LETTERS)
+        self.narrow_lists()
 
     def recheck(self) -> None:
         # A field completes its unit when it loses the focus, which it also does when the lab is closed.
@@ -53,9 +47,8 @@ class DiskJobForm(FormPage):
 
     def require_readable_fields(self) -> None:
         """Raise ValueError with the first field whose text isn't valid."""
-        for field in self.fields:
-            if why := field.why_unread():
-                raise ValueError(f"{without_mnemonic(field.caption)}: {why}")
+        if reason := self.why_unreadable():
+            raise ValueError(reason)
 
     def _follow_cluster(self, refresh: Refresh) -> None:
         # In a large lab, other VMs change all the time.

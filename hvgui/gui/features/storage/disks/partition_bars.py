@@ -304,12 +304,11 @@ def _box_lines(disk: GuestDisk, box: _Box) -> list[str]:
         return [disk.disk.name, tr("Its partitions aren't known")]
     if part is None:
         return [format_bytes(box.size_bytes), tr("Unallocated")]
-    access = f"({part.letter}:)" if part.letter else part.mount_path
-    name = " ".join(word for word in (part.label, access) if word) or tr("Volume {number}", number=box.part)
     state = partition_status(part)
     if not disk.contents.online:
         state = tr("Offline")
-    return [name, f"{format_bytes(part.size_bytes)} {part.file_system or 'RAW'}", state]
+    size = f"{format_bytes(part.size_bytes)} {part.file_system or 'RAW'}"
+    return [partition_name(part, box.part), size, state]
 
 
 def _paint_box(
@@ -329,6 +328,12 @@ def _paint_box(
         area = QRectF(place.left() + 10, place.top() + _GAP + number * height, place.width() - 14, height)
         write(painter, area, line, quiet if number else scheme.text, bold=not number)
     painter.setFont(font)
+
+
+def partition_name(part: Partition, number: int) -> str:
+    """Return the name as Windows shows it: `Data (E:)`."""
+    access = f"({part.letter}:)" if part.letter else part.mount_path
+    return " ".join(filter(None, (part.label, access))) or tr("Volume {number}", number=number)
 
 
 def partition_status(part: Partition) -> str:

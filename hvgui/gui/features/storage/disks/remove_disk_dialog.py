@@ -24,10 +24,11 @@ def remove_disks(refs: tuple[Ref, ...], context: CommandContext) -> RequestQuest
     """Return the question that removes disks. Their files are kept unless the user selects otherwise."""
     cluster = context.cluster
     seen = [disk for ref in refs if (disk := disk_at(cluster.vms[ref.disk[0]], ref.disk[1])) is not None]
-    whole = tr("Pass-through disks have no file to delete.")
-    is_whole = any(guest_disk.disk.kind is DiskKind.PHYSICAL for guest_disk in seen)
+    why_not_delete = ""
+    if any(guest_disk.disk.kind is DiskKind.PHYSICAL for guest_disk in seen):
+        why_not_delete = tr("Pass-through disks have no file to delete.")
     keep = Choice(False, tr("&Keep the file, so that the disk can be attached again"))
-    delete = Choice(True, tr("&Delete the file with all its data"), reason=whole if is_whole else "")
+    delete = Choice(True, tr("&Delete the file with all its data"), reason=why_not_delete)
     deletes = options("delete file", "", False, (keep, delete))
     names = first_names([ref_name(cluster, ref) for ref in refs])
     return RequestQuestion(

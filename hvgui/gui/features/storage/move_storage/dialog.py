@@ -11,19 +11,19 @@ from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.features.storage.move_storage.move_off import MoveOffForm, propose
 from hvgui.gui.features.storage.move_storage.picture import MovePicture
 from hvgui.gui.jobs.form import JobForm
-from hvgui.gui.jobs.request_dialog import RequestDialog, bridge_of
+from hvgui.gui.jobs.request_dialog import RequestDialog
 
 _FORM_WIDTH = 380
 
 
 def move_storage(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
     """Build the dialog that asks where to move the files of some VMs."""
-    return dialog_of_job(MoveStorageJob(bridge_of(context), vms), context)
+    return dialog_of_job(MoveStorageJob(context.required_bridge, vms), context)
 
 
 def move_vms_off(volume: VolumeId, context: CommandContext) -> Steps:
     """Build the dialog that proposes which VMs leave a volume."""
-    return dialog_of_job(MoveStorageJob(bridge_of(context), source=StoragePlace(volume)), context)
+    return dialog_of_job(MoveStorageJob(context.required_bridge, source=StoragePlace(volume)), context)
 
 
 def dialog_of_job(job: MoveStorageJob, context: CommandContext) -> Steps:

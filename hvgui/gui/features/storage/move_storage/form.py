@@ -85,7 +85,7 @@ class MoveStorageForm(JobForm):
 
 def _about(vms: list[VirtualMachine]) -> str:
     if not any(vm.is_running for vm in vms):
-        return counted(len(vms), "{vm} is off.", "The virtual machines are off.", vm=vms[0].name)
+        return counted(len(vms), "{vm} isn't running.", "The virtual machines aren't running.", vm=vms[0].name)
     return counted(
         len(vms),
         "{vm} keeps running while its files are copied.",

@@ -127,7 +127,7 @@ class MoveStorageJob(RequestJob):
         return Brief(sentence, Rating.GOOD)
 
     def activity(self) -> str:
-        done_count = sum(part.phase.is_over for part in self.parts)
+        done_count = sum(part.phase is JobPhase.DONE for part in self.parts)
         return counted(len(self.parts), "Moving the files...", "{done} of {count} VMs have moved.", done=done_count)
 
     def _target_names(self) -> str:

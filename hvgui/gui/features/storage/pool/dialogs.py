@@ -71,10 +71,13 @@ def new_volume(context: CommandContext) -> RequestForm:
     def space() -> str:
         pool = context.cluster.pool
         chosen = resiliency.value
+        template = "It takes {footprint} of the pool. Up to {usable} is usable with the reserve kept free."
+        if thin.value:
+            template = (
+                "When full, it takes {footprint} of the pool. Up to {usable} is usable with the reserve kept free."
+            )
         return tr(
-            "When full, it takes {footprint} of the pool. Up to {usable} is usable with the reserve kept free."
-            if thin.value
-            else "It takes {footprint} of the pool. Up to {usable} is usable with the reserve kept free.",
+            template,
             footprint=format_bytes(footprint_bytes(pool, chosen, int(size.value), share.value / 100)),
             usable=format_bytes(usable_bytes(pool, chosen, share.value / 100)),
         )
@@ -88,7 +91,7 @@ def new_volume(context: CommandContext) -> RequestForm:
         Label(tr("Provisioning"), role="section"),
         thin,
     )
-    page = FormPage(tr("New volume"), "", "new volume", rows)
+    page = FormPage(tr("New volume"), "new volume", rows)
 
     def requests() -> tuple[CreateVolume]:
         return (CreateVolume(name.value, int(size.value), resiliency.value, share.value / 100, thin.value),)
@@ -110,8 +113,8 @@ def new_volume(context: CommandContext) -> RequestForm:
 def _usable_bar(cluster: Cluster, resiliency: Resiliency, mirror_share: float, *, is_chosen: bool) -> ChartBar:
     size_bytes = usable_bytes(cluster.pool, resiliency, mirror_share)
     share = percent(efficiency(cluster.pool, resiliency, mirror_share))
-    words = tr("{usable}, {efficiency} efficiency", usable=format_bytes(size_bytes), efficiency=share)
-    return form_bar(tr(resiliency.title), size_bytes, words, is_chosen=is_chosen)
+    caption = tr("{usable}, {efficiency} efficiency", usable=format_bytes(size_bytes), efficiency=share)
+    return form_bar(tr(resiliency.title), size_bytes, caption, is_chosen=is_chosen)
 
 
 def _mirror_share(resiliency: Field[Resiliency]) -> Field[int]:
@@ -148,7 +151,8 @@ def _survival_row(context: CommandContext, resiliency: Field[Resiliency]) -> Exp
     def survives() -> str:
         pool = context.cluster.pool
         view = context.cluster_view
-        return survival(resiliency.value, (pool.drives, pool.in_maintenance, repr(view.standing if view else None)))
+        standing = repr(view.standing if view else None)
+        return survival(resiliency.value, (pool.drives, pool.in_maintenance, standing))
 
     return Explanation(survives, name="survives", role="")
 
@@ -164,9 +168,9 @@ def _survival_text(cluster: Cluster, resiliency: Resiliency) -> str:
     """Say which failures a new volume survives on this cluster, where quorum may allow less than its copies."""
     survives = {tr(LOSS_TITLES[loss]).lower(): would_survive(cluster, resiliency, loss) for loss in losses_of(cluster)}
     lines = []
-    for wanted, words in _SURVIVAL.items():
+    for wanted, template in _SURVIVAL.items():
         if losses := [loss for loss, is_online in survives.items() if is_online is wanted]:
-            lines.append(tr(words, losses=_either(losses)))
+            lines.append(tr(template, losses=_either(losses)))
     if resiliency.write_speed < 1.0:
         lines.append(
             tr("It writes at an estimated {share} of a mirror's speed.", share=percent(resiliency.write_speed))
@@ -207,7 +211,7 @@ def add_drives(context: CommandContext) -> RequestForm:
     span = (DRIVE_BYTES[0] / 1e12, DRIVE_BYTES[1] / 1e12)
     size = decimal("drive size", tr("&Size"), usual.size_bytes, span, decimals=2, factor=1e12, hint=tr("TB as sold"))
     about = Explanation(tr("Volumes keep their size until you extend them."))
-    page = FormPage(tr("Add drives"), "", "add drives", (nodes, count, media, size, about))
+    page = FormPage(tr("Add drives"), "add drives", (nodes, count, media, size, about))
 
     def requests() -> tuple[AddDrives]:
         return (AddDrives(count.value, round(size.value), media.value, nodes.value),)

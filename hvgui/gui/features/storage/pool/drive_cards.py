@@ -83,25 +83,31 @@ class NodeDrives:
 def cards_of(view: ClusterView) -> tuple[NodeDrives, ...]:
     """Return the cards of the pool's nodes, by name."""
     cluster, pool = view.cluster, view.cluster.pool
-    states, missing, room = view.of_hardware(drives_text), missing_bytes(pool), capacity(pool)
+    states = view.of_hardware(drives_text)
+    missing = missing_bytes(pool)
+    room = capacity(pool)
     shares = data_shares(pool)
 
     def slot(drive: Drive, node_bytes: int) -> DriveSlot:
         state, tone = states[drive.key]
         lines = [capitalized(drive_name(cluster, drive.key)), f"{drive_title(drive)}, {state}"]
-        lacks, used_share = None, min(1.0, shares.get(drive.key, 0.0) * room.footprint_bytes / drive.size_bytes)
+        used_share = min(1.0, shares.get(drive.key, 0.0) * room.footprint_bytes / drive.size_bytes)
+        lacks = None
         if not drive.is_cache and drive.state is DriveState.OK:
             lines.append(tr("{size} used", size=format_bytes(used_share * drive.size_bytes)))
             if drive.key in missing or (drive.node, 0) in missing:
                 lacks = missing.get(drive.key, 0.0) / drive.size_bytes + missing.get((drive.node, 0), 0.0) / node_bytes
                 lines.append(tr("{size} to copy", size=format_bytes(lacks * drive.size_bytes)))
         label = tr("{media} cache", media=MEDIA_TITLES[drive.media]) if drive.is_cache else ""
-        ref, is_weak = drive_ref(drive.key), state == drive.warning
-        return DriveSlot(ref, drive.is_cache, label, tone, used_share, lacks, "\n".join(lines), is_weak)
+        is_weak = state == drive.warning
+        return DriveSlot(
+            drive_ref(drive.key), drive.is_cache, label, tone, used_share, lacks, "\n".join(lines), is_weak
+        )
 
     cards = []
-    for node in sorted((cluster.nodes[one] for one in pool.nodes), key=lambda one: name_key(one.name)):
-        drives = sorted(pool.drives_of(node.id), key=lambda one: (not one.is_cache, one.number))
+    nodes = [cluster.nodes[node_id] for node_id in pool.nodes]
+    for node in sorted(nodes, key=lambda node: name_key(node.name)):
+        drives = sorted(pool.drives_of(node.id), key=lambda drive: (not drive.is_cache, drive.number))
         node_bytes = sum(drive.size_bytes for drive in drives if not drive.is_cache)
         slots = tuple(slot(drive, node_bytes) for drive in drives)
         cards.append(
@@ -185,7 +191,8 @@ class DriveCards(QWidget):
         count = len(self.cards)
         if not count:
             return
-        least = (_CARD_LETTERS if count <= _FEW_NODES else _NARROW_CARD_LETTERS) * self.fontMetrics().averageCharWidth()
+        min_letters = _CARD_LETTERS if count <= _FEW_NODES else _NARROW_CARD_LETTERS
+        least = min_letters * self.fontMetrics().averageCharWidth()
         rows = math.ceil(count / max(1, (self.width() + _GAP) // (least + _GAP)))
         columns = math.ceil(count / rows)
         width = max(4.0 * _PAD, (self.width() - _GAP * (columns - 1)) / columns)
@@ -207,13 +214,16 @@ class DriveCards(QWidget):
                 continue
             rows = math.ceil(len(slots) / max(1, (width + _APART) // (_MIN_DRIVE_WIDTH + _APART)))
             columns = math.ceil(len(slots) / rows)
-            each = (width - _APART * (columns - 1)) / columns
+            slot_width = (width - _APART * (columns - 1)) / columns
             height = max(14.0, (drive_height + _APART) / rows - _APART)
             if is_cache:
                 height = _THIN_CACHE if drive_height == _DRIVE_HEIGHTS[-1] else self.fontMetrics().height() + 4
             for number, slot in enumerate(slots):
                 row, column = divmod(number, columns)
-                yield slot.ref, QRectF(column * (each + _APART), top + row * (height + _APART), each, height)
+                yield (
+                    slot.ref,
+                    QRectF(column * (slot_width + _APART), top + row * (height + _APART), slot_width, height),
+                )
             top += rows * (height + _APART) + 2
 
     def ref_at(self, point: QPointF) -> Ref | None:
@@ -302,14 +312,17 @@ class DriveCards(QWidget):
         painter.end()
 
     def _paint_card(self, painter: QPainter, card: NodeDrives) -> None:
-        scheme, area, (note, tone) = colors(), self.places[card.ref], card.note
+        scheme = colors()
+        area = self.places[card.ref]
+        note, tone = card.note
         bold = QFont(self.font())
         bold.setWeight(QFont.Weight.DemiBold)
         title = QRectF(area.left() + _PAD, area.top() + 1, area.width() - 2 * _PAD, self._title_height)
-        words = title.adjusted(_ICON + 6, 0, 0, 0)
-        name = QFontMetrics(bold).elidedText(card.name, Qt.TextElideMode.ElideMiddle, round(words.width()))
+        text_area = title.adjusted(_ICON + 6, 0, 0, 0)
+        name = QFontMetrics(bold).elidedText(card.name, Qt.TextElideMode.ElideMiddle, round(text_area.width()))
         fits = (
-            QFontMetrics(bold).horizontalAdvance(name) + self.fontMetrics().horizontalAdvance(note) + 6 <= words.width()
+            QFontMetrics(bold).horizontalAdvance(name) + self.fontMetrics().horizontalAdvance(note) + 6
+            <= text_area.width()
         )
         # A card without room for its note has the note's color as its border.
         painter.setPen(QColor(scheme.border if fits or tone == "muted" else getattr(scheme, tone)))
@@ -319,17 +332,25 @@ class DriveCards(QWidget):
         icon(*look).paint(painter, round(title.left()), round(title.center().y()) - _ICON // 2, _ICON, _ICON)
         painter.setFont(bold)
         painter.setPen(QColor(scheme.text))
-        painter.drawText(words, Qt.AlignmentFlag.AlignVCenter, name)
+        painter.drawText(text_area, Qt.AlignmentFlag.AlignVCenter, name)
         painter.setFont(self.font())
         if fits:
             painter.setPen(QColor(getattr(scheme, tone)))
-            painter.drawText(words, Qt.AlignmentFlag.AlignVCenter | Qt.AlignmentFlag.AlignRight, note)
+            painter.drawText(text_area, Qt.AlignmentFlag.AlignVCenter | Qt.AlignmentFlag.AlignRight, note)
         for slot in card.slots:
             self._paint_slot(painter, slot, self.places[slot.ref].adjusted(0.5, 0.5, -0.5, -0.5))
 
     def _paint_slot(self, painter: QPainter, slot: DriveSlot, area: QRectF) -> None:
-        scheme, is_lost, is_away = colors(), slot.tone == "bad", slot.tone == "warning" and not slot.is_weak
-        edge = scheme.bad if is_lost else scheme.muted if is_away else scheme.warning if slot.is_weak else scheme.border
+        scheme = colors()
+        is_lost = slot.tone == "bad"
+        is_away = slot.tone == "warning" and not slot.is_weak
+        edge = scheme.border
+        if is_lost:
+            edge = scheme.bad
+        elif is_away:
+            edge = scheme.muted
+        elif slot.is_weak:
+            edge = scheme.warning
         painter.setPen(QPen(QColor(edge), 1, Qt.PenStyle.DashLine if is_away else Qt.PenStyle.SolidLine))
         painter.setBrush(QColor(scheme.red_band if is_lost else scheme.window))
         painter.drawRoundedRect(area, 3, 3)
@@ -338,12 +359,10 @@ class DriveCards(QWidget):
             corner = (area.center() - QPointF(size / 2, size / 2)).toPoint()
             icon("x" if is_lost else "alert-triangle", slot.tone).paint(painter, corner.x(), corner.y(), size, size)
         elif slot.is_cache and area.height() > _THIN_CACHE:
-            labels = (slot.label, tr("Cache"), "")
-            label = next(
-                one for one in labels if not one or self.fontMetrics().horizontalAdvance(one) < area.width() - 4
-            )
+            labels = (slot.label, tr("Cache"))
+            fitting = (label for label in labels if self.fontMetrics().horizontalAdvance(label) < area.width() - 4)
             painter.setPen(QColor(scheme.muted))
-            painter.drawText(area, Qt.AlignmentFlag.AlignCenter, label)
+            painter.drawText(area, Qt.AlignmentFlag.AlignCenter, next(fitting, ""))
         elif slot.used_share and not slot.is_cache:
             used = QRectF(area)
             used.setTop(area.bottom() - max(_MIN_MISSING, slot.used_share * area.height()))

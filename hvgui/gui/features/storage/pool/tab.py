@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
-from PySide6.QtCore import QEvent, QPointF, QRectF, Qt, Signal
-from PySide6.QtGui import QAccessible, QColor, QHelpEvent, QPainter, QPaintEvent, QResizeEvent
-from PySide6.QtWidgets import QFrame, QGridLayout, QLabel, QScrollArea, QSizePolicy, QToolTip, QWidget
+from PySide6.QtCore import QRectF, Qt, Signal
+from PySide6.QtGui import QColor, QPainter, QRegion, QResizeEvent
+from PySide6.QtWidgets import QFrame, QGridLayout, QLabel, QScrollArea, QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import Resiliency
@@ -28,12 +28,12 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.storage.pool.drive_cards import DriveCards, cards_of
 from hvgui.gui.graphs.colors import ColorRole, stack_color, tint_color
+from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.pool_states import LOSS_TITLES
 from hvgui.gui.model.labels.states import percent
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.tree import name_key
-from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import colors, set_tone
 from hvgui.gui.style.translate import counted, tr
@@ -58,7 +58,9 @@ class PoolTab(QScrollArea):
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self._view = cluster_view
         self._outlook_of: object = None
-        self.cards, self.bar, self.outlook = DriveCards(), PoolCapacityBar(), OutlookTable()
+        self.cards = DriveCards()
+        self.bar = PoolCapacityBar()
+        self.outlook = OutlookTable()
         self._legend = ElidedLabel()
         self.bar.unlabeled.connect(self._legend.show_message)
         self.room = WrappedLabel(role="muted", name="room for repair")
@@ -67,9 +69,12 @@ class PoolTab(QScrollArea):
             tr("Each drive has a vote, and a witness adds one. Without a majority, all volumes go offline.")
         )
         heading = hbox(Label(tr("What else may fail right now?"), role="section"), spring(), self._votes)
-        room, failures, content = _card(), _card(), QWidget()
+        room = _card()
+        failures = _card()
+        content = QWidget()
         self._legend.setAlignment(Qt.AlignmentFlag.AlignRight)
-        title, margins = hbox(Label(tr("Capacity"), role="section"), (self._legend, 1)), (12, 8, 12, 8)
+        title = hbox(Label(tr("Capacity"), role="section"), (self._legend, 1))
+        margins = (12, 8, 12, 8)
         room.setLayout(vbox(title, self.bar, self.room, margins=margins, spacing=6))
         failures.setLayout(vbox(heading, self.outlook, margins=margins, spacing=6))
         content.setLayout(vbox(self.cards, room, failures, spring(), margins=(16, 10, 16, 10), spacing=10))
@@ -84,14 +89,17 @@ class PoolTab(QScrollArea):
             return
         self.cards.show_cards(cards_of(self._view))
         self.bar.show_parts(capacity_parts(cluster))
-        words, tone = room_text(cluster)
-        self.room.setText(words)
+        sentence, tone = room_text(cluster)
+        self.room.setText(sentence)
         set_tone(self.room, tone)
         votes = pool_quorum(cluster)
         self._votes.setText(tr("Pool quorum: {present} of {all} votes", present=votes.present, all=votes.votes))
         set_tone(self._votes, "" if votes.has_quorum else "bad")
         # Trying every pair of nodes takes a moment, and the bytes of a repair don't change the answer.
-        volumes = [(one.lun, one.resiliency, [(part.node, part.drive) for part in one.repairs]) for one in pool.volumes]
+        volumes = []
+        for volume in pool.volumes:
+            repaired = [(repair.node, repair.drive) for repair in volume.repairs]
+            volumes.append((volume.lun, volume.resiliency, repaired))
         nodes = [(node.name, node.place, node.state, node.may_vote) for node in cluster.nodes.values()]
         names = [volume.name for volume in cluster.volumes.values()]
         state = (pool.drives, present_outage(cluster), is_pool_state_old(cluster))
@@ -128,11 +136,14 @@ class CapacityPart(NamedTuple):
 
 def capacity_parts(cluster: Cluster) -> tuple[CapacityPart, ...]:
     """Return what the drives are used for, without parts that are empty."""
-    pool, room = cluster.pool, capacity(cluster.pool)
-    data = sum(
-        round(one.footprint_bytes / one.thin_factor) if one.is_thin else cluster.luns[one.lun].size_bytes
-        for one in pool.volumes
-    )
+    pool = cluster.pool
+    room = capacity(pool)
+    data = 0
+    for volume in pool.volumes:
+        if volume.is_thin:
+            data += round(volume.footprint_bytes / volume.thin_factor)
+        else:
+            data += cluster.luns[volume.lun].size_bytes
     kinds = {volume.resiliency for volume in pool.volumes}
     has_parity = any(kind.write_speed < 1.0 for kind in kinds)
     copies = "Copies and parity" if has_parity else "Copies"
@@ -155,7 +166,7 @@ def capacity_parts(cluster: Cluster) -> tuple[CapacityPart, ...]:
         CapacityPart("free", room.free_bytes, free),
         part("reserve", room.reserve_left_bytes, "Reserve", "Reserve"),
     )
-    return tuple(one for one in parts if one.size_bytes > 0)
+    return tuple(part for part in parts if part.size_bytes > 0)
 
 
 def room_text(cluster: Cluster) -> tuple[str, str]:
@@ -167,29 +178,28 @@ def room_text(cluster: Cluster) -> tuple[str, str]:
         return tr("The volumes don't fit on the drives that work. They can't be repaired without a replacement."), "bad"
     if not has_room_for_repair(pool, one_more=True):
         return tr("If one more drive fails, there is no room to rebuild it until it's replaced."), "warning"
-    said, room = tr("A failed drive can be rebuilt without a replacement."), capacity(pool)
+    room = capacity(pool)
+    sentence = tr("A failed drive can be rebuilt without a replacement.")
     if present_outage(cluster).nodes:
         # The room counts the drives that are away, and one more failure may take the volumes offline.
-        said = tr("When all nodes are back, there is room to rebuild a failed drive without a replacement.")
+        sentence = tr("When all nodes are back, there is room to rebuild a failed drive without a replacement.")
     if is_above_alert(pool):
         filling = tr("The pool is {share} full, and its thin volumes grow.", share=percent(allocated_share(pool)))
-        return f"{filling} {said}", "warning"
+        return f"{filling} {sentence}", "warning"
     if room.reserve_left_bytes < room.reserve_bytes:
         short = tr("The reserve is smaller than the recommended {size}.", size=format_bytes(room.reserve_bytes))
-        return f"{said} {short}", "warning"
-    return said, ""
+        return f"{sentence} {short}", "warning"
+    return sentence, ""
 
 
-class PoolCapacityBar(QWidget):
+class PoolCapacityBar(PaintedChart):
     """The parts side by side. Each has its full text as a tooltip."""
 
     unlabeled = Signal(str)
     """Emitted with the texts of the parts that are too narrow to show their size."""
 
     def __init__(self) -> None:
-        super().__init__()
-        set_accessible_role(self, QAccessible.Role.Graphic)
-        self.setAccessibleName(tr("Capacity"))
+        super().__init__("pool capacity", tr("Capacity"))
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
         self.setFixedHeight(self.fontMetrics().height() + 14)
         self.parts: tuple[CapacityPart, ...] = ()
@@ -198,39 +208,38 @@ class PoolCapacityBar(QWidget):
         """Show other parts."""
         if parts != self.parts:
             self.parts = parts
-            self.setAccessibleDescription(", ".join(part.labels[0] for part in parts))
-            self._tell_unlabeled()
-            self.update()
+            self._report_unlabeled()
+            self.show_change()
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         super().resizeEvent(event)
-        self._tell_unlabeled()
+        self._report_unlabeled()
 
-    def _tell_unlabeled(self) -> None:
+    def _report_unlabeled(self) -> None:
         narrow = (part for part, area in self._areas() if self._label(part, area) not in part.labels[:-1])
         self.unlabeled.emit(", ".join(part.labels[-2] for part in narrow))
 
     def _label(self, part: CapacityPart, area: QRectF) -> str:
-        return next((one for one in part.labels if self.fontMetrics().horizontalAdvance(one) < area.width() - 6), "")
+        fitting = (label for label in part.labels if self.fontMetrics().horizontalAdvance(label) < area.width() - 6)
+        return next(fitting, "")
 
     def _areas(self) -> Iterator[tuple[CapacityPart, QRectF]]:
-        left, whole = 0.0, sum(part.size_bytes for part in self.parts)
+        left = 0.0
+        total_bytes = sum(part.size_bytes for part in self.parts)
         room = self.width() - 5.0 * len(self.parts) + 2.0
         for part in self.parts:
-            width = 3.0 + room * part.size_bytes / whole
+            width = 3.0 + room * part.size_bytes / total_bytes
             yield part, QRectF(left, 0.0, width, self.height())
             left += width + 2.0
 
-    def event(self, event: QEvent) -> bool:
-        if isinstance(event, QHelpEvent) and event.type() is QEvent.Type.ToolTip:
-            found = (part.labels[0] for part, area in self._areas() if area.contains(QPointF(event.pos())))
-            QToolTip.showText(event.globalPos(), next(found, ""), self)
-            return True
-        return super().event(event)
+    def spots(self) -> list[PictureSpot]:
+        return [PictureSpot(area, part.labels[0]) for part, area in self._areas()]
 
-    def paintEvent(self, event: QPaintEvent) -> None:
-        scheme, painter = colors(), QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    def summary(self) -> str:
+        return ", ".join(part.labels[0] for part in self.parts)
+
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+        scheme = colors()
         reserve = QColor(scheme.warning)
         reserve.setAlpha(70)
         fills = {
@@ -245,7 +254,6 @@ class PoolCapacityBar(QWidget):
             painter.drawRoundedRect(area, 3, 3)
             painter.setPen(QColor(scheme.on_accent if part.kind == "data" else scheme.text))
             painter.drawText(area, Qt.AlignmentFlag.AlignCenter, self._label(part, area))
-        painter.end()
 
 
 # What else may fail
@@ -272,8 +280,8 @@ def outlook_rows(cluster: Cluster) -> tuple[OutlookRow, ...]:
     outlooks = [outlook(cluster, loss) for loss in losses_of(cluster)]
     names = {volume.lun: pool_volume_name(cluster, volume.lun) for volume in cluster.pool.volumes}
     rows: dict[tuple[LunId | None, Resiliency, tuple[Fate, ...]], list[str]] = {}
-    for volume in sorted(cluster.pool.volumes, key=lambda one: name_key(names[one.lun])):
-        fates = tuple(_fate(cluster, found[volume.lun]) for found in outlooks)
+    for volume in sorted(cluster.pool.volumes, key=lambda volume: name_key(names[volume.lun])):
+        fates = tuple(_fate(cluster, outages[volume.lun]) for outages in outlooks)
         alone = volume.lun if len(names) <= _MAX_SINGLE_VOLUMES else None
         rows.setdefault((alone, volume.resiliency, fates), []).append(names[volume.lun])
     return tuple(OutlookRow(tuple(alike), tr(kind.title), fates) for (_, kind, fates), alike in rows.items())
@@ -340,10 +348,10 @@ class OutlookTable(QWidget):
             grid.addWidget(names, 2 * number, 0)
             grid.addWidget(_text(row.resiliency), 2 * number, 1)
             for column, (title, fate) in enumerate(zip(self.titles, row.fates, strict=True), start=2):
-                sign, words = QLabel(), _text(fate.text)
+                sign, label = QLabel(), _text(fate.text)
                 sign.setPixmap(pixmap(_SIGNS[fate.tone], fate.tone, 16))
-                words.setAccessibleName(f"{name}, {title}: {fate.text}. {fate.tip}".strip())
-                grid.addWidget(_cell(words, sign, tip=fate.tip), 2 * number, column)
+                label.setAccessibleName(f"{name}, {title}: {fate.text}. {fate.tip}".strip())
+                grid.addWidget(_cell(label, sign, tip=fate.tip), 2 * number, column)
         return table
 
 
@@ -354,8 +362,8 @@ def _text(text: str, role: str = "") -> QLabel:
     return label
 
 
-def _cell(words: QLabel, *before: QWidget, tip: str) -> QWidget:
+def _cell(label: QLabel, *before: QWidget, tip: str) -> QWidget:
     cell = QWidget()
-    cell.setLayout(hbox(*before, (words, 1), margins=0, spacing=6))
+    cell.setLayout(hbox(*before, (label, 1), margins=0, spacing=6))
     cell.setToolTip(tip)
     return cell

@@ -6,14 +6,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from PySide6.QtCore import QPointF, QRectF, Qt
-from PySide6.QtGui import QAccessible, QPainter, QPaintEvent, QPen
-from PySide6.QtWidgets import QWidget
+from PySide6.QtGui import QPainter, QPen, QRegion
 
 from hvgui.cluster.records.snapshots import by_id, descendants, taken_text
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.gui.cards.card_style import CENTER, CardStyle, box, write
-from hvgui.gui.style.accessibility import set_accessible_role
-from hvgui.gui.style.theme import colors
+from hvgui.gui.cards.card_style import CENTER, box, write
+from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.style.translate import counted, tr
 
 _MAX_STEPS = 3
@@ -79,32 +77,33 @@ def chain_of_deleting(vm: VirtualMachine, snapshot: int, *, subtree: bool) -> li
     return [*steps, ChainStep(tr("Current state"), tr("Not changed"))]
 
 
-class ChainPicture(QWidget):
+class ChainPicture(PaintedChart):
     """Boxes from the oldest checkpoint at the left to the current state at the right."""
 
     def __init__(self) -> None:
-        super().__init__()
-        set_accessible_role(self, QAccessible.Role.Graphic)
+        super().__init__("chain picture", tr("Snapshots"))
         self.steps: Sequence[ChainStep] = ()
         self.setFixedHeight(2 * self.fontMetrics().height() + 36)
 
     def show_steps(self, steps: Sequence[ChainStep]) -> None:
         """Show other boxes."""
-        if steps == self.steps:
-            return
-        self.steps = steps
-        lines = [f"{step.title}: {step.note}" for step in steps]
-        self.setAccessibleName(". ".join(lines))
-        self.setToolTip("\n".join(lines))
-        self.update()
+        if steps != self.steps:
+            self.steps = steps
+            self.show_change()
 
-    def paintEvent(self, _event: QPaintEvent) -> None:
-        inks = CardStyle(colors(), self.font())
-        painter = QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        pitch = min(_WIDEST + _GAP, (self.width() + _GAP) / max(1, len(self.steps)))
+    def _box_of(self, place: int) -> QRectF:
+        pitch = min(_WIDEST + _GAP, (self.width() + _GAP) / len(self.steps))
+        return QRectF(round(place * pitch), 4, round(pitch - _GAP), self.height() - 8)
+
+    def spots(self) -> list[PictureSpot]:
+        return [
+            PictureSpot(self._box_of(place), f"{step.title}: {step.note}.") for place, step in enumerate(self.steps)
+        ]
+
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+        inks = self.inks
         for place, step in enumerate(self.steps):
-            rect = QRectF(round(place * pitch), 4, round(pitch - _GAP), self.height() - 8)
+            rect = self._box_of(place)
             ground = {"bad": inks.band("bad"), "accent": inks.shades[0]}.get(step.tone, inks.card)
             box(painter, rect, 6, ground, inks.tone(step.tone) if step.tone else inks.border)
             upper = QRectF(rect.left() + 6, rect.center().y() - inks.line, rect.width() - 12, inks.line)
@@ -115,4 +114,3 @@ class ChainPicture(QWidget):
                 painter.setPen(QPen(inks.muted, 1.4, Qt.PenStyle.SolidLine, Qt.PenCapStyle.RoundCap))
                 for tail in (QPointF(_GAP - 10, 0), QPointF(4, 4), QPointF(4, -4)):
                     painter.drawLine(tip - tail, tip)
-        painter.end()

@@ -7,9 +7,8 @@ from functools import partial
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, opens, the_vms
-from hvgui.gui.commands.request_commands import no_vm
+from hvgui.gui.commands.request_commands import first_refusal, no_vm
 from hvgui.gui.style.translate import tr
-from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.snapshots import MergeSnapshots, RevertVm, TakeSnapshot
 
 
@@ -17,8 +16,7 @@ def _why_not(kind: type[TakeSnapshot | RevertVm | MergeSnapshots], context: Comm
     vm = context.one_vm
     if vm is None:
         return tr("Select one virtual machine.")
-    refusals = blockers(kind(vm=vm).check(context.cluster))
-    return str(refusals[0]) if refusals else ""
+    return first_refusal(kind(vm=vm), context.cluster)
 
 
 def _open_dialog(action_id: str, context: CommandContext) -> None:

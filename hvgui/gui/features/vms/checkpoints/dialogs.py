@@ -19,7 +19,7 @@ from hvgui.gui.features.vms.checkpoints.jobs import (
 )
 from hvgui.gui.features.vms.checkpoints.tree import settings_lines
 from hvgui.gui.jobs.form import JobForm
-from hvgui.gui.jobs.request_dialog import RequestDialog, bridge_of
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
@@ -48,18 +48,18 @@ def dialog_of_job(job: CheckpointJob, context: CommandContext) -> Steps:
 
 def take_snapshots(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
     """Build the dialog that takes a checkpoint of each VM."""
-    return dialog_of_job(TakeCheckpointJob(bridge_of(context), vms), context)
+    return dialog_of_job(TakeCheckpointJob(context.required_bridge, vms), context)
 
 
-def _job_for(what: str, vm: VmId, snapshot: int, bridge: Bridge) -> CheckpointJob:
-    if what == "take":
+def _job_for(action_id: str, vm: VmId, snapshot: int, bridge: Bridge) -> CheckpointJob:
+    if action_id == "take":
         return TakeCheckpointJob(bridge, (vm,))
-    if what in ("apply", "revert"):
-        applying = ApplyCheckpointJob(bridge, (vm,), snapshot if what == "apply" else 0)
-        applying.is_revert = what == "revert"
+    if action_id in ("apply", "revert"):
+        applying = ApplyCheckpointJob(bridge, (vm,), snapshot if action_id == "apply" else 0)
+        applying.is_revert = action_id == "revert"
         return applying
     deleting = DeleteCheckpointJob(bridge, (vm,), snapshot)
-    deleting.with_subtree = what == "subtree"
+    deleting.with_subtree = action_id == "subtree"
     return deleting
 
 
@@ -87,8 +87,8 @@ def snapshot_settings(vm_id: VmId, snapshot: int, context: CommandContext) -> Fo
     side = QWidget()
     side.setLayout(vbox(picture, spring(), margins=0))
     page = AnswerPage(tr("Settings of '{name}'", name=checkpoint.name), "snapshot settings", picture=side)
-    words = "'{name}' keeps the settings that {vm} had at {moment}."
-    page.answer.show_sentence(tr(words, name=checkpoint.name, vm=vm.name, moment=taken_text(checkpoint)))
+    template = "'{name}' keeps the settings that {vm} had at {moment}."
+    page.answer.show_sentence(tr(template, name=checkpoint.name, vm=vm.name, moment=taken_text(checkpoint)))
     for caption, value in settings_lines(context.cluster, vm, checkpoint):
         label = WrappedLabel(value)
         label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
@@ -96,11 +96,11 @@ def snapshot_settings(vm_id: VmId, snapshot: int, context: CommandContext) -> Fo
     return FormDialog(page, context.parent)
 
 
-def open_snapshot_dialog(what: str, vm: VmId, snapshot: int, context: CommandContext) -> None:
+def open_snapshot_dialog(action_id: str, vm: VmId, snapshot: int, context: CommandContext) -> None:
     """Open the dialog of a command for a VM's checkpoint, or for the VM's current state if it is 0."""
     if vm not in context.cluster.vms:
         return
-    match what:
+    match action_id:
         case "rename":
             rename_snapshot(vm, snapshot, context).open()
         case "settings":
@@ -109,5 +109,5 @@ def open_snapshot_dialog(what: str, vm: VmId, snapshot: int, context: CommandCon
             dialog = import_named("features.vms.import_export.export_dialog:export_vms")((vm,), context, snapshot)
             open_in_steps(context, dialog, OpenMode.BESIDE, (vm,))
         case _:
-            job = _job_for(what, vm, snapshot, bridge_of(context))
+            job = _job_for(action_id, vm, snapshot, context.required_bridge)
             open_in_steps(context, dialog_of_job(job, context), OpenMode.BESIDE, (vm,))

@@ -73,16 +73,17 @@ class ChainView(QWidget):
         with_memory = [checkpoint for checkpoint in vm.snapshots if checkpoint.memory_bytes]
         if not with_memory:
             return
-        head = QTreeWidgetItem([tr("Saved memory"), "", "", format_bytes(sum(one.memory_bytes for one in with_memory))])
+        total_bytes = sum(checkpoint.memory_bytes for checkpoint in with_memory)
+        head = QTreeWidgetItem([tr("Saved memory"), "", "", format_bytes(total_bytes)])
         head.setIcon(0, icon("device-floppy"))
         head.setTextAlignment(3, _RIGHT)
         self.files.addTopLevelItem(head)
-        for one in with_memory:
-            size = format_bytes(one.memory_bytes)
-            item = QTreeWidgetItem([tr("Memory"), one.name, "", size, "", size])
+        for checkpoint in with_memory:
+            size = format_bytes(checkpoint.memory_bytes)
+            item = QTreeWidgetItem([tr("Memory"), checkpoint.name, "", size, "", size])
             _align(item)
             head.addChild(item)
-            self._rows.append((item, one.id))
+            self._rows.append((item, checkpoint.id))
 
     def mark(self, vm: VirtualMachine, chosen: int) -> None:
         """Highlight the files that the selected checkpoint (or "Now") depends on."""

@@ -143,10 +143,16 @@ class TakeCheckpointJob(CheckpointJob):
     def promise(self, time: str) -> str:
         count = len(self.draft.requests)
         if not time:
-            words = ("The snapshot of {vm} will be taken immediately.", "{count} snapshots will be taken immediately.")
+            templates = (
+                "The snapshot of {vm} will be taken immediately.",
+                "{count} snapshots will be taken immediately.",
+            )
         else:
-            words = ("The snapshot of {vm} will be ready in {time}.", "The {count} snapshots will be ready in {time}.")
-        return counted(count, *words, vm=self.vm.name, time=time)
+            templates = (
+                "The snapshot of {vm} will be ready in {time}.",
+                "The {count} snapshots will be ready in {time}.",
+            )
+        return counted(count, *templates, vm=self.vm.name, time=time)
 
     def notes(self) -> Iterator[str]:
         vm = self.vm
@@ -191,10 +197,10 @@ class ApplyCheckpointJob(CheckpointJob):
         checkpoint = by_id(self.vm.snapshots).get(getattr(request, "snapshot", self.vm.current_snapshot))
         if checkpoint is None:
             return tr("Checking...")
-        words = "{vm} will return to its state in '{name}', taken at {moment}."
+        template = "{vm} will return to its state in '{name}', taken at {moment}."
         if time:
-            words = "In {time}, {vm} will return to its state in '{name}', taken at {moment}."
-        return tr(words, vm=self.vm.name, name=checkpoint.name, moment=taken_text(checkpoint), time=time)
+            template = "In {time}, {vm} will return to its state in '{name}', taken at {moment}."
+        return tr(template, vm=self.vm.name, name=checkpoint.name, moment=taken_text(checkpoint), time=time)
 
 
 class DeleteCheckpointJob(CheckpointJob):
@@ -248,8 +254,8 @@ class DeleteCheckpointJob(CheckpointJob):
         checkpoint = by_id(self.vm.snapshots).get(getattr(request, "snapshot", 0))
         if checkpoint is None:
             return tr("Merging the files of {vm} will take {time}.", vm=self.vm.name, time=time or tr("no time"))
-        words = "{vm} keeps its current state, but can't return to '{name}' anymore."
-        return tr(words, vm=self.vm.name, name=checkpoint.name)
+        template = "{vm} keeps its current state, but can't return to '{name}' anymore."
+        return tr(template, vm=self.vm.name, name=checkpoint.name)
 
     def activity(self) -> str:
         if not self.running_tasks():

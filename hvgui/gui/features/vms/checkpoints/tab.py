@@ -13,6 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import by_id
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
+from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.features.vms.checkpoints.disk_chain import NOW, ChainView
 from hvgui.gui.features.vms.checkpoints.tree import SnapshotTree
 from hvgui.gui.model.cluster_view import ClusterView
@@ -20,7 +21,6 @@ from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, hbox, spring, vbox, with_name
-from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
 
@@ -250,8 +250,7 @@ def reason(cluster: Cluster, vm: VirtualMachine, action_id: str, chosen: int) ->
             return tr("'{name}' has been deleted. Its files are waiting to be merged.", name=checkpoint.name)
         if action_id in ("settings", "export"):
             return ""
-    refusals = blockers(_request(vm, action_id, chosen).check(cluster))
-    return str(refusals[0]) if refusals else ""
+    return first_refusal(_request(vm, action_id, chosen), cluster)
 
 
 def _request(vm: VirtualMachine, action_id: str, chosen: int) -> Request:

@@ -180,6 +180,10 @@ def settings_lines(cluster: Cluster, vm: VirtualMachine, checkpoint: Snapshot) -
     """Return the settings that a checkpoint contains."""
     settings = checkpoint.memory.settings
     dynamic = tr("{least} to {most}", least=format_bytes(settings.least_bytes), most=format_bytes(settings.most_bytes))
+    if checkpoint.held is None:
+        other_settings = _missing_settings_lines(checkpoint)
+    else:
+        other_settings = _held_lines(cluster, checkpoint.held)
     return (
         (tr("Taken"), taken_text(checkpoint)),
         (tr("State"), kind_text(checkpoint)),
@@ -189,11 +193,7 @@ def settings_lines(cluster: Cluster, vm: VirtualMachine, checkpoint: Snapshot) -
         (tr("Startup memory"), format_bytes(settings.startup_bytes)),
         (tr("Dynamic memory"), dynamic if settings.dynamic else tr("No")),
         (tr("Processor compatibility"), tr("Yes") if checkpoint.processor_compatibility else tr("No")),
-        *(
-            _held_lines(cluster, checkpoint.held)
-            if checkpoint.held is not None
-            else _missing_settings_lines(checkpoint)
-        ),
+        *other_settings,
         *((tr("Disk {name}", name=disk.name), disk.path) for disk in checkpoint.disks),
     )
 

@@ -12,7 +12,7 @@ from hvgui.gui.features.vms.import_export.export_form import ExportForm
 from hvgui.gui.features.vms.import_export.export_job import ExportJob
 from hvgui.gui.features.vms.import_export.export_work import PlannedExport
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.request_dialog import RequestDialog, bridge_of
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import push_button
@@ -26,7 +26,7 @@ _RESULT_COLUMN = 3
 
 def export_vms(vms: tuple[VmId, ...], context: CommandContext, snapshot: int = 0) -> Steps:
     """Build the dialog for some VMs, or for a checkpoint of one."""
-    return dialog_of_job(ExportJob(bridge_of(context), vms, snapshot), context)
+    return dialog_of_job(ExportJob(context.required_bridge, vms, snapshot), context)
 
 
 def dialog_of_job(job: ExportJob, context: CommandContext) -> Steps:

@@ -144,11 +144,11 @@ class ExportForm(JobForm):
         checks = tuple(check for check in draft.checks if getattr(check.request, "vm", None) in ready)
         remarks = []
         if left_out := len(planned.exports) - len(ready):
-            words = (
+            templates = (
                 "{count} virtual machine can't be exported now.",
                 "{count} virtual machines can't be exported now.",
             )
-            remarks.append(Remark(Rating.WARNING, counted(left_out, *words)))
+            remarks.append(Remark(Rating.WARNING, counted(left_out, *templates)))
         requests = tuple(check.request for check in checks)
         return dataclasses.replace(planned, requests=requests, checks=checks, remarks=tuple(remarks))
 
@@ -161,8 +161,8 @@ class ExportForm(JobForm):
         if not file_count:
             yield tr("Exports the configuration to {folder}, without disks and memory.", folder=folder)
         else:
-            words = ("Exports {count} disk file to {folder}.", "Exports {count} disk files to {folder}.")
-            yield counted(file_count, *words, folder=folder)
+            templates = ("Exports {count} disk file to {folder}.", "Exports {count} disk files to {folder}.")
+            yield counted(file_count, *templates, folder=folder)
             yield _size_text(draft)
             if any(plan.vm.is_running for plan in plans):
                 yield tr("Running VMs keep running. Their memory isn't exported.")

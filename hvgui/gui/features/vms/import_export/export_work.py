@@ -64,11 +64,11 @@ def work_of(wanted: Sequence[PlannedExport], into: Path, results: ExportResults)
     sizes = [max(1, sum(disk.disk.file_bytes for disk in plan.disks)) for _, plan in ready]
 
     def work(watch: Watch) -> str:
-        whole = sum(sizes)
+        total_bytes = sum(sizes)
         before = 0
         for (export, plan), size in zip(ready, sizes, strict=True):
             try:
-                folder = export_vm(plan, into, watch=partial(_report_progress, watch, before, size, whole))
+                folder = export_vm(plan, into, watch=partial(_report_progress, watch, before, size, total_bytes))
                 results.folders[export.vm] = folder
                 results.failed.discard(export.vm)
                 results.sentences[export.vm] = tr("Exported to {folder}.", folder=str(folder))
@@ -88,8 +88,9 @@ def work_of(wanted: Sequence[PlannedExport], into: Path, results: ExportResults)
     return work
 
 
-def _report_progress(watch: Watch, before: int, size: int, whole: int, done: int, of: int) -> None:
-    watch(before + round(size * done / max(1, of)), whole)
+def _report_progress(watch: Watch, earlier_bytes: int, vm_bytes: int, total_bytes: int, done: int, to_do: int) -> None:
+    """Turn the progress of one VM into that of all."""
+    watch(earlier_bytes + round(vm_bytes * done / max(1, to_do)), total_bytes)
 
 
 def _summary(vms: list[VmId], results: ExportResults) -> str:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-from typing import Self
-
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskKind
@@ -19,7 +17,7 @@ from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_task
-from hvgui.gui.jobs.request_dialog import RequestDialog, bridge_of
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob, step_of_task
 from hvgui.gui.jobs.views import GraphView, metric_view, storage_views, work_views
 from hvgui.gui.model.bridge import Bridge
@@ -37,7 +35,7 @@ _FORM_WIDTH = 410
 
 def new_vm(context: CommandContext) -> Steps:
     """Build the dialog. If a node is selected, it's proposed as the host."""
-    return dialog_of_job(NewVmJob(bridge_of(context)), context)
+    return dialog_of_job(NewVmJob(context.required_bridge), context)
 
 
 def dialog_of_job(job: NewVmJob, context: CommandContext) -> Steps:
@@ -53,6 +51,7 @@ class NewVmJob(RequestJob):
     """Only a fixed disk takes time to create. The VM's start follows as a task of its own."""
 
     task_kinds = (TaskKind.CREATE,)
+    creates_vms = True
     send_text = "&Create"
     again_text = "&Create another"
 
@@ -61,12 +60,6 @@ class NewVmJob(RequestJob):
         self.request: NewVm | None = None
         self._planned: VirtualMachine | None = None
         self._start: Task | None = None
-
-    @classmethod
-    def of_task(cls, bridge: Bridge, task: Task) -> Self:
-        job = cls(bridge)
-        job.adopt(task)
-        return job
 
     def set_draft(self, draft: Draft) -> None:
         for request in draft.wanted:
@@ -139,13 +132,13 @@ class NewVmJob(RequestJob):
         if vm is None or self.request is None:
             return ""
         if not self.request.then_start:
-            words = "{vm} will be created on {node} {when}, and stay off."
+            template = "{vm} will be created on {node} {when}, and stay off."
         elif not vm.clients.connections:
-            words = "{vm} will run on {node} {when}, without clients."
+            template = "{vm} will run on {node} {when}, without clients."
         else:
-            words = "{vm} will run on {node} {when}, and serve {count} clients."
+            template = "{vm} will run on {node} {when}, and serve {count} clients."
         when = tr("in {time}", time=time) if time else tr("immediately")
-        return tr(words, vm=vm.name, node=node_name(self.cluster, vm.owner), when=when, count=vm.clients.connections)
+        return tr(template, vm=vm.name, node=node_name(self.cluster, vm.owner), when=when, count=vm.clients.connections)
 
     def activity(self) -> str:
         if self._start is None:

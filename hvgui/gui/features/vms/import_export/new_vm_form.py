@@ -102,7 +102,7 @@ class NewVmForm(JobForm):
             tr("W&hat it does"),
             _FIRST_WORKLOAD,
             {name: tr(title) for name, title in _WORKLOAD_TITLES.items()},
-            tip=tr("Gives the virtual machine its load and its clients. Change load adjusts the load later."),
+            tip=tr("Gives the virtual machine its load and its clients. You can change them later in its Settings."),
         )
         self.is_dynamic = check_box(
             "new vm dynamic",

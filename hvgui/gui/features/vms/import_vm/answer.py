@@ -13,12 +13,12 @@ from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended, rests
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.features.vms.import_vm.plan import CopyPlan
 from hvgui.gui.features.vms.import_vm.steps import seconds_of
+from hvgui.gui.jobs.answers import RATINGS_OF_ENDS
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.measured import running_job_text, silence_text
@@ -27,8 +27,6 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.forecasts.forecast_text import will_fail
 from hvgui.lab.forecasts.preview import Preview
 from hvgui.requests.core.problems import blockers
-
-_RATINGS_OF_ENDS = {JobPhase.FAILED: Rating.BAD, JobPhase.CANCELED: Rating.WARNING, JobPhase.UNKNOWN: Rating.UNKNOWN}
 
 
 def answer_of(job: ImportJob) -> Brief:
@@ -97,17 +95,19 @@ def forecast_brief(cluster: Cluster, plan: CopyPlan, preview: Preview) -> Brief:
 
 def _reasons(plan: CopyPlan, preview: Preview) -> Iterator[Remark]:
     """Yield the warnings of the checks, which have remedies, and what only the forecast finds."""
-    told_codes = {problem.code for problem in plan.warnings}
+    warned_codes = {problem.code for problem in plan.warnings}
     consequences = preview.consequences
-    if "little-room" in told_codes:
-        untold = tuple(statement for statement in consequences.statements if statement.aspect is not Aspect.SPACE)
-        consequences = replace(consequences, statements=untold)
+    if "little-room" in warned_codes:
+        other_statements = tuple(
+            statement for statement in consequences.statements if statement.aspect is not Aspect.SPACE
+        )
+        consequences = replace(consequences, statements=other_statements)
     failed_starts = _failed_starts(preview)
     if failed_starts and len(plan.copies) > 1:
         yield Remark(
             Rating.WARNING, tr("{count} of them won't start. {why}", count=len(failed_starts), why=failed_starts[0])
         )
-    elif failed_starts and "will-not-start" not in told_codes:
+    elif failed_starts and "will-not-start" not in warned_codes:
         yield Remark(Rating.WARNING, tr("It won't start. {why}", why=failed_starts[0]))
     yield from remarks_of(plan.warnings, consequences)
 
@@ -167,10 +167,9 @@ def _while_running(job: ImportJob) -> Brief:
 
 
 def _time_left(job: ImportJob) -> str:
-    end_ns = job.expected_end_ns()
-    if end_ns is None or end_ns <= job.bridge.time_ns:
-        return ""
-    return tr("Ready in about {span}.", span=format_time_left(in_seconds(end_ns - job.bridge.time_ns)))
+    if span := job.time_left_text():
+        return tr("Ready in about {span}.", span=span)
+    return ""
 
 
 def _when_done(job: ImportJob) -> Brief:
@@ -196,7 +195,8 @@ def _after_a_bad_end(job: ImportJob) -> Brief:
 
 def _failures(job: ImportJob) -> list[Remark]:
     """Return the worst first."""
-    failures = [Remark(_RATINGS_OF_ENDS[new.phase], new.failure) for new in job.new_vms if new.failure]
+    failed = [new for new in job.new_vms if new.failure]
+    failures = [Remark(RATINGS_OF_ENDS.get(new.phase, Rating.UNKNOWN), new.failure) for new in failed]
     return sorted(failures, key=lambda failure: -failure.rating.rank)
 
 

@@ -36,7 +36,7 @@ class ImportPage(Page):
     """The left side: the form, and in its place the steps once the job is sent."""
 
     def __init__(self, context: CommandContext, bridge: Bridge) -> None:
-        super().__init__(tr("Import with new ID"), "", "import")
+        super().__init__(tr("Import with new ID"), "import")
         self.form = ImportForm(context, bridge)
         self.form.column.setContentsMargins(0, 0, 0, 0)
         self.form.changed.connect(self.changed)
@@ -154,9 +154,7 @@ class ImportDialog(JobDialog[ImportJob]):
 
 def import_dialog(context: CommandContext, path: str = "", node: NodeId | None = None, vm: VmId | None = None) -> Steps:
     """Build the dialog for an export or else a VM. The files go to the selected volume, if there is one."""
-    bridge = context.bridge
-    if bridge is None:
-        raise RuntimeError("no lab is open")
+    bridge = context.required_bridge
     volumes = context.chosen(frozenset({Kind.VOLUME}))
     page = ImportPage(context, bridge)
     yield page

@@ -60,7 +60,7 @@ class ImportForm(FormPage):
     """Run `building`, and then choose a `source`."""
 
     def __init__(self, context: CommandContext, bridge: Bridge) -> None:
-        super().__init__(tr("Import with new ID"), "", "import form")
+        super().__init__(tr("Import with new ID"), "import form")
         self._context = context
         self._bridge = bridge
         self.plan = CopyPlan()

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
-from typing import TYPE_CHECKING, Self
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -187,6 +187,7 @@ class ImportJob(Job[ImportDraft]):
 
     empty_draft = ImportDraft()
     task_kinds = (TaskKind.IMPORT, TaskKind.CLONE)
+    creates_vms = True
     send_text = "&Import"
     cancel_text = "Cancel import"
     again_text = "&Import another"
@@ -196,12 +197,6 @@ class ImportJob(Job[ImportDraft]):
         self._new_vms: dict[JobPart, ImportedVm] = {}
         self._undone_parts: tuple[JobPart, ...] = ()
         bridge.frame_arrived.connect(self._follow_redo)
-
-    @classmethod
-    def of_task(cls, bridge: Bridge, task: Task) -> Self:
-        job = cls(bridge)
-        job.adopt(task)
-        return job
 
     @property
     def new_vms(self) -> list[ImportedVm]:

@@ -107,8 +107,8 @@ class CopyPlan:
         """For each kind of warning, those of the last VM that has it, which take the earlier VMs into account."""
         warnings: list[Problem] = []
         for copy in reversed(self.copies):
-            told_codes = {problem.code for problem in (*warnings, *blockers(copy.problems))}
-            warnings += [problem for problem in copy.problems if problem.code not in told_codes]
+            reported_codes = {problem.code for problem in (*warnings, *blockers(copy.problems))}
+            warnings += [problem for problem in copy.problems if problem.code not in reported_codes]
         return tuple(warnings)
 
     @property
@@ -229,11 +229,11 @@ class CopyPlanning:
         request, of_source = self._request_for(source, name, target.node)
         incoming = request.incoming(cluster)
         problems = import_problems(cluster, incoming, arrivals.add(incoming.vm))
-        told_codes = {problem.code for problem in problems}
-        if "will-not-start" in told_codes or not request.then_start:
-            told_codes.add("memory")
-        untold = [problem for problem in (*target.problems, *of_source) if problem.code not in told_codes]
-        problems = tuple(dict.fromkeys((*blockers(of_source), *problems, *untold)))
+        reported_codes = {problem.code for problem in problems}
+        if "will-not-start" in reported_codes or not request.then_start:
+            reported_codes.add("memory")
+        further = [problem for problem in (*target.problems, *of_source) if problem.code not in reported_codes]
+        problems = tuple(dict.fromkeys((*blockers(of_source), *problems, *further)))
 
         vm = replace(incoming.vm, id=next_id(cluster), adapters=tuple(self._adapters_with_macs(incoming.vm)))
         self._copies.append(PlannedCopy(vm_of(source), vm, request, problems, request.powershell(cluster)))

@@ -147,16 +147,16 @@ class SourceField(QWidget):
         self._typing = QTimer(self)
         self._typing.setObjectName("read typed path")
         self._typing.setSingleShot(True)
-        self._typing.timeout.connect(self._take_typed_text)
+        self._typing.timeout.connect(self._on_typing_paused)
         line = self.box.lineEdit()
         if line is not None:
             line.setPlaceholderText(tr("A VM's name, a folder or a file"))
             line.textEdited.connect(self._wait_for_typing)
-        self.box.activated.connect(self._take_entry)
+        self.box.activated.connect(self._on_entry_chosen)
         self.contents.itemChanged.connect(self._announce)
         self._reader.heard.connect(self._show_progress)
-        self._reader.succeeded.connect(self._take_scan)
-        self._reader.refused.connect(self._take_refusal)
+        self._reader.succeeded.connect(self._on_scanned)
+        self._reader.refused.connect(self._show_refusal)
 
     # Choosing
 
@@ -186,8 +186,10 @@ class SourceField(QWidget):
         if os.path.exists(full_path):  # noqa: PTH110  Path's raises for names that are too long
             self._reader.begin(Path(full_path), self._bridge.cluster)
         elif full_path:
-            words = "{path} isn't a VM, and doesn't exist on this computer. For a folder on a server, enter its share."
-            self.refusal = ImportRefusedError(tr(words, path=full_path))
+            template = (
+                "{path} isn't a VM, and doesn't exist on this computer. For a folder on a server, enter its share."
+            )
+            self.refusal = ImportRefusedError(tr(template, path=full_path))
         self._announce()
 
     def _open_example(self) -> None:
@@ -197,7 +199,7 @@ class SourceField(QWidget):
             self._reader.begin_example(vm.id, self._bridge.cluster)
         self._announce()
 
-    def _take_entry(self, row: int) -> None:
+    def _on_entry_chosen(self, row: int) -> None:
         entry = self.box.entries[row]
         self.box.show_text(self.text)  # It stays if the user cancels browsing.
         if entry is Action.BROWSE_FOLDER:
@@ -219,7 +221,7 @@ class SourceField(QWidget):
         self._typing.start(_TYPING_MS)
         self._announce()
 
-    def _take_typed_text(self) -> None:
+    def _on_typing_paused(self) -> None:
         name = self.text.strip().casefold()
         vms = [vm.id for vm in self._bridge.cluster.vms.values() if vm.name.casefold() == name]
         if not vms:
@@ -228,7 +230,7 @@ class SourceField(QWidget):
             self.original = vms[0]
             self._announce()
         else:
-            self._take_refusal(ImportRefusedError(tr("Several VMs have this name. Select one from the list.")))
+            self._show_refusal(ImportRefusedError(tr("Several VMs have this name. Select one from the list.")))
 
     def _begin_anew(self, text: str) -> None:
         self.stop_work()
@@ -252,7 +254,7 @@ class SourceField(QWidget):
         if vm_count:
             self._summary.setText(tr("Reading: {count} found so far...", count=vm_count))
 
-    def _take_scan(self, scan: ScanResult) -> None:
+    def _on_scanned(self, scan: ScanResult) -> None:
         self.scan = scan
         if not self.is_example:
             remember_import(Path(scan.path))
@@ -260,7 +262,7 @@ class SourceField(QWidget):
         self._announce()
         self.scanned.emit()
 
-    def _take_refusal(self, refusal: ImportRefusedError) -> None:
+    def _show_refusal(self, refusal: ImportRefusedError) -> None:
         self.refusal = refusal
         self._announce()
 

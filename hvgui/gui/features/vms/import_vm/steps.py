@@ -8,6 +8,7 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.features.vms.import_vm.job import ImportJob
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
+from hvgui.gui.jobs.request_job import step_state_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep, StepState
 
@@ -36,7 +37,7 @@ def seconds_of(tasks: Iterable[Task | None]) -> float | None:
 
 
 def _registering(job: ImportJob) -> ListedStep:
-    state = _state_of(job.phase)
+    state = step_state_of(job.phase)
     if any(part.task is not None for part in job.parts):
         state = StepState.DONE
     return ListedStep(tr("Register"), tr("Reserves its name, its IDs and the space"), state=state)
@@ -50,7 +51,7 @@ def _copying(job: ImportJob) -> ListedStep:
     seconds = _forecast_seconds(job, job.task_kinds)
     if phase.is_over:
         seconds = seconds_of(part.task for part in job.parts)
-    state = _state_of(phase)
+    state = step_state_of(phase)
     if all(part.refusal for part in job.parts):
         state = StepState.PENDING
     return ListedStep(title, tr("The original stays as it is"), seconds, state, job.copied_share)
@@ -73,7 +74,7 @@ def _starting(job: ImportJob) -> ListedStep:
     first_start = copied[0].start
     if seconds and first_start is not None:
         done_share = min(_ALMOST_DONE, in_seconds(job.bridge.time_ns - first_start.asked_ns) / seconds)
-    state = _state_of(phase_of_whole(new.phase for new in copied))
+    state = step_state_of(phase_of_whole(new.phase for new in copied))
     return ListedStep(title, explanation, seconds, state, done_share)
 
 
@@ -81,13 +82,3 @@ def _forecast_seconds(job: ImportJob, kinds: tuple[TaskKind, ...]) -> float | No
     if job.forecast.preview is None:
         return None
     return seconds_of(task for task in job.forecast.preview.tasks if task.kind in kinds)
-
-
-def _state_of(phase: JobPhase) -> StepState:
-    if phase.is_active:
-        return StepState.CURRENT
-    if phase is JobPhase.DONE:
-        return StepState.DONE
-    if phase is JobPhase.UNKNOWN:
-        return StepState.PENDING
-    return StepState.STOPPED

@@ -13,15 +13,14 @@ from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, Remark, extended, rests_on
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import list_names
-from hvgui.cluster.values.units import GIB, format_bytes, format_seconds, in_seconds
+from hvgui.cluster.values.units import GIB, format_bytes, format_seconds
 from hvgui.gui.features.vms.memory.figures import more_figures
 from hvgui.gui.features.vms.memory.job import MemoryJob
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, MAX_JUDGED_VMS, MemoryOutlook
 from hvgui.gui.features.vms.memory.squeeze import rivals_of
 from hvgui.gui.features.vms.memory.verdict import AT_MAXIMUM, NODE_IS_FULL, MemoryJudge, doubt_on
-from hvgui.gui.jobs.part import JobPart
+from hvgui.gui.jobs.answers import RATINGS_OF_ENDS, end_text
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.remarks import remarks_of
 from hvgui.gui.model.measured import jobs_of, running_job_text
 from hvgui.gui.style.translate import counted, tr
@@ -31,7 +30,7 @@ from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.memory_and_processors import SetMemory
 
-_MAX_TOLD_PROBLEMS = 100
+_MAX_LISTED_PROBLEMS = 100
 _SLOW_TO_TAKE_BACK = "On real Hyper-V, taking memory back can take minutes."
 """After a guest has refused, the host tries again every 300 s (linux-hyperv mailing list, 13 October 2020)."""
 _CLEARLY_LESS = 0.9
@@ -60,12 +59,12 @@ def _worst_first(reasons: list[Remark]) -> Brief:
 
 def _while_drafting(outlook: MemoryOutlook) -> Brief:
     draft = outlook.draft
-    if draft.mistake:
-        return Brief(draft.mistake, Rating.BAD)
+    if draft.input_error:
+        return Brief(draft.input_error, Rating.BAD)
     if draft.is_checking:
         return Brief(tr("Checking..."))
     problems = blockers(draft.problems) or draft.problems
-    reasons = list(remarks_of(problems[:_MAX_TOLD_PROBLEMS], Assessment()))
+    reasons = list(remarks_of(problems[:_MAX_LISTED_PROBLEMS], Assessment()))
     if draft.obstacle:
         return _worst_first(reasons)
     brief = forecast_answer(outlook, reasons)
@@ -80,19 +79,19 @@ def _while_drafting(outlook: MemoryOutlook) -> Brief:
 def forecast_answer(outlook: MemoryOutlook, warnings: list[Remark]) -> Brief:
     """Return whether the VMs get what they need, together with the warnings of their checks."""
     verdicts = {vm.id: _verdict_on(outlook, vm) for vm in outlook.judged_vms}
-    shown = verdicts[outlook.shown_vm.id]
+    lead = verdicts[outlook.shown_vm.id]
     reasons = [verdict for verdict in verdicts.values() if verdict.rating.is_trouble]
     reasons += warnings
-    if len(verdicts) == 1 and shown.rating is Rating.IN_PROGRESS:
+    if len(verdicts) == 1 and lead.rating is Rating.IN_PROGRESS:
         # The verdict would only say the same in other words.
-        shown = next((warning for warning in warnings if warning.code in _NOT_ADJUSTED_CODES), shown)
+        lead = next((warning for warning in warnings if warning.code in _NOT_ADJUSTED_CODES), lead)
     details = [more_figures(outlook)]
     preview = outlook.forecast.preview
     if preview is not None and outlook.forecast.is_current:
         reasons += remarks_of(blockers(preview.refusals), preview.consequences)
         details.append(rests_on(preview.consequences))
     reasons += _doubts(outlook)
-    return extended(Brief(shown.text, shown.rating, code=shown.code), reasons, details)
+    return extended(Brief(lead.text, lead.rating, code=lead.code), reasons, details)
 
 
 def _with_slow_balloon(brief: Brief, outlook: MemoryOutlook) -> Brief:
@@ -232,9 +231,8 @@ def _higher_weight(outlook: MemoryOutlook, vm: VirtualMachine) -> Fix | None:
 
 def _while_active(job: MemoryJob) -> Brief:
     time_left = ""
-    end_ns = job.expected_end_ns()
-    if end_ns is not None and end_ns > job.bridge.time_ns:
-        time_left = tr("About {span} left.", span=format_time_left(in_seconds(end_ns - job.bridge.time_ns)))
+    if span := job.time_left_text():
+        time_left = tr("About {span} left.", span=span)
     return extended(Brief(_progress_text(job), Rating.IN_PROGRESS, outcome=time_left), _mishaps(job))
 
 
@@ -267,16 +265,7 @@ def _when_done(job: MemoryJob) -> Brief:
 
 def _mishaps(job: MemoryJob) -> list[Remark]:
     """Return what went wrong with the parts of the job."""
-    mishaps = []
-    for part in job.parts:
-        if part.phase is JobPhase.FAILED:
-            mishaps.append(Remark(Rating.BAD, _why_it_ended(part)))
-        elif part.phase is JobPhase.CANCELED:
-            mishaps.append(Remark(Rating.WARNING, _why_it_ended(part)))
-    return mishaps[:_MAX_TOLD_PROBLEMS]
-
-
-def _why_it_ended(part: JobPart) -> str:
-    if part.task is None:
-        return part.refusal
-    return part.task.message.rstrip(".") + "."
+    mishaps = [
+        Remark(RATINGS_OF_ENDS[part.phase], end_text(part)) for part in job.parts if part.phase in RATINGS_OF_ENDS
+    ]
+    return mishaps[:_MAX_LISTED_PROBLEMS]

@@ -41,8 +41,6 @@ class MemoryDraft(Draft):
     edits: MemoryEdits = field(default_factory=MemoryEdits)
     changes: dict[VmId, DraftedMemory] = field(default_factory=dict)
     """What the requests do."""
-    mistake: str = ""
-    """Why a field can't be read."""
 
     @cached_property
     def restarted_vms(self) -> list[VmId]:

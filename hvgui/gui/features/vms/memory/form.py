@@ -21,7 +21,7 @@ from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.scheduling import Slices
-from hvgui.gui.style.plain_text import escape_mnemonic, without_mnemonic
+from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, push_button
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, memory_size, number
@@ -41,7 +41,7 @@ class MemoryForm(FormPage):
     """Emitted when the user has changed a setting, before it is checked."""
 
     def __init__(self, job: MemoryJob, context: CommandContext, trial: SimulatedDemand) -> None:
-        super().__init__(_title_of(job), "", "dynamic memory")
+        super().__init__(_title_of(job), "dynamic memory")
         self._job = job
         self._outlook = job.outlook
         self._context = context
@@ -238,10 +238,11 @@ class MemoryForm(FormPage):
         if self._job.has_lost_its_vms:
             return
         self._fill()
+        self.mark_unreadable()
         if self._job.phase is not JobPhase.DRAFTING:
             self._publish(MemoryDraft(is_checking=True))  # The sent draft must not be offered again.
-        elif mistake := self._mark_mistakes():
-            self._publish(MemoryDraft(mistake=mistake, obstacle=solve_first()))
+        elif reason := self.why_unreadable():
+            self._publish(MemoryDraft(input_error=reason, obstacle=solve_first()))
         elif len(self._job.vms) <= _MAX_CHECKED_AT_ONCE:
             changes = list(check_changes(self._job.cluster, self._job.vms, self._edits))
             self._publish(draft_of(changes, self._edits))
@@ -257,16 +258,6 @@ class MemoryForm(FormPage):
             yield
         if not self._job.has_lost_its_vms:
             self._publish(draft_of(changes, self._edits))
-
-    def _mark_mistakes(self) -> str:
-        """Mark the fields that can't be read, and return the reason of the first."""
-        first_mistake = ""
-        for field in self._setting_names:
-            reason = field.why_unread()
-            field.show_message(reason)
-            if reason and not first_mistake:
-                first_mistake = f"{without_mnemonic(field.caption)}: {reason}"
-        return first_mistake
 
     def _publish(self, draft: MemoryDraft) -> None:
         if draft != self.draft:

@@ -10,6 +10,7 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.dynamic_memory import is_dynamic
+from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.memory.balloon_gauge import BalloonGauge, BesideChart, GuestShares
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, USED_ON_NODE, MemoryOutlook
@@ -162,8 +163,8 @@ class MemoryGraphs(QWidget):
             self._draw_node(vm, title)
         elif not is_silent:
             others_bytes = node.memory_bytes - free_bytes - vm.assigned_bytes
-            words = tr("{size} available. The blue part is {vm}.", size=available, vm=vm.name)
-            self.node_bar.show_room(title, others_bytes, vm.assigned_bytes, node.memory_bytes, words)
+            caption = tr("{size} available. The blue part is {vm}.", size=available, vm=vm.name)
+            self.node_bar.show_room(title, others_bytes, vm.assigned_bytes, node.memory_bytes, caption)
 
     def _draw_node(self, vm: VirtualMachine, title: str) -> None:
         if self.chart.drawing is None:
@@ -180,9 +181,10 @@ class MemoryGraphs(QWidget):
             host[is_unread] = np.nan
         curves = [Curve(tr("Host"), ColorRole.LIMIT, self._until_now(stack.times, host), stacked=True)]
         # The VM itself is on top, where its changes are easiest to see, and the others keep their places.
-        for layer in sorted(stack.layers, key=lambda layer: (layer.name == vm.name, not layer.is_rest, layer.name)):
+        own_name = vm_label(outlook.cluster, vm)
+        for layer in sorted(stack.layers, key=lambda layer: (layer.name == own_name, not layer.is_rest, layer.name)):
             role = ColorRole.STEP
-            if layer.name == vm.name:
+            if layer.name == own_name:
                 role = ColorRole.MAIN
             curves.append(Curve(layer.name, role, self._until_now(stack.times, layer.values), stacked=True))
         curves.append(Curve("", ColorRole.MAIN, forecast=outlook.ahead(USED_ON_NODE, node.id)))

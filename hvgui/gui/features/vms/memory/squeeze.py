@@ -108,14 +108,14 @@ def _by_own_demand(cluster: Cluster, vm: VirtualMachine, peak: _Peak, balloon_by
         why = tr("The other VMs can't take more from {vm}.", vm=vm.name)
     demand_bytes = min(_final_demand_bytes(vm), _without_buffer(vm, vm.assigned_bytes))
     if vm.assigned_bytes - vm.memory.settings.least_bytes >= 2 * _VISIBLE_SHARE * vm.assigned_bytes:
-        what = tr("Lowering the demand inflates the balloon.")
-        return Squeeze(f"{why} {what}", {vm.id: steady_demand(vm, demand_bytes / 2)})
+        remedy = tr("Lowering the demand inflates the balloon.")
+        return Squeeze(f"{why} {remedy}", {vm.id: steady_demand(vm, demand_bytes / 2)})
     if balloon_bytes >= _VISIBLE_SHARE * vm.assigned_bytes:  # A peak would empty it.
         text = "The balloon is inflated, and {vm} is near its minimum. Raise the demand to deflate it."
         return Squeeze(tr(text, vm=vm.name))
-    what = tr("A short peak inflates the balloon instead.")
+    remedy = tr("A short peak inflates the balloon instead.")
     after_bytes = min(demand_bytes, peak.demand_bytes / 2)
-    return Squeeze(f"{why} {what}", {vm.id: _change(vm, peak.demand_bytes, after_bytes, peak.end_seconds)})
+    return Squeeze(f"{why} {remedy}", {vm.id: _change(vm, peak.demand_bytes, after_bytes, peak.end_seconds)})
 
 
 def _rivals_can_take(cluster: Cluster, vm: VirtualMachine, size_bytes: float) -> bool:

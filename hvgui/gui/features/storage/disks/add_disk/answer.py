@@ -72,13 +72,13 @@ def _when_ready(job: AddDiskJob) -> Brief:
         seconds = forecast_seconds(job.forecast)
         if seconds is None:
             return without_duration(job.forecast, added.writing_bytes)
-        words = ("The disk will be ready in {time}.", "The {count} disks will be ready in {time}.")
-        return Brief(counted(count, *words, time=ready_time_text(job, seconds)), Rating.GOOD)
+        templates = ("The disk will be ready in {time}.", "The {count} disks will be ready in {time}.")
+        return Brief(counted(count, *templates, time=ready_time_text(job, seconds)), Rating.GOOD)
     if job.vm.is_running:
-        words = ("{vm} will detect the disk immediately.", "{vm} will detect the {count} disks immediately.")
+        templates = ("{vm} will detect the disk immediately.", "{vm} will detect the {count} disks immediately.")
     else:
-        words = ("{vm} will detect the disk when it starts.", "{vm} will detect the {count} disks when it starts.")
-    return Brief(counted(count, *words, vm=job.vm.name), Rating.GOOD)
+        templates = ("{vm} will detect the disk when it starts.", "{vm} will detect the {count} disks when it starts.")
+    return Brief(counted(count, *templates, vm=job.vm.name), Rating.GOOD)
 
 
 def _doubts(job: AddDiskJob) -> Iterator[Remark]:
@@ -90,8 +90,8 @@ def _doubts(job: AddDiskJob) -> Iterator[Remark]:
         return
     for later in preview.vms:
         if later.id == job.vm.id and later.state is not job.vm.state:
-            words = tr("{vm} will be {state} by the time this is done.", vm=later.name, state=label(later.state))
-            yield Remark(Rating.WARNING, words)
+            sentence = tr("{vm} will be {state} by the time this is done.", vm=later.name, state=label(later.state))
+            yield Remark(Rating.WARNING, sentence)
 
 
 def _side_effects(job: AddDiskJob) -> Iterator[str]:
@@ -145,8 +145,8 @@ def _lasting_trouble(job: AddDiskJob) -> Iterator[Remark]:
     volume = volume_option(job.cluster, job.place, 0)
     if job.added.created and volume.concern:
         share = format_percent(volume.share_after)
-        words = "{volume} is {share} full now, with {size} left."
-        yield Remark(volume.rating, tr(words, volume=volume.name, share=share, size=format_bytes(volume.left_bytes)))
+        template = "{volume} is {share} full now, with {size} left."
+        yield Remark(volume.rating, tr(template, volume=volume.name, share=share, size=format_bytes(volume.left_bytes)))
     unreplicated = [disk.name for disk in unreplicated_disks(job.vm) if disk.slot in job.new_slots]
     if unreplicated:
         disks = list_names(unreplicated, 2)

@@ -20,9 +20,7 @@ from hvgui.requests.storage.disks import AddDisks
 
 def add_disk_dialog(vm: VmId, context: CommandContext) -> Steps:
     """Build the dialog for a VM."""
-    if context.bridge is None:
-        raise RuntimeError("no lab is open")
-    return dialog_of_job(AddDiskJob(context.bridge, (vm,)), context)
+    return dialog_of_job(AddDiskJob(context.required_bridge, (vm,)), context)
 
 
 def dialog_of_job(job: AddDiskJob, context: CommandContext) -> Steps:

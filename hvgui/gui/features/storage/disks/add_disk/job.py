@@ -7,22 +7,18 @@ from dataclasses import dataclass
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Slot
-from hvgui.cluster.records.tasks import NO_ADDED_DISKS, AddedDisks, Task, TaskKind
+from hvgui.cluster.records.tasks import NO_ADDED_DISKS, AddedDisks, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.guests import with_added_disks
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup, DiskTraffic, disk_metrics
-from hvgui.gui.graphs.history import history_of
+from hvgui.gui.features.storage.disks.disk_job import DiskJob
+from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
-from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.jobs import solve_first
-from hvgui.gui.space.volume_effect import effect_metrics
 from hvgui.gui.style.translate import tr
-from hvgui.lab.forecasts.preview import BytesLeft, Metric, PreviewQuestion
-from hvgui.lab.messages.frames import Frame
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.storage.disks import AddDisks
 
@@ -47,7 +43,7 @@ def draft_of(cluster: Cluster, request: AddDisks, place: StoragePlace | None = N
     return AddDiskDraft(checks=checks, added=added, place=place, requests=(request,))
 
 
-class AddDiskJob(Job[AddDiskDraft]):
+class AddDiskJob(DiskJob[AddDiskDraft]):
     """Adds disks to one VM, with one request."""
 
     empty_draft = AddDiskDraft()
@@ -58,10 +54,8 @@ class AddDiskJob(Job[AddDiskDraft]):
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         super().__init__(bridge, vms)
-        self.traffic = DiskTraffic(is_simulated=self.venue.is_simulated)
         self._afterward: VirtualMachine | None = None
         self._afterward_basis: object = None
-        bridge.world_replaced.connect(self._forget_other_moment)
 
     @property
     def verb(self) -> str:
@@ -71,18 +65,6 @@ class AddDiskJob(Job[AddDiskDraft]):
         return super().verb
 
     # Its disks
-
-    @property
-    def vm(self) -> VirtualMachine:
-        """The VM as it is now."""
-        return self.cluster.vms[self.vms[0]]
-
-    @property
-    def task(self) -> Task | None:
-        """None before it's sent, and if it takes no time."""
-        if not self.parts:
-            return None
-        return self.parts[0].task
 
     @property
     def added(self) -> AddedDisks:
@@ -151,22 +133,6 @@ class AddDiskJob(Job[AddDiskDraft]):
         """Return the disks that share a curve."""
         return self.traffic.groups(self.vm_afterward, self.added.slots, self.began_seconds)
 
-    def question(self) -> PreviewQuestion | None:
-        metrics: tuple[Metric, ...] = (
-            BytesLeft(),
-            *disk_metrics(self.vm, self.traffic_groups()),
-            *effect_metrics(self.cluster, self.place),
-        )
-        if self.phase is JobPhase.DRAFTING:
-            return PreviewQuestion(self.draft.requests, metrics, self.vms)
-        if self.phase.is_active and self.task is not None and self.venue.is_simulated:
-            return PreviewQuestion((), metrics, self.vms, awaited=(self.task.id,))
-        return None
-
-    def follow(self, frame: Frame) -> None:
-        del frame
-        self.traffic.take_points(history_of(self.bridge), self.vms[0])
-
     def start_over(self) -> None:
         """Keep the curve of these disks, so that the next ones get another color."""
         if self.phase.is_over and self.began_seconds is not None:
@@ -175,6 +141,3 @@ class AddDiskJob(Job[AddDiskDraft]):
                 until_seconds = self.now_seconds
             self.traffic.remember(self.added.slots, self.began_seconds, until_seconds)
         super().start_over()
-
-    def _forget_other_moment(self) -> None:
-        self.traffic.return_to(self.now_seconds)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.values.units import format_bytes, in_seconds
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
-from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.request_job import step_state_of
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.step_list import ListedStep, StepState
 from hvgui.requests.checks.disk_plan import slot_text
@@ -35,14 +35,14 @@ def _creating(job: AddDiskJob) -> ListedStep:
     if job.is_attached:
         return ListedStep(title, explanation, seconds, StepState.DONE)
     seconds = _creating_seconds(_forecast_task(job))
-    return ListedStep(title, explanation, seconds, _state_of_last_step(job), job.done_share)
+    return ListedStep(title, explanation, seconds, step_state_of(job.phase), job.done_share)
 
 
 def _attaching(job: AddDiskJob) -> ListedStep:
     if job.is_attached:
         state = StepState.DONE
     elif job.added.disks and not job.added.created:
-        state = _state_of_last_step(job)
+        state = step_state_of(job.phase)
     else:
         state = StepState.PENDING
     slots = ", ".join(slot_text(disk.slot) for disk in job.added.disks)
@@ -52,18 +52,9 @@ def _attaching(job: AddDiskJob) -> ListedStep:
 def _formatting(job: AddDiskJob) -> ListedStep:
     state = StepState.PENDING
     if job.is_attached:
-        state = _state_of_last_step(job)
+        state = step_state_of(job.phase)
     seconds = _formatting_seconds(_forecast_task(job) or job.task)
     return ListedStep(tr("Format in the guest"), tr("One volume on each blank disk"), seconds, state, job.done_share)
-
-
-def _state_of_last_step(job: AddDiskJob) -> StepState:
-    """Return the state of the last step that the job has reached."""
-    if job.phase.is_active:
-        return StepState.CURRENT
-    if job.phase is JobPhase.DONE:
-        return StepState.DONE
-    return StepState.STOPPED
 
 
 def _forecast_task(job: AddDiskJob) -> Task | None:

@@ -28,7 +28,7 @@ def expansion_answer(job: ExpandDiskJob) -> Brief:
     if job.phase.is_active:
         return progress_answer(job, tr("Expanding the disk..."))
     if job.phase is JobPhase.DONE:
-        return Brief(_result_text(job), Rating.GOOD, outcome=time_taken(job.parts[0].task))
+        return Brief(_result_text(job), Rating.GOOD, outcome=time_taken(job.task))
     if job.phase.is_over:
         return unfinished_answer(job)
     if request is None:
@@ -63,7 +63,7 @@ def _result_text(job: ExpandDiskJob) -> str:
     return f"{expanded} {in_guest}"
 
 
-def _volume_text(job: ExpandDiskJob, request: ExpandDisk, words: str) -> str:
+def _volume_text(job: ExpandDiskJob, request: ExpandDisk, template: str) -> str:
     """Return a sentence on the guest's volume that takes the new space. Empty if none does."""
     seen = disk_at(job.vm_afterward, request.slot)
     if seen is None or not request.extend_volume:
@@ -74,4 +74,4 @@ def _volume_text(job: ExpandDiskJob, request: ExpandDisk, words: str) -> str:
     name = tr("Its last volume")
     if volume.letter and not is_linux(job.vm.guest) and not is_imported(job.cluster):
         name = f"{volume.letter}:"
-    return tr(words, volume=name, size=format_bytes(volume.size_bytes))
+    return tr(template, volume=name, size=format_bytes(volume.size_bytes))

@@ -21,12 +21,10 @@ from hvgui.requests.vms.lifecycle import ShutDownVm
 
 def expand_disk_dialog(ref: Ref, context: CommandContext) -> Steps:
     """Build the dialog for a disk, or for a VM."""
-    if context.bridge is None:
-        raise RuntimeError("no lab is open")
     if ref.kind is Kind.DISK:
         vm, slot = ref.disk
-        return dialog_of_job(ExpandDiskJob(context.bridge, (vm,)), context, slot)
-    return dialog_of_job(ExpandDiskJob(context.bridge, (ref.vm,)), context)
+        return dialog_of_job(ExpandDiskJob(context.required_bridge, (vm,)), context, slot)
+    return dialog_of_job(ExpandDiskJob(context.required_bridge, (ref.vm,)), context)
 
 
 def dialog_of_job(job: ExpandDiskJob, context: CommandContext, slot: Slot | None = None) -> Steps:

@@ -8,16 +8,9 @@ from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.volume_space import StoragePlace
-from hvgui.cluster.values.ids import VmId
-from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup, DiskTraffic, disk_metrics
-from hvgui.gui.graphs.history import history_of
+from hvgui.gui.features.storage.disks.disk_job import DiskJob
+from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup
 from hvgui.gui.jobs.draft import Draft
-from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.space.volume_effect import effect_metrics
-from hvgui.lab.forecasts.preview import BytesLeft, Metric, PreviewQuestion
-from hvgui.lab.messages.frames import Frame
 from hvgui.requests.storage.expand_disk import ExpandDisk
 
 
@@ -44,7 +37,7 @@ class ExpandDiskDraft(Draft):
         return self.request.writing_bytes(self.old_disk)
 
 
-class ExpandDiskJob(Job[ExpandDiskDraft]):
+class ExpandDiskJob(DiskJob[ExpandDiskDraft]):
     """Expands one disk of one VM."""
 
     empty_draft = ExpandDiskDraft()
@@ -52,16 +45,6 @@ class ExpandDiskJob(Job[ExpandDiskDraft]):
     send_text = "E&xpand disk"
     cancel_text = "Ca&ncel expanding"
     again_text = "E&xpand another"
-
-    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
-        super().__init__(bridge, vms)
-        self.traffic = DiskTraffic(is_simulated=self.venue.is_simulated)
-        bridge.world_replaced.connect(self._forget_other_moment)
-
-    @property
-    def vm(self) -> VirtualMachine:
-        """The VM as it is now."""
-        return self.cluster.vms[self.vms[0]]
 
     @property
     def vm_afterward(self) -> VirtualMachine:
@@ -86,23 +69,4 @@ class ExpandDiskJob(Job[ExpandDiskDraft]):
         return self.parts[0].done_share
 
     def traffic_groups(self) -> list[DiskGroup]:
-        """Return the disks that share a curve."""
         return self.traffic.groups(self.vm, frozenset(), None)
-
-    def question(self) -> PreviewQuestion | None:
-        metrics: tuple[Metric, ...] = (BytesLeft(), *disk_metrics(self.vm, self.traffic_groups()))
-        if self.place is not None:
-            metrics += effect_metrics(self.cluster, self.place)
-        if self.phase is JobPhase.DRAFTING:
-            return PreviewQuestion(self.draft.requests, metrics, self.vms)
-        task = self.parts[0].task
-        if self.phase.is_active and task is not None and self.venue.is_simulated:
-            return PreviewQuestion((), metrics, self.vms, awaited=(task.id,))
-        return None
-
-    def follow(self, frame: Frame) -> None:
-        del frame
-        self.traffic.take_points(history_of(self.bridge), self.vms[0])
-
-    def _forget_other_moment(self) -> None:
-        self.traffic.return_to(self.now_seconds)
