@@ -27,14 +27,14 @@ class MemoryOption(msgspec.Struct, frozen=True):
     """Bring all nodes that have less to this much memory."""
 
     memory_bytes: int = 0
-    """0: the smallest usual size that lasts."""
+    """0: the smallest common size that lasts long enough."""
 
 
 class NodesOption(msgspec.Struct, frozen=True):
-    """Add nodes like an existing one. A cluster with sites gets so many in each site."""
+    """Add nodes like an existing one. A cluster with sites gets `count` in each site."""
 
     count: int = 0
-    """0: the fewest that last."""
+    """0: the fewest with which the capacity lasts long enough."""
     like: NodeId | None = None
     """None: the one with the most memory."""
 
@@ -43,7 +43,7 @@ class DrivesOption(msgspec.Struct, frozen=True):
     """Add capacity drives to each node of the pool, like its largest ones."""
 
     per_node: int = 0
-    """0: the fewest that last."""
+    """0: the fewest with which the capacity lasts long enough."""
 
 
 class StorageOption(msgspec.Struct, frozen=True):
@@ -58,7 +58,7 @@ class ReplacementOption(msgspec.Struct, frozen=True):
     memory_bytes: int
     sockets: int = 2
     count: int = 0
-    """0: the fewest that last."""
+    """0: the fewest with which the capacity lasts long enough."""
 
 
 class NewVmsOption(msgspec.Struct, frozen=True):
@@ -66,7 +66,7 @@ class NewVmsOption(msgspec.Struct, frozen=True):
 
     count: int
     like: VmId | NewVmSize | None = None
-    """None: those that the room is counted in."""
+    """None: VMs of the size in which the report counts free room."""
     day: date | None = None
     """None: today."""
 
@@ -89,7 +89,7 @@ class CapacityOption(msgspec.Struct, frozen=True):
     """What runs out first. None: nothing is known to."""
     room: VmRoom | None = None
     resources: tuple[CapacityResource, ...] = ()
-    """Those of the report with the same kind and name, after the change: their `line` and `limit` go into the chart."""
+    """The report's resources after the change, with the same kinds and names. The chart draws `line` and `limit`."""
     night_seconds: float | None = None
     """The length of a patch night. None: it can't be completed, or wasn't simulated; a note says which."""
     licenses: CoreLicenses | None = None
@@ -118,17 +118,26 @@ class CapacityOption(msgspec.Struct, frozen=True):
         return f"{volume.label} ({later}: {self.runway.text})"
 
     @property
+    def _room_text(self) -> str:
+        """Return how many more VMs fit, or `0` and the reason if only an obstacle keeps them out."""
+        room = self.room
+        if room is None:
+            return ""
+        if room.is_known and room.obstacles and room.vms_once_fixed:
+            return f"0 ({room.limit_text})"
+        return room.count_text
+
+    @property
     def cells(self) -> tuple[str, ...]:
         """Return its texts under `OPTION_HEADINGS`."""
         if self.refused:
             return (self.title, "Not possible", "", "", "", "")
-        room, seconds = self.room, self.night_seconds
-        fit = "" if room is None else room.count_text
+        seconds = self.night_seconds
         return (
             self.title,
             self.nearest.text,
             self._limit_text,
-            f"0 ({room.limit_text})" if room and room.is_known and room.obstacles and room.vms_once_fixed else fit,
+            self._room_text,
             "Unknown" if seconds is None else format_minutes(seconds),
             "" if self.licenses is None else f"{self.licenses.datacenter:,}",
         )

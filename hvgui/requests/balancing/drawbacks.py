@@ -1,4 +1,4 @@
-"""What speaks against a node as the target of a migration, however much room it has."""
+"""Drawbacks of a node as the target of a migration, apart from its free capacity."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _NEARLY_FULL_SHARE = 0.05
 
 
 class Drawbacks(NamedTuple):
-    """The gravest comes first. A node without it is preferred to any node with it."""
+    """The drawbacks of one target, most serious first. A node without one is preferred to any node that has it."""
 
     may_fail: bool = False
     has_partner: bool = False
@@ -46,7 +46,7 @@ class DrawbackCheck:
         self._is_controller = may_be_controller(vm)
 
     def of(self, node: NodeId, left_share: float, *, may_fail: bool) -> Drawbacks:
-        """`left_share`: what the node would have left of its scarcest resource."""
+        """Return the drawbacks of a node. `left_share`: the share of its scarcest resource that would stay free."""
         partner = self._partner_text(node)
         site = self._cluster.nodes[node].site
         is_in_other_site = bool(self._site and site) and site != self._site

@@ -46,9 +46,9 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate, start
 from hvgui.requests.verdicts.failure_text import state_each_node
 from hvgui.requests.verdicts.one_more_vm import NMinus1Check
 
-_NOBODY = VmId(-1)
+_NO_VM = VmId(-1)
 _NETWORK_DOWN = "network-down"
-_OF_ROOM = (Topic.NODE, Topic.NODE_MEMORY, Topic.NODE_PROCESSORS, Topic.VMS)
+_CAPACITY_TOPICS = (Topic.NODE, Topic.NODE_MEMORY, Topic.NODE_PROCESSORS, Topic.VMS)
 PlacementQuestion = Callable[[NodeId], Request]
 """The request that would take the VM to a node."""
 
@@ -79,25 +79,25 @@ class HostRatings:
         self._knows_cpu = cpu_shares is not None
         self._outages = NetworkOutages(cluster)
         self._macs: dict[NodeId, int] | None = None
-        self._carried: dict[NodeId, _Carried] = {}
+        self._traffic: dict[NodeId, _NodeTraffic] = {}
         self._placed: Counter[NodeId] = Counter()
-        self._resting_bytes: Counter[NodeId] | None = None
+        self._stopped_vm_bytes: Counter[NodeId] | None = None
         self._last_findings: tuple[VirtualMachine, dict[NodeId, HealthFinding]] | None = None
 
     @cached_property
-    def _cover(self) -> NMinus1Check:
+    def _n_minus_1(self) -> NMinus1Check:
         return NMinus1Check(self._cluster)
 
     def _findings_against(self, vm: VirtualMachine) -> dict[NodeId, HealthFinding]:
-        """Return the findings that speak against some targets of a VM. Those of the last VM are kept."""
+        """Return the Health findings that rule out targets for a VM, by node. The last VM's result is cached."""
         if self._last_findings is None or self._last_findings[0] is not vm:
             self._last_findings = (vm, findings_against_targets(self._cluster, vm))
         return self._last_findings[1]
 
     @cached_property
-    def _unread(self) -> dict[NodeId, FactGap]:
+    def _gap_by_node(self) -> dict[NodeId, FactGap]:
         """The nodes whose room is only assumed."""
-        gaps = (gap for gap in doubts(self._cluster, Question.FAILOVER) if gap.topic in _OF_ROOM)
+        gaps = (gap for gap in doubts(self._cluster, Question.FAILOVER) if gap.topic in _CAPACITY_TOPICS)
         of_memory = {node: gap for node in self._cluster.nodes if (gap := doubt_on_free_memory(self._cluster, node))}
         return of_memory | {node: replace(gap, nodes=(node,)) for gap in gaps for node in gap.nodes}
 
@@ -110,7 +110,7 @@ class HostRatings:
 
     def preparing(self) -> Iterator[None]:
         """Do what the first rating would have to do, one node per step. With thousands of VMs, that takes a while."""
-        yield from self._cover.preparing()
+        yield from self._n_minus_1.preparing()
 
     # Rating
 
@@ -125,7 +125,7 @@ class HostRatings:
         for node in self._cluster.nodes:
             if node == vm.owner:
                 continue
-            target = self._rated(vm, node, asked(node).check(self._cluster), leaves=vm.state.holds_memory)
+            target = self._rate(vm, node, asked(node).check(self._cluster), leaves=vm.state.holds_memory)
             if target.is_suitable:
                 may_fail = node in doubted or any(problem.code == NUMA for problem in target.problems)
                 target = _with_drawbacks(target, check.of(node, target.left, may_fail=may_fail))
@@ -133,7 +133,7 @@ class HostRatings:
 
     def _doubted_for(self, vm: VirtualMachine) -> set[NodeId]:
         """Return the nodes whose room wasn't read, or that may refuse the VM on the real cluster."""
-        doubted = {*self._unread, *self._findings_against(vm)}
+        doubted = {*self._gap_by_node, *self._findings_against(vm)}
         if nodes_without_spanning(self._cluster):
             doubted.update(node for node in self._cluster.nodes if any(numa_problems(self._cluster, vm, node)))
         for gap in self._cluster.gaps.gaps:
@@ -144,7 +144,7 @@ class HostRatings:
     def for_start(self, vm: VirtualMachine) -> tuple[Target, ...]:
         """Return all nodes on which a VM that isn't running could be started, its own included."""
         return best_first(
-            [self._rated(vm, node, start_request(vm, node).check(self._cluster)) for node in self._cluster.nodes]
+            [self._rate(vm, node, start_request(vm, node).check(self._cluster)) for node in self._cluster.nodes]
         )
 
     def for_new(self, machine: VirtualMachine) -> tuple[Target, ...]:
@@ -156,8 +156,8 @@ class HostRatings:
         """Yield the targets of `for_new` one by one, unsorted."""
         for node in self._cluster.nodes.values():
             problems = (*self._placement_problems(machine, node), *self._shortage_warnings(machine, node))
-            target = self._rated(machine, node.id, problems)
-            if target.is_suitable and _macs_of(machine) and self.macs[node.id] < _FEW_MACS:
+            target = self._rate(machine, node.id, problems)
+            if target.is_suitable and _dynamic_mac_count(machine) and self.macs[node.id] < _FEW_MACS:
                 text = f"{target.explanation}, {self.macs[node.id]} MAC addresses available"
                 target = replace(target, explanation=text)
             yield target
@@ -171,7 +171,13 @@ class HostRatings:
             left_share = min(left.share for left in self._main_resources_left(vm, node))
             is_cut_off = bool(self._outages.network(vm, node))
             drawbacks = check.of(node, left_share, may_fail=node in doubted)
-            return is_cut_off, drawbacks.rank, -stars_of(left_share, self.policy), _place(left_share, self.policy), node
+            return (
+                is_cut_off,
+                drawbacks.rank,
+                -stars_of(left_share, self.policy),
+                _tie_breaker(left_share, self.policy),
+                node,
+            )
 
         return sorted((node for node in self._cluster.nodes if node != vm.owner), key=rank)
 
@@ -193,7 +199,7 @@ class HostRatings:
 
         return sorted(self._cluster.nodes, key=rank)
 
-    def _rated(
+    def _rate(
         self, machine: VirtualMachine, node: NodeId, problems: tuple[Problem, ...], *, leaves: bool = False
     ) -> Target:
         cluster = self._cluster
@@ -222,8 +228,8 @@ class HostRatings:
                 warning("kept-apart", text, "Select a node without a common anti-affinity class."),
             )
             explanation += ", but it hosts a virtual machine with the same anti-affinity class"
-        after, verdicts = self._cover.verdicts_with(_moved(machine, node), node, leaves=leaves)
-        changed = self._cover.changes_in(verdicts)
+        after, verdicts = self._n_minus_1.verdicts_with(_moved_to(machine, node), node, leaves=leaves)
+        changed = self._n_minus_1.changes_in(verdicts)
         uncovered = tuple(failing for failing, answer in changed.items() if answer == "no")
         if uncovered:
             stars -= COVER_STARS
@@ -235,7 +241,7 @@ class HostRatings:
                 explanation = problem.message.removesuffix(".")
         if finding := self._findings_against(machine).get(node):
             stars, explanation = MIN_STARS, finding.title
-        if gap := self._unread.get(node):
+        if gap := self._gap_by_node.get(node):
             stars = MIN_STARS
             explanation = f"It isn't known what would be left, because {gap_clause(cluster, gap)}"
             if not any(problem.code == "not-read" for problem in problems):
@@ -277,19 +283,21 @@ class HostRatings:
     def _all_resources_left(self, machine: VirtualMachine, node: NodeId) -> list[Left]:
         cluster = self._cluster
         resources = self._main_resources_left(machine, node)
-        carried = self._carried.get(node)
-        if carried is None:
-            carried = self._carried[node] = _carried(cluster, node)
-        guests = [vm for vm in carried.guests if vm.id != machine.id]
-        most = max_vcpus(cluster, cluster.nodes[node], [*guests, machine])
-        vcpus = most - sum([vm.vcpus for vm in guests]) - machine.vcpus
-        resources.append(Left(Resource.VIRTUAL_PROCESSORS, vcpus, most))
-        is_there = len(guests) < len(carried.guests)
-        talks, writes = (0.0, 0.0) if is_there else _usual(machine)
-        if carried.network > 0.0:
-            resources.append(Left(Resource.NETWORK, carried.network - carried.talks - talks, carried.network))
-        if carried.disk > 0.0:
-            resources.append(Left(Resource.DISK, carried.disk - carried.writes - writes, carried.disk))
+        traffic = self._traffic.get(node)
+        if traffic is None:
+            traffic = self._traffic[node] = _measure_traffic(cluster, node)
+        guests = [vm for vm in traffic.guests if vm.id != machine.id]
+        vcpu_limit = max_vcpus(cluster, cluster.nodes[node], [*guests, machine])
+        vcpus = vcpu_limit - sum([vm.vcpus for vm in guests]) - machine.vcpus
+        resources.append(Left(Resource.VIRTUAL_PROCESSORS, vcpus, vcpu_limit))
+        is_there = len(guests) < len(traffic.guests)
+        network_rate, disk_rate = (0.0, 0.0) if is_there else _usual_traffic(machine)
+        if traffic.network_capacity > 0.0:
+            network_left = traffic.network_capacity - traffic.network_used - network_rate
+            resources.append(Left(Resource.NETWORK, network_left, traffic.network_capacity))
+        if traffic.disk_capacity > 0.0:
+            disk_left = traffic.disk_capacity - traffic.disk_used - disk_rate
+            resources.append(Left(Resource.DISK, disk_left, traffic.disk_capacity))
         return resources
 
     # New machines, one after the other
@@ -301,10 +309,10 @@ class HostRatings:
 
     def spread(self, machine: VirtualMachine, count: int) -> tuple[NodeId | None, ...]:
         """Return the best node for each of several identical VMs, one after the other. None: no node can host it."""
-        able = self._able(machine)
+        suitable = self._suitable_nodes(machine)
         placed: list[NodeId | None] = []
         for _ in range(count):
-            best = self._best(machine, able)
+            best = self._best(machine, suitable)
             placed.append(best)
             if best is not None:
                 self.take(machine, best)
@@ -315,22 +323,22 @@ class HostRatings:
         self._placed[node] += 1
         self._memory[node] -= machine.memory_bytes
         self._cpu[node] += _cpu_share(machine, self._cluster.nodes[node])
-        self.macs[node] -= _macs_of(machine)
+        self.macs[node] -= _dynamic_mac_count(machine)
 
-    def _able(self, machine: VirtualMachine) -> list[Node]:
+    def _suitable_nodes(self, machine: VirtualMachine) -> list[Node]:
         nodes = self._cluster.nodes.values()
         return [node for node in nodes if not blockers(tuple(self._placement_problems(machine, node)))]
 
-    def _best(self, machine: VirtualMachine, able: Iterable[Node]) -> NodeId | None:
-        wanted = _macs_of(machine)
-        fitting = [node.id for node in able if self.macs[node.id] >= wanted]
+    def _best(self, machine: VirtualMachine, suitable: Iterable[Node]) -> NodeId | None:
+        wanted = _dynamic_mac_count(machine)
+        fitting = [node.id for node in suitable if self.macs[node.id] >= wanted]
         fitting = [node for node in fitting if not self._outages.network(machine, node)] or fitting
         if self.policy is Policy.SPREAD:
-            return self._least_given(machine, fitting)
+            return self._least_used_node(machine, fitting)
         left = {node: min(resource.share for resource in self._main_resources_left(machine, node)) for node in fitting}
         return max(fitting, key=lambda node: (stars_of(left[node], Policy.PACK), -left[node], -node), default=None)
 
-    def _least_given(self, machine: VirtualMachine, nodes: Iterable[NodeId]) -> NodeId | None:
+    def _least_used_node(self, machine: VirtualMachine, nodes: Iterable[NodeId]) -> NodeId | None:
         """Return the node that was given the fewest VMs, among those with at least half the free capacity of the best.
         VMs that use little would otherwise all be placed on one node."""
         left = {node: self._left_if_all_ran(machine, node) for node in nodes}
@@ -340,21 +348,20 @@ class HostRatings:
 
     def _left_if_all_ran(self, machine: VirtualMachine, node: NodeId) -> float:
         """Return the share of the scarcest resource that would be left if the VMs that are off were running, too."""
-        if self._resting_bytes is None:
-            self._resting_bytes = Counter()
+        if self._stopped_vm_bytes is None:
+            self._stopped_vm_bytes = Counter()
             for vm in self._cluster.vms.values():
                 if not vm.state.holds_memory and vm.can_run:
-                    self._resting_bytes[vm.owner] += vm.memory_bytes
+                    self._stopped_vm_bytes[vm.owner] += vm.memory_bytes
         memory, *others = self._main_resources_left(machine, node)
-        resting = self._resting_bytes[node] / max(1, self._cluster.nodes[node].memory_for_vms_bytes)
+        resting = self._stopped_vm_bytes[node] / max(1, self._cluster.nodes[node].memory_for_vms_bytes)
         return min(memory.share - resting, *(resource.share for resource in others), 1.0)
 
     def _shortage_warnings(self, machine: VirtualMachine, node: Node) -> list[Problem]:
-        """Return the problems that the node has too few free MAC addresses, or too little free memory to start the
-        VM."""
+        """Check that the node has enough free MAC addresses, and enough free memory to start the VM."""
         problems = []
-        if self.macs[node.id] < _macs_of(machine):
-            problems.append(no_mac(self._cluster, replace(machine, owner=node.id), _macs_of(machine)))
+        if self.macs[node.id] < _dynamic_mac_count(machine):
+            problems.append(no_mac(self._cluster, replace(machine, owner=node.id), _dynamic_mac_count(machine)))
         if self._memory[node.id] < machine.memory_bytes:
             free = format_bytes(max(0, self._memory[node.id]))
             text = f"{node.name} has {free} of memory available, so the virtual machine can't start there now."
@@ -362,9 +369,8 @@ class HostRatings:
         return problems
 
     def _placement_problems(self, machine: VirtualMachine, node: Node) -> list[Problem]:
-        """Return the problems that a node has with the VM whatever its free capacity. What the request itself would be
-        refused for comes first."""
-        there = _moved(machine, node.id)
+        """Return the problems that don't depend on free capacity. Those that would refuse the request come first."""
+        there = _moved_to(machine, node.id)
         problems = list(owner_problems(self._cluster, there)) or list(reach_problems(self._cluster, there))
         if node.state is NodeState.PAUSED:
             problems.append(
@@ -378,54 +384,61 @@ class HostRatings:
         if node.is_up and not node.hardware_virtualisation:
             text = f"{node.name} has no hardware virtualization, so the virtual machine can't start there."
             problems.append(warning("no-virtualisation", text, "Select another node, or replace its processors."))
-        if hosts_anti_affined(self._cluster, replace(machine, id=_NOBODY), node.id):
+        if hosts_anti_affined(self._cluster, replace(machine, id=_NO_VM), node.id):
             text = f"{node.name} hosts a virtual machine with the same anti-affinity class."
             problems.append(warning("anti-affinity", text, "Select another node to keep them apart."))
         return problems
 
 
-class _Carried(msgspec.Struct, frozen=True):
-    """The VMs that run on a node, the traffic on its links and their usual traffic, in bytes per second."""
+class _NodeTraffic(msgspec.Struct, frozen=True):
+    """The running VMs of a node, with the capacity and usual use of its network and storage in bytes per second."""
 
     guests: tuple[VirtualMachine, ...]
-    network: float
-    disk: float
-    talks: float
-    writes: float
+    network_capacity: float
+    disk_capacity: float
+    network_used: float
+    disk_used: float
 
 
-def _carried(cluster: Cluster, node: NodeId) -> _Carried:
+def _measure_traffic(cluster: Cluster, node: NodeId) -> _NodeTraffic:
     vms = map(cluster.vms.__getitem__, cluster.vms_on(node))
     guests = tuple([vm for vm in vms if vm.state.holds_memory])
-    usual = [_usual(vm) for vm in guests]
-    lines = (cluster.links.get((node, network)) for network in cluster.networks)
-    ways = (
-        cluster.paths[(node, san.id)].bytes_per_second if (node, san.id) in cluster.paths else san.bytes_per_second
-        for san in cluster.sans.values()
-        if san.up and ((node, san.id) not in cluster.paths or cluster.paths[(node, san.id)].up)
-    )
-    return _Carried(
+    usual_rates = [_usual_traffic(vm) for vm in guests]
+    links = (cluster.links.get((node, network)) for network in cluster.networks)
+    return _NodeTraffic(
         guests,
-        sum(line.goodput_bytes_per_second for line in lines if line is not None),
-        sum(ways),
-        sum([load[0] for load in usual]),
-        sum([load[1] for load in usual]),
+        network_capacity=sum(link.goodput_bytes_per_second for link in links if link is not None),
+        disk_capacity=sum(_san_rates(cluster, node)),
+        network_used=sum([network_rate for network_rate, _ in usual_rates]),
+        disk_used=sum([disk_rate for _, disk_rate in usual_rates]),
     )
 
 
-def _moved(machine: VirtualMachine, node: NodeId) -> VirtualMachine:
+def _san_rates(cluster: Cluster, node: NodeId) -> Iterator[float]:
+    """Yield the bytes per second between a node and each SAN that it can reach."""
+    for san in cluster.sans.values():
+        if not san.up:
+            continue
+        path = cluster.paths.get((node, san.id))
+        if path is None:
+            yield san.bytes_per_second
+        elif path.up:
+            yield path.bytes_per_second
+
+
+def _moved_to(machine: VirtualMachine, node: NodeId) -> VirtualMachine:
     """Return the VM as it would be on that node. Disks on a node's own storage move with the VM."""
     disks = tuple(disk if disk.local_node is None else replace(disk, local_node=node) for disk in machine.disks)
     return replace(machine, owner=node, disks=disks)
 
 
-def _usual(machine: VirtualMachine) -> tuple[float, float]:
+def _usual_traffic(machine: VirtualMachine) -> tuple[float, float]:
     """Return the usual network and storage traffic of a guest, in bytes per second."""
     load = machine.load
     return load.network_bytes_per_second.usual, load.disk_iops.usual * load.disk_bytes_per_io
 
 
-def _macs_of(machine: VirtualMachine) -> int:
+def _dynamic_mac_count(machine: VirtualMachine) -> int:
     return sum(not adapter.mac for adapter in machine.adapters)
 
 
@@ -444,9 +457,9 @@ class Resource(enum.Enum):
     DISK = "disk"
 
 
-_WORDS = {Resource.MEMORY: "{} of its memory available", Resource.PROCESSORS: "{} of its processors idle"}
+_MAIN_RESOURCE_TEXTS = {Resource.MEMORY: "{} of its memory available", Resource.PROCESSORS: "{} of its processors idle"}
 _FEW_MACS = 20
-_WHERE_SCARCE = {
+_OTHER_RESOURCE_TEXTS = {
     Resource.VIRTUAL_PROCESSORS: "{} of its virtual processors available",
     Resource.NETWORK: "{} of its network bandwidth available",
     Resource.DISK: "{} of its disk throughput available",
@@ -457,12 +470,14 @@ def _headroom_text(lefts: tuple[Left, ...]) -> str:
     """Return the free capacity in words: always memory and processors, another resource only if it decides."""
     by_resource = {left.resource: format_percent(max(0.0, left.share)) for left in lefts}
     text = ", ".join(
-        words.format(by_resource[resource]) for resource, words in _WORDS.items() if resource in by_resource
+        template.format(by_resource[resource])
+        for resource, template in _MAIN_RESOURCE_TEXTS.items()
+        if resource in by_resource
     )
     scarcest = lefts[0]
-    if scarcest.resource in _WORDS:
+    if scarcest.resource in _MAIN_RESOURCE_TEXTS:
         return text
-    return f"{text}, {_WHERE_SCARCE[scarcest.resource].format(by_resource[scarcest.resource])}"
+    return f"{text}, {_OTHER_RESOURCE_TEXTS[scarcest.resource].format(by_resource[scarcest.resource])}"
 
 
 def rate_targets(
@@ -580,7 +595,7 @@ def stars_of(left: float, policy: Policy) -> float:
 
 
 def _with_drawbacks(target: Target, drawbacks: Drawbacks) -> Target:
-    """A drawback that the rating hasn't counted yet costs stars, and is added to the explanation."""
+    """Return the target with its drawbacks. One that the rating hasn't counted yet costs stars, and is explained."""
     is_counted = any(problem.code == "kept-apart" for problem in target.problems)
     if is_counted or not drawbacks.text:
         return replace(target, drawbacks=drawbacks)
@@ -592,9 +607,11 @@ def _with_drawbacks(target: Target, drawbacks: Drawbacks) -> Target:
 
 
 def best_first(rated: list[Target]) -> tuple[Target, ...]:
-    """Return the nodes, best first. One that a drawback has set back has no more stars than those before it."""
+    """Sort targets, best first. Stars are capped, so that no node shows more than one that ranks above it."""
     ordered: list[Target] = []
-    for target in sorted(rated, key=lambda target: (target.standing, _place(target.left, target.policy), target.node)):
+    for target in sorted(
+        rated, key=lambda target: (target.standing, _tie_breaker(target.left, target.policy), target.node)
+    ):
         if ordered and target.stars > ordered[-1].stars:
             ordered.append(replace(target, stars=ordered[-1].stars))
         else:
@@ -602,7 +619,7 @@ def best_first(rated: list[Target]) -> tuple[Target, ...]:
     return tuple(ordered)
 
 
-def _place(left_share: float, policy: Policy) -> float:
+def _tie_breaker(left_share: float, policy: Policy) -> float:
     """Return the order of nodes with equal stars: for load balancing the one with more capacity left first, for
     resource maximization the one with less."""
     if policy is Policy.SPREAD:

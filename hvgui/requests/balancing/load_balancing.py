@@ -43,12 +43,13 @@ class SetLoadWatch(Request, frozen=True, tag="set-load-watch"):
     load_watch: LoadWatch
 
     def title(self, cluster: Cluster) -> str:
-        before, now = cluster.load_watch, self.load_watch
-        if replace(before, placement=now.placement) == now != before:
-            return f"Set the placement goal of {cluster.name} to {label(now.placement)}"
-        if replace(before, power=now.power) == now != before:
-            return f"Turn {'on' if now.power.is_on else 'off'} power optimization of {cluster.name}"
-        return f"Set load balancing of {cluster.name} to {label(now.mode)}"
+        before, after = cluster.load_watch, self.load_watch
+        is_changed = after != before
+        if is_changed and replace(before, placement=after.placement) == after:
+            return f"Set the placement goal of {cluster.name} to {label(after.placement)}"
+        if is_changed and replace(before, power=after.power) == after:
+            return f"Turn {'on' if after.power.is_on else 'off'} power optimization of {cluster.name}"
+        return f"Set load balancing of {cluster.name} to {label(after.mode)}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         problems = (*impossible(self.load_watch), *_doubtful_setting_problems(self.load_watch))
@@ -100,6 +101,13 @@ def _doubtful_setting_problems(watch: LoadWatch) -> Iterator[Problem]:
         yield warning("no-power-hours", text, "Set a later end, or remove the hours.")
 
 
+def _are_valid_hours(from_hour: float | None, until_hour: float | None) -> bool:
+    """Return whether both hours are unset, or both are between 0 and 24."""
+    if from_hour is None or until_hour is None:
+        return from_hour is None and until_hour is None
+    return 0.0 <= from_hour <= 24.0 and 0.0 <= until_hour <= 24.0
+
+
 def _range_problems(watch: LoadWatch) -> Iterator[Problem]:
     if watch.aggressiveness not in PATIENCE:
         text = f"{watch.aggressiveness} isn't a valid aggressiveness level."
@@ -107,8 +115,7 @@ def _range_problems(watch: LoadWatch) -> Iterator[Problem]:
     if not MIN_WINDOW_SECONDS <= watch.window_seconds <= MAX_WINDOW_SECONDS:
         text = f"The load can't be averaged over {watch.window_seconds} seconds."
         yield Problem("window", text, "Enter a value between 1 minute and 1 day.")
-    hours = (watch.quiet_from_hour, watch.quiet_until_hour)
-    if (hours[0] is None) != (hours[1] is None) or not all(hour is None or 0.0 <= hour <= 24.0 for hour in hours):
+    if not _are_valid_hours(watch.quiet_from_hour, watch.quiet_until_hour):
         yield Problem(
             "quiet-hours", "The beginning and end of the migration hours must be between 0 and 24.", "Enter both."
         )
@@ -124,8 +131,7 @@ def _range_problems(watch: LoadWatch) -> Iterator[Problem]:
 
 def _power_problems(watch: LoadWatch) -> Iterator[Problem]:
     power = watch.power
-    hours = (power.from_hour, power.until_hour)
-    if (hours[0] is None) != (hours[1] is None) or not all(hour is None or 0.0 <= hour <= 24.0 for hour in hours):
+    if not _are_valid_hours(power.from_hour, power.until_hour):
         text = "The beginning and end of the hours for power optimization must be between 0 and 24."
         yield Problem("power-hours", text, "Enter both.")
     if not (power.least_nodes == 0 or 2 <= power.least_nodes <= MAX_NODES):
@@ -229,10 +235,9 @@ class SetAutoBalancer(Request, frozen=True, tag="set-auto-balancer"):
     def powershell(self, cluster: Cluster) -> str:
         if not capabilities(cluster.profile).features.auto_balancing:
             return comment(f"Windows Server {cluster.profile.title} has no VM load balancing.")
-        return (
-            steps(
-                "" if self.mode is None else f"(Get-Cluster).AutoBalancerMode = {BALANCER_MODES[self.mode]}",
-                "" if self.level is None else f"(Get-Cluster).AutoBalancerLevel = {_LEVELS[self.level]}",
-            )
-            or NOTHING
-        )
+        commands = []
+        if self.mode is not None:
+            commands.append(f"(Get-Cluster).AutoBalancerMode = {BALANCER_MODES[self.mode]}")
+        if self.level is not None:
+            commands.append(f"(Get-Cluster).AutoBalancerLevel = {_LEVELS[self.level]}")
+        return steps(*commands) or NOTHING

@@ -1,4 +1,4 @@
-"""What surprises an administrator after Hyper-V has accepted a disk: in replicas, checkpoints and backups."""
+"""Warnings about what an added disk means for the VM's replica, checkpoints and backups."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from hvgui.requests.core.problems import Problem, warning
 
 
 def protection_problems(plan: DiskPlan, *, replicates: bool) -> Iterator[Problem]:
-    """Yield how the planned disks and the VM's protection get in each other's way."""
+    """Yield the conflicts between the planned disks and the VM's replication, checkpoints and backups."""
     if not plan.disks:
         return
     yield from _busy_file_problems(plan.cluster, plan.vm)

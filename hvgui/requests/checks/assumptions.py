@@ -33,9 +33,9 @@ from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.problems import Problem, Severity, warning
 
 _MIN_HOST_RESERVE_BYTES = GIB
-"""No host is taken to get by with less. An estimate."""
+"""The least memory that a host is assumed to need for itself. An estimate."""
 _MAX_SIZE_DIVISOR = 16
-"""No VM is taken to be that much smaller than assumed."""
+"""A VM whose memory wasn't read is assumed to have at least a sixteenth of the default."""
 
 
 class AssumedSpaceWarning(Problem, frozen=True, kw_only=True):
@@ -64,7 +64,7 @@ def unless_space_is_assumed(cluster: Cluster, volume: VolumeId | None, needed_by
 def with_assumed_memory(
     cluster: Cluster, vm: VirtualMachine, node: NodeId, missing_bytes: int, refusal: Problem
 ) -> Problem:
-    """Return the refusal that a node lacks memory for a VM, as a guessed one if other assumed values make it fit."""
+    """Return the refusal that a node lacks memory, or a `GuessedRefusal` if other assumptions would let the VM fit."""
     if not cluster.sources.origins:
         return refusal
     name = cluster.nodes[node].name
@@ -94,11 +94,11 @@ def _more_node_memory(cluster: Cluster, node_id: NodeId, missing_bytes: int) -> 
 
 
 def _smaller_vms(cluster: Cluster, vm: VirtualMachine, node: NodeId, missing_bytes: int) -> Assumption | None:
-    there = (cluster.vms[other] for other in cluster.vms_on(node) if other != vm.id)
-    unread = [other for other in there if other.unread_memory and other.assigned_bytes and other.task is None]
-    known = cluster.vms.get(vm.id)
+    vms_on_node = (cluster.vms[other] for other in cluster.vms_on(node) if other != vm.id)
+    unread = [other for other in vms_on_node if other.unread_memory and other.assigned_bytes and other.task is None]
+    stored_vm = cluster.vms.get(vm.id)
     # Its own size doesn't count if it's new, or if the request changes it.
-    is_unchanged = known is not None and known.guid == vm.guid and known.memory is vm.memory
+    is_unchanged = stored_vm is not None and stored_vm.guid == vm.guid and stored_vm.memory is vm.memory
     if is_unchanged and vm.unread_memory and not (vm.owner == node and vm.assigned_bytes):
         unread.append(vm)
     unread = [other for other in unread if not other.memory.settings.dynamic]
@@ -120,7 +120,7 @@ def _smaller_reserve(cluster: Cluster, node_id: NodeId, missing_bytes: int) -> A
 
 
 def with_assumed_state(cluster: Cluster, vm: VirtualMachine, refusal: Problem) -> Problem:
-    """Return the refusal that a VM isn't running, as a guessed one if its state wasn't read and it could be."""
+    """Return the refusal that a VM isn't running, or a `GuessedRefusal` if its state wasn't read and it could be."""
     if not is_assumed_off(cluster, vm) or not vm.can_run or not cluster.nodes[vm.owner].is_up:
         return refusal
     text = f"It isn't known whether {vm.name} is running, because its state wasn't read."

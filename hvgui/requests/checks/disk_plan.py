@@ -127,8 +127,12 @@ def first_file_bytes(kind: DiskKind, size_bytes: int) -> int:
     """
     if kind is DiskKind.FIXED:
         return size_bytes + 512
-    table = 512 * math.ceil(4 * math.ceil(size_bytes / _BLOCK_BYTES) / 512)
-    return 512 + 1024 + table + 512 + (3 * 512 if kind is DiskKind.DIFFERENCING else 0)
+    block_count = math.ceil(size_bytes / _BLOCK_BYTES)
+    table_bytes = _SECTOR_BYTES * math.ceil(4 * block_count / _SECTOR_BYTES)
+    file_bytes = 512 + 1024 + table_bytes + 512
+    if kind is DiskKind.DIFFERENCING:
+        file_bytes += 3 * _SECTOR_BYTES
+    return file_bytes
 
 
 def folder(cluster: Cluster, vm: VirtualMachine, disk: NewDisk) -> str:
@@ -160,18 +164,18 @@ class DiskPlan:
         """One for each wanted disk, as far as it can be worked out."""
         self._disk_problems: list[Problem] = []
         self._wanted_count = len(wanted)
-        self._taken: set[Slot] = {disk.slot for disk in vm.disks}
+        self._taken_slots: set[Slot] = {disk.slot for disk in vm.disks}
         self._chosen_slots = {disk.slot for disk in wanted if disk.slot is not None}
         self._dvd_slots = likely_dvd_slots(cluster, vm)
         self._keys: set[DiskKey] = set()
-        self._made: set[DiskKey] = set()
-        self._need: dict[Home, int] = {}
+        self._new_keys: set[DiskKey] = set()
+        self._needed_bytes: dict[Home, int] = {}
         for to_add in wanted:
             self._add(to_add)
 
     @property
     def problems(self) -> list[Problem]:
-        """What speaks against the plan. Only checks ask for it, because it goes through all disks on the volumes."""
+        """Return the plan's problems. This goes through all disks on the volumes, so only checks should ask."""
         problems = [*self._disk_problems, *self._parent_problems(), *self._space_problems()]
         name = shared_file_name(self.cluster, self.vm, self.disks)
         if name and name != shared_file_name(self.cluster, self.vm):
@@ -182,12 +186,12 @@ class DiskPlan:
     @property
     def writing_bytes(self) -> int:
         """Return how much must be written before the disks can be attached. Fixed-size disks are filled with zeros."""
-        return sum(d.file_bytes for d in self.disks if d.key in self._made and d.kind is DiskKind.FIXED)
+        return sum(disk.file_bytes for disk in self.made if disk.kind is DiskKind.FIXED)
 
     @property
     def made(self) -> tuple[VirtualDisk, ...]:
         """Return the disks whose files have to be created first."""
-        return tuple(disk for disk in self.disks if disk.key in self._made)
+        return tuple(disk for disk in self.disks if disk.key in self._new_keys)
 
     @property
     def blank(self) -> tuple[VirtualDisk, ...]:
@@ -196,7 +200,7 @@ class DiskPlan:
 
     def is_new(self, disk: VirtualDisk) -> bool:
         """Return whether the file of a planned disk has to be created."""
-        return disk.key in self._made
+        return disk.key in self._new_keys
 
     def is_slot_guessed(self, disk: VirtualDisk) -> bool:
         """Return whether a DVD drive that wasn't read may be at the disk's location, and any other one would do."""
@@ -219,7 +223,7 @@ class DiskPlan:
         return guests.with_added_disks(self.vm, self.disks, formats=formats)
 
     def summary(self, *, formats: bool) -> AddedDisks:
-        """Return what a task keeps of the plan."""
+        """Return the part of the plan that is stored in its task."""
         return AddedDisks(tuple(self.disks), self.made, self.controllers, formats and bool(self.blank))
 
     def _add(self, to_add: DiskToAdd) -> None:
@@ -261,11 +265,11 @@ class DiskPlan:
 
     def _placed(self, disk: VirtualDisk, slot: Slot | None) -> VirtualDisk | None:
         cluster, vm = self.cluster, self.vm
-        chosen = slot or next_free(cluster, vm, self._taken | self._chosen_slots)
+        chosen = slot or next_free(cluster, vm, self._taken_slots | self._chosen_slots)
         if chosen is None:
             self._disk_problems.append(self._no_slot_problem())
             return None
-        problem = place_problem(cluster, vm, chosen, self._taken)
+        problem = place_problem(cluster, vm, chosen, self._taken_slots)
         problem = problem or sharing_problem(cluster, vm, disk, chosen)
         if problem is not None:
             self._disk_problems.append(problem)
@@ -273,7 +277,7 @@ class DiskPlan:
         if chosen in self._dvd_slots:
             text = f"The DVD drives of {vm.name} weren't read, and one is usually at {slot_text(chosen)}."
             self._disk_problems.append(warning("usual-dvd-place", text, "Use the next free location."))
-        self._taken.add(chosen)
+        self._taken_slots.add(chosen)
         return replace(disk, controller=chosen[0], controller_number=chosen[1], controller_location=chosen[2])
 
     def _no_slot_problem(self) -> Problem:
@@ -321,8 +325,10 @@ class DiskPlan:
         )
         if self._file_exists(disk.key):
             return None, [Problem("file-exists", f"The file {disk.path} already exists.", "Enter another name.")]
-        self._made.add(disk.key)
-        self._need[(disk.volume, disk.lun)] = self._need.get((disk.volume, disk.lun), 0) + disk.file_bytes
+        self._new_keys.add(disk.key)
+        self._needed_bytes[(disk.volume, disk.lun)] = (
+            self._needed_bytes.get((disk.volume, disk.lun), 0) + disk.file_bytes
+        )
         return disk, problems
 
     def _plan_existing_disk(self, existing: ExistingDisk) -> tuple[VirtualDisk | None, list[Problem]]:
@@ -365,10 +371,10 @@ class DiskPlan:
             text = f"Can't use {lun.name} as a pass-through disk because it contains virtual disk files."
             problems.append(Problem("holds-files", text, "Delete the files, or select another LUN."))
         disk = VirtualDisk(lun.name, lun.size_bytes, DiskKind.PHYSICAL, lun=lun.id, contents=lun.contents or NEW_DISK)
-        then = self.cluster.fork()
-        then.put(replace(lun, use=LunUse.VM, owner=self.vm.owner))
-        if not problems and not disk_access(then, self.vm.owner, disk).is_there:
-            problems.append(self._access_problems(disk))
+        with_lun_owned = self.cluster.fork()
+        with_lun_owned.put(replace(lun, use=LunUse.VM, owner=self.vm.owner))
+        if not problems and not disk_access(with_lun_owned, self.vm.owner, disk).is_there:
+            problems.append(self._access_problem(disk))
         return (None, problems) if problems else (disk, [])
 
     # Problems
@@ -417,9 +423,9 @@ class DiskPlan:
     def _reach_problems(self, disk: VirtualDisk) -> list[Problem]:
         if disk_access(self.cluster, self.vm.owner, disk).is_there:
             return []
-        return [self._access_problems(disk)]
+        return [self._access_problem(disk)]
 
-    def _access_problems(self, disk: VirtualDisk) -> Problem:
+    def _access_problem(self, disk: VirtualDisk) -> Problem:
         cluster = self.cluster
         owner = node_name(self.cluster, self.vm.owner)
         if disk.volume is not None:
@@ -429,9 +435,9 @@ class DiskPlan:
             return Problem("no-way", text, "Restore its storage, or select another location.")
         if disk.lun is not None:
             lun = cluster.luns[disk.lun]
-            holder_text = (
-                f" (it is owned by {node_name(cluster, lun.owner)})" if lun.owner not in (None, self.vm.owner) else ""
-            )
+            holder_text = ""
+            if lun.owner is not None and lun.owner != self.vm.owner:
+                holder_text = f" (it is owned by {node_name(cluster, lun.owner)})"
             text = f"{owner}, the owner of {self.vm.name}, can't access {lun.name}{holder_text}."
             return Problem("no-way", text, "Move the LUN or the virtual machine, or restore the path.")
         there = node_name(cluster, disk.local_node) if disk.local_node is not None else "another node"
@@ -439,10 +445,10 @@ class DiskPlan:
         return Problem("no-way", text, "Select shared storage.")
 
     def _size_problems(self, new: NewDisk, size_bytes: int) -> Iterator[Problem]:
-        most = self.cluster.profile.limits.vhd_bytes
-        if not MIN_BYTES <= size_bytes <= most:
+        limit_bytes = self.cluster.profile.limits.vhd_bytes
+        if not MIN_BYTES <= size_bytes <= limit_bytes:
             text = f"{new.name} can't have a size of {format_bytes(size_bytes)}."
-            limits = f"The size of a disk must be between {format_bytes(MIN_BYTES)} and {format_bytes(most)}"
+            limits = f"The size of a disk must be between {format_bytes(MIN_BYTES)} and {format_bytes(limit_bytes)}"
             yield Problem("size", text, f"{limits} on Windows Server {self.cluster.profile.title}.")
 
     def _parent(self, new: NewDisk, problems: list[Problem]) -> VirtualDisk | None:
@@ -480,33 +486,32 @@ class DiskPlan:
                 yield Problem("is-parent", text, "Remove one of them from the list.")
 
     def _space_problems(self) -> Iterator[Problem]:
-        for (volume, lun), need in self._need.items():
+        for (volume, lun), needed_bytes in self._needed_bytes.items():
             if volume is None and lun is None:
                 continue
             free = free_bytes(self.cluster, volume, lun)
             name = _home_name(self.cluster, volume, lun)
-            if need > free:
-                free_text, needed_text = format_compared_bytes(max(0, free), need)
+            if needed_bytes > free:
+                free_text, needed_text = format_compared_bytes(max(0, free), needed_bytes)
                 disks_need = plural(self._wanted_count, "the disk needs", "these disks need")
                 text = f"{name} has {free_text} of free space, and {disks_need} {needed_text}."
                 remedy = "Select a dynamically expanding disk, a smaller size, or another location."
-                yield unless_space_is_assumed(self.cluster, volume, need, Problem("no-room", text, remedy))
+                yield unless_space_is_assumed(self.cluster, volume, needed_bytes, Problem("no-room", text, remedy))
                 continue
-            option = volume_option(self.cluster, StoragePlace(volume, lun), need)
+            option = volume_option(self.cluster, StoragePlace(volume, lun), needed_bytes)
             if option.concern:
                 yield option.concern_as_warning("nearly-full", "Select another location, or extend this one.")
             if not option.is_known:
                 text = f"The free space of {name} wasn't read, so it isn't known whether the disks fit."
                 yield warning("not-read", text, "Look that up first, or select another location.")
                 continue
-            could = sum(
-                d.size_bytes - d.file_bytes for d in self.disks if (d.volume, d.lun) == (volume, lun) and d.path
-            )
-            could += growth_ahead_bytes(self.cluster, volume, lun)
-            if could > free - need:
+            disks_here = [disk for disk in self.disks if (disk.volume, disk.lun) == (volume, lun) and disk.path]
+            growth_bytes = sum(disk.size_bytes - disk.file_bytes for disk in disks_here)
+            growth_bytes += growth_ahead_bytes(self.cluster, volume, lun)
+            if growth_bytes > free - needed_bytes:
                 yield warning(
                     "overcommitted",
-                    overcommitted_text(name, could, free - need),
+                    overcommitted_text(name, growth_bytes, free - needed_bytes),
                     "If the volume becomes full, its virtual machines are paused until there is free space.",
                 )
 
@@ -518,7 +523,7 @@ def shared_file_name(cluster: Cluster, vm: VirtualMachine, added: Iterable[Virtu
     """
     parents = {key[1]: detached.disk.parent for key, detached in cluster.detached_disks.items()}
     paths: dict[str, str] = {}
-    for disk in (*(disk for held in vm.snapshots for disk in held.disks), *vm.disks, *added):
+    for disk in (*_snapshot_disks(vm), *vm.disks, *added):
         path, parent = disk.path, disk.parent
         while path and path.lower() not in paths:
             paths[path.lower()] = path.rpartition("\\")[2]
@@ -595,21 +600,21 @@ def growth_ahead_bytes(cluster: Cluster, volume: VolumeId | None, lun: LunId | N
 def attached_files(cluster: Cluster) -> frozenset[DiskKey]:
     """Return the files of all VMs and their snapshots. Dialogs ask several times, so the last answer is kept."""
     disks = _disks_of_all_vms(cluster)
-    of, files = _LastFiles.found
-    if disks != of:
+    cached_disks, files = _AttachedFilesCache.entry
+    if disks != cached_disks:
         files = frozenset(map(attrgetter("key"), disks))
-        _LastFiles.found = (disks, files)
+        _AttachedFilesCache.entry = (disks, files)
     return files
 
 
-class _LastFiles:
+class _AttachedFilesCache:
     """The disks of all VMs and snapshots, and their files. One value, because several threads plan disks."""
 
-    found: tuple[object, frozenset[DiskKey]] = (None, frozenset())
+    entry: tuple[object, frozenset[DiskKey]] = (None, frozenset())
 
 
 def _disks_of_all_vms(cluster: Cluster) -> list[VirtualDisk]:
-    """Return them with those of snapshots."""
+    """Return the disks of all VMs and of their snapshots."""
     disks: list[VirtualDisk] = []
     for vm in cluster.vms.values():
         disks += vm.disks
@@ -618,9 +623,7 @@ def _disks_of_all_vms(cluster: Cluster) -> list[VirtualDisk]:
     return disks
 
 
-def _files_of(vm: VirtualMachine) -> Iterator[VirtualDisk]:
-    """Return a VM's disks, with those that belong to its snapshots."""
-    yield from vm.disks
+def _snapshot_disks(vm: VirtualMachine) -> Iterator[VirtualDisk]:
     for snapshot in vm.snapshots:
         yield from snapshot.disks
 
@@ -630,9 +633,9 @@ def children_of(cluster: Cluster, path: str) -> tuple[str, ...]:
     wanted = path.lower()
     if not wanted:
         return ()
-    attached = [d.name for vm in cluster.vms.values() for d in _files_of(vm) if d.parent.lower() == wanted]
-    loose = [disk.disk.name for disk in cluster.detached_disks.values() if disk.disk.parent.lower() == wanted]
-    return (*attached, *loose)
+    attached = [disk.name for disk in _disks_of_all_vms(cluster) if disk.parent.lower() == wanted]
+    detached = [entry.disk.name for entry in cluster.detached_disks.values() if entry.disk.parent.lower() == wanted]
+    return (*attached, *detached)
 
 
 def _home_name(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> str:
@@ -685,19 +688,19 @@ def place_problem(cluster: Cluster, vm: VirtualMachine, slot: Slot, taken: Colle
     """Return why no disk can be attached to a location at the moment. None: it's possible."""
     kind, number, location = slot
     limits = cluster.profile.limits
-    scsi = kind is Controller.SCSI
-    controllers = vm.scsi_controller_count if scsi else ide_controllers(vm)
-    most = limits.disks_per_scsi_controller if scsi else IDE_PLACES
+    is_scsi = kind is Controller.SCSI
+    controllers = vm.scsi_controller_count if is_scsi else ide_controllers(vm)
+    location_count = limits.disks_per_scsi_controller if is_scsi else IDE_PLACES
     if not 0 <= number < controllers:
         text = f"{vm.name} has no {label(kind)} controller {number}."
-        remedy = "Shut down the virtual machine and add a controller first." if scsi else "Select another location."
-        if scsi and 0 <= number < limits.scsi_controllers and not are_controllers_known(cluster, vm):
+        remedy = "Shut down the virtual machine and add a controller first." if is_scsi else "Select another location."
+        if is_scsi and 0 <= number < limits.scsi_controllers and not are_controllers_known(cluster, vm):
             text = f"It wasn't read whether {vm.name} has a SCSI controller {number}."
             remedy = "Read the cluster again, or select another location."
             return GuessedRefusal("no-such-controller", text, remedy, instead=MoreControllers(vm.id, number + 1))
         return Problem("no-such-controller", text, remedy)
-    if not 0 <= location < most:
-        there = f"locations 0 to {most - 1} on Windows Server {cluster.profile.title}"
+    if not 0 <= location < location_count:
+        there = f"locations 0 to {location_count - 1} on Windows Server {cluster.profile.title}"
         text = f"{label(kind)} controller {number} has {there}, so location {location} isn't valid."
         return Problem("no-such-place", text, "Select another location.")
     holder = next((disk.name for disk in vm.disks if disk.slot == slot), None)
@@ -729,11 +732,11 @@ def bus_problem(vm: VirtualMachine, kind: Controller) -> Problem | None:
 def sharing_problem(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slot: Slot) -> Problem | None:
     """Return why a VM can't have this disk as a shared one. None: it can, or the disk isn't to be shared."""
     if disk.shared:
-        return next(_problems(cluster, vm, disk, slot), None)
+        return next(_sharing_problems(cluster, vm, disk, slot), None)
     return None
 
 
-def _problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slot: Slot) -> Iterator[Problem]:
+def _sharing_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slot: Slot) -> Iterator[Problem]:
     if not cluster.profile.features.shared_disks:
         text = f"Can't share {disk.name} because Windows Server {cluster.profile.title} doesn't support shared disks."
         yield Problem("no-shared-disks", text, "They need Windows Server 2012 R2 or later.")
@@ -778,12 +781,14 @@ def with_frozen_files(
     cluster: Cluster, *, volume: VolumeId | None = None, lun: LunId | None = None
 ) -> tuple[VmId, ...]:
     """Return the VMs that have only snapshot disks in this location."""
-    return tuple(
-        vm.id
-        for vm in cluster.vms.values()
-        if any(
-            disk.volume == volume if volume is not None else disk.lun == lun
-            for snapshot in vm.snapshots
-            for disk in snapshot.disks
-        )
-    )
+    vms = []
+    for vm in cluster.vms.values():
+        if not vm.snapshots:
+            continue
+        if volume is not None:
+            has_files = any(disk.volume == volume for disk in _snapshot_disks(vm))
+        else:
+            has_files = any(disk.lun == lun for disk in _snapshot_disks(vm))
+        if has_files:
+            vms.append(vm.id)
+    return tuple(vms)

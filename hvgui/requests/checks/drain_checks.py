@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from itertools import chain
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MoveType
@@ -38,7 +37,7 @@ from hvgui.requests.core.request import node_name
 
 def why_it_stays(cluster: Cluster, vm: VirtualMachine, absent: Collection[NodeId] = ()) -> Stay:
     """Return why a VM can't leave its node at the moment. `absent`: nodes that are just missing heartbeats."""
-    bound = _bound(cluster, vm)
+    bound = _stay_without_target(cluster, vm)
     if bound is not None:
         return bound
     if vm.lacks_room:
@@ -48,7 +47,7 @@ def why_it_stays(cluster: Cluster, vm: VirtualMachine, absent: Collection[NodeId
     if vm.state is not VmState.RUNNING:
         return stay_for(cluster, vm, StayCode.NOT_RUNNING)
     obstacles: dict[str, list[NodeId]] = {}
-    for node in _others(cluster, vm):
+    for node in _other_owners(cluster, vm):
         problem = _first_obstacle(cluster, vm, node)
         if node in absent:
             obstacles.setdefault("node-down", []).append(node)
@@ -75,7 +74,7 @@ def stay_lines(cluster: Cluster, vms: Sequence[VirtualMachine], absent: Collecti
     lines = [stay_text(cluster, vm, why_it_stays(cluster, vm, absent)) for vm in vms[:MAX_NAMED]]
     more = len(vms) - MAX_NAMED
     if more > 0:
-        lines.append(f"{more} more {'virtual machine stays' if more == 1 else 'virtual machines stay'} there.")
+        lines.append(f"{more} more {plural(more, 'virtual machine stays', 'virtual machines stay')} there.")
     return lines
 
 
@@ -83,10 +82,15 @@ def still_there(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     """Return the clustered VMs that still use memory on a node: by priority, then those with the fewest possible nodes
     first."""
     vms = map(cluster.vms.__getitem__, cluster.vms_on(node))
-    left = [vm for vm in vms if vm.highly_available and vm.state.holds_memory]
-    every = len(members(cluster))
-    left.sort(key=lambda vm: (-vm.priority, every if vm.possible_owners is None else len(vm.possible_owners), vm.id))
-    return left
+    remaining = [vm for vm in vms if vm.highly_available and vm.state.holds_memory]
+    member_count = len(members(cluster))
+
+    def drain_order(vm: VirtualMachine) -> tuple[int, int, VmId]:
+        owner_count = member_count if vm.possible_owners is None else len(vm.possible_owners)
+        return -vm.priority, owner_count, vm.id
+
+    remaining.sort(key=drain_order)
+    return remaining
 
 
 def is_saved_by_drains(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -109,14 +113,15 @@ def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
     This is fast, because checks call it repeatedly.
     """
     bound: dict[VmId, Stay] = {}
-    known: dict[object, Stay | None] = {}
+    stay_by_key: dict[object, Stay | None] = {}
     is_hard = cluster.profile.failures.hard_affinity_rules
     for vm_id in cluster.vms_on(node):
         vm = cluster.vms[vm_id]
         if not vm.highly_available or not vm.state.holds_memory:
             continue
         switches = tuple((adapter.switch, adapter.network) for adapter in vm.adapters)
-        alike = (
+        # VMs that agree in all of this get the same answer, so it's only worked out once.
+        cache_key = (
             vm.possible_owners,
             vm.seen_features,
             vm.booted_vendor,
@@ -130,31 +135,33 @@ def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
             vm.vcpus,
             vm.id if is_hard and cluster.affinity.naming(vm.id) else None,
         )
-        if alike not in known:
-            known[alike] = _bound(cluster, vm) or _bound_by_others(cluster, vm)
-        stay = known[alike]
+        if cache_key not in stay_by_key:
+            stay_by_key[cache_key] = _stay_without_target(cluster, vm) or _stay_by_obstacles(cluster, vm)
+        stay = stay_by_key[cache_key]
         if stay is not None:
             bound[vm_id] = stay
     return bound
 
 
-def _others(cluster: Cluster, vm: VirtualMachine) -> list[NodeId]:
+def _other_owners(cluster: Cluster, vm: VirtualMachine) -> list[NodeId]:
     """Return the possible owners of the VM, except the current one."""
     allowed = vm.possible_owners
     return [node for node in members(cluster) if node != vm.owner and (allowed is None or node in allowed)]
 
 
-def _bound(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
+def _stay_without_target(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
     if not vm.highly_available:
         return stay_for(cluster, vm, StayCode.NOT_CLUSTERED)
-    if _others(cluster, vm):
+    if _other_owners(cluster, vm):
         return None
-    return stay_for(cluster, vm, StayCode.ONLY_NODE if len(members(cluster)) < 2 else StayCode.ONLY_OWNER)
+    if len(members(cluster)) < 2:
+        return stay_for(cluster, vm, StayCode.ONLY_NODE)
+    return stay_for(cluster, vm, StayCode.ONLY_OWNER)
 
 
-def _bound_by_others(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
+def _stay_by_obstacles(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
     """Return what the other nodes lack, if every one of them lacks something."""
-    others = _others(cluster, vm)
+    others = _other_owners(cluster, vm)
     obstacles: dict[str, list[NodeId]] = {}
     for node in others:
         problems = lasting_obstacles(cluster, vm, node)
@@ -219,8 +226,10 @@ def _first_obstacle(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Probl
     )
     if restarts_to_move(vm):
         checks = tuple(check for check in checks if check is not processor_problems)
-    firsts = (refusals[0] for check in checks if (refusals := blockers(tuple(check(cluster, vm, node)))))
-    return next(chain(firsts, _live_only_problems(cluster, vm)), None)
+    for check in checks:
+        if refusals := blockers(tuple(check(cluster, vm, node))):
+            return refusals[0]
+    return next(iter(_live_only_problems(cluster, vm)), None)
 
 
 def pool_problems(cluster: Cluster) -> tuple[Problem, ...]:
@@ -242,14 +251,11 @@ def bound_vm_problems(
     for stay, vms in vms_by_stay.items():
         text = f"{vm_names(cluster, vms)} can't leave {node_name(cluster, node)} because {stay.reason}."
         if saves:
-            then = (
-                "It is saved until a node can host it."
-                if len(vms) == 1
-                else "They are saved until a node can host them."
+            text += " " + plural(
+                len(vms), "It is saved until a node can host it.", "They are saved until a node can host them."
             )
-            text = f"{text} {then}"
         elif service_stops:
-            text = f"{text} {'It stops' if len(vms) == 1 else 'They stop'} together with the Cluster service."
+            text += f" {plural(len(vms), 'It stops', 'They stop')} together with the Cluster service."
         yield warning("cannot-leave", text, stay.remedy)
 
 
@@ -263,9 +269,11 @@ def saved_problems(cluster: Cluster, vms: Sequence[VmId]) -> Iterator[Problem]:
     """Warn that these VMs are saved when their nodes are drained."""
     quick = [vm for vm in vms if cluster.vms[vm].move_type is MoveType.QUICK]
     if quick:
-        text = f"{vm_names(cluster, quick)} {'has' if len(quick) == 1 else 'have'} the move type quick migration, so"
-        text = f"{text} {'it' if len(quick) == 1 else 'they'} will be saved, moved and restored: clients may lose their"
-        yield warning("saved-by-drain", f"{text} connections.", "Change the move type to keep them connected.")
+        text = (
+            f"{vm_names(cluster, quick)} {plural(len(quick), 'has', 'have')} the move type quick migration, so "
+            f"{plural(len(quick), 'it', 'they')} will be saved, moved and restored: clients may lose their connections."
+        )
+        yield warning("saved-by-drain", text, "Change the move type to keep them connected.")
         vms = [vm for vm in vms if cluster.vms[vm].move_type is not MoveType.QUICK]
     if any(cluster.vms[vm].priority > Priority.LOW for vm in vms):
         text = (

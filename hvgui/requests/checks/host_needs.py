@@ -34,7 +34,9 @@ def binding_files(vm: VirtualMachine) -> list[LocalFile]:
 
 def local_file_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     """Check that a node can access the VM's configuration, the parents of its disks and its checkpoints."""
-    file = next((file for file in binding_files(vm) if file.node != to), None) if vm.local_files else None
+    if not vm.local_files:
+        return ()
+    file = next((file for file in binding_files(vm) if file.node != to), None)
     if file is None:
         return ()
     text = (
@@ -58,8 +60,8 @@ def lacking_sans(node: Node, vm: VirtualMachine) -> list[str]:
     """Return the virtual SANs that a VM uses and a node is known to lack."""
     if not vm.virtual_sans or node.virtual_sans is None:
         return []
-    there = {name.casefold() for name in node.virtual_sans}
-    return [name for name in vm.virtual_sans if name.casefold() not in there]
+    san_names = {name.casefold() for name in node.virtual_sans}
+    return [name for name in vm.virtual_sans if name.casefold() not in san_names]
 
 
 def binding_device(cluster: Cluster, vm: VirtualMachine) -> HostDevice | None:
@@ -102,8 +104,9 @@ def needs_key(vm: VirtualMachine) -> Hashable:
     """Return all that these checks read of a clustered VM, so that VMs with equal keys can share their answers."""
     if not has_needs(vm):
         return None
-    homes = frozenset(file.node for file in binding_files(vm)) if vm.local_files else None
-    return homes or None, vm.tpm_guardians, vm.virtual_sans, vm.devices, vm.owner if vm.devices else None
+    file_nodes = frozenset(file.node for file in binding_files(vm))
+    device_node = vm.owner if vm.devices else None
+    return file_nodes or None, vm.tpm_guardians, vm.virtual_sans, vm.devices, device_node
 
 
 def meets_needs(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> bool:

@@ -25,7 +25,7 @@ from hvgui.requests.checks.assumptions import is_guess
 from hvgui.requests.checks.host_needs import binding_device, has_needs, need_problems
 from hvgui.requests.core.problems import Problem, warning
 
-_PLACES = {
+_RULE_PHRASES = {
     AffinityKind.SAME_NODE: "on the same node as",
     AffinityKind.DIFFERENT_NODE: "on a different node from",
     AffinityKind.SAME_FAULT_DOMAIN: "in the same fault domain as",
@@ -128,17 +128,19 @@ def affinity_conflict(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, alone
     `alone`: the VMs that a rule keeps with it don't move too.
     """
     for rule in cluster.affinity.naming(vm.id):
-        conflict = _against(cluster, rule, vm, to, alone=alone or not vm.state.holds_memory)
+        conflict = _rule_conflict(cluster, rule, vm, to, alone=alone or not vm.state.holds_memory)
         if conflict is not None:
             return conflict
     return None
 
 
-def _against(cluster: Cluster, rule: AffinityRule, vm: VirtualMachine, to: NodeId, *, alone: bool) -> Conflict | None:
+def _rule_conflict(
+    cluster: Cluster, rule: AffinityRule, vm: VirtualMachine, to: NodeId, *, alone: bool
+) -> Conflict | None:
     """Return the first of the rule's other running VMs or volumes that is in a forbidden location."""
     domains = _domains(cluster, rule)
     for member in rule.vms:
-        if member == vm.id or not _runs(cluster, member):
+        if member == vm.id or not _runs_or_starts(cluster, member):
             continue
         place = domains[place_of_vm(cluster, member)]
         if rule.kind.keeps_apart:
@@ -159,12 +161,15 @@ def _against(cluster: Cluster, rule: AffinityRule, vm: VirtualMachine, to: NodeI
     return None if volume is None else Conflict(rule, None, volume)
 
 
-def _runs(cluster: Cluster, vm: VmId) -> bool:
+def _runs_or_starts(cluster: Cluster, vm: VmId) -> bool:
     """Return whether a VM is running, or on its way to a node where it will run."""
     record = cluster.vms.get(vm)
-    task = cluster.tasks.get(record.task) if record is not None and record.task is not None else None
-    starts = task is not None and (task.kind is TaskKind.FAILOVER or task.is_start)
-    return record is not None and (record.state.holds_memory or starts)
+    if record is None:
+        return False
+    if record.state.holds_memory:
+        return True
+    task = None if record.task is None else cluster.tasks.get(record.task)
+    return task is not None and (task.kind is TaskKind.FAILOVER or task.is_start)
 
 
 def _domains(cluster: Cluster, rule: AffinityRule) -> Mapping[NodeId, object]:
@@ -205,7 +210,7 @@ def place_of_vm(cluster: Cluster, vm: VmId) -> NodeId:
     return record.owner if task is None else task.target
 
 
-def _reason(cluster: Cluster, conflict: Conflict) -> str:
+def _conflict_text(cluster: Cluster, conflict: Conflict) -> str:
     """Describe what a rule does: `keeps it on a different node from SQL02, which is on NODE2`."""
     if conflict.other is not None:
         other = cluster.vms[conflict.other].name
@@ -214,7 +219,7 @@ def _reason(cluster: Cluster, conflict: Conflict) -> str:
         volume = conflict.volume or VolumeId(0)
         other = f"the coordinator of {cluster.volumes[volume].name}"
         place = _coordinator(cluster, volume)
-    return f"keeps it {_PLACES[conflict.rule.kind]} {other}, which is on {cluster.nodes[place].name}"
+    return f"keeps it {_RULE_PHRASES[conflict.rule.kind]} {other}, which is on {cluster.nodes[place].name}"
 
 
 def affinity_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -222,10 +227,11 @@ def affinity_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple
     conflict = affinity_conflict(cluster, vm, to)
     if conflict is not None:
         text = f"Can't run {vm.name} on {cluster.nodes[to].name}: the affinity rule {conflict.rule.name}"
-        text = f"{text} {_reason(cluster, conflict)}."
-        is_move = to != vm.owner
+        text = f"{text} {_conflict_text(cluster, conflict)}."
         remedy = "Select another node, or ignore affinity rules for this move."
-        return (Problem("affinity", text, remedy if is_move else "Start it on another node, or turn the rule off."),)
+        if to == vm.owner:
+            remedy = "Start it on another node, or turn the rule off."
+        return (Problem("affinity", text, remedy),)
     other = class_conflict(cluster, vm, to)
     if other is None:
         return ()
@@ -248,7 +254,7 @@ def ignored_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[
     if conflict is None:
         return ()
     text = f"On {cluster.nodes[to].name}, {vm.name} breaks the affinity rule {conflict.rule.name}, which"
-    text = f"{text} {_reason(cluster, conflict)}."
+    text = f"{text} {_conflict_text(cluster, conflict)}."
     return (warning("affinity-ignored", text, "Migrate it back later, or turn the rule off."),)
 
 
@@ -262,7 +268,7 @@ def coordinator_problems(cluster: Cluster, volume: VolumeId, to: NodeId) -> tupl
     remedy = "Select another node, or turn the rule off."
     if not conflict.rule.kind.keeps_apart:
         remedy = f"Migrate {other}, and the coordinator follows."
-    text = f"{text} the affinity rule {conflict.rule.name} {_reason(cluster, conflict)}."
+    text = f"{text} the affinity rule {conflict.rule.name} {_conflict_text(cluster, conflict)}."
     return (Problem("affinity", text, remedy),)
 
 
@@ -270,18 +276,15 @@ def class_conflict(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> VmId | N
     """Return a running VM of the node that shares an anti-affinity class with this one, where classes are enforced."""
     if not cluster.affinity.enforces_classes or not vm.anti_affinity:
         return None
-    there = (*cluster.vms_on(to), *(task.vm for task in cluster.tasks_on(to) if task.target == to))
-    others = (cluster.vms[other] for other in there if other != vm.id and other in cluster.vms)
-    return next(
-        (
-            other.id
-            for other in others
-            if (other.state.holds_memory or other.task is not None)
-            and place_of_vm(cluster, other.id) == to
-            and not set(vm.anti_affinity).isdisjoint(other.anti_affinity)
-        ),
-        None,
-    )
+    vm_ids = (*cluster.vms_on(to), *(task.vm for task in cluster.tasks_on(to) if task.target == to))
+    others = (cluster.vms[other] for other in vm_ids if other != vm.id and other in cluster.vms)
+    for other in others:
+        is_active = other.state.holds_memory or other.task is not None
+        if not is_active or place_of_vm(cluster, other.id) != to:
+            continue
+        if not set(vm.anti_affinity).isdisjoint(other.anti_affinity):
+            return other.id
+    return None
 
 
 def gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
@@ -290,11 +293,11 @@ def gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[P
         return
     node = cluster.nodes[to]
     for kind in dict.fromkeys(device.kind for device in vm.devices if device.is_gpu):
-        wanted = _count(vm.devices, kind)
-        free = _there(node, kind) - _in_use(cluster, vm, to, kind)
+        wanted = _gpu_count(vm.devices, kind)
+        free = _gpu_capacity(node, kind) - _gpus_in_use(cluster, vm, to, kind)
         if wanted > free:
-            what = "GPU partition" if kind is DeviceKind.PARTITION else "GPU"
-            text = f"{node.name} can't run {vm.name} because no {what} is free there."
+            device_name = "GPU partition" if kind is DeviceKind.PARTITION else "GPU"
+            text = f"{node.name} can't run {vm.name} because no {device_name} is free there."
             yield Problem("no-gpu", text, "Select another node, or shut down a virtual machine that uses one.")
 
 
@@ -302,40 +305,43 @@ def has_gpus_for(cluster: Cluster, vm: VirtualMachine, node: Node) -> bool:
     """Return whether a node has the GPUs that a VM needs, whether or not they are free."""
     if not vm.devices or not any(node.gpu_count for node in cluster.nodes.values()):
         return True
-    return all(_count(vm.devices, kind) <= _there(node, kind) for kind in {device.kind for device in vm.devices})
+    return all(
+        _gpu_count(vm.devices, kind) <= _gpu_capacity(node, kind) for kind in {device.kind for device in vm.devices}
+    )
 
 
 def other_gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
     """Check that a node has the same GPUs, so that a VM with a GPU partition can be live migrated to it."""
-    here = cluster.nodes[vm.owner]
-    there = cluster.nodes[to]
-    same = (here.gpu_name, here.gpu_partitions) == (there.gpu_name, there.gpu_partitions)
-    if same or not there.gpu_count or not _count(vm.devices, DeviceKind.PARTITION):
+    source = cluster.nodes[vm.owner]
+    target = cluster.nodes[to]
+    same = (source.gpu_name, source.gpu_partitions) == (target.gpu_name, target.gpu_partitions)
+    if same or not target.gpu_count or not _gpu_count(vm.devices, DeviceKind.PARTITION):
         return
-    text = f"Can't migrate {vm.name} while it's running because {there.name} has different GPUs from {here.name}."
+    text = f"Can't migrate {vm.name} while it's running because {target.name} has different GPUs from {source.name}."
     yield Problem("other-gpu", text, "Use Move, which restarts it with a partition of another GPU.")
 
 
-def _there(node: Node, kind: DeviceKind) -> int:
+def _gpu_capacity(node: Node, kind: DeviceKind) -> int:
     if kind is DeviceKind.PARTITION:
         return node.gpu_count * node.gpu_partitions
     return 0 if node.gpu_partitions else node.gpu_count
 
 
-def _in_use(cluster: Cluster, vm: VirtualMachine, node: NodeId, kind: DeviceKind) -> int:
+def _gpus_in_use(cluster: Cluster, vm: VirtualMachine, node: NodeId, kind: DeviceKind) -> int:
     """Return what other VMs use on a node, including incoming VMs."""
-    there = dict.fromkeys((*cluster.vms_on(node), *(task.vm for task in cluster.tasks_on(node))))
-    others = (cluster.vms[other] for other in there if other != vm.id and other in cluster.vms)
-    return sum(
-        _count(other.devices, kind)
-        for other in others
-        if other.devices
-        and (other.state.holds_memory or other.task is not None)
-        and node in (place_of_vm(cluster, other.id), other.owner)
-    )
+    vm_ids = dict.fromkeys((*cluster.vms_on(node), *(task.vm for task in cluster.tasks_on(node))))
+    others = (cluster.vms[other] for other in vm_ids if other != vm.id and other in cluster.vms)
+    used_count = 0
+    for other in others:
+        if not other.devices:
+            continue
+        is_active = other.state.holds_memory or other.task is not None
+        if is_active and node in (place_of_vm(cluster, other.id), other.owner):
+            used_count += _gpu_count(other.devices, kind)
+    return used_count
 
 
-def _count(devices: tuple[HostDevice, ...], kind: DeviceKind) -> int:
+def _gpu_count(devices: tuple[HostDevice, ...], kind: DeviceKind) -> int:
     return sum(device.kind is kind and device.is_gpu for device in devices)
 
 

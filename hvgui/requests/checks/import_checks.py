@@ -37,7 +37,7 @@ def import_problems(cluster: Cluster, incoming: IncomingVm, of_new_vm: Iterable[
     """Return all problems of an import or a copy. `of_new_vm` are those that it has as any new VM."""
     problems = tuple(dict.fromkeys(of_new_vm))
     if incoming.is_copy:
-        # What is said below also knows whether the copy is connected.
+        # `_twin_warning` replaces this warning, because it also knows whether the copy is connected.
         problems = tuple(problem for problem in problems if problem.code != "not-generalised")
     if incoming.processors is not None and incoming.processors < 1:
         text = f"Can't give {incoming.vm.name} {incoming.processors} virtual processors."
@@ -133,7 +133,7 @@ def _real_cluster_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[P
 
 
 def space_problems(cluster: Cluster, needs: Mapping[Home, int]) -> Iterator[Problem]:
-    """Warn of each volume that would be short of space with so many more bytes, by the limits of Health."""
+    """Warn of each volume that Health would rate as short of space after it gets the bytes in `needs`."""
     for (volume, _lun), needed_bytes in needs.items():
         if volume is None:
             continue
@@ -145,7 +145,7 @@ def space_problems(cluster: Cluster, needs: Mapping[Home, int]) -> Iterator[Prob
 
 
 def peak_bytes(incoming: IncomingVm) -> int:
-    """Return the space that the script needs beside the first disk: all files go there first, and so does an export."""
+    """Return the most space that the script uses on the first disk's volume, where it puts all files and the export."""
     files_bytes = sum(needs_of(incoming.vm).values()) + incoming.vm.saved_bytes
     if incoming.original is None:
         return files_bytes

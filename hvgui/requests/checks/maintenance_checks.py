@@ -52,25 +52,28 @@ def restart_problems(cluster: Cluster, batch: Sequence[NodeId]) -> Iterator[Prob
     Dynamic quorum lets a single node hand over its vote. Several nodes may stop in the same moment, so the others need
     a majority of their own, whichever node's vote has been taken away by then.
     """
-    now = quorum_status(cluster)
+    status = quorum_status(cluster)
     is_dynamic = cluster.profile.features.dynamic_quorum
-    left = [node for node in now.active if node not in batch]
-    votes = tally_of(cluster, left, with_witness=now.has_witness)
+    remaining = [node for node in status.active if node not in batch]
+    votes = tally_of(cluster, remaining, with_witness=status.has_witness)
     refusal = f"Can't restart {batch_names(cluster, batch)}"
     if (too_few := votes_lost_with_witness(cluster, batch, powers_off=True)) is not None:
         text = f"{refusal} because the cluster would lose its witness share, and with it quorum ({too_few})."
         yield Problem("stops-cluster", text, MOVE_WITNESS)
         return
     if len(batch) == 1:
-        if not (left if is_dynamic else votes.has_quorum):
+        keeps_quorum = bool(remaining) if is_dynamic else votes.has_quorum
+        if not keeps_quorum:
             text = f"{refusal} because the cluster would lose quorum ({votes})."
-            would_help = not now.has_witness and Tally(votes.present + 1, votes.votes + 1).has_quorum
-            remedy = f"Bring other nodes up first{', or configure a quorum witness' * would_help}."
+            remedy = "Bring other nodes up first."
+            if not status.has_witness and Tally(votes.present + 1, votes.votes + 1).has_quorum:
+                remedy = "Bring other nodes up first, or configure a quorum witness."
             yield Problem("stops-cluster", text, remedy)
         return
     if is_dynamic and votes.has_quorum and votes.votes > 1:
-        voters = [node for node in now.active if cluster.nodes[node].may_vote]
-        votes = Tally(sum(node in left for node in voters) + now.has_witness, len(voters) + now.has_witness)
+        voters = [node for node in status.active if cluster.nodes[node].may_vote]
+        present_votes = sum(node in remaining for node in voters) + status.has_witness
+        votes = Tally(present_votes, len(voters) + status.has_witness)
     if not votes.has_quorum:
         text = f"{refusal} at once because the cluster would lose quorum ({votes})."
         yield Problem("batch-quorum", text, FEWER_AT_ONCE)
@@ -87,7 +90,7 @@ def is_protected(cluster: Cluster, vm: VirtualMachine) -> bool:
 def interruptions(
     cluster: Cluster, nodes: Collection[NodeId], protected: Collection[VmId], *, restarts: bool = True
 ) -> dict[VmId, Stay]:
-    """Return those of the VMs that the turns of these nodes would save or shut down, however much memory is free."""
+    """Return the protected VMs that updating these nodes would save or shut down, however much memory is free."""
     interrupted: dict[VmId, Stay] = {}
     wanted = set(protected)
     for node in nodes:
@@ -115,16 +118,16 @@ def _interruption(cluster: Cluster, vm: VirtualMachine, *, restarts: bool) -> St
 def interruption_text(cluster: Cluster, interrupted: Mapping[VmId, Stay]) -> str:
     """Return sentences that say why VMs that must not be interrupted would be, and what to do."""
     sentences = list[str]()
-    before = None
+    previous_stay = None
     for vm in (cluster.vms[vm_id] for vm_id in by_priority(cluster, interrupted)[:MAX_NAMED]):
         stay = interrupted[vm.id]
         node = node_name(cluster, vm.owner)
-        if stay == before:
+        if stay == previous_stay:
             sentences.append(f"The same applies to {vm.name} on {node}.")
         else:
             text = f"{vm.name} must not be interrupted, but can't leave {node} while it runs because {stay.reason}."
             sentences.append(f"{text} {stay.remedy}".rstrip())
-        before = stay
+        previous_stay = stay
     if (more := len(interrupted) - MAX_NAMED) > 0:
         sentences.append(f"{more} more would be interrupted.")
     return " ".join(sentences)

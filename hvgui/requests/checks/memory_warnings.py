@@ -32,7 +32,7 @@ _USE_STATIC = "Use static memory."
 
 
 def memory_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
-    """Return the surprises that valid settings would bring."""
+    """Yield the warnings about valid settings."""
     yield from _failover_warnings(cluster, vm, settings)
     yield from _nesting_warnings(vm, settings)
     if settings.dynamic:
@@ -126,7 +126,7 @@ def _numa_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySetting
 
 
 def _startup_warnings(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:
-    """Tell now what the next start would, if more startup memory no longer fits one NUMA node."""
+    """Warn now if the raised startup memory won't fit into one NUMA node at the next start."""
     node = cluster.nodes[vm.owner]
     if node.numa_spanning is not False or settings.startup_bytes <= vm.memory.settings.startup_bytes:
         return

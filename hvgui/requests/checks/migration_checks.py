@@ -72,7 +72,7 @@ from hvgui.requests.core.powershell import quoted
 from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by, lun_name, vm_names, warning
 from hvgui.requests.core.request import node_name, vm_name
 
-_AT_REST = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
+_STOPPED_STATES = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
 _FAST_ENOUGH = 10 * GIGABIT
 """From this speed on, a still faster network is probably kept for storage on purpose."""
 _MUCH_FASTER = 2.0
@@ -109,7 +109,7 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
     if to == vm.owner:
         problems.append(Problem("same-node", f"{vm.name} is already on {node.name}.", "Select another node."))
     if not node.takes_vms:
-        problems.append(_why_closed(node))
+        problems.append(_unavailable_node_problem(node))
     problems += virtualisation_problems(node, vm)
     problems += switch_problems(cluster, vm, to)
     problems += rule_problems(cluster, vm, to)
@@ -144,7 +144,7 @@ def _runs_after_move(vm: VirtualMachine) -> bool:
     return vm.state.holds_memory or vm.state is VmState.CRITICAL
 
 
-def _why_closed(node: Node) -> Problem:
+def _unavailable_node_problem(node: Node) -> Problem:
     """Return why a node doesn't accept VMs."""
     if node.state is NodeState.PAUSED:
         return Problem("paused", f"{node.name} can't host virtual machines because it is paused.", "Resume the node.")
@@ -160,10 +160,9 @@ def _vcpu_ratio_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tu
         return ()
     if cluster.vcpus_on(to) + vm.vcpus <= min_vcpus(cluster, cluster.nodes[to]):
         return ()
-    there = [cluster.vms[other] for other in cluster.vms_on(to)]
-    return tuple(
-        ratio_problems(cluster, cluster.nodes[to], [*(other for other in there if other.state.holds_memory), vm])
-    )
+    guests = [cluster.vms[other] for other in cluster.vms_on(to)]
+    running = [guest for guest in guests if guest.state.holds_memory]
+    return tuple(ratio_problems(cluster, cluster.nodes[to], [*running, vm]))
 
 
 def processor_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -200,7 +199,9 @@ def _processor_refusals(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tup
         )
     needed = binding_features(cluster, vm)
     offered = target.processor.features
-    lacking = [] if needed == offered else [feature for feature in needed if feature not in offered]
+    if needed == offered:
+        return ()
+    lacking = [feature for feature in needed if feature not in offered]
     if lacking:
         text = f"The processor of {target.name} lacks features that {vm.name} uses: {', '.join(lacking)}."
         remedy = "Use Move, which restarts it, or shut it down and select 'Migrate to a physical computer with a"
@@ -291,17 +292,19 @@ def kept_apart(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[VmId
     (`AntiAffinityClassNames`)."""
     if not vm.anti_affinity:
         return ()
-    there = dict.fromkeys(
-        (*cluster.vms_on(node), *(task.vm for task in cluster.tasks_on(node) if task.target == node)), None
-    )
-    others = (cluster.vms[other] for other in there if other != vm.id and other in cluster.vms)
+    arriving = (task.vm for task in cluster.tasks_on(node) if task.target == node)
+    vm_ids = dict.fromkeys((*cluster.vms_on(node), *arriving))
+    others = (cluster.vms[other] for other in vm_ids if other != vm.id and other in cluster.vms)
     return tuple(other.id for other in others if not set(vm.anti_affinity).isdisjoint(other.anti_affinity))
 
 
 def apart_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     """Warn if VMs with a common anti-affinity class would be on the same node. Windows allows this if it has to."""
-    is_hard = cluster.affinity.enforces_classes  # Then it is refused: see `affinity_problems`.
-    others = kept_apart(cluster, vm, to) if to in cluster.nodes and to != vm.owner and not is_hard else ()
+    if cluster.affinity.enforces_classes:
+        return ()  # `affinity_problems` refuses the move instead.
+    if to not in cluster.nodes or to == vm.owner:
+        return ()
+    others = kept_apart(cluster, vm, to)
     if not others:
         return ()
     text = (
@@ -336,20 +339,14 @@ def usual_networks(cluster: Cluster) -> tuple[Network, ...]:
 @remembered
 def _in_usual_order(cluster: Cluster, prefers_faster: bool) -> tuple[Network, ...]:
     usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
-    own = min(usable, key=lambda network: (network.metric, network.id), default=None)
+    cluster_network = min(usable, key=lambda network: (network.metric, network.id), default=None)
     speed = _speeds(cluster) if prefers_faster else {}
-    return tuple(
-        sorted(
-            usable,
-            key=lambda candidate: (
-                candidate.has_gateway,
-                candidate is own,
-                candidate.metric,
-                -speed.get(candidate.id, 0.0),
-                candidate.id,
-            ),
-        )
-    )
+
+    def preference(network: Network) -> tuple[bool, bool, float, float, NetworkId]:
+        is_cluster_network = network is cluster_network
+        return network.has_gateway, is_cluster_network, network.metric, -speed.get(network.id, 0.0), network.id
+
+    return tuple(sorted(usable, key=preference))
 
 
 def _speeds(cluster: Cluster) -> dict[NetworkId, float]:
@@ -372,7 +369,7 @@ def migration_network(
     for network in candidates:
         if not are_joined(cluster, network.id, vm.owner, to):
             continue
-        if wanted is not None or not _who_refuses(cluster, network, (vm.owner, to)):
+        if wanted is not None or not _refusing_nodes(cluster, network, (vm.owner, to)):
             return network
         refused = refused or network
     if refused is not None:
@@ -398,7 +395,7 @@ def added_networks(
     for network in network_order(cluster, vm):
         if network.id == first or network.has_gateway != cluster.networks[first].has_gateway:
             continue
-        if not are_joined(cluster, network.id, source, target) or _who_refuses(cluster, network, nodes):
+        if not are_joined(cluster, network.id, source, target) or _refusing_nodes(cluster, network, nodes):
             continue
         if [cluster.links[node, network.id].bytes_per_second for node in nodes] == speeds:
             added.append(network.id)
@@ -415,7 +412,7 @@ def migration_bytes_per_second(cluster: Cluster, vm: VirtualMachine, to: NodeId)
     return min(rate, smb_limit(cluster, vm.owner))
 
 
-def _who_refuses(cluster: Cluster, network: Network, nodes: Iterable[NodeId]) -> list[NodeId]:
+def _refusing_nodes(cluster: Cluster, network: Network, nodes: Iterable[NodeId]) -> list[NodeId]:
     """Return the nodes that don't accept live migrations on a network."""
     refusing = []
     for node in nodes:
@@ -429,7 +426,7 @@ def _host_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, network: Ne
     """Warn if the hosts' own settings route a live migration over the management network."""
     joined = (candidate for candidate in network_order(cluster, vm) if are_joined(cluster, candidate.id, vm.owner, to))
     preferred = next(joined, network)
-    refusing = _who_refuses(cluster, preferred, (vm.owner, to))
+    refusing = _refusing_nodes(cluster, preferred, (vm.owner, to))
     if refusing and network is not preferred:
         names = " and ".join(node_name(cluster, node) for node in refusing)
         text = f"{names} {'accepts' if len(refusing) == 1 else 'accept'} no live migrations on {preferred.name}, which"
@@ -458,10 +455,10 @@ def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: N
                 "Restore the link, or allow cluster communication on a network.",
             ),
         )
-    hosts_choose = cluster.nodes[vm.owner].migration_networks, cluster.nodes[to].migration_networks
-    problems = (
-        tuple(_host_problems(cluster, vm, to, network)) if wanted is None and hosts_choose != (None, None) else ()
-    )
+    problems: tuple[Problem, ...] = ()
+    host_choices = (cluster.nodes[vm.owner].migration_networks, cluster.nodes[to].migration_networks)
+    if wanted is None and host_choices != (None, None):
+        problems = tuple(_host_problems(cluster, vm, to, network))
     if wanted is None and (seconds := seconds_to_find(cluster, network_order(cluster, vm), network.id)):
         text = f"The migration begins an estimated {format_seconds(seconds)} late, because the cluster tries the direct"
         problems += (warning("late-network", f"{text} networks of other nodes before {network.name}."),)
@@ -514,7 +511,7 @@ def faster_network(cluster: Cluster, source: NodeId, to: NodeId, used: Network) 
 def _fastest_network(cluster: Cluster, source: NodeId, to: NodeId) -> Network | None:
     usable = (network for network in cluster.networks.values() if network.role is not NetworkRole.NONE)
     joining = (network for network in usable if are_joined(cluster, network.id, source, to))
-    accepted = (network for network in joining if not _who_refuses(cluster, network, (source, to)))
+    accepted = (network for network in joining if not _refusing_nodes(cluster, network, (source, to)))
     return max(accepted, key=lambda network: speed_between(cluster, source, to, network), default=None)
 
 
@@ -539,8 +536,8 @@ def protected_network_problems(
     if not lost:
         return ()
     text = f"{cluster.networks[lost[0]].name}, a protected network of {vm.name}, is down on {node_name(cluster, to)}."
-    problems = Problem if is_live else warning
-    return (problems("network-down", text, "Restore the link, or select another node."),)
+    make_problem = Problem if is_live else warning
+    return (make_problem("network-down", text, "Restore the link, or select another node."),)
 
 
 def inner_switch_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
@@ -558,12 +555,12 @@ def inner_switch_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem
 def overridden_limit(cluster: Cluster, node: NodeId) -> str:
     """Return a sentence if the cluster allows a node fewer live migrations than the host is set to. Empty: it
     doesn't."""
-    own = cluster.nodes[node].live_migrations
-    most = live_migration_limit(cluster, node)
-    if own is None or own <= most:
+    host_limit = cluster.nodes[node].live_migrations
+    limit = live_migration_limit(cluster, node)
+    if host_limit is None or host_limit <= limit:
         return ""
-    text = f"{node_name(cluster, node)} is set to {own} simultaneous live migrations, but the cluster's number, {most},"
-    return f"{text} overrides that of the hosts."
+    text = f"{node_name(cluster, node)} is set to {host_limit} simultaneous live migrations,"
+    return f"{text} but the cluster's number, {limit}, overrides that of the hosts."
 
 
 def live_migration_limit(cluster: Cluster, node: NodeId) -> int:
@@ -571,10 +568,14 @@ def live_migration_limit(cluster: Cluster, node: NodeId) -> int:
 
     From 2022 on the cluster's setting overrides those of its hosts (`MaximumParallelMigrations`).
     """
-    own = cluster.nodes[node].live_migrations
-    if cluster.migration.simultaneous is not None or own is None or cluster.profile.functional_level >= SETS_HOSTS:
+    host_limit = cluster.nodes[node].live_migrations
+    if (
+        cluster.migration.simultaneous is not None
+        or host_limit is None
+        or cluster.profile.functional_level >= SETS_HOSTS
+    ):
         return live_migration_default(cluster)
-    return own
+    return host_limit
 
 
 def free_places(cluster: Cluster, node: NodeId) -> int:
@@ -593,8 +594,8 @@ def concurrency_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ma
         message = f"{node_name(cluster, node)} is already involved in {_migration_count_text(len(busy))} ({names})."
         message = f"{message} {overridden_limit(cluster, node)}".rstrip()
         if may_queue:
-            ours = "" if cluster.profile.features.queues_live_migrations else " (Windows Server 2008 R2 has no queue)"
-            problems.append(warning("will-wait", message, f"This migration is queued until the node is free{ours}."))
+            note = "" if cluster.profile.features.queues_live_migrations else " (Windows Server 2008 R2 has no queue)"
+            problems.append(warning("will-wait", message, f"This migration is queued until the node is free{note}."))
         else:
             problems.append(
                 Problem(
@@ -664,18 +665,18 @@ def group_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Pr
     problems.extend(_room_problems(cluster, vm, others, to))
     running = [other.id for other in others if other.state is VmState.RUNNING]
     if reserving := [other for other in others if other.is_running and other.scheduling.reserve_percent]:
-        problems.extend(joint_reserve_problems(cluster, [vm, *reserving] if _runs_after_move(vm) else reserving, to))
-    who = vm_names(cluster, [other.id for other in others])
-    shares = (
-        "uses the same LUN and will also be moved" if len(others) == 1 else "use the same LUN and will also be moved"
-    )
-    what = ""
+        if _runs_after_move(vm):
+            reserving = [vm, *reserving]
+        problems.extend(joint_reserve_problems(cluster, reserving, to))
+    names = vm_names(cluster, [other.id for other in others])
+    verb = "uses" if len(others) == 1 else "use"
+    text = f"{names} {verb} the same LUN and will also be moved."
     if running:
-        what = f" {vm_names(cluster, running)} will be saved and restored, and unavailable meanwhile."
+        text += f" {vm_names(cluster, running)} will be saved and restored, and unavailable meanwhile."
     problems.append(
         warning(
             "goes-along",
-            f"{who} {shares}.{what}",
+            text,
             "Use a dedicated LUN for each virtual machine, or a Cluster Shared Volume.",
         )
     )
@@ -700,7 +701,7 @@ def _companion_problems(cluster: Cluster, other: VirtualMachine, to: NodeId) -> 
     if other.state is VmState.RUNNING:
         unfit = (*size_problems(cluster, other, to), *release_problems(cluster, other, to))
         return (*unfit, *processor_problems(cluster, other, to))
-    if other.state in _AT_REST:
+    if other.state in _STOPPED_STATES:
         return ()
     text = f"{other.name}, which has to be moved as well, is {label(other.state)}."
     return (Problem("companion-state", text, "Start it, save it or turn it off first."),)
@@ -710,12 +711,12 @@ def _room_problems(
     cluster: Cluster, vm: VirtualMachine, others: tuple[VirtualMachine, ...], to: NodeId
 ) -> tuple[Problem, ...]:
     running = [other for other in others if other.state is VmState.RUNNING]
-    wanted = sum(other.memory_bytes for other in running)
-    own = vm.memory_bytes if vm.state in (VmState.RUNNING, VmState.CRITICAL) else 0
+    companion_bytes = sum(other.memory_bytes for other in running)
+    own_bytes = vm.memory_bytes if vm.state in (VmState.RUNNING, VmState.CRITICAL) else 0
     free = cluster.free_bytes_on(to)
-    if not running or wanted + own <= free:
+    if not running or companion_bytes + own_bytes <= free:
         return ()
-    available, needed = format_compared_bytes(max(0, free), wanted + own)
+    available, needed = format_compared_bytes(max(0, free), companion_bytes + own_bytes)
     text = (
         f"{vm.name} and the virtual machines on the same LUN need {needed} of memory, and {node_name(cluster, to)} has"
     )
@@ -730,8 +731,10 @@ def _room_problems(
 
 def target_parameters(cluster: Cluster, to: NodeId, *, ignores: bool) -> str:
     """Return the cmdlet parameters for a role's target node and for ignoring affinity rules."""
-    more = " -IgnoreAffinityRule" if ignores and capabilities(cluster.profile).features.affinity_rules else ""
-    return f"-Node {quoted(node_name(cluster, to))}{more}"
+    parameters = f"-Node {quoted(node_name(cluster, to))}"
+    if ignores and capabilities(cluster.profile).features.affinity_rules:
+        parameters += " -IgnoreAffinityRule"
+    return parameters
 
 
 def move_target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ignores: bool) -> tuple[Problem, ...]:
@@ -744,12 +747,13 @@ def move_target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ig
 
 def running_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ignores: bool) -> tuple[Problem, ...]:
     """Return what prevents a running guest and its memory from moving to another node."""
-    of_target = move_target_problems(cluster, vm, to, ignores=ignores)
-    if restarts_to_move(vm):  # Its device is one problem.
-        of_target = tuple(problem for problem in of_target if problem.code != "bound-device")
+    problems = move_target_problems(cluster, vm, to, ignores=ignores)
+    if restarts_to_move(vm):  # `device_problems` already reports its device.
+        problems = tuple(problem for problem in problems if problem.code != "bound-device")
+    if vm.devices:
+        problems = (*device_problems(cluster, vm), *other_gpu_problems(cluster, vm, to), *problems)
     return (
-        *((*device_problems(cluster, vm), *other_gpu_problems(cluster, vm, to)) if vm.devices else ()),
-        *of_target,
+        *problems,
         *processor_problems(cluster, vm, to),
         *memory_problems(cluster, vm, to),
         *storage_problems(cluster, vm, to),

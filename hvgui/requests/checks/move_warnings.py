@@ -71,9 +71,10 @@ def mass_move_problems(
     if not cluster.gaps.is_recorded:
         return
     yield from workgroup_problems(cluster, dict.fromkeys((*sources, *targets)))
-    others = (target for target in targets if target != vms[0].owner)
-    of_networks = (problem for target in others for problem in network_problems(cluster, vms[0], target, None))
-    yield from islice((problem for problem in of_networks if problem.code == "faster-network"), 1)
+    other_targets = (target for target in targets if target != vms[0].owner)
+    # Each kind of warning is only given for the first move that has it.
+    network_warnings = (problem for to in other_targets for problem in network_problems(cluster, vms[0], to, None))
+    yield from islice((problem for problem in network_warnings if problem.code == "faster-network"), 1)
     narrow = ((vm, target) for vm in vms for target in nodes_too_narrow_for(cluster, vm) if target in targets)
     for vm, target in islice(narrow, 1):
         for problem in numa_problems(cluster, vm, target):

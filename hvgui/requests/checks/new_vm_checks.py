@@ -37,14 +37,23 @@ from hvgui.requests.core.problems import Problem, blockers, lun_name, volume_nam
 
 LONGEST_NAME = 100
 """Maximum length of a VM's name, as in Hyper-V Manager."""
-_NOT_IN_NAMES = '<>:"/\\|?*'
-_ARRIVES = (VmState.OFF, VmState.SAVED)
+_FORBIDDEN_CHARACTERS = '<>:"/\\|?*'
+_NEW_VM_STATES = (VmState.OFF, VmState.SAVED)
 Home = tuple[VolumeId | None, LunId | None]
 
-_OF_OWNER = frozenset({"no-such-node", "node-down"})
-_MANY = "too-many-vms"
-_OF_ONE = _OF_OWNER | {"name", "name-taken", "id-taken", "file-exists", "no-mac", "no-room", "overcommitted", _MANY}
-_OF_ONE |= {"lun-use", "no-way", "no-switch", "not-generalised", "not-read"}
+_OWNER_CODES = frozenset({"no-such-node", "node-down"})
+_TOO_MANY_VMS = "too-many-vms"
+_PER_VM_CODES = _OWNER_CODES | {
+    "name",
+    "name-taken",
+    "id-taken",
+    "file-exists",
+    "no-mac",
+    "no-room",
+    "overcommitted",
+    _TOO_MANY_VMS,
+}
+_PER_VM_CODES |= {"lun-use", "no-way", "no-switch", "not-generalised", "not-read"}
 """Codes of problems that are checked here for each VM. The others apply to all VMs of the same kind."""
 _CORE_GROUPS = ("Cluster Group", "Available Storage")
 """Every cluster has these, and a role can't have their names."""
@@ -113,13 +122,13 @@ def name_taken(name: str) -> Problem:
 
 def spelling_problems(name: str) -> Iterator[Problem]:
     """Check that a name is valid for a VM."""
-    shown = one_line(name)[:60]
+    short_name = one_line(name)[:60]
     if not name.strip() or name != one_line(name) or len(name) > LONGEST_NAME:
-        text = f"Can't use '{shown}' as the name of a virtual machine."
+        text = f"Can't use '{short_name}' as the name of a virtual machine."
         yield Problem("name", text, f"Enter 1 to {LONGEST_NAME} characters on one line.")
-    elif any(letter in name for letter in _NOT_IN_NAMES):
-        forbidden = " ".join(dict.fromkeys(letter for letter in name if letter in _NOT_IN_NAMES))
-        text = f"Can't use '{shown}' as the name of a virtual machine, because it contains {forbidden}."
+    elif any(letter in name for letter in _FORBIDDEN_CHARACTERS):
+        forbidden = " ".join(dict.fromkeys(letter for letter in name if letter in _FORBIDDEN_CHARACTERS))
+        text = f"Can't use '{short_name}' as the name of a virtual machine, because it contains {forbidden}."
         yield Problem("name", text, 'Enter a name without < > : " / \\ | ? *.')
 
 
@@ -128,7 +137,7 @@ def _shape_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Probl
     yield from owner_problems(cluster, machine)
     if machine.owner not in cluster.nodes:
         return
-    if machine.state not in _ARRIVES or machine.assigned_bytes or machine.task is not None:
+    if machine.state not in _NEW_VM_STATES or machine.assigned_bytes or machine.task is not None:
         yield Problem(
             "wrong-state", f"Can't add {machine.name} because it is {label(machine.state)}.", "It must be off or saved."
         )
@@ -174,17 +183,14 @@ def _contradictions(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...
         vms=(machine,),
     )
     homes = {(disk.volume, disk.lun) for snapshot in machine.snapshots for disk in snapshot.disks}
-    gone = [home for home in homes if not _is_there(cluster, home)]
-    return (
-        *inconsistencies(record),
-        *(
-            f"A {in_terms_of(cluster.profile, 'snapshot')} of {machine.name} depends on something that is missing."
-            for _ in gone[:1]
-        ),
-    )
+    contradictions = tuple(inconsistencies(record))
+    if all(_location_exists(cluster, home) for home in homes):
+        return contradictions
+    term = in_terms_of(cluster.profile, "snapshot")
+    return (*contradictions, f"A {term} of {machine.name} depends on something that is missing.")
 
 
-def _is_there(cluster: Cluster, home: Home) -> bool:
+def _location_exists(cluster: Cluster, home: Home) -> bool:
     volume, lun = home
     return (volume is None or volume in cluster.volumes) and (lun is None or lun in cluster.luns)
 
@@ -236,7 +242,7 @@ def _mac_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem
     free = free_macs(cluster, machine.owner, wanted)
     if len(free) < wanted:
         yield no_mac(cluster, machine, wanted)
-    holders = {a.mac.upper(): vm.name for vm in cluster.vms.values() for a in vm.adapters if a.mac}
+    holders = {adapter.mac.upper(): vm.name for vm in cluster.vms.values() for adapter in vm.adapters if adapter.mac}
     for adapter in machine.adapters:
         holder = holders.get(adapter.mac.upper()) if adapter.mac else None
         if holder is not None:
@@ -263,7 +269,7 @@ def no_mac(cluster: Cluster, machine: VirtualMachine, wanted: int) -> Problem:
 def _file_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
     taken = files_of(cluster)
     names = Counter(disk.path.lower() for disk in all_disks(machine))
-    own = {disk.path.lower() for disk in all_disks(machine)}
+    own_paths = {disk.path.lower() for disk in all_disks(machine)}
     for disk in all_disks(machine):
         if disk.kind is DiskKind.PHYSICAL:
             text = f"Can't import {disk.name} of {machine.name} because it is a pass-through disk without a file."
@@ -272,7 +278,7 @@ def _file_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
             yield Problem("no-path", f"No location is selected for {disk.name} of {machine.name}.")
         elif disk.key in taken or names[disk.path.lower()] > 1:
             yield file_exists(disk)
-        elif disk.kind is DiskKind.DIFFERENCING and not _has_parent(cluster, disk, own):
+        elif disk.kind is DiskKind.DIFFERENCING and not _has_parent(cluster, disk, own_paths):
             text = f"{disk.name} of {machine.name} depends on {one_line(disk.parent) or 'a file'}, which is missing."
             yield Problem("no-parent", text, "Import the disk together with all of its parents.")
     yield from reach_problems(cluster, machine)
@@ -284,9 +290,9 @@ def file_exists(disk: VirtualDisk) -> Problem:
     return Problem("file-exists", text, "Select another folder or enter another name.")
 
 
-def _has_parent(cluster: Cluster, disk: VirtualDisk, own: Iterable[str]) -> bool:
+def _has_parent(cluster: Cluster, disk: VirtualDisk, own_paths: Iterable[str]) -> bool:
     wanted = disk.parent.lower()
-    return wanted in own or any(key[1] == wanted for key in cluster.detached_disks)
+    return wanted in own_paths or any(key[1] == wanted for key in cluster.detached_disks)
 
 
 def files_of(cluster: Cluster) -> set[DiskKey]:
@@ -307,9 +313,9 @@ def reach_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
             )
         elif (volume is not None or lun is not None) and not _reaches(cluster, machine.owner, (volume, lun)):
             yield no_way(cluster, machine.owner, (volume, lun))
-    far = [disk.name for disk in machine.disks if disk.local_node not in (None, machine.owner)]
-    if far:
-        text = f"{far[0]} can't be stored on a local disk of a node other than {node}."
+    on_other_nodes = [disk.name for disk in machine.disks if disk.local_node not in (None, machine.owner)]
+    if on_other_nodes:
+        text = f"{on_other_nodes[0]} can't be stored on a local disk of a node other than {node}."
         yield Problem("no-way", text, "Select a location that the node can access.")
     yield from switch_problems(cluster, machine, machine.owner)
 
@@ -371,20 +377,20 @@ def room_problems(
 ) -> Iterator[Problem]:
     """Check that the VM's files fit into a location with this much free space, and warn if its disks could outgrow
     it."""
-    need = needs_of(machine)[home]
+    needed_bytes = needs_of(machine)[home]
     name = _home_name(cluster, home)
-    if need > free_there:
-        free, needed = format_compared_bytes(max(0, free_there), need)
+    if needed_bytes > free_there:
+        free, needed = format_compared_bytes(max(0, free_there), needed_bytes)
         text = f"{name} has {free} of free space, and the files of {machine.name} need {needed}."
         refusal = Problem("no-room", text, "Free some space, or select another location.")
-        yield unless_space_is_assumed(cluster, home[0], need, refusal)
+        yield unless_space_is_assumed(cluster, home[0], needed_bytes, refusal)
         return
-    ahead = growth_of(machine, home) + growth_there
-    left = free_there - need
-    if ahead > left:
+    growth_bytes = growth_of(machine, home) + growth_there
+    left_bytes = free_there - needed_bytes
+    if growth_bytes > left_bytes:
         yield warning(
             "overcommitted",
-            overcommitted_text(name, ahead, left),
+            overcommitted_text(name, growth_bytes, left_bytes),
             "If the volume becomes full, its virtual machines are paused until there is free space.",
         )
 
@@ -417,7 +423,7 @@ class Arrivals:
         self._files: set[DiskKey] = files_of(cluster)
         self._macs = macs_left(cluster)
         self._room: dict[Home, list[int]] = {}
-        self._common: dict[tuple[object, ...], tuple[Problem, ...]] = {}
+        self._problems_by_shape: dict[tuple[object, ...], tuple[Problem, ...]] = {}
         self._originals: dict[str, str] = {}
         self._lun_owners: dict[Home, NodeId] = {}
         """A dedicated LUN goes to the node of the first VM on it."""
@@ -428,21 +434,21 @@ class Arrivals:
         """Return the problems of a VM. If nothing prevents it, the next ones are checked as if it existed."""
         problems = tuple(dict.fromkeys((*self._own_problems(machine), *self._common_problems(machine))))
         if not blockers(problems):
-            self._take(machine)
+            self._reserve_for(machine)
         return problems
 
     def _common_problems(self, machine: VirtualMachine) -> tuple[Problem, ...]:
-        make = (
+        shape = (
             tuple((adapter.mac, adapter.network) for adapter in machine.adapters),
             tuple((disk.volume, disk.lun, disk.size_bytes, disk.kind) for disk in machine.disks),
         )
-        problems = self._common.get(make)
+        problems = self._problems_by_shape.get(shape)
         if problems is None:
-            whole = tuple(machine_problems(self._cluster, machine))
-            problems = tuple(problem for problem in whole if problem.code not in _OF_ONE)
+            all_problems = tuple(machine_problems(self._cluster, machine))
+            problems = tuple(problem for problem in all_problems if problem.code not in _PER_VM_CODES)
             # If the name or owner is invalid, the check has stopped there.
-            if not any(problem.code in _OF_OWNER | {"name", "name-taken"} for problem in whole):
-                self._common[make] = problems
+            if not any(problem.code in _OWNER_CODES | {"name", "name-taken"} for problem in all_problems):
+                self._problems_by_shape[shape] = problems
         return problems
 
     def _own_problems(self, machine: VirtualMachine) -> Iterator[Problem]:
@@ -475,13 +481,13 @@ class Arrivals:
             if self._is_counted(home):
                 yield from room_problems(cluster, machine, home, *self._room_of(home))
         limit = cluster.profile.limits.vms
-        there = len(cluster.vms) + self.count
-        if there >= limit:
+        vm_count = len(cluster.vms) + self.count
+        if vm_count >= limit:
             text = (
-                f"This cluster already has {there:,} virtual machines. Windows Server {cluster.profile.title} supports "
-                f"up to {limit:,}."
+                f"This cluster already has {vm_count:,} virtual machines. Windows Server {cluster.profile.title} "
+                f"supports up to {limit:,}."
             )
-            yield Problem(_MANY, text, "Delete a virtual machine first.")
+            yield Problem(_TOO_MANY_VMS, text, "Delete a virtual machine first.")
 
     def _original_of(self, machine: VirtualMachine) -> str:
         """Return the first VM with the same installation of its guest, an existing or a new one."""
@@ -490,7 +496,7 @@ class Arrivals:
             self._originals[identity] = original_of(self._cluster, machine)
         return self._originals[identity]
 
-    def _take(self, machine: VirtualMachine) -> None:
+    def _reserve_for(self, machine: VirtualMachine) -> None:
         self.count += 1
         self._originals[identity_of(machine)] = self._original_of(machine) or machine.name
         self._names.add(machine.name.casefold())
@@ -507,8 +513,9 @@ class Arrivals:
 
     def _is_counted(self, home: Home) -> bool:
         volume, lun = home
-        known = volume in self._cluster.volumes if volume is not None else lun in self._cluster.luns
-        return home != (None, None) and known
+        if volume is not None:
+            return volume in self._cluster.volumes
+        return lun in self._cluster.luns
 
     def _room_of(self, home: Home) -> list[int]:
         """Return how much space is free in a location, and how much its disks could still grow."""
@@ -533,8 +540,8 @@ def copies_of(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
 def duplicate_guests(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
     """Return those of `copies_of` that are running in one of the VM's networks. They conflict with the VM while it is
     running."""
-    own = _networks(vm)
-    return tuple(copy for copy in copies_of(cluster, vm) if _runs_in(cluster.vms[copy], own))
+    networks = _networks(vm)
+    return tuple(copy for copy in copies_of(cluster, vm) if _runs_in(cluster.vms[copy], networks))
 
 
 def is_in_conflict(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -542,9 +549,9 @@ def is_in_conflict(cluster: Cluster, vm: VirtualMachine) -> bool:
     at the first one."""
     if vm.state is not VmState.RUNNING or not vm.guest.identity:
         return False
-    own = _networks(vm)
+    networks = _networks(vm)
     known = cluster.same_installation(identity_of(vm))
-    return any(other != vm.id and _runs_in(cluster.vms[other], own) for other in known)
+    return any(other != vm.id and _runs_in(cluster.vms[other], networks) for other in known)
 
 
 def _networks(vm: VirtualMachine) -> set[tuple[NetworkId | None, int]]:

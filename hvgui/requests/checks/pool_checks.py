@@ -25,7 +25,7 @@ from hvgui.cluster.rules.pool_health import (
     why_unhealthy,
 )
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
-from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.requests.checks.storage_checks import manual_start_note
 from hvgui.requests.core.problems import Problem, san_name, vm_names, warning
@@ -70,7 +70,10 @@ def turn_problems(cluster: Cluster, nodes: Iterable[NodeId], *, restarts: bool) 
     )
     volumes = (replace(volume, repairs=()) for volume in pool.volumes)
     repaired.put(replace(pool, drives=tuple(drives), volumes=tuple(volumes), in_maintenance=(), drained=()))
-    return next(filter(None, (_needed_problems(repaired, node, "update") for node in nodes)), ())
+    for node in nodes:
+        if problems := _needed_problems(repaired, node, "update"):
+            return problems
+    return ()
 
 
 def _needed_problems(cluster: Cluster, node: NodeId, verb: str) -> tuple[Problem, ...]:
@@ -101,19 +104,19 @@ def offline_cause(
     volume = pool.volume(lun)
     if volume is None or volume.is_unprotected:
         return OfflineCause("it has no copies on other nodes", "Move its files to a volume with resiliency.")
-    whole = cluster.fork()
+    repaired = cluster.fork()
     intact = replace(volume, repairs=())
-    if is_online(whole, intact, loss):
+    if is_online(repaired, intact, loss):
         return OfflineCause(why_unhealthy(cluster, lun), _remedy(cluster))
-    whole.put(replace(pool, drives=tuple(replace(drive, state=DriveState.OK) for drive in pool.drives)))
-    if is_online(whole, intact, loss):
+    repaired.put(replace(pool, drives=tuple(replace(drive, state=DriveState.OK) for drive in pool.drives)))
+    if is_online(repaired, intact, loss):
         names = list_names(
             [drive_name(cluster, drive.key) for drive in pool.drives if drive.state is DriveState.RETIRED]
         )
         return OfflineCause(f"the pool's quorum lacks {names}, which failed", f"Replace {names}.")
-    if not has_data(whole, intact, loss):
+    if not has_data(repaired, intact, loss):
         return OfflineCause("too few copies are left", "Give the volumes more resiliency.", is_by_design=True)
-    if pool_quorum(whole, loss, has_witness=True).has_quorum:
+    if pool_quorum(repaired, loss, has_witness=True).has_quorum:
         return OfflineCause("the pool needs a witness to keep quorum", "Configure a file share or cloud witness.")
     return OfflineCause("the pool has too few drives left", "Add nodes.", is_by_design=True)
 
@@ -136,18 +139,20 @@ def unhealthy_problems(cluster: Cluster, leaving: Collection[NodeId] = ()) -> tu
 def _without_drains(cluster: Cluster, nodes: Collection[NodeId]) -> Cluster:
     """Return the cluster as if the drains of these nodes hadn't taken their drives out, unless a volume is offline."""
     pool = cluster.pool
-    own = [node for node in nodes if node in pool.drained]
-    if not own or not all(cluster.luns[volume.lun].up for volume in pool.volumes):
+    drained = [node for node in nodes if node in pool.drained]
+    if not drained or not all(cluster.luns[volume.lun].up for volume in pool.volumes):
         return cluster
-    for node in own:
+    for node in drained:
         pool = pool.without_maintenance(node)
     volumes = (
-        replace(volume, repairs=tuple(repair for repair in volume.repairs if repair.drive or repair.node not in own))
+        replace(
+            volume, repairs=tuple(repair for repair in volume.repairs if repair.drive or repair.node not in drained)
+        )
         for volume in pool.volumes
     )
-    then = cluster.fork()
-    then.put(replace(pool, volumes=tuple(volumes)))
-    return then
+    after = cluster.fork()
+    after.put(replace(pool, volumes=tuple(volumes)))
+    return after
 
 
 def _remedy(cluster: Cluster) -> str:
@@ -158,7 +163,7 @@ def _remedy(cluster: Cluster) -> str:
     if cluster.pool.in_maintenance != cluster.pool.drained:
         return "Resume the drives, and wait for the repair."
     if outage.nodes:
-        return f"Bring {'the node' if len(outage.nodes) == 1 else 'the nodes'} back, and wait for the repair."
+        return f"Bring {plural(len(outage.nodes), 'the node', 'the nodes')} back, and wait for the repair."
     if not has_room_for_repair(cluster.pool):
         return "Replace the failed drive, and wait for the repair."
     if outage.drives or progress.seconds_left == inf:
@@ -196,11 +201,10 @@ def offline_warnings(
     cause = offline_cause(cluster, luns[0], nodes, drives)
     text = f"{volume_names(cluster, luns)} will go offline because {cause.clause}."
     volumes = [volume.id for volume in cluster.volumes.values() if volume.lun in luns]
-    above = {vm for volume in volumes for vm in cluster.vms_on_volume(volume) if cluster.vms[vm].state.holds_memory}
-    if above:
-        text += (
-            f" {vm_names(cluster, sorted(above))} will lose access to {'its' if len(above) == 1 else 'their'} disks."
-        )
+    affected = {vm for volume in volumes for vm in cluster.vms_on_volume(volume) if cluster.vms[vm].state.holds_memory}
+    if affected:
+        names = vm_names(cluster, sorted(affected))
+        text += f" {names} will lose access to {plural(len(affected), 'its', 'their')} disks."
         text = f"{text} {manual_start_note(cluster)}".rstrip()
     return (warning("volumes-go-offline", text, "" if cause.is_by_design else cause.remedy),)
 

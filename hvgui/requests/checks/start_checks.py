@@ -47,16 +47,19 @@ def start_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
                 "Move the virtual machine to another node, or bring the node up.",
             ),
         )
-    of_node = (
+    return (
+        *virtualisation_problems(node, vm),
+        *switch_problems(cluster, vm, node.id),
+        *dvd_problems(cluster, vm, node.id),
+        *local_file_problems(cluster, vm, node.id),
+        *rule_problems(cluster, vm, node.id),
         *_owner_problems(vm, node),
         *_disk_problems(cluster, vm),
         *_memory_problems(cluster, vm, node),
         *_limit_problems(cluster, vm, node),
+        *start_room_problems(cluster, vm),
+        *slow_storage_problems(cluster, vm),
     )
-    here = (*switch_problems(cluster, vm, node.id), *dvd_problems(cluster, vm, node.id))
-    here = (*here, *local_file_problems(cluster, vm, node.id), *rule_problems(cluster, vm, node.id))
-    storage = (*start_room_problems(cluster, vm), *slow_storage_problems(cluster, vm))
-    return (*virtualisation_problems(node, vm), *here, *of_node, *storage)
 
 
 def small_node_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -64,9 +67,9 @@ def small_node_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Proble
     nodes = members(cluster) if vm.highly_available else (vm.owner,)
     small = [node for node in nodes if cluster.logical_processors_of(node) < vm.vcpus]
     if small:
-        most = min(cluster.logical_processors_of(node) for node in small)
+        vcpu_limit = min(cluster.logical_processors_of(node) for node in small)
         text = f"With {vm.vcpus} virtual processors, {vm.name} can't run on {node_names(cluster, small, 3)}."
-        yield warning("too-few-processors", text, f"Give it up to {most}, so that every node can host it.")
+        yield warning("too-few-processors", text, f"Give it up to {vcpu_limit}, so that every node can host it.")
 
 
 def virtualisation_problems(node: Node, vm: VirtualMachine) -> tuple[Problem, ...]:
@@ -79,7 +82,8 @@ def virtualisation_problems(node: Node, vm: VirtualMachine) -> tuple[Problem, ..
 
 def switch_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     """Check that a node has the virtual switches of a VM, and warn about those without a connection to other nodes."""
-    node, problems = cluster.nodes[to].name, []
+    node = cluster.nodes[to].name
+    problems = []
     for name in lacking_switches(cluster, vm, to):
         text = f"{node} has no virtual switch named {name}, which {vm.name} uses."
         problems.append(Problem("no-switch", text, "Add the switch there, or select another node."))
@@ -105,8 +109,8 @@ def dvd_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Prob
     image = vm.dvd
     if image is None or image.node in (None, to):
         return ()
-    there = cluster.nodes.get(image.node)
-    where = "a node that was removed" if there is None else there.name
+    image_node = cluster.nodes.get(image.node)
+    where = "a node that was removed" if image_node is None else image_node.name
     text = (
         f"{cluster.nodes[to].name} can't access {image.file_name} in the DVD drive of {vm.name}, which is on {where}."
     )
@@ -125,14 +129,14 @@ def _owner_problems(vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
 
 def _disk_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
     """Check that the node can access every disk."""
-    away = [disk.name for disk in vm.disks if not disk_access(cluster, vm.owner, disk).is_there]
+    unreachable = [disk.name for disk in vm.disks if not disk_access(cluster, vm.owner, disk).is_there]
     leaving = [volume.name for volume in _volumes(cluster, vm) if volume.going is not None]
     if leaving:
         text = f"{leaving[0]}, which contains disks of {vm.name}, is being taken offline or moved."
         return (Problem("volume-leaves", text, "Wait until the operation has finished, and bring the volume online."),)
-    if not away:
+    if not unreachable:
         return ()
-    text = f"{cluster.nodes[vm.owner].name} can't access {', '.join(away[:3])} of {vm.name}."
+    text = f"{cluster.nodes[vm.owner].name} can't access {', '.join(unreachable[:3])} of {vm.name}."
     return (Problem("no-way", text, "Restore its storage (path, LUN, SAN or volume), or move the virtual machine."),)
 
 
@@ -148,18 +152,18 @@ def _memory_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[
         return ()
     needed_text, free_text = format_compared_bytes(wanted, max(0, free))
     text = f"{vm.name} needs {needed_text} of memory to start, and {node.name} has {free_text} available"
-    could_give = reclaimable_bytes(cluster, node.id)
-    if cluster.profile.features.makes_room and wanted <= free + could_give:
+    reclaimable = reclaimable_bytes(cluster, node.id)
+    if cluster.profile.features.makes_room and wanted <= free + reclaimable:
         return (
             warning(
                 "gives-way",
                 f"{text}. Virtual machines with Dynamic Memory will release memory first, which takes a moment.",
             ),
         )
-    if could_give and not cluster.profile.features.makes_room:
+    if reclaimable and not cluster.profile.features.makes_room:
         text = f"{text} (on Windows Server {cluster.profile.title}, other virtual machines can't release memory for it)"
-    elif could_give:
-        text = f"{text} (its virtual machines could release {format_bytes(could_give)})"
+    elif reclaimable:
+        text = f"{text} (its virtual machines could release {format_bytes(reclaimable)})"
     refusal = Problem("memory", f"{text}.", _memory_remedy(cluster))
     return (with_assumed_memory(cluster, vm, node.id, wanted - free, refusal),)
 
@@ -236,12 +240,12 @@ def more_vcpus_problems(
 def ratio_problems(cluster: Cluster, node: Node, guests: list[VirtualMachine]) -> Iterator[Problem]:
     """Check that a node may run the virtual processors of these VMs together."""
     vcpus = sum(guest.vcpus for guest in guests)
-    most = max_vcpus(cluster, node, guests)
-    if vcpus > most:
+    vcpu_limit = max_vcpus(cluster, node, guests)
+    if vcpus > vcpu_limit:
         logical = cluster.logical_processors_of(node.id)
         message = (
             f"{node.name} would have {vcpus} virtual processors on {logical} logical processors. On Windows "
-            f"Server {cluster.profile.title}, the maximum is {most}."
+            f"Server {cluster.profile.title}, the maximum is {vcpu_limit}."
         )
         yield Problem("too-many-vcpus", message, "Move or shut down a virtual machine on this node first.")
 
@@ -290,8 +294,8 @@ def starts_first(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
 
 
 def _can_start(vm: VirtualMachine) -> bool:
-    rests = vm.state in (VmState.OFF, VmState.SAVED) and vm.task is None
-    return rests and vm.can_run and vm.priority is not Priority.NO_AUTO_START
+    is_stopped = vm.state in (VmState.OFF, VmState.SAVED) and vm.task is None
+    return is_stopped and vm.can_run and vm.priority is not Priority.NO_AUTO_START
 
 
 def is_started_for_others(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -350,5 +354,5 @@ def sizes_of(kind: VirtualMachine) -> tuple[int, int]:
 def overcommitment(cluster: Cluster, node: NodeId) -> float:
     """Return the sum of the maximum memory of the running VMs, as a multiple of the node's memory for VMs."""
     vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
-    most = sum(vm.memory.settings.most_bytes for vm in vms if vm.state.holds_memory)
-    return most / max(1, cluster.nodes[node].memory_for_vms_bytes)
+    maximum_bytes = sum(vm.memory.settings.most_bytes for vm in vms if vm.state.holds_memory)
+    return maximum_bytes / max(1, cluster.nodes[node].memory_for_vms_bytes)

@@ -1,4 +1,4 @@
-"""Why a VM can't leave its node while it runs: the codes, and the words for each. `drain_checks` finds them."""
+"""Codes and texts for why a running VM can't leave its node. `drain_checks.py` decides which one applies."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ class Stay(msgspec.Struct, frozen=True):
         return frozenset(code for code, _ in self.obstacles)
 
 
-_WORDS = {
+_REASON_AND_REMEDY = {
     StayCode.NOT_CLUSTERED: ("it isn't clustered", "Make it highly available."),
     StayCode.ONLY_NODE: ("{owner} is the only node of the cluster", "Add another node."),
     StayCode.ONLY_OWNER: ("{owner} is its only possible owner", "Select other possible owners for it."),
@@ -130,13 +130,13 @@ _CLAUSES = {
     "too-many-vcpus": ("{nodes} can't run more virtual machines", "{nodes} can't run more virtual machines"),
 }
 """Clauses by problem code, for one node and for several."""
-_OTHERWISE = ("{nodes} can't host it", "{nodes} can't host it")
-_CHANGES_OF_VM = {
+_DEFAULT_CLAUSES = ("{nodes} can't host it", "{nodes} can't host it")
+_VM_REMEDIES = {
     "local-dvd": "Eject the disc of {vm}.",
     "bound-device": "Shut {vm} down.",
     "protected-inner-switch": "Turn off Protected network for that adapter of {vm}.",
 }
-_HELP_ON_NODE = {
+_NODE_REMEDIES = {
     "no-tpm-certificates": "Import the certificates on {node}",
     "no-virtual-san": "Create the virtual SAN on {node}",
     "networks-excluded": "Allow a network for live migration",
@@ -148,24 +148,24 @@ _HELP_ON_NODE = {
 
 
 def stay_for(cluster: Cluster, vm: VirtualMachine, code: StayCode) -> Stay:
-    """Return that a VM stays for a reason of its own."""
-    reason, remedy = _WORDS[code]
+    """Return the `Stay` for a code that doesn't depend on the other nodes."""
+    reason, remedy = _REASON_AND_REMEDY[code]
     if code is StayCode.NOT_RUNNING and vm.state is VmState.PAUSED:
         remedy = "Resume it."
     return Stay(reason.format(owner=node_name(cluster, vm.owner), state=vm_state_words(cluster, vm)), remedy, code)
 
 
 def refused_stay(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> Stay:
-    """Return that a VM stays because every other node refuses it."""
+    """Return the `Stay` of a VM that every other node refuses."""
     reason = ", and ".join(_clause(cluster, vm, code, nodes) for code, nodes in obstacles.items())
     items = tuple((code, tuple(nodes)) for code, nodes in obstacles.items())
-    if remedy := _change_of_vm(cluster, vm, obstacles):
+    if remedy := _vm_remedy(cluster, vm, obstacles):
         return Stay(reason, remedy, StayCode.REFUSED, items)
     if obstacles.keys() == {"affinity"}:
         action = f"Migrate {vm.name} and ignore affinity rules"
         instead = "shut it down"
     else:
-        action = _help_for(cluster, vm, obstacles)
+        action = _node_remedy(cluster, vm, obstacles)
         instead = f"shut {vm.name} down"
     return Stay(reason, f"{action}, or {instead}.", StayCode.REFUSED, items, f"{action}.")
 
@@ -175,7 +175,8 @@ def _clause(cluster: Cluster, vm: VirtualMachine, code: str, nodes: Sequence[Nod
     if len(nodes) == 2:
         names = " and ".join(node_name(cluster, node) for node in nodes)
     free = max(0, *(cluster.free_bytes_on(node) for node in nodes))
-    text = _CLAUSES.get(code, _OTHERWISE)[len(nodes) > 1]
+    singular, plural_form = _CLAUSES.get(code, _DEFAULT_CLAUSES)
+    text = plural_form if len(nodes) > 1 else singular
     conflict = affinity_conflict(cluster, vm, nodes[0]) if code == "affinity" else None
     rule = "" if conflict is None else conflict.rule.name
     if not free:
@@ -183,13 +184,13 @@ def _clause(cluster: Cluster, vm: VirtualMachine, code: str, nodes: Sequence[Nod
     return text.format(nodes=names, free=format_bytes(free), needed=format_bytes(vm.memory_bytes), rule=rule)
 
 
-def _change_of_vm(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str:
+def _vm_remedy(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str:
     """Return what to do to the VM itself, if that resolves the problem fastest."""
     if "processor-features" in obstacles or "processor-vendor" in obstacles:
-        return _move_instead(cluster, vm, obstacles)
+        return _processor_remedy(cluster, vm, obstacles)
     if "local-file" in obstacles:
         return f"Move the {binding_files(vm)[0].use.value} of {vm.name} to shared storage."
-    for code, change in _CHANGES_OF_VM.items():
+    for code, change in _VM_REMEDIES.items():
         if code in obstacles:
             return change.format(vm=vm.name)
     if "vm-version" in obstacles and version_of(cluster, vm) < cluster.profile.vm_version:
@@ -199,15 +200,15 @@ def _change_of_vm(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) ->
     return ""
 
 
-def _help_for(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str:
+def _node_remedy(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str:
     """Return what to do on another node so that it can host the VM."""
     if "no-switch" in obstacles:
         node = obstacles["no-switch"][0]
         switch = lacking_switches(cluster, vm, node)[0]
         return f"Add the virtual switch {switch} to {node_name(cluster, node)}"
-    for code, help_there in _HELP_ON_NODE.items():
+    for code, remedy in _NODE_REMEDIES.items():
         if code in obstacles:
-            return help_there.format(node=node_name(cluster, obstacles[code][0]))
+            return remedy.format(node=node_name(cluster, obstacles[code][0]))
     if "reserves" in obstacles:
         return (
             f"Lower the processor reserves of {vm.name} or of the VMs on {node_name(cluster, obstacles['reserves'][0])}"
@@ -215,7 +216,7 @@ def _help_for(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str
     return "Make another node available"
 
 
-def _move_instead(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str:
+def _processor_remedy(cluster: Cluster, vm: VirtualMachine, obstacles: Obstacles) -> str:
     node = next(obstacles[code][0] for code in ("processor-features", "processor-vendor") if code in obstacles)
     text = f"Move it to {node_name(cluster, node)}, which restarts it"
     if "processor-features" in obstacles and not vm.processor_compatibility:

@@ -129,10 +129,11 @@ def memory_file_room(cluster: Cluster, vm: VirtualMachine) -> tuple[str, int] | 
     if not reserves_memory_file(cluster.profile, vm) or not (volume in cluster.volumes or lun in cluster.luns):
         return None
     place = place_of(cluster, VirtualDisk("", 0, volume=volume, lun=lun))
-    # The margin is an estimate. Without it, growing memory would pause the VMs of the volume.
     if place is None:
         return None
-    return (place[0], max(0, place[2] - CRITICAL_FREE_BYTES))
+    name, _, free_bytes = place
+    # The margin is an estimate. Without it, growing memory would pause the VMs of the volume.
+    return name, max(0, free_bytes - CRITICAL_FREE_BYTES)
 
 
 def manual_start_note(cluster: Cluster) -> str:
@@ -145,11 +146,15 @@ def manual_start_note(cluster: Cluster) -> str:
 def _file_problems(cluster: Cluster, vm: VirtualMachine, refusal: str, remedy: str) -> tuple[Problem, ...]:
     volume = memory_file_volume(vm)
     lun = memory_file_lun(vm)
-    is_there = volume in cluster.volumes or lun in cluster.luns
-    place = place_of(cluster, VirtualDisk("", 0, volume=volume, lun=lun)) if is_there else None
-    if place is None or vm.memory_bytes <= place[2]:
+    if volume not in cluster.volumes and lun not in cluster.luns:
         return ()
-    text = f"{refusal} because {place[0]} has less than {format_bytes(vm.memory_bytes)} free for its memory file."
+    place = place_of(cluster, VirtualDisk("", 0, volume=volume, lun=lun))
+    if place is None:
+        return ()
+    name, _, free_bytes = place
+    if vm.memory_bytes <= free_bytes:
+        return ()
+    text = f"{refusal} because {name} has less than {format_bytes(vm.memory_bytes)} free for its memory file."
     return (Problem("no-room", text, remedy),)
 
 
@@ -204,8 +209,10 @@ def lost_disk(cluster: Cluster, node: NodeId, disk: VirtualDisk) -> str:
         return ""
     if disk.volume is not None:
         volume = cluster.volumes[disk.volume]
-        if volume.state in (VolumeState.OFFLINE, VolumeState.MAINTENANCE):
-            return f"{volume.name} is {'offline' if volume.state is VolumeState.OFFLINE else 'in exclusive access'}"
+        if volume.state is VolumeState.OFFLINE:
+            return f"{volume.name} is offline"
+        if volume.state is VolumeState.MAINTENANCE:
+            return f"{volume.name} is in exclusive access"
         return _lost_lun(cluster, node, volume.lun, volume.name)
     if disk.lun is not None:
         return _lost_lun(cluster, node, disk.lun, cluster.luns[disk.lun].name)
@@ -233,61 +240,59 @@ def changed_access(
     cluster: Cluster, vms: tuple[VmId, ...], *records: San | Lun | StoragePath | Volume
 ) -> dict[Access, tuple[VmId, ...]]:
     """Return the VMs in memory whose access to storage would change if the cluster's records were changed like this."""
-    then = _changed(cluster, records)
+    changed = _with_records(cluster, records)
     vms_by_access: dict[Access, list[VmId]] = {}
     # Thousands of VMs share a few nodes and volumes, so each path is checked only once.
-    known: dict[object, tuple[Access, Access]] = {}
+    access_by_path: dict[object, tuple[Access, Access]] = {}
     for vm in vms:
         machine = cluster.vms[vm]
         if not machine.state.holds_memory:
             continue
-        way = (machine.owner, *((disk.volume, disk.lun, disk.local_node) for disk in needed_disks(cluster, machine)))
-        if way not in known:
-            known[way] = worst_access(cluster, machine), worst_access(then, machine)
-        before, after = known[way]
+        path = (machine.owner, *((disk.volume, disk.lun, disk.local_node) for disk in needed_disks(cluster, machine)))
+        if path not in access_by_path:
+            access_by_path[path] = worst_access(cluster, machine), worst_access(changed, machine)
+        before, after = access_by_path[path]
         if after is not before:
             vms_by_access.setdefault(after, []).append(vm)
     return {access: tuple(names) for access, names in vms_by_access.items()}
 
 
-def _changed(cluster: Cluster, records: tuple[San | Lun | StoragePath | Volume, ...]) -> Cluster:
-    then = cluster.fork()
+def _with_records(cluster: Cluster, records: tuple[San | Lun | StoragePath | Volume, ...]) -> Cluster:
+    changed = cluster.fork()
     for record in records:
-        then.put(record)
-    _let_others_coordinate(then)
-    return then
+        changed.put(record)
+    _reassign_coordinators(changed)
+    return changed
 
 
-def _losing_shared_disks(cluster: Cluster, then: Cluster, vms: tuple[VmId, ...]) -> tuple[VmId, ...]:
+def _losing_shared_disks(before: Cluster, after: Cluster, vms: tuple[VmId, ...]) -> tuple[VmId, ...]:
     """Return the running VMs from which a shared disk is detached."""
-    if not cluster.profile.failures.isolates:
+    if not before.profile.failures.isolates:
         return ()
-    return tuple(
-        vm.id
-        for vm in (cluster.vms[vm] for vm in vms)
-        if vm.is_running
-        and any(
-            disk.shared
-            and disk_access(cluster, vm.owner, disk).is_there
-            and not disk_access(then, vm.owner, disk).is_there
-            for disk in vm.disks
-        )
-    )
+    losing = []
+    for vm_id in vms:
+        vm = before.vms[vm_id]
+        if not vm.is_running:
+            continue
+        reachable = [disk for disk in vm.disks if disk.shared and disk_access(before, vm.owner, disk).is_there]
+        if any(not disk_access(after, vm.owner, disk).is_there for disk in reachable):
+            losing.append(vm.id)
+    return tuple(losing)
 
 
-def _let_others_coordinate(then: Cluster) -> None:
+def _reassign_coordinators(cluster: Cluster) -> None:
     """Replace coordinators that have lost access to their volumes, as the cluster would do a moment later."""
-    for volume in list(then.volumes.values()):
-        lun = then.luns[volume.lun]
+    for volume in list(cluster.volumes.values()):
+        lun = cluster.luns[volume.lun]
         # The coordinator first: hundreds of volumes with dozens of nodes are checked at each click on one of them.
-        able = (
+        candidates = (
             node
-            for node in (volume.coordinator, *then.nodes)
-            if is_working(then, node) and reaches_lun(then, node, lun)
+            for node in (volume.coordinator, *cluster.nodes)
+            if is_working(cluster, node) and reaches_lun(cluster, node, lun)
         )
-        coordinator = next(able, volume.coordinator)
+        coordinator = next(candidates, volume.coordinator)
         if coordinator != volume.coordinator:
-            then.put(replace(volume, coordinator=coordinator, moving_to=None))
+            cluster.put(replace(volume, coordinator=coordinator, moving_to=None))
 
 
 def loss_warnings(
@@ -304,7 +309,7 @@ def loss_warnings(
             f"{longest}."
         )
         problems.append(warning("vms-stop", text, f"{after} {manual_start_note(cluster)}".rstrip()))
-    sharing = _losing_shared_disks(cluster, _changed(cluster, records), vms)
+    sharing = _losing_shared_disks(cluster, _with_records(cluster, records), vms)
     if sharing := tuple(vm for vm in sharing if vm not in changed.get(Access.NONE, ())):
         text = f"A shared disk will be detached from {vm_names(cluster, sharing)}."
         after = "Virtual machines keep running without a shared disk, and Hyper-V checks for it every 10 minutes."

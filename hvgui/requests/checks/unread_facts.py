@@ -25,7 +25,7 @@ from hvgui.requests.core.guesses import UnreadValue
 from hvgui.requests.core.problems import Problem, Severity, warning
 
 _READ_DISKS = "If it has any, read the cluster again."
-_OF_THE_VM = (Topic.NODE, Topic.VM_MEMORY)
+_VM_SIZE_TOPICS = (Topic.NODE, Topic.VM_MEMORY)
 
 
 def real_migration_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
@@ -53,7 +53,7 @@ def real_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iter
 
 
 def real_start_problems(cluster: Cluster, vm: VirtualMachine, on: NodeId) -> Iterator[Problem]:
-    """Yield what the real node has against a start, and the first reason why it isn't known whether it has room."""
+    """Yield the NUMA problems of a start, and the first unread fact that may keep the real VM from starting."""
     yield from numa_problems(cluster, vm, on, starts=True)
     reasons = chain(_state_problems(cluster, vm), _size_problems(cluster, vm), real_room_problems(cluster, on))
     yield from islice(reasons, 1)
@@ -68,14 +68,14 @@ def real_room_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
 
 
 def _size_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    if (
-        any(gap.topic in _OF_THE_VM and vm.id in gap.vms for gap in cluster.gaps.gaps)
-        or with_coded_doubt(vm).unread_memory
-    ):
-        unread = (gap for gap in doubts(cluster, Question.DRAIN) if gap.topic in _OF_THE_VM and vm.id in gap.vms)
-        if gap := next(unread, None):
+    has_gap = any(gap.topic in _VM_SIZE_TOPICS and vm.id in gap.vms for gap in cluster.gaps.gaps)
+    if not has_gap and not with_coded_doubt(vm).unread_memory:
+        return
+    for gap in doubts(cluster, Question.DRAIN):
+        if gap.topic in _VM_SIZE_TOPICS and vm.id in gap.vms:
             text = f"The memory of {vm.name} is only assumed, because {gap_clause(cluster, gap)}."
             yield warning("not-read", text, gap_remedy(cluster, gap))
+            return
 
 
 def _state_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

@@ -27,12 +27,12 @@ def witness_fails_with(cluster: Cluster, nodes: Collection[NodeId], sans: Collec
         return True
     if vm is None:
         return False
-    left = cluster.fork()
+    after = cluster.fork()
     for node in nodes:
-        left.put(replace(left.nodes[node], state=NodeState.DOWN, service=ServiceState.RUNNING))
+        after.put(replace(after.nodes[node], state=NodeState.DOWN, service=ServiceState.RUNNING))
     for san in sans:
-        left.put(replace(left.sans[san], up=False))
-    return not _has_its_disks(left, vm)
+        after.put(replace(after.sans[san], up=False))
+    return not _has_its_disks(after, vm)
 
 
 def witness_vm_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
@@ -59,8 +59,7 @@ def leaving_witness_problems(cluster: Cluster, node: NodeId, *, powers_off: bool
 
 
 def votes_lost_with_witness(cluster: Cluster, nodes: Collection[NodeId], *, powers_off: bool) -> Tally | None:
-    """Return the votes that are left if the witness share goes with these nodes, and that leaves the others without
-    quorum. None: it doesn't."""
+    """Return the remaining votes if the witness share is lost with these nodes and that costs quorum, or else None."""
     server = witness_node(cluster)
     if server is None or server.id not in nodes or set(quorum_status(cluster).active).issubset(nodes):
         return None

@@ -134,7 +134,7 @@ def _with_disks(request: AddDisks, disks: Iterable[DiskToAdd]) -> AddDisks:
 
 
 def _if_it_helps(label: str, cluster: Cluster, changed: AddDisks, problem: Problem) -> Fix | None:
-    """A button that leads to the same problem or to a refusal would be a false promise."""
+    """Return the changed request as a fix, unless it's refused or has the same problem."""
     problems = changed.check(cluster)
     if blockers(problems) or any(other.code == problem.code for other in problems):
         return None

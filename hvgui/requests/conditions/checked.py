@@ -1,4 +1,4 @@
-"""How each condition of a job stands for one request, and the fixes for its problems."""
+"""Evaluates the conditions of a job for one request, and finds the fixes for its problems."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _OBJECT_IS_GONE = frozenset({"no-such-vm", "no-such-node", "no-such-volume"})
 
 
 class ConditionState(enum.Enum):
-    """How a condition stands, with the worst first."""
+    """The result of checking a condition, with the worst first."""
 
     NOT_MET = enum.auto()
     UNKNOWN = enum.auto()
@@ -116,7 +116,7 @@ def checked_detail(conditions: Iterable[CheckedCondition]) -> Detail:
 
 
 def _grouped(conditions: Sequence[CheckedCondition]) -> dict[str, list[str]]:
-    """Return the lines by their heading. A reason that leaves many conditions unknown is told once, as a heading."""
+    """Return the lines by their heading. A reason that leaves many conditions unknown becomes a heading of its own."""
     reason_counts = Counter(checked.why for checked in conditions if checked.why)
     lines_by_heading: dict[str, list[str]] = {}
     for checked in conditions:
@@ -130,7 +130,7 @@ def _grouped(conditions: Sequence[CheckedCondition]) -> dict[str, list[str]]:
 
 
 def _line(checked: CheckedCondition) -> str:
-    """Only a condition that has passed is stated as a fact."""
+    """Return a condition's line in the list. Only one that has passed is stated as a fact."""
     holds = checked.condition.holds
     if checked.state is ConditionState.PASSED:
         return f"{holds}."

@@ -35,8 +35,8 @@ def _can_have_tpm(cluster: Cluster, request: ImportRequest) -> bool:
     return _exported_vm(cluster, request).generation == 2
 
 
-def _only_the_script_knows(sentence: str) -> Callable[[Cluster, ImportRequest], str]:
-    """Return `why_unknown` for a fact that no inventory has. A lab of one's own has nothing hidden."""
+def _checked_by_script(sentence: str) -> Callable[[Cluster, ImportRequest], str]:
+    """Return `why_unknown` for a fact that no inventory has. It's only unknown in an imported cluster."""
 
     def why_unknown(cluster: Cluster, _request: ImportRequest) -> str:
         if is_imported(cluster):
@@ -99,7 +99,7 @@ def _use_another_node(cluster: Cluster, request: ImportRequest, problem: Problem
     return None
 
 
-def _make_it_fit(cluster: Cluster, request: ImportRequest, problem: Problem) -> Fix | None:
+def _fix_node_size(cluster: Cluster, request: ImportRequest, problem: Problem) -> Fix | None:
     if fix := _use_another_node(cluster, request, problem):
         return fix
     if problem.code == "too-few-processors":
@@ -116,7 +116,7 @@ def _discard_memory(_cluster: Cluster, request: ImportRequest, _problem: Problem
     return Fix("Discard the saved memory", instead=replace(request, machine=without_saved_memory(request.machine)))
 
 
-def _avoid_a_twin(cluster: Cluster, request: ImportRequest, _problem: Problem) -> Fix | None:
+def _fix_duplicate_identity(cluster: Cluster, request: ImportRequest, _problem: Problem) -> Fix | None:
     incoming = request.incoming(cluster)
     if not incoming.is_twin:
         return None
@@ -162,7 +162,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         Handling.REFUSES,
         "Select a larger node, or fewer processors.",
         codes=("too-few-processors", "node-too-small", "will-not-start"),
-        fix=_make_it_fit,
+        fix=_fix_node_size,
     ),
     Condition(
         "I5",
@@ -179,7 +179,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "Generalize it. Until then, it stays off the network.",
         codes=("not-generalised", "copied-controller"),
         applies=_is_copy,
-        fix=_avoid_a_twin,
+        fix=_fix_duplicate_identity,
     ),
     Condition(
         "I7",
@@ -213,7 +213,7 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
             "little-room",
             FILLS_VOLUME,
         ),
-        why_unknown=_only_the_script_knows("Files that belong to no VM aren't read."),
+        why_unknown=_checked_by_script("Files that belong to no VM aren't read."),
     ),
     Condition(
         "I10",
@@ -229,14 +229,14 @@ _CONDITIONS: tuple[Condition[ImportRequest], ...] = (
         "Export the VM to a Cluster Shared Volume first.",
         codes=("foreign-format", "new-id-in-place"),
         applies=lambda _cluster, request: isinstance(request, ImportVm),
-        why_unknown=_only_the_script_knows("hvgui has read the export on this computer, not on the node."),
+        why_unknown=_checked_by_script("hvgui has read the export on this computer, not on the node."),
     ),
     Condition(
         "I12",
         "No earlier try has left a planned VM or files",
         Handling.PREVENTS,
         "Remove what the script names.",
-        why_unknown=_only_the_script_knows("Planned VMs aren't read."),
+        why_unknown=_checked_by_script("Planned VMs aren't read."),
     ),
 )
 

@@ -21,7 +21,7 @@ from hvgui.requests.conditions.condition import Condition, Fix, Handling, JobCon
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.vms.memory_and_processors import SetMemory
 
-# Whom a condition concerns
+# When a condition applies
 
 
 def _is_dynamic(_cluster: Cluster, request: SetMemory) -> bool:
@@ -32,7 +32,7 @@ def _is_resized(cluster: Cluster, request: SetMemory) -> bool:
     return is_resized_while_running(cluster.vms[request.vm], request.settings)
 
 
-def _moves_memory(cluster: Cluster, request: SetMemory) -> bool:
+def _changes_running_memory(cluster: Cluster, request: SetMemory) -> bool:
     return request.settings.dynamic or _is_resized(cluster, request)
 
 
@@ -55,7 +55,7 @@ def takes_more_memory(before: MemorySettings, after: MemorySettings) -> bool:
     )
 
 
-# What can't be told
+# Why a condition is unknown
 
 
 def _unread_state(cluster: Cluster, request: SetMemory) -> str:
@@ -209,7 +209,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
         Handling.WARNS,
         "Use static memory, and change it while the VM is off.",
         codes=("nested-memory", "nested-resize"),
-        applies=_moves_memory,
+        applies=_changes_running_memory,
         why_unknown=_unread_nesting,
         fix=_use_static_memory,
     ),
@@ -237,7 +237,7 @@ _CONDITIONS: tuple[Condition[SetMemory], ...] = (
         "The guest's applications work with memory that changes",
         Handling.CANNOT_KNOW,
         "Use static memory for Exchange and Kubernetes. Give SQL Server a limit, and a buffer of 5 %.",
-        applies=_moves_memory,
+        applies=_changes_running_memory,
         why_unknown=_unseen_applications,
     ),
     Condition(

@@ -22,14 +22,14 @@ def _keeps_memory(_cluster: Cluster, request: Migration) -> bool:
     return not isinstance(request, MoveVm)
 
 
-def _runs_there(cluster: Cluster, request: Migration) -> bool:
+def _runs_on_target(cluster: Cluster, request: Migration) -> bool:
     if isinstance(request, MoveVm) and request.then_start:
         return True
     return cluster.vms[request.vm].state not in (VmState.OFF, VmState.SAVED)
 
 
 def _is_real(cluster: Cluster, _request: Migration) -> bool:
-    """What the simulation doesn't have can only go wrong on a real cluster."""
+    """Return whether the cluster was imported. Conditions that the lab doesn't simulate only apply then."""
     return is_imported(cluster)
 
 
@@ -48,7 +48,7 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
         Handling.REFUSES,
         "Free memory there, or select another node.",
         codes=("memory", "group-memory"),
-        applies=_runs_there,
+        applies=_runs_on_target,
         why_unknown=unknowns.memory,
     ),
     Condition(
@@ -252,7 +252,7 @@ _CONDITIONS: tuple[Condition[Migration], ...] = (
         Handling.REFUSES,
         "Allow NUMA spanning, or make the VM smaller.",
         codes=("numa",),
-        applies=_runs_there,
+        applies=_runs_on_target,
         why_unknown=unknowns.numa,
     ),
     Condition(

@@ -25,7 +25,7 @@ from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.vms.settings import SetDvdDrive, SetIntegrationServices
 
 
-def _offered(cluster: Cluster, label: str, *requests: Request) -> Fix | None:
+def _fix_unless_refused(cluster: Cluster, label: str, *requests: Request) -> Fix | None:
     if not requests or any(request.refusals(cluster) for request in requests):
         return None
     return Fix(label, first=requests)
@@ -42,7 +42,7 @@ def add_switch(cluster: Cluster, request: Migration, _problem: Problem) -> Fix |
         additions.append(
             AddSwitch(name, switch.kind, switch.network, nodes, switch.team, switch.host_shares, switch.host_vlan)
         )
-    return _offered(cluster, "Add the switch", *additions)
+    return _fix_unless_refused(cluster, "Add the switch", *additions)
 
 
 def unprotect(cluster: Cluster, request: Migration, problem: Problem) -> Fix | None:
@@ -51,14 +51,14 @@ def unprotect(cluster: Cluster, request: Migration, problem: Problem) -> Fix | N
         return None
     adapters = protected_inner_adapters(cluster, cluster.vms[request.vm])
     changes = [SetAdapter(request.vm, index, protected=False) for index in adapters]
-    return _offered(cluster, "Turn off Protected network", *changes)
+    return _fix_unless_refused(cluster, "Turn off Protected network", *changes)
 
 
 def eject(cluster: Cluster, request: Migration, problem: Problem) -> Fix | None:
     """Eject a disc that the target can't open."""
     if problem.code not in ("local-dvd", "missing-iso"):
         return None
-    return _offered(cluster, "Eject the ISO", SetDvdDrive(request.vm))
+    return _fix_unless_refused(cluster, "Eject the ISO", SetDvdDrive(request.vm))
 
 
 def eject_local_discs(cluster: Cluster, nodes: Iterable[NodeId]) -> Fix | None:
@@ -73,19 +73,19 @@ def allow_target(cluster: Cluster, request: Migration, problem: Problem) -> Fix 
     vm = cluster.vms[request.vm]
     name = cluster.nodes[request.to].name
     if problem.code == "paused":
-        return _offered(cluster, f"Resume {name}", ResumeNode(request.to))
+        return _fix_unless_refused(cluster, f"Resume {name}", ResumeNode(request.to))
     # The problem can also be that of a VM which shares its LUN.
     if problem.code != "not-possible-owner" or vm.possible_owners is None or request.to in vm.possible_owners:
         return None
     owners = SetOwners(vm.id, vm.preferred_owners, (*vm.possible_owners, request.to))
-    return _offered(cluster, f"Allow {name}", owners)
+    return _fix_unless_refused(cluster, f"Allow {name}", owners)
 
 
 def allow_networks(cluster: Cluster, _request: Migration, problem: Problem) -> Fix | None:
     """Exclude no network from live migration."""
     if problem.code != "networks-excluded":
         return None
-    return _offered(cluster, "Allow all networks", SetMigrationSettings(networks=()))
+    return _fix_unless_refused(cluster, "Allow all networks", SetMigrationSettings(networks=()))
 
 
 def use_faster_network(cluster: Cluster, request: Migration, _problem: Problem) -> Fix | None:
@@ -107,8 +107,8 @@ def prepare_guest(cluster: Cluster, request: Migration, problem: Problem) -> Fix
     vm = cluster.vms[request.vm]
     if problem.code == "dynamic-mac":
         dynamic = [index for index, adapter in enumerate(vm.adapters) if not adapter.static_mac]
-        return _offered(
+        return _fix_unless_refused(
             cluster, "Keep the MAC address", *(SetAdapter(vm.id, index, static_mac=True) for index in dynamic)
         )
     still_off = tuple(service for service in vm.services_off if service is not IntegrationService.TIME)
-    return _offered(cluster, "Turn on time synchronization", SetIntegrationServices(vm.id, still_off))
+    return _fix_unless_refused(cluster, "Turn on time synchronization", SetIntegrationServices(vm.id, still_off))

@@ -1,4 +1,4 @@
-"""Why a condition of Migrate can't be told. Each function returns a sentence, or nothing if it can be told."""
+"""Why a condition of Migrate is unknown. Each function returns a sentence, or an empty string if it is known."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
 Migration = LiveMigrate | QuickMigrate | MoveVm
 WhyUnknown = Callable[[Cluster, Migration], str]
 
-_OF_EVERY_FACT = (Topic.NODE, Topic.SETUP, Topic.UNKNOWN_QUERY)
+_GENERAL_TOPICS = (Topic.NODE, Topic.SETUP, Topic.UNKNOWN_QUERY)
 _RESERVE_ERROR = 0.1
 """The share of its memory that a host may keep beyond the assumed reserve. An estimate."""
 
@@ -46,13 +46,13 @@ def unchecked(what: str, *checks: Check) -> WhyUnknown:
 
 
 def always(sentence: str) -> WhyUnknown:
-    """Return the function for a condition that no reading settles."""
+    """Return the function for a condition that is always unknown, because no inventory has its facts."""
     return lambda _cluster, _request: sentence
 
 
 def _unread(cluster: Cluster, request: Migration, *topics: Topic) -> str:
     ends = (cluster.vms[request.vm].owner, request.to)
-    for gap in open_gaps_of(cluster, (*_OF_EVERY_FACT, *topics), ends, request.vm):
+    for gap in open_gaps_of(cluster, (*_GENERAL_TOPICS, *topics), ends, request.vm):
         return _sentence(cluster, gap)
     return ""
 

@@ -54,8 +54,8 @@ def unless_guessed(cluster: Cluster, problems: tuple[Problem, ...], check: Check
         return problems
     for refusal in refusals:
         if isinstance(refusal, GuessedRefusal):
-            return _assuming(cluster, refusal, check)
-    if _may_be_of_release(cluster, refusals):
+            return _check_with_assumption(cluster, refusal, check)
+    if _may_depend_on_release(cluster, refusals):
         return _on_later_release(cluster, refusals[0], check) or problems
     return problems
 
@@ -96,8 +96,8 @@ def with_assumptions(cluster: Cluster, assumptions: Iterable[Assumption]) -> Clu
     return copy
 
 
-def _assuming(cluster: Cluster, guessed: GuessedRefusal, check: Check) -> tuple[Problem, ...]:
-    """Return the problems with the other value. A refusal among them holds with either one."""
+def _check_with_assumption(cluster: Cluster, guessed: GuessedRefusal, check: Check) -> tuple[Problem, ...]:
+    """Check again with the other assumed value. If that refuses too, the refusal holds whichever value is true."""
     problems = check(with_assumptions(cluster, [guessed.instead]))
     if blockers(problems):
         return problems
@@ -114,7 +114,7 @@ def _assuming(cluster: Cluster, guessed: GuessedRefusal, check: Check) -> tuple[
     return (not_known, *(problem for problem in problems if problem not in repeats))
 
 
-def _may_be_of_release(cluster: Cluster, refusals: tuple[Problem, ...]) -> bool:
+def _may_depend_on_release(cluster: Cluster, refusals: tuple[Problem, ...]) -> bool:
     if any(refusal.code in _SAME_IN_EVERY_RELEASE for refusal in refusals):
         return False
     origin = origin_of(cluster, Input.RELEASE, cluster.profile)
@@ -136,7 +136,7 @@ def _on_later_release(cluster: Cluster, refusal: Problem, check: Check) -> tuple
             instead=LaterRelease(release),
             question=question,
         )
-        return _assuming(cluster, guessed, check)
+        return _check_with_assumption(cluster, guessed, check)
 
     if not later or blockers(problems_on(later[-1])):
         return ()

@@ -67,22 +67,22 @@ def commands_of(text: str) -> tuple[str, ...]:
     """Return the lines of a text, one for each command or comment. A line break inside a quoted name doesn't end a
     command."""
     commands = []
-    began = 0
-    place = 0
-    is_name = False
-    while place < len(text):
-        letter = text[place]
-        if _SINGLE_QUOTES.match(letter):
-            is_name = not is_name
-        elif letter == "#" and not is_name and text[place - 1 : place] in ("", " ", "\n"):
-            end = text.find("\n", place)
-            place = len(text) if end < 0 else end
+    start = 0
+    position = 0
+    is_in_quotes = False
+    while position < len(text):
+        character = text[position]
+        if _SINGLE_QUOTES.match(character):
+            is_in_quotes = not is_in_quotes
+        elif character == "#" and not is_in_quotes and text[position - 1 : position] in ("", " ", "\n"):
+            end = text.find("\n", position)
+            position = len(text) if end < 0 else end
             continue
-        elif letter == "\n" and not is_name:
-            commands.append(text[began:place])
-            began = place + 1
-        place += 1
-    return (*commands, text[began:])
+        elif character == "\n" and not is_in_quotes:
+            commands.append(text[start:position])
+            start = position + 1
+        position += 1
+    return (*commands, text[start:])
 
 
 def asked(variable: str, what: str) -> str:
@@ -110,8 +110,8 @@ def truth(value: bool) -> str:
 
 def changes(old: Mapping[str, object], new: Mapping[str, object]) -> dict[str, str]:
     """Return the values in `new` that `old` lacks or has otherwise, as they are written in PowerShell."""
-    other = {name: value for name, value in new.items() if name not in old or old[name] != value}
-    return {name: truth(value) if isinstance(value, bool) else str(value) for name, value in other.items()}
+    changed = {name: value for name, value in new.items() if name not in old or old[name] != value}
+    return {name: truth(value) if isinstance(value, bool) else str(value) for name, value in changed.items()}
 
 
 def setting(command: str, values: Mapping[str, str]) -> str:
@@ -345,7 +345,9 @@ def on_file(cluster: Cluster, node: NodeId | None, command: str, path: str) -> s
     """Return a command on a file, which gets its path as `$args[0]`. `node`: the only one that has it; None: all do."""
     if node is None and not is_2012(cluster):
         return with_path("", command, quoted(path), is_share=True)  # these commands run on a node anyway
-    host = next((node.id for node in cluster.nodes.values() if node.is_up), NodeId(0)) if node is None else node
+    host = node
+    if host is None:
+        host = next((other.id for other in cluster.nodes.values() if other.is_up), NodeId(0))
     return with_path(quoted(_node_name(cluster, host)), command, quoted(path), is_share=is_on_share(path))
 
 

@@ -37,7 +37,7 @@ class AddAffinityRule(Request, frozen=True, tag="add-affinity-rule"):
     """Cluster Shared Volumes whose coordinator the rule also applies to."""
 
     def title(self, cluster: Cluster) -> str:
-        return _TITLES[self.kind].format(members=_members(cluster, self.vms, self.volumes))
+        return _TITLES[self.kind].format(members=_members_text(cluster, self.vms, self.volumes))
 
     def rule(self) -> AffinityRule:
         """Return the rule as it will be."""
@@ -47,7 +47,7 @@ class AddAffinityRule(Request, frozen=True, tag="add-affinity-rule"):
         return tuple(self._problems(cluster))
 
     def _problems(self, cluster: Cluster) -> Iterator[Problem]:
-        yield from _no_rules(cluster)
+        yield from _release_problems(cluster)
         if not capabilities(cluster.profile).features.affinity_rules:
             return
         if not self.name.strip() or len(self.name) > 100 or not self.name.isprintable():
@@ -64,8 +64,8 @@ class AddAffinityRule(Request, frozen=True, tag="add-affinity-rule"):
             return _no_rules_comment(cluster)
         return steps(
             f"New-ClusterAffinityRule -Name {quoted(self.name)} -RuleType {RULE_TYPES[self.kind]}",
-            *_changes(cluster, self.name, "Add", "To", self.vms, self.volumes),
-            f"{_found(self.name)} | Set-ClusterAffinityRule -Enabled 1",
+            *_member_commands(cluster, self.name, "Add", "To", self.vms, self.volumes),
+            f"{_get_rule(self.name)} | Set-ClusterAffinityRule -Enabled 1",
         )
 
 
@@ -95,7 +95,7 @@ class SetAffinityRule(Request, frozen=True, tag="set-affinity-rule"):
         )
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        before = _named(cluster, self.name)
+        before = _rule_named(cluster, self.name)
         if before is None:
             return (_no_such_rule(self.name),)
         is_switched_only = (self.kind, self.vms, self.volumes) == (None, None, None)
@@ -106,14 +106,17 @@ class SetAffinityRule(Request, frozen=True, tag="set-affinity-rule"):
     def powershell(self, cluster: Cluster) -> str:
         if not capabilities(cluster.profile).features.affinity_rules:
             return _no_rules_comment(cluster)
-        before = _named(cluster, self.name) or AffinityRule(self.name, AffinityKind.SAME_NODE, ())
+        before = _rule_named(cluster, self.name) or AffinityRule(self.name, AffinityKind.SAME_NODE, ())
         rule = self.rule(before)
         kind = "" if self.kind is None else f" -RuleType {RULE_TYPES[self.kind]}"
         enabled = "" if self.enabled is None else f" -Enabled {int(self.enabled)}"
+        set_command = ""
+        if kind or enabled:
+            set_command = f"{_get_rule(self.name)} | Set-ClusterAffinityRule{kind}{enabled}"
         return steps(
-            f"{_found(self.name)} | Set-ClusterAffinityRule{kind}{enabled}" if kind or enabled else "",
-            *_changes(cluster, self.name, "Add", "To", *_more(rule, before)),
-            *_changes(cluster, self.name, "Remove", "From", *_more(before, rule)),
+            set_command,
+            *_member_commands(cluster, self.name, "Add", "To", *_extra_members(rule, before)),
+            *_member_commands(cluster, self.name, "Remove", "From", *_extra_members(before, rule)),
         )
 
 
@@ -127,14 +130,14 @@ class RemoveAffinityRule(Request, frozen=True, tag="remove-affinity-rule"):
         return f"Remove the affinity rule {self.name[:100]}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        if _named(cluster, self.name) is not None:
+        if _rule_named(cluster, self.name) is not None:
             return ()
         return (_no_such_rule(self.name),)
 
     def powershell(self, cluster: Cluster) -> str:
         if not capabilities(cluster.profile).features.affinity_rules:
             return _no_rules_comment(cluster)
-        return f"{_found(self.name)} | Remove-ClusterAffinityRule"
+        return f"{_get_rule(self.name)} | Remove-ClusterAffinityRule"
 
 
 class SetAntiAffinity(Request, frozen=True, tag="set-anti-affinity"):
@@ -154,15 +157,15 @@ class SetAntiAffinity(Request, frozen=True, tag="set-anti-affinity"):
         return f"(Get-Cluster).ClusterEnforcedAntiAffinity = {int(self.enforced)}"
 
 
-def _members(cluster: Cluster, vms: Iterable[VmId], volumes: Iterable[VolumeId]) -> str:
-    there = [vm for vm in dict.fromkeys(vms) if vm in cluster.vms]
-    with_them = [volume for volume in dict.fromkeys(volumes) if volume in cluster.volumes]
-    if there or with_them:
-        return member_names(cluster, there, with_them)
+def _members_text(cluster: Cluster, vms: Iterable[VmId], volumes: Iterable[VolumeId]) -> str:
+    known_vms = [vm for vm in dict.fromkeys(vms) if vm in cluster.vms]
+    known_volumes = [volume for volume in dict.fromkeys(volumes) if volume in cluster.volumes]
+    if known_vms or known_volumes:
+        return member_names(cluster, known_vms, known_volumes)
     return "virtual machines"
 
 
-def _named(cluster: Cluster, name: str) -> AffinityRule | None:
+def _rule_named(cluster: Cluster, name: str) -> AffinityRule | None:
     return next((rule for rule in cluster.affinity.rules if rule.name.casefold() == name.casefold()), None)
 
 
@@ -170,7 +173,7 @@ def _no_such_rule(name: str) -> Problem:
     return Problem("no-such-rule", f"There is no affinity rule named {name[:100]}.")
 
 
-def _no_rules(cluster: Cluster) -> Iterator[Problem]:
+def _release_problems(cluster: Cluster) -> Iterator[Problem]:
     if not capabilities(cluster.profile).features.affinity_rules:
         text = f"Windows Server {cluster.profile.title} has no affinity rules."
         yield Problem("no-rules", text, "Use Windows Server 2022 or later.")
@@ -190,15 +193,15 @@ def _rule_problems(cluster: Cluster, rule: AffinityRule) -> Iterator[Problem]:
     if not rule.vms or len(rule.vms) + len(rule.volumes) < 2:
         text = "An affinity rule needs two virtual machines, or one and a Cluster Shared Volume."
         yield Problem("too-few", text, "Select more members.")
-    alone = next((cluster.vms[vm].name for vm in rule.vms if not cluster.vms[vm].highly_available), None)
-    if alone is not None:
-        text = f"{alone} can't be part of an affinity rule because it isn't clustered."
+    unclustered = next((cluster.vms[vm].name for vm in rule.vms if not cluster.vms[vm].highly_available), None)
+    if unclustered is not None:
+        text = f"{unclustered} can't be part of an affinity rule because it isn't clustered."
         yield Problem("not-clustered", text, "Leave it out.")
-    against = _contradicted(cluster, rule)
-    if against is not None:
-        other, vms = against
-        text = f"{other.name} {'separates' if other.kind.keeps_apart else 'keeps together'} {vm_names(cluster, vms)}"
-        text = f"{text}, and this rule does the opposite."
+    contradiction = _contradicting_rule(cluster, rule)
+    if contradiction is not None:
+        other, vms = contradiction
+        verb = "separates" if other.kind.keeps_apart else "keeps together"
+        text = f"{other.name} {verb} {vm_names(cluster, vms)}, and this rule does the opposite."
         yield warning("contradiction", text, "Remove one of the rules: if they are shut down, some can't start again.")
     # No VM may run where one of the volumes is coordinated.
     needed = len(rule.vms) + bool(rule.volumes)
@@ -216,7 +219,7 @@ def _rule_problems(cluster: Cluster, rule: AffinityRule) -> Iterator[Problem]:
         yield warning("too-few-domains", text, "If they are shut down, some can't start again.")
 
 
-def _contradicted(cluster: Cluster, rule: AffinityRule) -> tuple[AffinityRule, list[VmId]] | None:
+def _contradicting_rule(cluster: Cluster, rule: AffinityRule) -> tuple[AffinityRule, list[VmId]] | None:
     """Return a rule that contradicts this one, and the VMs that both name."""
     for other in cluster.affinity.rules:
         if not other.enabled or other.name.casefold() == rule.name.casefold():
@@ -241,26 +244,26 @@ def _volume_problems(cluster: Cluster, rule: AffinityRule) -> Iterator[Problem]:
             yield Problem("is-share", text, "Select a Cluster Shared Volume.")
 
 
-def _found(name: str) -> str:
+def _get_rule(name: str) -> str:
     return f"Get-ClusterAffinityRule | {where_name_is(name)}"
 
 
-def _more(rule: AffinityRule, than: AffinityRule) -> tuple[tuple[VmId, ...], tuple[VolumeId, ...]]:
+def _extra_members(rule: AffinityRule, than: AffinityRule) -> tuple[tuple[VmId, ...], tuple[VolumeId, ...]]:
     """The members that one rule has and the other one hasn't."""
     vms = tuple(vm for vm in rule.vms if vm not in than.vms)
     return vms, tuple(volume for volume in rule.volumes if volume not in than.volumes)
 
 
-def _changes(
+def _member_commands(
     cluster: Cluster, name: str, verb: str, where: str, vms: Iterable[VmId], volumes: Iterable[VolumeId]
 ) -> Iterator[str]:
     """The commands that add members to a rule, or remove them. A volume is named by its disk in the cluster."""
     groups = quoted_list(role_name(cluster, vm) for vm in vms)
     disks = quoted_list(_disk_name(cluster, volume) for volume in volumes)
     if groups:
-        yield f"{_found(name)} | {verb}-ClusterGroup{where}AffinityRule -Groups {groups}"
+        yield f"{_get_rule(name)} | {verb}-ClusterGroup{where}AffinityRule -Groups {groups}"
     if disks:
-        yield f"{_found(name)} | {verb}-ClusterSharedVolume{where}AffinityRule -ClusterSharedVolumes {disks}"
+        yield f"{_get_rule(name)} | {verb}-ClusterSharedVolume{where}AffinityRule -ClusterSharedVolumes {disks}"
 
 
 def _disk_name(cluster: Cluster, volume: VolumeId) -> str:

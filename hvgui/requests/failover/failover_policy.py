@@ -36,8 +36,8 @@ from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import Request, node_name, vm_name
 
 _DAY_HOURS = 24
-_USUAL_THRESHOLD = 4_294_967_295
-"""The value that the cluster interprets as "number of nodes minus one"."""
+_NOT_SET = 4_294_967_295
+"""The value of a role's property that isn't set. As a failover threshold, it means "number of nodes minus one"."""
 MOVE_TYPES = {MoveType.LIVE: 4_294_967_295, MoveType.QUICK: 1}
 """The values of `DefaultMoveType`."""
 _LONGEST_HOURS = 10_000.0
@@ -90,16 +90,17 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
         if not self.possible:
             yield Problem("no-owner", f"{vm.name} needs at least one possible owner.", "Select a node.")
         yield from self._bound_vm_problems(cluster, vm)
-        apart = [node for node in self.preferred if node not in self.possible]
-        if apart:
-            text = f"{node_name(cluster, apart[0])} is a preferred owner of {vm.name}, but not a possible owner."
+        not_possible = [node for node in self.preferred if node not in self.possible]
+        if not_possible:
+            text = f"{node_name(cluster, not_possible[0])} is a preferred owner of {vm.name}, but not a possible owner."
             yield warning("preferred-not-possible", text)
 
     def _bound_vm_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         """Check that the node that hosts the VM, or will host it, remains a possible owner."""
         task = cluster.tasks.get(vm.task) if vm.task is not None else None
         places = [vm.owner] if vm.state.holds_memory else []
-        places += [task.source, task.target] if task is not None else []
+        if task is not None:
+            places += [task.source, task.target]
         outside = [node for node in places if node not in (self.possible or ())]
         if outside:
             text = f"{vm.name} is running on {node_name(cluster, outside[0])}, or is being moved to or from this node."
@@ -120,10 +121,10 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
             name = role_name(cluster, self.vm)
             step = f"In Failover Cluster Manager, open the properties of {name} and clear its preferred owners."
             commands.append(comment(step))
-        had = old._possible_names(cluster)
-        has = self._possible_names(cluster)
-        added = [name for name in has if name not in had]
-        removed = [name for name in had if name not in has]
+        old_names = old._possible_names(cluster)
+        new_names = self._possible_names(cluster)
+        added = [name for name in new_names if name not in old_names]
+        removed = [name for name in old_names if name not in new_names]
         if added or removed:
             # Only the nodes count that the resource of its configuration allows as well.
             resources = (
@@ -183,24 +184,29 @@ class SetFailoverPolicy(_PolicyRequest, frozen=True, tag="set-failover-policy"):
                 f"foreach ($class in {others} + @({quoted_list(added)})) {{ [void]$classes.Add($class) }}",
                 "$role.AntiAffinityClassNames = $classes",
             )
-        name = role_name(cluster, self.vm)
+        if commands:
+            commands.insert(0, f"$role = {get_role(cluster, self.vm)}")
         seconds = self.start_delay_seconds
-        delay = comment(f"No cmdlet delays the start of one role. Start {name} {seconds:.0f} s later by hand.")
-        role = f"$role = {get_role(cluster, self.vm)}" if commands else ""
-        return steps(role, *commands, delay if seconds not in (0.0, old.start_delay_seconds) else "") or NOTHING
+        if seconds not in (0.0, old.start_delay_seconds):
+            name = role_name(cluster, self.vm)
+            text = f"No cmdlet delays the start of one role. Start {name} {seconds:.0f} s later by hand."
+            commands.append(comment(text))
+        return steps(*commands) or NOTHING
 
     def _properties(self, cluster: Cluster) -> dict[str, object]:
         """Return the properties of the role. The period is in whole hours, and the largest number means "not set"."""
         policy = self.policy
         between = policy.failback is Failback.BETWEEN_HOURS
-        return {
-            "FailoverThreshold": _USUAL_THRESHOLD if policy.most_failures is None else policy.most_failures,
+        properties: dict[str, object] = {
+            "FailoverThreshold": _NOT_SET if policy.most_failures is None else policy.most_failures,
             "FailoverPeriod": math.ceil(policy.period_hours),
             "AutoFailbackType": int(policy.failback is not Failback.PREVENT),
-            "FailbackWindowStart": policy.from_hour if between else _USUAL_THRESHOLD,
-            "FailbackWindowEnd": policy.to_hour if between else _USUAL_THRESHOLD,
-            **({"Priority": int(self.priority)} if is_2012(cluster) else {}),
+            "FailbackWindowStart": policy.from_hour if between else _NOT_SET,
+            "FailbackWindowEnd": policy.to_hour if between else _NOT_SET,
         }
+        if is_2012(cluster):
+            properties["Priority"] = int(self.priority)
+        return properties
 
 
 class SetMoveType(_PolicyRequest, frozen=True, tag="set-move-type"):
@@ -284,40 +290,47 @@ class SetGroupSet(Request, frozen=True, tag="set-group-set"):
     def powershell(self, cluster: Cluster) -> str:
         if not capabilities(cluster.profile).features.group_sets:
             return comment(f"Windows Server {cluster.profile.title} doesn't support sets of virtual machines.")
-        sets = cluster.group_sets
         lookup = f"Get-ClusterGroupSet | {where_name_is(self.name)}"
-        before = sets.named(self.name) or GroupSet(self.name, ())
-        new = self.group_set()
-        is_new = sets.named(self.name) is None
-        added = [vm for vm in dict.fromkeys(self.vms) if vm not in before.vms]
-        wanted = {earlier.casefold() for earlier in self.after}
-        known = {earlier.casefold() for earlier in before.after}
-        groups = quoted_list(role_name(cluster, vm) for vm in added)
+        before = cluster.group_sets.named(self.name)
+        old_startup = {} if before is None else _startup(before)
         return (
             steps(
-                *(
-                    _leave_set_command(cluster, group_set, vm)
-                    for vm in added
-                    for group_set in sets.sets
-                    if vm in group_set.vms
-                ),
-                f"New-ClusterGroupSet -Name {quoted(self.name)} -Group {groups}" if is_new else "",
-                *("" if is_new else f"{lookup} | Add-ClusterGroupToSet -Group {_role(cluster, vm)}" for vm in added),
-                *(_leave_set_command(cluster, before, vm) for vm in before.vms if vm not in self.vms),
-                setting(f"{lookup} | Set-ClusterGroupSet", changes({} if is_new else _startup(before), _startup(new))),
-                *(
-                    f"{lookup} | Add-ClusterGroupSetDependency -Provider {quoted(earlier)}"
-                    for earlier in self.after
-                    if earlier.casefold() not in known
-                ),
-                *(
-                    f"{lookup} | Remove-ClusterGroupSetDependency -Provider {quoted(earlier)}"
-                    for earlier in before.after
-                    if earlier.casefold() not in wanted
-                ),
+                *self._member_commands(cluster, before, lookup),
+                setting(f"{lookup} | Set-ClusterGroupSet", changes(old_startup, _startup(self.group_set()))),
+                *self._dependency_commands(before, lookup),
             )
             or NOTHING
         )
+
+    def _member_commands(self, cluster: Cluster, before: GroupSet | None, lookup: str) -> Iterator[str]:
+        """Yield the commands that create the set or change its VMs. `before` is None for a new set."""
+        old_vms = () if before is None else before.vms
+        added = [vm for vm in dict.fromkeys(self.vms) if vm not in old_vms]
+        for vm in added:
+            for group_set in cluster.group_sets.sets:
+                if vm in group_set.vms:
+                    yield _leave_set_command(cluster, group_set, vm)
+        if before is None:
+            groups = quoted_list(role_name(cluster, vm) for vm in added)
+            yield f"New-ClusterGroupSet -Name {quoted(self.name)} -Group {groups}"
+            return
+        for vm in added:
+            yield f"{lookup} | Add-ClusterGroupToSet -Group {_role(cluster, vm)}"
+        for vm in old_vms:
+            if vm not in self.vms:
+                yield _leave_set_command(cluster, before, vm)
+
+    def _dependency_commands(self, before: GroupSet | None, lookup: str) -> Iterator[str]:
+        """Yield the commands that change which sets start before this one."""
+        old_providers = () if before is None else before.after
+        old_keys = {provider.casefold() for provider in old_providers}
+        new_keys = {provider.casefold() for provider in self.after}
+        for provider in self.after:
+            if provider.casefold() not in old_keys:
+                yield f"{lookup} | Add-ClusterGroupSetDependency -Provider {quoted(provider)}"
+        for provider in old_providers:
+            if provider.casefold() not in new_keys:
+                yield f"{lookup} | Remove-ClusterGroupSetDependency -Provider {quoted(provider)}"
 
 
 def _startup(group_set: GroupSet) -> dict[str, object]:
@@ -334,7 +347,7 @@ def _role(cluster: Cluster, vm: VmId) -> str:
 
 
 def _leave_set_command(cluster: Cluster, group_set: GroupSet, vm: VmId) -> str:
-    """A role is in one set only."""
+    """Return the command that removes a VM from a set. A role can only be in one."""
     lookup = f"Get-ClusterGroupSet | {where_name_is(group_set.name)}"
     return f"{lookup} | Remove-ClusterGroupFromSet -Group {_role(cluster, vm)}"
 

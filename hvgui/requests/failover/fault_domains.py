@@ -24,7 +24,7 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.storage.sans import FailSan, RestoreSan, SanRequest
 
 
-def _lacking(cluster: Cluster) -> str:
+def _unsupported_comment(cluster: Cluster) -> str:
     return comment(f"Windows Server {cluster.profile.title} doesn't support sites and racks.")
 
 
@@ -40,14 +40,14 @@ class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
         return f"Set the site and rack of {node_name(cluster, self.node)} to {where}"
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
-        wrong = (
+        problems = (
             *fault_domain_release_problems(cluster),
             *place_name_problems("site", self.site),
             *place_name_problems("rack", self.rack),
             *place_name_problems("chassis", self.chassis),
         )
         others = [node for node in cluster.nodes.values() if node.id != self.node]
-        return wrong or _rack_problems(others, self.site, self.rack) or self._chassis_problems(others)
+        return problems or _rack_problems(others, self.site, self.rack) or self._chassis_problems(others)
 
     def _chassis_problems(self, others: Sequence[Node]) -> tuple[Problem, ...]:
         """Blades in one chassis share its rack and site."""
@@ -61,10 +61,11 @@ class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
 
     def powershell(self, cluster: Cluster) -> str:
         if not cluster.profile.failures.preferred_site:
-            return _lacking(cluster)
+            return _unsupported_comment(cluster)
         nodes = cluster.nodes.values()
-        lines, parent = [], ""
-        # Each with its current parent domain.
+        lines = []
+        parent = ""
+        # From the outside in. `known` has the existing domains of a kind, each with its present parent.
         for kind, name, known in (
             ("Site", self.site, {node.site: "" for node in nodes}),
             ("Rack", self.rack, {node.rack: node.site for node in nodes}),
@@ -84,7 +85,7 @@ class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
 
 
 def _rack_problems(others: Sequence[Node | San], site: str, rack: str) -> tuple[Problem, ...]:
-    """A rack is in one site."""
+    """Check that the rack isn't in another site already."""
     elsewhere = next((other for other in others if rack and other.rack == rack and other.site != site), None)
     if elsewhere is None:
         return ()
@@ -105,12 +106,12 @@ class SetSanFaultDomain(SanRequest, frozen=True, tag="set-san-fault-domain"):
         return f"Set the site and rack of {san_name(cluster, self.san)} to {where}"
 
     def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
-        wrong = (
+        problems = (
             *fault_domain_release_problems(cluster),
             *place_name_problems("site", self.site),
             *place_name_problems("rack", self.rack),
         )
-        return wrong or _rack_problems(list(cluster.nodes.values()), self.site, self.rack)
+        return problems or _rack_problems(list(cluster.nodes.values()), self.site, self.rack)
 
 
 class SetPreferredSite(Request, frozen=True, tag="set-preferred-site"):
@@ -128,19 +129,19 @@ class SetPreferredSite(Request, frozen=True, tag="set-preferred-site"):
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         if self.vm is not None and self.vm not in cluster.vms:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
-        wrong = fault_domain_release_problems(cluster)
+        problems = fault_domain_release_problems(cluster)
         sites = sites_of(cluster)
-        if wrong or not self.site or self.site in sites:
-            return wrong
+        if problems or not self.site or self.site in sites:
+            return problems
         text = f"No node of {cluster.name} is in a site named {self.site}."
-        there = f"Select one of these sites: {', '.join(sites)}." if sites else "Set the site of its nodes first."
-        return (Problem("no-such-site", text, there),)
+        remedy = f"Select one of these sites: {', '.join(sites)}." if sites else "Set the site of its nodes first."
+        return (Problem("no-such-site", text, remedy),)
 
     def powershell(self, cluster: Cluster) -> str:
         if not cluster.profile.failures.preferred_site:
-            return _lacking(cluster)
-        whose = "Get-Cluster" if self.vm is None else get_role(cluster, self.vm)
-        return f"({whose}).PreferredSite = {quoted(self.site)}"
+            return _unsupported_comment(cluster)
+        get_owner = "Get-Cluster" if self.vm is None else get_role(cluster, self.vm)
+        return f"({get_owner}).PreferredSite = {quoted(self.site)}"
 
 
 class PlaceRequest(Request, frozen=True):
@@ -182,8 +183,14 @@ class PlaceRequest(Request, frozen=True):
         raise NotImplementedError
 
 
-def _possible(cluster: Cluster, requests: tuple[Request, ...]) -> tuple[Request, ...]:
+def _without_refused(cluster: Cluster, requests: tuple[Request, ...]) -> tuple[Request, ...]:
     return tuple(request for request in requests if not blockers(request.check(cluster)))
+
+
+def _server_list(cluster: Cluster, place: FaultDomain) -> str:
+    """Return `: NODE1, NODE2` for the end of a sentence, or nothing if the place has no nodes."""
+    names = node_names(cluster, nodes_in(cluster, place))
+    return f": {names}" if names else ""
 
 
 class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
@@ -195,7 +202,9 @@ class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
     def parts(self, cluster: Cluster) -> tuple[Request, ...]:
         sans = (FailSan(san) for san in sans_in(cluster, self.place))
         witness = (FailWitnessShare(),) if has_witness(cluster, self.place) else ()
-        return _possible(cluster, (*(CrashNode(node) for node in nodes_in(cluster, self.place)), *sans, *witness))
+        return _without_refused(
+            cluster, (*(CrashNode(node) for node in nodes_in(cluster, self.place)), *sans, *witness)
+        )
 
     def place_problems(self, cluster: Cluster, name: str) -> tuple[Problem, ...]:
         if not self.parts(cluster):
@@ -208,8 +217,8 @@ class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
         if running:
             count = "One virtual machine" if running == 1 else f"{running} virtual machines"
             problems = (warning("vms-die", f"{count} in {name} will fail."),)
-        above = sorted({vm for san in sans for vm in vms_on_san(cluster, san.id)} - inside)
-        problems += loss_warnings(cluster, tuple(above), *(replace(san, up=False) for san in sans))
+        outside_vms = sorted({vm for san in sans for vm in vms_on_san(cluster, san.id)} - inside)
+        problems += loss_warnings(cluster, tuple(outside_vms), *(replace(san, up=False) for san in sans))
         problems += (*offline_warnings(cluster, nodes), *self._witness_problems(cluster, name))
         return with_findings(self, cluster, problems)
 
@@ -225,9 +234,8 @@ class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
             yield warning("witness-without-site", text, "Set its site in the quorum settings.")
 
     def powershell(self, cluster: Cluster) -> str:
-        names = self.names(cluster)["place"]
-        nodes = node_names(cluster, nodes_in(cluster, self.place))
-        return comment(f"No cmdlet lets {names} fail. Turn off its servers{f': {nodes}' if nodes else ''}.")
+        place = self.names(cluster)["place"]
+        return comment(f"No cmdlet lets {place} fail. Turn off its servers{_server_list(cluster, self.place)}.")
 
 
 class RestorePlace(PlaceRequest, frozen=True, tag="restore-fault-domain"):
@@ -238,7 +246,7 @@ class RestorePlace(PlaceRequest, frozen=True, tag="restore-fault-domain"):
     def parts(self, cluster: Cluster) -> tuple[Request, ...]:
         nodes = (PowerOnNode(node) for node in nodes_in(cluster, self.place))
         witness = (RestoreWitnessShare(),) if has_witness(cluster, self.place) else ()
-        return _possible(cluster, (*(RestoreSan(san) for san in sans_in(cluster, self.place)), *witness, *nodes))
+        return _without_refused(cluster, (*(RestoreSan(san) for san in sans_in(cluster, self.place)), *witness, *nodes))
 
     def place_problems(self, cluster: Cluster, name: str) -> tuple[Problem, ...]:
         if self.parts(cluster):
@@ -246,5 +254,4 @@ class RestorePlace(PlaceRequest, frozen=True, tag="restore-fault-domain"):
         return (Problem("up-already", f"All servers and storage systems in {name} are already on."),)
 
     def powershell(self, cluster: Cluster) -> str:
-        nodes = node_names(cluster, nodes_in(cluster, self.place))
-        return comment(f"Turn on the storage systems first, then the servers{f': {nodes}' if nodes else ''}.")
+        return comment(f"Turn on the storage systems first, then the servers{_server_list(cluster, self.place)}.")

@@ -132,9 +132,11 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
             return
         yield from site_problems(cluster, self.witness_site)
         sites = sites_of(cluster)
-        alike = next((site for site in sites if site.casefold() == self.witness_site.casefold()), None)
-        if alike is not None and self.witness_site not in sites:
-            yield Problem("no-such-site", f"The site of the nodes is named {alike}.", "Enter it exactly like that.")
+        similar_site = next((site for site in sites if site.casefold() == self.witness_site.casefold()), None)
+        if similar_site is not None and self.witness_site not in sites:
+            yield Problem(
+                "no-such-site", f"The site of the nodes is named {similar_site}.", "Enter it exactly like that."
+            )
             return
         nodes = voters(cluster, members(cluster))
         inside = sum(cluster.nodes[node].site == self.witness_site for node in nodes)
@@ -166,12 +168,12 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
         if model is best or (best.has_witness and model in (QuorumModel.NODE_AND_SHARE, QuorumModel.NODE_AND_CLOUD)):
             return
         lost = survivable_losses(model, nodes, witness_up=True) or 0
-        can = f"can sustain the failure of {lost} {'node' if lost == 1 else 'nodes'}"
+        ability = f"can sustain the failure of {lost} {'node' if lost == 1 else 'nodes'}"
         if not lost:
-            can = "can't sustain the failure of a node"
+            ability = "can't sustain the failure of a node"
         yield warning(
             "not-recommended",
-            f"With {nodes} nodes, {label(model)} {can}. {label(best)} is recommended.",
+            f"With {nodes} nodes, {label(model)} {ability}. {label(best)} is recommended.",
         )
 
     def powershell(self, cluster: Cluster) -> str:
@@ -205,43 +207,46 @@ class SetHeartbeat(Request, frozen=True, tag="set-heartbeat"):
         ranges = ranges_of(cluster.profile)
         beat = self.heartbeat
         name = cluster.profile.title
-        asked = [
+        settings = [
             ("delay on the same subnet", beat.same_subnet_delay_ms, ranges.delay_ms, " ms"),
             ("delay across subnets", beat.cross_subnet_delay_ms, ranges.cross_delay_ms, " ms"),
             ("threshold on the same subnet", beat.same_subnet_threshold, ranges.threshold, ""),
             ("threshold across subnets", beat.cross_subnet_threshold, ranges.threshold, ""),
         ]
         if cluster.profile.failures.preferred_site:
-            asked.append(("delay across sites", beat.cross_site_delay_ms, ranges.cross_delay_ms, " ms"))
-            asked.append(("threshold across sites", beat.cross_site_threshold, ranges.threshold, ""))
-        return tuple(
-            Problem("range", f"The {what} must be between {low:,} and {high:,}{unit} on {name}, not {value:,}.")
-            for what, value, (low, high), unit in asked
-            if not low <= value <= high
-        )
+            settings.append(("delay across sites", beat.cross_site_delay_ms, ranges.cross_delay_ms, " ms"))
+            settings.append(("threshold across sites", beat.cross_site_threshold, ranges.threshold, ""))
+        problems = []
+        for title, value, (low, high), unit in settings:
+            if not low <= value <= high:
+                text = f"The {title} must be between {low:,} and {high:,}{unit} on {name}, not {value:,}."
+                problems.append(Problem("range", text))
+        return tuple(problems)
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The history of a route should be twice as long as the largest threshold, so that it
         shows why a node was removed."""
         new = _heartbeat_properties(cluster, self.heartbeat)
         values = changes(_heartbeat_properties(cluster, cluster.heartbeat), new)
-        length = 2 * max(value for name, value in new.items() if name.endswith("Threshold"))
-        history = (
-            f"if ((Get-Cluster).RouteHistoryLength -lt {length}) {{ (Get-Cluster).RouteHistoryLength = {length} }}"
-        )
-        needs_history = cluster.profile.failures.dynamic_witness and any(name.endswith("Threshold") for name in values)
-        return steps(*assignments("(Get-Cluster)", values), history if needs_history else "") or NOTHING
+        commands = list(assignments("(Get-Cluster)", values))
+        if cluster.profile.failures.dynamic_witness and any(name.endswith("Threshold") for name in values):
+            length = 2 * max(value for name, value in new.items() if name.endswith("Threshold"))
+            history = "(Get-Cluster).RouteHistoryLength"
+            commands.append(f"if ({history} -lt {length}) {{ {history} = {length} }}")
+        return steps(*commands) or NOTHING
 
 
 def _heartbeat_properties(cluster: Cluster, beat: HeartbeatSettings) -> dict[str, int]:
-    sites = {"CrossSiteDelay": beat.cross_site_delay_ms, "CrossSiteThreshold": beat.cross_site_threshold}
-    return {
+    properties = {
         "SameSubnetDelay": beat.same_subnet_delay_ms,
         "SameSubnetThreshold": beat.same_subnet_threshold,
         "CrossSubnetDelay": beat.cross_subnet_delay_ms,
         "CrossSubnetThreshold": beat.cross_subnet_threshold,
-        **(sites if cluster.profile.failures.preferred_site else {}),
     }
+    if cluster.profile.failures.preferred_site:
+        properties["CrossSiteDelay"] = beat.cross_site_delay_ms
+        properties["CrossSiteThreshold"] = beat.cross_site_threshold
+    return properties
 
 
 class SetNodeVote(NodeRequest, frozen=True, tag="set-node-vote"):
@@ -288,13 +293,7 @@ class ForceQuorum(NodeRequest, frozen=True, tag="force-quorum"):
         active = quorum_status(cluster).active
         if active:
             text = f"The cluster already has quorum with {node_names(cluster, active, most=3)}."
-            return (
-                Problem(
-                    "has-quorum",
-                    text,
-                    "Let this node join it instead.",
-                ),
-            )
+            return (Problem("has-quorum", text, "Let this node join it instead."),)
         if state is not NodeState.ISOLATED:
             text = f"Can't force {name} to start because it is {label(state)}, and not waiting for quorum."
             return (Problem("not-waiting", text, "Select an isolated node."),)
@@ -374,7 +373,7 @@ def witness_disk_problems(cluster: Cluster, lun_id: LunId, nodes: Iterable[NodeI
     if lun.use not in (LunUse.AVAILABLE, LunUse.WITNESS) or cluster.vms_on_lun(lun_id):
         text = f"{lun_name(cluster, lun_id)} is already used as {label(lun.use)}."
         yield Problem("lun-in-use", text, "Select a LUN that isn't in use. Half a gigabyte is enough.")
-    away = [node for node in nodes if not reaches_lun(cluster, node, lun)]
-    if away:
-        text = f"{node_name(cluster, away[0])} can't access {lun.name}."
+    without_access = [node for node in nodes if not reaches_lun(cluster, node, lun)]
+    if without_access:
+        text = f"{node_name(cluster, without_access[0])} can't access {lun.name}."
         yield Problem("no-path", text, "Present the LUN to all nodes, or restore the path.")

@@ -37,7 +37,7 @@ def isolation_problems(cluster: Cluster) -> tuple[Problem, ...]:
     return (Problem("no-resiliency", text, "Use Windows Server 2016 or later."),)
 
 
-def _lacking(cluster: Cluster) -> str:
+def _unsupported_comment(cluster: Cluster) -> str:
     return comment(f"Windows Server {cluster.profile.title} has no compute resiliency.")
 
 
@@ -52,21 +52,21 @@ class SetResiliency(Request, frozen=True, tag="set-resiliency"):
         return isolation_problems(cluster) or tuple(self._problems())
 
     def _problems(self) -> Iterator[Problem]:
-        asked = self.resiliency
-        for what, seconds in (
-            ("time that VMs stay with an isolated node", asked.default_period_seconds),
-            ("duration of a quarantine", asked.quarantine_seconds),
+        settings = self.resiliency
+        for title, seconds in (
+            ("time that VMs stay with an isolated node", settings.default_period_seconds),
+            ("duration of a quarantine", settings.quarantine_seconds),
         ):
-            is_endless = seconds == asked.quarantine_seconds == UNTIL_CLEARED_SECONDS
+            is_endless = seconds == settings.quarantine_seconds == UNTIL_CLEARED_SECONDS
             if not 0.0 <= seconds <= LONGEST_PERIOD_SECONDS and not is_endless:
-                yield Problem("range", f"The {what} is 0 s to 7 days, not {format_seconds(seconds)}.")
-        if not 0 <= asked.quarantine_threshold <= MAX_ISOLATIONS:
+                yield Problem("range", f"The {title} is 0 s to 7 days, not {format_seconds(seconds)}.")
+        if not 0 <= settings.quarantine_threshold <= MAX_ISOLATIONS:
             text = f"The failures before a quarantine must be 0 to {MAX_ISOLATIONS:,}."
             yield Problem("range", text, "Enter 0 to turn off quarantine.")
 
     def powershell(self, cluster: Cluster) -> str:
         if not cluster.profile.failures.isolates:
-            return _lacking(cluster)
+            return _unsupported_comment(cluster)
         values = changes(_properties(cluster.resiliency), _properties(self.resiliency))
         return steps(*assignments("(Get-Cluster)", values)) or NOTHING
 
@@ -104,9 +104,9 @@ class SetVmResiliency(Request, frozen=True, tag="set-vm-resiliency"):
         vm = cluster.vms.get(self.vm)
         if vm is None:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
-        wrong = tuple(period_problems(self.resiliency_seconds or 0.0, self.storage_pause_seconds or 0.0))
-        if wrong:
-            return wrong
+        problems = tuple(period_problems(self.resiliency_seconds or 0.0, self.storage_pause_seconds or 0.0))
+        if problems:
+            return problems
         if not vm.highly_available and self.resiliency_seconds:
             text = f"{vm.name} isn't clustered, so it always stays with its node."
             return (*isolation_problems(cluster), warning("not-clustered", text))
@@ -114,7 +114,7 @@ class SetVmResiliency(Request, frozen=True, tag="set-vm-resiliency"):
 
     def powershell(self, cluster: Cluster) -> str:
         if not cluster.profile.failures.isolates:
-            return _lacking(cluster)
+            return _unsupported_comment(cluster)
         commands = []
         vm = cluster.vms.get(self.vm)
         if vm is not None and vm.highly_available and self.resiliency_seconds not in (None, vm.resiliency_seconds):
@@ -140,5 +140,5 @@ class ClearQuarantine(NodeRequest, frozen=True, tag="clear-quarantine"):
 
     def powershell(self, cluster: Cluster) -> str:
         if not cluster.profile.failures.isolates:
-            return _lacking(cluster)
+            return _unsupported_comment(cluster)
         return on_node(cluster, "Start-ClusterNode", self.node, "-ClearQuarantine")

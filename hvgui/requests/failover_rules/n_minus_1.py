@@ -1,7 +1,8 @@
 """N-1 capacity: whether the clustered VMs restart after the failure of nodes, SANs or the witness.
 
-The rule is `restarts_after`, which takes the steps of the failover on a copy. Totals stand in front of it as a filter,
-and only answer where the rule can't end differently. `FailureVerdicts` adds the load, the price and what isn't known.
+`restarts_after` gives the answer by taking the steps of the failover on a copy. That is slow, so sums of memory and
+processors are compared first, and decide wherever the placement can't matter. `FailureVerdicts` adds the load, the
+side effects and what isn't known.
 """
 
 from __future__ import annotations
@@ -144,7 +145,7 @@ class SpareCapacity:
         """`placed`: how much of `MAX_PLACED` no question may use."""
         self.before_tasks = cluster
         """The cluster in which VMs that are on their way are still on their old nodes."""
-        self.cluster = cluster = _settled(cluster)
+        self.cluster = cluster = _after_tasks(cluster)
         self.hosts = [node.id for node in cluster.nodes.values() if node.takes_vms]
         self._alive = [node for node in cluster.nodes if is_alive(cluster, node)]
         self._rooms = Rooms(cluster)
@@ -161,9 +162,9 @@ class SpareCapacity:
     @property
     def is_unsettled(self) -> bool:
         """Return whether clustered VMs are waiting for a node, or are on one that has left the cluster."""
-        gone = {node.id for node in self.cluster.nodes.values() if not node.is_up}
+        down_nodes = {node.id for node in self.cluster.nodes.values() if not node.is_up}
         vms = self.cluster.vms.values()
-        return any(vm.highly_available for vm in vms if vm.is_awaited or (vm.owner in gone and vm.assigned_bytes))
+        return any(vm.highly_available for vm in vms if vm.is_awaited or (vm.owner in down_nodes and vm.assigned_bytes))
 
     def without(
         self,
@@ -178,13 +179,15 @@ class SpareCapacity:
         The answer is unknown if it takes placing more than `max_effort` VMs.
         """
         left = self._cluster_after_loss(nodes, sans, witness=witness)
-        return self._lost_at_once(left, nodes, sans) or self._capacity(left, nodes, min(max_effort, self._max_effort))
+        return self._quorum_or_storage_loss(left, nodes, sans) or self._capacity(
+            left, nodes, min(max_effort, self._max_effort)
+        )
 
     def without_quorum_or_storage(
         self, nodes: Collection[NodeId], sans: Collection[SanId] = (), *, witness: bool = False
     ) -> LossResult | None:
         """Return the same if the loss costs quorum or storage, which no placement changes. Otherwise None."""
-        return self._lost_at_once(self._cluster_after_loss(nodes, sans, witness=witness), nodes, sans)
+        return self._quorum_or_storage_loss(self._cluster_after_loss(nodes, sans, witness=witness), nodes, sans)
 
     def result_for(self, reason: Reason) -> LossResult:
         """Return the result of a loss that isn't sustained, or may not be."""
@@ -197,7 +200,7 @@ class SpareCapacity:
         `MAX_PLACED`. If the answer is unknown, so are the details."""
         cluster = self.cluster
         left = self._cluster_after_loss(nodes, sans, witness=witness)
-        result = self._lost_at_once(left, nodes, sans)
+        result = self._quorum_or_storage_loss(left, nodes, sans)
         if result is None:
             result = self._capacity(left, nodes, None)
         elif result.reason and result.reason.luns:
@@ -205,8 +208,8 @@ class SpareCapacity:
         else:
             stopping = (vm for vm in _running(cluster, cluster.vms) if not vm.state.is_down)
             result = _with_offline(result, {vm.id: WhyOffline(OfflineCode.NO_QUORUM, vm.name) for vm in stopping})
-        there = (cluster.vms[vm] for node in nodes for vm in sorted(cluster.vms_on(node)))
-        unclustered = tuple(vm.id for vm in there if not vm.state.is_down and not vm.highly_available)
+        lost_vms = (cluster.vms[vm] for node in nodes for vm in sorted(cluster.vms_on(node)))
+        unclustered = tuple(vm.id for vm in lost_vms if not vm.state.is_down and not vm.highly_available)
         return replace(result, unclustered=unclustered)
 
     def capacity_without(self, nodes: Collection[NodeId]) -> LossResult:
@@ -236,7 +239,9 @@ class SpareCapacity:
             left.put(replace(cluster.sans[san], up=False))
         return left
 
-    def _lost_at_once(self, left: Cluster, nodes: Collection[NodeId], sans: Collection[SanId]) -> LossResult | None:
+    def _quorum_or_storage_loss(
+        self, left: Cluster, nodes: Collection[NodeId], sans: Collection[SanId]
+    ) -> LossResult | None:
         cluster = self.cluster
         if not self._has_quorum(left, nodes):
             return self.result_for(Reason(ReasonCode.QUORUM_LOST))
@@ -255,37 +260,42 @@ class SpareCapacity:
         if manual := tuple([vm.id for vm in vms if vm.priority is stays_off]):
             result = self.result_for(Reason(ReasonCode.NO_AUTO_START, manual))
             if max_effort is None:
-                return _with_fates(result, restarts_after(left, nodes))
+                return _with_restarts(result, restarts_after(left, nodes))
             return result
-        by_totals = self._by_totals(vms, nodes)
+        by_totals = self._result_by_totals(vms, nodes)
         if max_effort is not None:
-            result = by_totals or self._within_limit(left, nodes, len(vms), max_effort)
+            result = by_totals or self._result_by_placing(left, nodes, len(vms), max_effort)
+        elif by_totals is None:
+            result = self._result_of(restarts_after(left, nodes))
         else:
-            after = restarts_after(left, nodes)
-            result = self._judged(after) if by_totals is None else _with_fates(by_totals, after)
+            result = _with_restarts(by_totals, restarts_after(left, nodes))
         if result.answer == "no" and any(node.saves_power for node in left.nodes.values()):
             return replace(self.result_for(Reason(ReasonCode.POWER_SAVING)), effort=result.effort)
         return result
 
-    def _within_limit(self, left: Cluster, nodes: Collection[NodeId], vm_count: int, max_effort: int) -> LossResult:
-        """Return the answer of the rule if it takes no more than `max_effort`."""
+    def _result_by_placing(
+        self, left: Cluster, nodes: Collection[NodeId], vm_count: int, max_effort: int
+    ) -> LossResult:
+        """Return the result of placing the VMs one by one, or "unknown" if that takes more than `max_effort`."""
         if vm_count > max_effort:
             return self.result_for(Reason(ReasonCode.TOO_MANY_VMS))
         after = restarts_after(left, nodes, max_effort)
-        is_abandoned = after.effort > max_effort
-        result = self.result_for(Reason(ReasonCode.TOO_MANY_VMS)) if is_abandoned else self._judged(after)
+        if after.effort > max_effort:
+            result = self.result_for(Reason(ReasonCode.TOO_MANY_VMS))
+        else:
+            result = self._result_of(after)
         return replace(result, effort=after.effort)
 
-    def _by_totals(self, vms: Sequence[VirtualMachine], nodes: Collection[NodeId]) -> LossResult | None:
+    def _result_by_totals(self, vms: Sequence[VirtualMachine], nodes: Collection[NodeId]) -> LossResult | None:
         """Return the answer if it's the same whichever node each VM gets, or else None."""
         others = [row for row, node in enumerate(self.hosts) if node not in nodes]
         if not vms:
             return _SUSTAINED
         if not others:
             return self.result_for(Reason(ReasonCode.NO_OTHER_NODE))
-        needs, able = self._needs_after_failures(nodes, vms)
-        takers = [row for row in others if able >> row & 1]
-        if surely_fit(needs, self.room[takers]) or self._fit_in_turn(vms, takers):
+        needs, host_mask = self._needs_after_failures(nodes, vms)
+        takers = [row for row in others if host_mask >> row & 1]
+        if surely_fit(needs, self.room[takers]) or self._fit_in_priority_order(vms, takers):
             return _SUSTAINED
         # A VM with Dynamic Memory that has restarted can give memory to the next one, down to its minimum.
         least_bytes = sum(vm.memory.settings.least_bytes for vm in vms)
@@ -294,7 +304,7 @@ class SpareCapacity:
             return self.result_for(Reason(ReasonCode.NO_MEMORY))
         return None
 
-    def _fit_in_turn(self, vms: Sequence[VirtualMachine], takers: list[int]) -> bool:
+    def _fit_in_priority_order(self, vms: Sequence[VirtualMachine], takers: list[int]) -> bool:
         """Return whether each VM is certain to find room when its turn comes, wherever those before it have gone."""
         if not takers or self.cluster.group_sets.sets or any(vm.resiliency_seconds for vm in vms):
             return False  # These change the order.
@@ -313,21 +323,22 @@ class SpareCapacity:
             self._spare_bytes[node] = sum(max(0, vm.assigned_bytes - vm.memory.settings.least_bytes) for vm in vms)
         return self._spare_bytes[node]
 
-    def _judged(self, after: Restarts) -> LossResult:
+    def _result_of(self, after: Restarts) -> LossResult:
         """Return the answer for VMs that were placed one by one."""
         if after.depends_on_timing:
             return self.result_for(Reason(ReasonCode.TIMING))
-        if (reason := self._why_not(after)) is None:
-            return _with_fates(_SUSTAINED, after)
+        if (reason := self._failure_reason(after)) is None:
+            return _with_restarts(_SUSTAINED, after)
         homeless = None if reason.code is ReasonCode.NO_NETWORK else reason.vms[0]
-        return _with_fates(replace(self.result_for(reason), homeless=homeless), after)
+        return _with_restarts(replace(self.result_for(reason), homeless=homeless), after)
 
-    def _why_not(self, after: Restarts) -> Reason | None:
+    def _failure_reason(self, after: Restarts) -> Reason | None:
         cluster = self.cluster
         if homeless := tuple(vm for vm in after.offline if vm not in after.stopped):
             records = (cluster.vms[vm] for vm in homeless)
-            is_worn_out = all(vm.failed_over_ns and has_no_failover_left(cluster, vm) for vm in records)
-            return Reason(ReasonCode.NO_FAILOVER_LEFT if is_worn_out else ReasonCode.NO_HOST, homeless)
+            has_used_up_failovers = all(vm.failed_over_ns and has_no_failover_left(cluster, vm) for vm in records)
+            code = ReasonCode.NO_FAILOVER_LEFT if has_used_up_failovers else ReasonCode.NO_HOST
+            return Reason(code, homeless)
         if saved := tuple(after.offline):
             return Reason(ReasonCode.SAVED_FOR_GOOD, saved, tuple(dict.fromkeys(after.stopped[vm] for vm in saved)))
         for vm_id, node in after.nodes.items():
@@ -340,12 +351,12 @@ class SpareCapacity:
         """Return whether the other nodes restart the VMs of a node without stopping others. Unlike `without`, this
         leaves out what no capacity can change: quorum, the pool, and VMs that may not restart."""
         vms = [vm for vm in self.failing_over_from(node) if vm.priority is not Priority.NO_AUTO_START]
-        loss = self._by_totals(vms, (node,))
+        loss = self._result_by_totals(vms, (node,))
         if loss is None:
             after = restarts_after(self.cluster, (node,))
             wanted = {vm.id for vm in vms if not has_no_failover_left(self.cluster, vm)}
             offline = {vm: why for vm, why in after.offline.items() if vm in wanted}
-            loss = self._judged(after._replace(offline=offline))
+            loss = self._result_of(after._replace(offline=offline))
         return loss.is_harmless
 
     def after_moves(self, cluster: Cluster) -> SpareCapacity:
@@ -360,13 +371,13 @@ class SpareCapacity:
 
     def pairs_in_doubt(self, nodes: Sequence[NodeId]) -> list[tuple[NodeId, NodeId]]:
         """Return the pairs of these nodes whose VMs aren't certain to find room on the other hosts."""
-        needs, able = zip(*map(self.needs_after_failure, nodes), strict=True)
+        needs, host_masks = zip(*map(self.needs_after_failure, nodes), strict=True)
         counts = np.array([len(sizes) for sizes in needs])
         totals = np.array([sizes.sum(axis=0) for sizes in needs])
         largest = np.array([sizes.max(axis=0, initial=0.0) for sizes in needs])
-        takes = np.array(list(map(self.takers, nodes, able)), dtype=np.bool_)
+        can_take_over = np.array(list(map(self.takers, nodes, host_masks)), dtype=np.bool_)
         first, second = np.triu_indices(len(nodes), 1)
-        room = self.room * (takes[first] & takes[second])[..., np.newaxis]
+        room = self.room * (can_take_over[first] & can_take_over[second])[..., np.newaxis]
         fit = _totals_fit(
             counts[first] + counts[second],
             np.maximum(largest[first], largest[second]),
@@ -381,10 +392,10 @@ class SpareCapacity:
 
     def needs_of(self, vms: Sequence[VirtualMachine]) -> tuple[_Numbers, int]:
         """Return what VMs need to restart, in the columns of `room`, and a bit mask of the `hosts` that accept all."""
-        able = -1
+        host_mask = -1
         for vm in vms:
-            able &= self.hosts_of(vm)
-        return self.sizes_of(vms), able
+            host_mask &= self.hosts_of(vm)
+        return self.sizes_of(vms), host_mask
 
     @staticmethod
     def sizes_of(vms: Sequence[VirtualMachine]) -> _Numbers:
@@ -402,11 +413,11 @@ class SpareCapacity:
         return self._needs[node]
 
     def _needs_after_failures(self, nodes: Collection[NodeId], vms: Sequence[VirtualMachine]) -> tuple[_Numbers, int]:
-        """Return the same for several nodes. Each is part of many pairs, so its VMs are only examined once."""
+        """Return `needs_after_failure` for several nodes, from the cached needs of each one."""
         if len(nodes) == 1:
             return self.needs_after_failure(next(iter(nodes)), vms)
-        needs, able = zip(*map(self.needs_after_failure, nodes), strict=True)
-        return np.concatenate(needs), reduce(and_, able)
+        needs, host_masks = zip(*map(self.needs_after_failure, nodes), strict=True)
+        return np.concatenate(needs), reduce(and_, host_masks)
 
     def failing_over_from(self, node: NodeId) -> list[VirtualMachine]:
         """Return the VMs that the other nodes restart if this one fails."""
@@ -422,7 +433,7 @@ class SpareCapacity:
     # Nodes that can run a VM if they have the room, as bits in the order of `hosts`
 
     def hosts_of(self, vm: VirtualMachine) -> int:
-        """Return the hosts that are certain to accept a VM. None are for a VM that has to be placed to know."""
+        """Return a bit mask of the hosts that are certain to accept a VM. 0 if only placing the VM can tell."""
         cluster = self.cluster
         is_ruled = vm.id in self._ruled or (vm.anti_affinity and cluster.affinity.enforces_classes)
         if is_ruled or vm.devices or vm.scheduling.reserve_percent or has_no_failover_left(cluster, vm):
@@ -438,7 +449,10 @@ class SpareCapacity:
         if mask is None:
             mask = self._mask(key, partial(self._accepts, vm))
         for disk in vm.disks:
-            mask &= self._hosts_with(disk) if disk.volume is None else self._hosts_by_volume[disk.volume]
+            if disk.volume is None:
+                mask &= self._hosts_reaching_disk(disk)
+            else:
+                mask &= self._hosts_by_volume[disk.volume]
         return mask
 
     def _accepts(self, vm: VirtualMachine, node: NodeId) -> bool:
@@ -449,20 +463,21 @@ class SpareCapacity:
 
     @cached_property
     def _hosts_by_volume(self) -> dict[VolumeId, int]:
-        volumes = self.cluster.volumes.values()
-        return {
-            volume.id: self._hosts_at(volume.lun) if volume.state is VolumeState.DIRECT else 0 for volume in volumes
-        }
+        masks = dict.fromkeys(self.cluster.volumes, 0)
+        for volume in self.cluster.volumes.values():
+            if volume.state is VolumeState.DIRECT:
+                masks[volume.id] = self._hosts_reaching_lun(volume.lun)
+        return masks
 
-    def _hosts_with(self, disk: VirtualDisk) -> int:
+    def _hosts_reaching_disk(self, disk: VirtualDisk) -> int:
         cluster = self.cluster
         if disk.lun is not None:
             if len(cluster.vms_on_lun(disk.lun)) > 1:
                 return 0
-            return self._hosts_at(disk.lun)
+            return self._hosts_reaching_lun(disk.lun)
         return -1 if disk.local_node is None else 0
 
-    def _hosts_at(self, lun: LunId) -> int:
+    def _hosts_reaching_lun(self, lun: LunId) -> int:
         record = self.cluster.luns[lun]
         return self._mask((record.san, record.up, record.paths), lambda node: reaches_lun(self.cluster, node, record))
 
@@ -477,7 +492,7 @@ def _running(cluster: Cluster, vms: Iterable[VmId]) -> list[VirtualMachine]:
     return [vm for vm in records if vm.highly_available and vm.state.holds_memory]
 
 
-def _settled(cluster: Cluster) -> Cluster:
+def _after_tasks(cluster: Cluster) -> Cluster:
     """Return the cluster after the tasks that hold memory for a VM, so that no VM counts on two nodes."""
     tasks = [task for task in cluster.tasks.values() if task.reserved_bytes and task.vm in cluster.vms]
     settled = cluster.fork() if tasks else cluster
@@ -502,7 +517,7 @@ def _stored_on(cluster: Cluster, luns: Collection[LunId]) -> list[VmId]:
     return [vm.id for vm in _running(cluster, sorted(vms))]
 
 
-def _with_fates(result: LossResult, after: Restarts) -> LossResult:
+def _with_restarts(result: LossResult, after: Restarts) -> LossResult:
     return _with_offline(replace(result, restarts=after.nodes, stopped=after.stopped), after.offline)
 
 
@@ -520,7 +535,7 @@ def _without_storage(
         left.put(replace(left.luns[lun], up=False))
     for vm in stored:
         left.put(replace(left.vms[vm], state=VmState.CRITICAL, assigned_bytes=0, is_failed=True))
-    loss = _with_fates(result, restarts_after(left, nodes))
+    loss = _with_restarts(result, restarts_after(left, nodes))
     cut_off = {vm: WhyOffline(OfflineCode.STORAGE_OFFLINE, cluster.vms[vm].name) for vm in stored}
     reasons = cut_off | loss.reasons
     # Those that are paused without their disks already aren't stopped by this failure.

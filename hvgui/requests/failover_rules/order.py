@@ -51,13 +51,13 @@ def by_site_and_crowd(
     cluster: Cluster, crowd_of: Callable[[NodeId], int], nodes: frozenset[NodeId], sites: Sites
 ) -> list[NodeId]:
     """Sort nodes by their sites, then by their number of VMs, then by ID."""
-    rest = sorted(nodes)
-    rest.sort(key=crowd_of)
+    ordered = sorted(nodes)
+    ordered.sort(key=crowd_of)
     if sites:
-        places = {site: place for place, site in enumerate(sites)}
+        rank_by_site = {site: place for place, site in enumerate(sites)}
         last = len(sites)
-        rest.sort(key=lambda node: places.get(cluster.nodes[node].site, last))
-    return rest
+        ordered.sort(key=lambda node: rank_by_site.get(cluster.nodes[node].site, last))
+    return ordered
 
 
 def _sites_for(cluster: Cluster, vm: VirtualMachine) -> Sites:
@@ -78,5 +78,5 @@ def hosts_anti_affined(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> bo
     if not vm.anti_affinity:
         return False
     classes = set(vm.anti_affinity)
-    there: list[VmId] = [*cluster.vms_on(node), *(task.vm for task in cluster.tasks_on(node) if task.target == node)]
-    return any(other != vm.id and classes.intersection(cluster.vms[other].anti_affinity) for other in there)
+    vm_ids: list[VmId] = [*cluster.vms_on(node), *(task.vm for task in cluster.tasks_on(node) if task.target == node)]
+    return any(other != vm.id and classes.intersection(cluster.vms[other].anti_affinity) for other in vm_ids)

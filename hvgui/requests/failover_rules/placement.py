@@ -89,7 +89,8 @@ class _Search:
 
     def _nodes_with_memory(self) -> Iterator[NodeId]:
         """Yield the nodes that have the memory free, and then those whose VMs would release it, from 2012 on."""
-        rooms, too_full = self._rooms, []
+        rooms = self._rooms
+        too_full = []
         for node in rooms.in_order(self._group[0], rooms.takers):
             if rooms.free_bytes(node) >= self._wanted_bytes:
                 yield node
@@ -142,7 +143,9 @@ def _place_at_home(cluster: Cluster, vm: VirtualMachine, rooms: PlainRooms) -> P
     node = cluster.nodes[vm.owner]
     if not node.has_power:
         return Placement(None, WhyOffline(OfflineCode.OWN_NODE_IS_OFF, vm.name, node=node.name))
-    could_give_bytes = rooms.reclaimable_bytes(node.id) if lacking_bytes(cluster, (vm,), node.id) > 0 else 0
+    could_give_bytes = 0
+    if lacking_bytes(cluster, (vm,), node.id) > 0:
+        could_give_bytes = rooms.reclaimable_bytes(node.id)
     if refusal := refusal_at_home(cluster, vm, could_give_bytes):
         refusals = Refusals(((refusal, (node.name,)),))
         return Placement(None, WhyOffline(OfflineCode.OWN_NODE_REFUSES, vm.name, refusals, node.name))

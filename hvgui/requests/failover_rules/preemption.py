@@ -49,16 +49,16 @@ class RoomMaking(ABC):
         self._rooms = rooms
         self._preempted = preempted
         self._absent = absent
-        self._giving: dict[NodeId, dict[VmId, None]] = {}
+        self._victims_by_node: dict[NodeId, dict[VmId, None]] = {}
         """The VMs that are being saved on each node."""
         self._awaited_on: dict[VmId, set[NodeId]] = {}
         """The nodes on which VMs are being saved for a VM."""
         self._promised: dict[NodeId, tuple[int, list[VmId]]] = {}
-        self._able: dict[NodeId, list[VirtualMachine]] = {}
+        self._candidates_by_node: dict[NodeId, list[VirtualMachine]] = {}
         self._running: dict[NodeId, list[VirtualMachine]] = {}
         self._preemptable_bytes: dict[NodeId, dict[Priority, int]] = {}
         for saved_vm, to in preempted.items():
-            self._note(saved_vm, to)
+            self._record_victim(saved_vm, to)
 
     @abstractmethod
     def save(self, giving: Sequence[VirtualMachine], vm: VirtualMachine, node: NodeId, /) -> None:
@@ -79,7 +79,7 @@ class RoomMaking(ABC):
 
         Memory that is still in use needs no reservation.
         """
-        self._rooms.hold({node: max(0, self._promised_on(node)[0]) for node in self._giving})
+        self._rooms.hold({node: max(0, self._promised_on(node)[0]) for node in self._victims_by_node})
 
     def room_bytes_by_priority(self, nodes: Iterable[NodeId]) -> dict[Priority, int]:
         """Return the most memory that a waiting VM of each priority might get on one of these nodes: what is free, and
@@ -122,24 +122,24 @@ class RoomMaking(ABC):
         best = self._best_node(vm, only_at_home=only_at_home)
         if best is None:
             return False
-        node, giving = best
-        for one_id in (*self._promised_on(node)[1], *(victim.id for victim in giving)):
-            self._preempted[one_id] = vm.id
-            self._note(one_id, vm.id)
-        for victim in giving:
-            self._able[node].remove(victim)
-        if giving:
-            self.save(giving, vm, node)
+        node, victims = best
+        for victim_id in (*self._promised_on(node)[1], *(victim.id for victim in victims)):
+            self._preempted[victim_id] = vm.id
+            self._record_victim(victim_id, vm.id)
+        for victim in victims:
+            self._candidates_by_node[node].remove(victim)
+        if victims:
+            self.save(victims, vm, node)
             self._running.pop(node, None)
             self._preemptable_bytes.pop(node, None)
             self._rooms.reread_reclaimable(node)
         self.hold_room()
         return True
 
-    def _note(self, giving: VmId, to: VmId) -> None:
-        node = self._cluster.vms[giving].owner
-        self._giving.setdefault(node, {})[giving] = None
-        self._awaited_on.setdefault(to, set()).add(node)
+    def _record_victim(self, victim: VmId, receiver: VmId) -> None:
+        node = self._cluster.vms[victim].owner
+        self._victims_by_node.setdefault(node, {})[victim] = None
+        self._awaited_on.setdefault(receiver, set()).add(node)
         self._promised.pop(node, None)
 
     def _promised_on(self, node: NodeId) -> tuple[int, list[VmId]]:
@@ -153,18 +153,18 @@ class RoomMaking(ABC):
         vms = self._cluster.vms
         promised_bytes = 0
         waiting: set[VmId] = set()
-        to_spare = []
-        for giving in self._giving.get(node, ()):
-            promised_bytes -= vms[giving].assigned_bytes
-            receiver = self._preempted[giving]
+        unneeded_victims = []
+        for victim in self._victims_by_node.get(node, ()):
+            promised_bytes -= vms[victim].assigned_bytes
+            receiver = self._preempted[victim]
             if receiver in waiting:
                 continue
             if _still_waits(self._cluster, receiver):
                 waiting.add(receiver)
                 promised_bytes += vms[receiver].memory_bytes
             else:
-                to_spare.append(giving)
-        return promised_bytes, to_spare
+                unneeded_victims.append(victim)
+        return promised_bytes, unneeded_victims
 
     def _best_node(self, vm: VirtualMachine, *, only_at_home: bool) -> tuple[NodeId, list[VirtualMachine]] | None:
         """Return the first node that requires preempting only the lowest-priority VMs possible, and those VMs."""
@@ -175,28 +175,32 @@ class RoomMaking(ABC):
         best_priority = int(vm.priority)
         candidates = (vm.owner,) if only_at_home else rooms.in_order(vm, rooms.takers)
         for node in candidates:
-            promised, to_spare = self._promised_on(node)
-            able = self._able_on(node)
-            if not to_spare and (not able or able[0].priority >= best_priority):
+            promised_bytes, unneeded_victims = self._promised_on(node)
+            preemptable = self._candidates_on(node)
+            if not unneeded_victims and (not preemptable or preemptable[0].priority >= best_priority):
                 continue
             if node in self._absent or (node != vm.owner and rooms.why_unwilling(node)):
                 continue
             # Saving other VMs may free more than the VM that they are saved for needs. This VM can use the rest.
-            lacks = vm.memory_bytes - rooms.free_bytes(node) + min(0, promised)
-            giving = _who_gives_way(cluster, vm, takewhile(partial(_is_below, best_priority), able), lacks)
-            is_coming = lacks <= 0 and bool(to_spare)
-            if (giving or is_coming) and not refusal_of(cluster, (vm,), node, max(lacks, vm.memory_bytes)):
-                best = (node, giving)
-                best_priority = giving[-1].priority if giving else 0
+            lacks_bytes = vm.memory_bytes - rooms.free_bytes(node) + min(0, promised_bytes)
+            victims = _choose_victims(
+                cluster, vm, takewhile(partial(_is_below, best_priority), preemptable), lacks_bytes
+            )
+            is_coming = lacks_bytes <= 0 and bool(unneeded_victims)
+            if (victims or is_coming) and not refusal_of(cluster, (vm,), node, max(lacks_bytes, vm.memory_bytes)):
+                best = (node, victims)
+                best_priority = victims[-1].priority if victims else 0
                 if not best_priority:
                     break
         return best
 
-    def _able_on(self, node: NodeId) -> list[VirtualMachine]:
+    def _candidates_on(self, node: NodeId) -> list[VirtualMachine]:
         """Return the VMs of a node that can be preempted, in preemption order."""
-        if node not in self._able:
-            self._able[node] = sorted(self._running_on(node), key=lambda vm: (vm.priority, -vm.assigned_bytes, vm.id))
-        return self._able[node]
+        if node not in self._candidates_by_node:
+            self._candidates_by_node[node] = sorted(
+                self._running_on(node), key=lambda vm: (vm.priority, -vm.assigned_bytes, vm.id)
+            )
+        return self._candidates_by_node[node]
 
     def _running_on(self, node: NodeId) -> list[VirtualMachine]:
         """Return the clustered VMs that run there without a task. In a round, they only change by being saved."""
@@ -234,17 +238,17 @@ def _still_waits(cluster: Cluster, vm_id: VmId) -> bool:
     return vm is not None and vm.is_awaited and vm.task is None
 
 
-def _who_gives_way(
-    cluster: Cluster, vm: VirtualMachine, able: Iterable[VirtualMachine], lacks_bytes: int
+def _choose_victims(
+    cluster: Cluster, vm: VirtualMachine, candidates: Iterable[VirtualMachine], lacks_bytes: int
 ) -> list[VirtualMachine]:
     """Return the first of these VMs that together free enough memory, or an empty list if even all of them wouldn't."""
     # Without the sets that start before its own, it would have to wait for them again.
-    first = {vm for before in cluster.group_sets.before(vm.id) for vm in before.vms}
-    giving: list[VirtualMachine] = []
-    for candidate in able:
+    earlier_vms = {vm for before in cluster.group_sets.before(vm.id) for vm in before.vms}
+    victims: list[VirtualMachine] = []
+    for candidate in candidates:
         if lacks_bytes <= 0:
             break
-        if candidate.id not in first and _can_be_saved(cluster, candidate):
-            giving.append(candidate)
+        if candidate.id not in earlier_vms and _can_be_saved(cluster, candidate):
+            victims.append(candidate)
             lacks_bytes -= candidate.assigned_bytes
-    return giving if lacks_bytes <= 0 else []
+    return victims if lacks_bytes <= 0 else []

@@ -1,4 +1,4 @@
-"""Words the reasons of a verdict. Each code has one clause, and nothing reads it back."""
+"""The text for each reason of a verdict. It is only displayed: decisions use the codes."""
 
 from __future__ import annotations
 

@@ -92,10 +92,10 @@ class NodeRefusal(msgspec.Struct, frozen=True, gc=False, cache_hash=True):
 
     def __str__(self) -> str:
         wanted = format_bytes(self.wanted_bytes) if self.wanted_bytes else ""
-        words = _REFUSAL_WORDS[self.code].format(name=self.name, state=STATE_WORDS[self.state], wanted=wanted)
+        text = _REFUSAL_WORDS[self.code].format(name=self.name, state=STATE_WORDS[self.state], wanted=wanted)
         if self.has_reclaimed:
-            return f"{words}, even with memory from other VMs"
-        return words
+            return f"{text}, even with memory from other VMs"
+        return text
 
 
 class Refusals(msgspec.Struct, frozen=True, dict=True):

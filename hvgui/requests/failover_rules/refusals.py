@@ -73,14 +73,18 @@ def refusal_given(
 
 def refusal_at_home(cluster: Cluster, vm: VirtualMachine, could_give_bytes: int) -> NodeRefusal | None:
     """Return why a VM that isn't clustered can't start on its own node. The state of the cluster doesn't matter."""
-    group, node = (vm,), vm.owner
-    reaches_disks = all(disk_access(cluster, node, disk).is_there for disk in vm.disks)
-    return (
+    group = (vm,)
+    node = vm.owner
+    reason = (
         _shared_lun_refusal(ties_of(cluster, group), node)
         or _rule_refusal(cluster, group, node)
         or _capacity_refusal(cluster, group, node, could_give_bytes, lacking_bytes(cluster, group, node))
-        or (_switch_refusal(cluster, group, node) if reaches_disks else NodeRefusal(RefusalCode.NO_DISKS))
     )
+    if reason is not None:
+        return reason
+    if not all(disk_access(cluster, node, disk).is_there for disk in vm.disks):
+        return NodeRefusal(RefusalCode.NO_DISKS)
+    return _switch_refusal(cluster, group, node)
 
 
 def why_not_taking(node: Node, *, at_home: bool) -> NodeRefusal | None:
@@ -137,7 +141,8 @@ def _shared_lun_refusal(ties: Ties, node: NodeId) -> NodeRefusal | None:
 
 def lacking_bytes(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> int:
     """Return how much memory a node lacks for VMs, besides what is reserved there. 0 or less: it has enough."""
-    wanted_bytes, ids = 0, []
+    wanted_bytes = 0
+    ids = []
     for vm in group:
         wanted_bytes += vm.memory_bytes
         ids.append(vm.id)
@@ -173,8 +178,8 @@ def _switch_refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: Nod
 
 def _file_refusal(group: Sequence[VirtualMachine], node: NodeId) -> NodeRefusal | None:
     for vm in group:
-        if vm.local_files and (far := [file for file in binding_files(vm) if file.node != node]):
-            return NodeRefusal(RefusalCode.LOCAL_FILE, far[0].use.value)
+        if vm.local_files and (remote_files := [file for file in binding_files(vm) if file.node != node]):
+            return NodeRefusal(RefusalCode.LOCAL_FILE, remote_files[0].use.value)
     return None
 
 

@@ -78,11 +78,11 @@ def restarts_after(cluster: Cluster, failed: Collection[NodeId], max_effort: flo
 
     If the `effort` of the result is above `max_effort`, the work was abandoned and the result says nothing.
     """
-    restarts = _FailoverOnCopy(cluster, failed).to_the_end(max_effort)
+    restarts = _FailoverOnCopy(cluster, failed).run(max_effort)
     if restarts.stopped and not restarts.offline:
         for pace in _OTHER_PACES:
             if restarts.effort <= max_effort and not restarts.depends_on_timing:
-                other = _FailoverOnCopy(cluster, failed, pace).to_the_end(max_effort - restarts.effort)
+                other = _FailoverOnCopy(cluster, failed, pace).run(max_effort - restarts.effort)
                 restarts = restarts._replace(
                     depends_on_timing=bool(other.offline), effort=restarts.effort + other.effort
                 )
@@ -130,11 +130,13 @@ class _FailoverOnCopy:
 
     def __init__(self, cluster: Cluster, failed: Collection[NodeId], save_pace: float = 1.0) -> None:
         self._cluster = cluster.fork()
-        self._failed, self._save_pace = failed, save_pace
-        self._now_seconds, self._effort = 0.0, 0
-        self._agenda: list[tuple[float, int, Callable[[VirtualMachine], None], VmId]] = []
+        self._failed = failed
+        self._save_pace = save_pace
+        self._now_seconds = 0.0
+        self._effort = 0
+        self._event_queue: list[tuple[float, int, Callable[[VirtualMachine], None], VmId]] = []
         self._numbers = count(max(cluster.tasks, default=0) + 1)
-        self._found = Restarts({}, {}, {})
+        self._result = Restarts({}, {}, {})
         self._waiting: dict[VmId, None] = {}
         """The VMs that the cluster is trying to start. The last reason of each is in `offline`."""
         self._unexamined: dict[VmId, None] = {}
@@ -148,7 +150,7 @@ class _FailoverOnCopy:
         self._adjusting = dict.fromkeys(vm.id for vm in cluster.vms.values() if _is_adjusting(vm))
         """The VMs whose Dynamic Memory may still be on its way to what the guest needs."""
 
-    def to_the_end(self, max_effort: float) -> Restarts:
+    def run(self, max_effort: float) -> Restarts:
         """Let the nodes fail, and take steps until no VM is waiting or nothing more happens."""
         unnoticed = self._fail_nodes()
         while (self._waiting or self._preempted or unnoticed) and (next_seconds := self._next_seconds()) is not None:
@@ -157,30 +159,31 @@ class _FailoverOnCopy:
                 break
             self._follow_demands(next_seconds - self._now_seconds)
             self._now_seconds = next_seconds
-            while self._agenda and self._agenda[0][0] == self._now_seconds:
-                _, _, step, vm = heapq.heappop(self._agenda)
+            while self._event_queue and self._event_queue[0][0] == self._now_seconds:
+                _, _, step, vm = heapq.heappop(self._event_queue)
                 step(self._cluster.vms[vm])
             if unnoticed:
                 unnoticed.difference_update(self._unexamined)
                 if not unnoticed:
                     for node in self._failed:
-                        self._move_resting(node)
+                        self._move_stopped_vms(node)
             self._place_waiting()
-        return self._found._replace(effort=self._effort)
+        return self._result._replace(effort=self._effort)
 
     def _next_seconds(self) -> float | None:
         """Return when something happens next, or None. Dynamic Memory may make room for a waiting VM in any second."""
-        due = [self._agenda[0][0]] if self._agenda else []
+        due = [self._event_queue[0][0]] if self._event_queue else []
         if self._waiting and self._adjusting and (due or gains_from_released_memory(self._cluster, self._waiting)):
             due.append(self._now_seconds + 1.0)
         return min(due, default=None)
 
-    def _later(self, seconds: float, step: Callable[[VirtualMachine], None], vm: VmId) -> None:
-        heapq.heappush(self._agenda, (self._now_seconds + seconds, next(self._numbers), step, vm))
+    def _schedule(self, seconds: float, step: Callable[[VirtualMachine], None], vm: VmId) -> None:
+        heapq.heappush(self._event_queue, (self._now_seconds + seconds, next(self._numbers), step, vm))
 
     def _follow_demands(self, seconds: float) -> None:
         """Let Dynamic Memory work for a while."""
-        cluster, growing = self._cluster, []
+        cluster = self._cluster
+        growing = []
         for vm in [cluster.vms[vm] for vm in self._adjusting]:
             lacks_bytes = _lacks_bytes(vm)
             if abs(lacks_bytes) < QUANTUM_BYTES or not takes_part(cluster, vm):
@@ -212,27 +215,27 @@ class _FailoverOnCopy:
                 if vm.highly_available:
                     lost.add(vm.id)
                     seconds = isolation_seconds(cluster.profile, cluster.resiliency, vm.resiliency_seconds)
-                    self._later(detection_seconds + seconds, self._await, vm.id)
+                    self._schedule(detection_seconds + seconds, self._add_to_waiting, vm.id)
         for volume in list(cluster.volumes.values()):
             if volume.coordinator in self._failed:
                 lun = cluster.luns[volume.lun]
                 up = (node.id for node in cluster.nodes.values() if node.is_up)
-                heirs = (node for node in up if reaches_lun(cluster, node, lun))
-                cluster.put(replace(volume, coordinator=next(heirs, volume.coordinator)))
+                successors = (node for node in up if reaches_lun(cluster, node, lun))
+                cluster.put(replace(volume, coordinator=next(successors, volume.coordinator)))
         return lost
 
-    def _await(self, vm: VirtualMachine) -> None:
-        if vm.id not in self._found.nodes and vm.is_awaited:
+    def _add_to_waiting(self, vm: VirtualMachine) -> None:
+        if vm.id not in self._result.nodes and vm.is_awaited:
             self._waiting[vm.id] = None
         self._unexamined[vm.id] = None
 
-    def _move_resting(self, node: NodeId) -> None:
-        """Give away the VMs that are off or saved. They need no memory, but change which node has the fewest VMs."""
+    def _move_stopped_vms(self, node: NodeId) -> None:
+        """Move the VMs that are off or saved. They need no memory, but change which node has the fewest VMs."""
         for vm in map(self._cluster.vms.__getitem__, sorted(self._cluster.vms_on(node))):
             if vm.highly_available and not vm.is_awaited and vm.state in (VmState.OFF, VmState.SAVED):
-                self._give_away(vm)
+                self._reassign(vm)
 
-    def _give_away(self, vm: VirtualMachine) -> None:
+    def _reassign(self, vm: VirtualMachine) -> None:
         node = place_resting(self._cluster, vm)
         if node is not None:
             self._change_owner(replace(vm, owner=node))
@@ -256,12 +259,14 @@ class _FailoverOnCopy:
         room_bytes = saving.room_bytes_by_priority(self._freed)
         vms = map(cluster.vms.__getitem__, self._waiting)
         worth_trying = [vm for vm in vms if vm.id in self._unexamined or vm.memory_bytes <= room_bytes[vm.priority]]
-        self._unexamined, self._freed = {}, {}
-        self._effort += len(worth_trying) + (len(cluster.vms) // _SCANNED_PER_PLACEMENT if worth_trying else 0)
+        self._unexamined = {}
+        self._freed = {}
+        if worth_trying:
+            self._effort += len(worth_trying) + len(cluster.vms) // _SCANNED_PER_PLACEMENT
         seen = set[VmId]()
-        turns = dict[str, int]()
+        depths = dict[str, int]()
         for vm in sorted(
-            worth_trying, key=lambda vm: (self._turn(self._set_of.get(vm.id), turns), -vm.priority, vm.id)
+            worth_trying, key=lambda vm: (self._set_depth(self._set_of.get(vm.id), depths), -vm.priority, vm.id)
         ):
             if vm.id in self._waiting and vm.id not in seen and not self._waits_for_sets(vm):
                 group = moving_group(cluster, cluster.vms[vm.id])
@@ -275,18 +280,18 @@ class _FailoverOnCopy:
                 self._give_up(
                     replace(vm, state=VmState.OFF), WhyOffline(OfflineCode.NOT_STARTED_AUTOMATICALLY, vm.name)
                 )
-                self._give_away(cluster.vms[vm.id])
+                self._reassign(cluster.vms[vm.id])
                 rooms.reread(vm.owner)
         going = [cluster.vms[vm.id] for vm in group if cluster.vms[vm.id].is_awaited]
         if not going:
             return
         placement = place(cluster, going, (), rooms)
         if placement.node is None and len(going) > 1:
-            whole = by_importance(going)
-            of_whole = placement
+            ranked = by_importance(going)
+            group_placement = placement
             going, placement = largest_part(cluster, going, placement, (), rooms)
-            for vm in whole[len(going) :]:
-                self._found.offline[vm.id] = reason_for(vm, of_whole)
+            for vm in ranked[len(going) :]:
+                self._result.offline[vm.id] = reason_for(vm, group_placement)
         for vm in going:
             if vm.id != group[0].id and self._waits_for_sets(vm):
                 continue
@@ -294,12 +299,12 @@ class _FailoverOnCopy:
                 self._wait_for_node(vm, reason_for(vm, placement), saving if len(going) == 1 else None)
                 continue
             if placement.node == vm.owner:
-                self._set_out(vm, placement.node)
+                self._begin_failover(vm, placement.node)
             elif has_no_failover_left(cluster, vm):
                 if not saving.is_for(vm.id):  # Otherwise room is being made on its own node.
                     self._leave_failed(vm)
             else:
-                self._set_out(replace(vm, failed_over_ns=(*vm.failed_over_ns, 0)), placement.node)
+                self._begin_failover(replace(vm, failed_over_ns=(*vm.failed_over_ns, 0)), placement.node)
             rooms.reread(placement.node)
             saving.update_reservations(vm.id)
 
@@ -310,9 +315,9 @@ class _FailoverOnCopy:
         if outcome is RoomOutcome.LEFT_FAILED:
             self._leave_failed(vm)
         elif outcome is RoomOutcome.SAVING:
-            self._found.offline[vm.id] = WhyOffline(OfflineCode.WAITS_FOR_SAVES, vm.name)
+            self._result.offline[vm.id] = WhyOffline(OfflineCode.WAITS_FOR_SAVES, vm.name)
         else:
-            self._found.offline[vm.id] = why
+            self._result.offline[vm.id] = why
 
     def _leave_failed(self, vm: VirtualMachine) -> None:
         self._give_up(replace(vm, is_failed=True), _why_no_failover(vm))
@@ -320,27 +325,27 @@ class _FailoverOnCopy:
     def _give_up(self, vm: VirtualMachine, why: WhyOffline) -> None:
         self._cluster.put(vm)
         self._waiting.pop(vm.id, None)
-        self._found.offline[vm.id] = why
+        self._result.offline[vm.id] = why
 
     # Group sets
 
-    def _turn(self, own: GroupSet | None, turns: dict[str, int]) -> int:
+    def _set_depth(self, group_set: GroupSet | None, depths: dict[str, int]) -> int:
         """Return the length of the chain of sets with waiting VMs that start before a set."""
-        if own is None:
+        if group_set is None:
             return 0
-        if own.name not in turns:
-            turns[own.name] = 0
-            before = self._cluster.group_sets.before_set(own)
+        if group_set.name not in depths:
+            depths[group_set.name] = 0
+            before = self._cluster.group_sets.before_set(group_set)
             failed = (earlier for earlier in before if any(vm in self._waiting for vm in earlier.vms))
-            turns[own.name] = max((1 + self._turn(earlier, turns) for earlier in failed), default=0)
-        return turns[own.name]
+            depths[group_set.name] = max((1 + self._set_depth(earlier, depths) for earlier in failed), default=0)
+        return depths[group_set.name]
 
     def _waits_for_sets(self, vm: VirtualMachine) -> bool:
         """Return whether a VM has to wait for earlier sets. It's then examined again when they have started."""
-        own = self._set_of.get(vm.id)
+        group_set = self._set_of.get(vm.id)
         due_seconds = 0.0
-        if own is not None:
-            for earlier in self._cluster.group_sets.before_set(own):
+        if group_set is not None:
+            for earlier in self._cluster.group_sets.before_set(group_set):
                 moment = 0 if earlier.startup is StartupSetting.DELAY else 1
                 starts = [
                     self._started_seconds[other][moment] for other in earlier.vms if other in self._started_seconds
@@ -352,25 +357,25 @@ class _FailoverOnCopy:
         self._held_back.pop(vm.id, None)
         if due_seconds > self._now_seconds:
             self._held_back[vm.id] = None
-            self._later(max(1.0, due_seconds - self._now_seconds), self._await, vm.id)
+            self._schedule(max(1.0, due_seconds - self._now_seconds), self._add_to_waiting, vm.id)
         return vm.id in self._held_back
 
     # The steps of one VM
 
-    def _set_out(self, vm: VirtualMachine, node: NodeId) -> None:
+    def _begin_failover(self, vm: VirtualMachine, node: NodeId) -> None:
         timings = self._cluster.profile.timings
         lacks_bytes = max(0, lacking_bytes(self._cluster, (vm,), node))
         waits = lacks_bytes > 0
         waits_seconds = lacks_bytes / BALLOON_BYTES_PER_SECOND
         self._open_task(TaskKind.FAILOVER, vm, node, Phase.WAITING_FOR_MEMORY if waits else Phase.MOVING_OWNERSHIP)
         self._waiting.pop(vm.id, None)
-        self._found.offline.pop(vm.id, None)
-        self._found.nodes[vm.id] = node
+        self._result.offline.pop(vm.id, None)
+        self._result.nodes[vm.id] = node
         if waits:
-            self._later(waits_seconds, self._reclaim, vm.id)
+            self._schedule(waits_seconds, self._reclaim, vm.id)
         seconds = waits_seconds + timings.group_move_seconds + vm.start_delay_seconds
-        self._later(seconds, self._arrive, vm.id)
-        self._later(seconds + timings.boot_seconds, self._run, vm.id)
+        self._schedule(seconds, self._arrive, vm.id)
+        self._schedule(seconds + timings.boot_seconds, self._run, vm.id)
         self._started_seconds[vm.id] = self._now_seconds + seconds, self._now_seconds + seconds + timings.boot_seconds
 
     def _open_task(self, kind: TaskKind, vm: VirtualMachine, node: NodeId, phase: Phase) -> None:
@@ -389,13 +394,14 @@ class _FailoverOnCopy:
         cluster = self._cluster
         task = self._task_of(vm)
         cluster.put(replace(task, phase=Phase.MOVING_OWNERSHIP, reserved_bytes=vm.memory_bytes))
-        there = (other for other in map(cluster.vms.__getitem__, cluster.vms_on(task.target)))
-        spare = [(other, other.assigned_bytes - other.memory.settings.least_bytes) for other in there]
+        guests = (other for other in map(cluster.vms.__getitem__, cluster.vms_on(task.target)))
+        spare = [(other, other.assigned_bytes - other.memory.settings.least_bytes) for other in guests]
         spare = [(other, size) for other, size in spare if size > 0 and takes_part(cluster, other)]
         lacks_bytes = -cluster.free_bytes_on(task.target)
         spare_bytes = sum(size for _, size in spare)
         if lacks_bytes > 0:
             for other, size_bytes in spare:
+                # Rounded up, so that the shares cover all that is lacking.
                 given_bytes = min(size_bytes, -(-lacks_bytes * size_bytes // spare_bytes))
                 cluster.put(replace(other, assigned_bytes=other.assigned_bytes - given_bytes))
 
@@ -419,17 +425,20 @@ class _FailoverOnCopy:
     def _begin_saves(self, vms: Sequence[VirtualMachine]) -> None:
         for vm in vms:
             self._open_task(TaskKind.SAVE, vm, vm.owner, Phase.SAVING)
-            self._found.stopped[vm.id] = self._preempted[vm.id]
+            self._result.stopped[vm.id] = self._preempted[vm.id]
             # They share the bandwidth evenly, so this much is written until this one is saved.
             written_bytes = sum(min(other.assigned_bytes, vm.assigned_bytes) for other in vms)
-            self._later(self._save_pace * written_bytes / self._bytes_per_second(vm), self._end_save, vm.id)
+            self._schedule(self._save_pace * written_bytes / self._bytes_per_second(vm), self._end_save, vm.id)
 
     def _bytes_per_second(self, vm: VirtualMachine) -> float:
         san = next(iter(sans_of(self._cluster, vm)), None)
         if san is None:
             return _LOCAL_BYTES_PER_SECOND
         path = self._cluster.paths.get((vm.owner, san.id))
-        return max(1.0, min(san.bytes_per_second, san.bytes_per_second if path is None else path.bytes_per_second))
+        rate = san.bytes_per_second
+        if path is not None:
+            rate = min(rate, path.bytes_per_second)
+        return max(1.0, rate)
 
     def _end_save(self, vm: VirtualMachine) -> None:
         saved = replace(vm, state=VmState.SAVED, assigned_bytes=0, saved_bytes=vm.assigned_bytes, starts_again=True)
@@ -437,5 +446,5 @@ class _FailoverOnCopy:
         waiting = self._preempted.pop(vm.id)
         if waiting not in self._preempted.values():
             self._unexamined[waiting] = None
-        self._found.nodes.pop(vm.id, None)
-        self._await(saved)
+        self._result.nodes.pop(vm.id, None)
+        self._add_to_waiting(saved)

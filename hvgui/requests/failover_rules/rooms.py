@@ -44,7 +44,7 @@ _GENERAL_CODES = frozenset(
         RefusalCode.TOO_MANY_VMS,
     }
 )
-"""The refusals that also hold for every later VM of the same `_likeness`."""
+"""The refusals that also hold for every later VM of the same `_refusal_key`."""
 
 
 class PlainRooms:
@@ -129,7 +129,7 @@ class PlainRooms:
     def search_unless_known(
         self, _group: Sequence[VirtualMachine], search: Callable[[], NodeId | Refusals], /
     ) -> NodeId | Refusals:
-        """Return what `search` finds for a group, or what it's known to find."""
+        """Return the result of `search` for a group. `Rooms` skips the search if it already knows the refusals."""
         return search()
 
 
@@ -219,17 +219,18 @@ class Rooms(PlainRooms):
 
     def known_refusals(self, group: Sequence[VirtualMachine]) -> Refusals | None:
         """Return why no node could host a single VM like this one earlier in the round, or None."""
-        return self._refusals.get(self._likeness(group))
+        return self._refusals.get(self._refusal_key(group))
 
     def remember_refusals(self, group: Sequence[VirtualMachine], reasons: Refusals) -> None:
         """Note that no node can host a single VM, if the reasons also apply to VMs like it."""
-        likeness = self._likeness(group)
-        if likeness is not None and reasons.codes <= _GENERAL_CODES:
-            self._refusals[likeness] = reasons
+        key = self._refusal_key(group)
+        if key is not None and reasons.codes <= _GENERAL_CODES:
+            self._refusals[key] = reasons
 
-    def _likeness(self, group: Sequence[VirtualMachine]) -> Hashable:
-        """Return all that the checks up to that of memory read of a single VM. None: no other VM is like it."""
-        cluster, vm = self._cluster, group[0]
+    def _refusal_key(self, group: Sequence[VirtualMachine]) -> Hashable:
+        """Return a cache key: all that the checks up to that of memory read of a VM. None: it can't be cached."""
+        cluster = self._cluster
+        vm = group[0]
         is_ruled = cluster.affinity.naming(vm.id) or (vm.anti_affinity and cluster.affinity.enforces_classes)
         if len(group) > 1 or is_ruled or vm.devices or ties_of(cluster, group):
             return None

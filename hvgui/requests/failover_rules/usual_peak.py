@@ -55,9 +55,11 @@ class UsualPeak:
     def __init__(self, cluster: Cluster, time_ns: int | None = None) -> None:
         _forget_old_curves(len(cluster.vms))
         self._cluster = cluster
-        hour = None if time_ns is None else int(in_seconds(time_ns) // HOUR_SECONDS) % WEEK_HOURS
-        self._hours = slice(None) if hour is None else slice(hour, hour + 1)
-        self._is_one_hour = hour is not None
+        self._is_one_hour = time_ns is not None
+        self._hours = slice(None)
+        if time_ns is not None:
+            hour = int(in_seconds(time_ns) // HOUR_SECONDS) % WEEK_HOURS
+            self._hours = slice(hour, hour + 1)
         # Nodes that power optimization has turned off are turned on again when they are needed.
         self._hosts = [node.id for node in cluster.nodes.values() if node.takes_vms or node.saves_power]
         self._demands: dict[NodeId, _Demand] = {}
@@ -67,7 +69,7 @@ class UsualPeak:
         changed = copy(self)
         changed._cluster = cluster
         changed._demands = {node: demand for node, demand in self._demands.items() if node not in nodes}
-        vars(changed).pop("_of_hosts", None)
+        vars(changed).pop("_host_demands", None)
         return changed
 
     def demand_on(self, node: NodeId) -> _Demand:
@@ -76,12 +78,15 @@ class UsualPeak:
             cluster = self._cluster
             running = [vm for vm in map(cluster.vms.__getitem__, cluster.vms_on(node)) if vm.assigned_bytes]
             clustered = self.wanted([vm for vm in running if vm.highly_available])
-            alone = [vm for vm in running if not vm.highly_available]
-            self._demands[node] = _Demand(clustered, clustered + self.wanted(alone) if alone else clustered)
+            unclustered = [vm for vm in running if not vm.highly_available]
+            of_all = clustered
+            if unclustered:
+                of_all = clustered + self.wanted(unclustered)
+            self._demands[node] = _Demand(clustered, of_all)
         return self._demands[node]
 
     @cached_property
-    def _of_hosts(self) -> _Hours:
+    def _host_demands(self) -> _Hours:
         """Return what the VMs of each host want."""
         return np.array([self.demand_on(node).of_all for node in self._hosts])
 
@@ -99,14 +104,14 @@ class UsualPeak:
     def _rows_left(self, lost: Collection[NodeId]) -> list[int]:
         return [row for row, node in enumerate(self._hosts) if node not in lost]
 
-    def _moving(self, lost: Collection[NodeId]) -> _Hours:
+    def _moving_demand(self, lost: Collection[NodeId]) -> _Hours:
         return sum((self.demand_on(node).clustered for node in lost), np.zeros((2, 1)))
 
     def pooled(self, lost: Collection[NodeId]) -> tuple[_Hours, NDArray[np.float64]]:
         """Return what the VMs want of the other nodes together, and what these have: processors, then memory."""
         if not (left := self._rows_left(lost)):
             return self.wanted(()), np.zeros(2)
-        return self._of_hosts[left].sum(axis=0) + self._moving(lost), self._capacity[left].sum(axis=0)
+        return self._host_demands[left].sum(axis=0) + self._moving_demand(lost), self._capacity[left].sum(axis=0)
 
     def shortage(self, lost: Collection[NodeId]) -> Reason | None:
         """Return what the other nodes lack together, however the VMs are spread. None: nothing, or there are none."""
@@ -121,7 +126,7 @@ class UsualPeak:
         return None
 
     def shortage_of_any(self, count: int) -> tuple[tuple[NodeId, ...], Reason] | None:
-        """Return so many nodes whose loss leaves a shortage, if there are any. It's the largest ones that matter."""
+        """Return `count` nodes whose loss leaves a shortage, and that shortage. Only the largest nodes are tried."""
         up = [node.id for node in self._cluster.nodes.values() if node.is_up]
         for resource in (_CPU, _MEMORY):
             sizes = {node: self._capacity[row, resource] for row, node in enumerate(self._hosts)}
@@ -134,30 +139,30 @@ class UsualPeak:
         """Return how busy another node gets if it has to take all VMs of these."""
         if not (left := self._rows_left(lost)):
             return 0.0
-        wanted = self._of_hosts[left, _CPU] + self._moving(lost)[_CPU]
+        wanted = self._host_demands[left, _CPU] + self._moving_demand(lost)[_CPU]
         return float((wanted.max(axis=1) / self._capacity[left, _CPU]).max())
 
     def busiest(self, lost: Collection[NodeId], placed: Mapping[VmId, NodeId] | None) -> Reason | None:
         """Return the busiest of the nodes that take over. `placed`: where the VMs restart. None: estimate that."""
-        arriving = self._estimated(lost) if placed is None else self._arriving(placed)
+        arriving = self._estimate_arriving(lost) if placed is None else self._arriving(placed)
         rows = [row for row, node in enumerate(self._hosts) if node in arriving]
         if not rows:
             return None
-        wanted = self._of_hosts[rows, _CPU] + np.array([arriving[self._hosts[row]] for row in rows])
+        wanted = self._host_demands[rows, _CPU] + np.array([arriving[self._hosts[row]] for row in rows])
         shares = wanted / self._capacity[rows, _CPU, np.newaxis]
         worst = int(shares.max(axis=1).argmax())
         reason = Reason(ReasonCode.OVERLOADED, nodes=(self._hosts[rows[worst]],), share=float(shares[worst].max()))
         return self._at_peak(reason, shares[worst])
 
     def _arriving(self, placed: Mapping[VmId, NodeId]) -> dict[NodeId, _Hours]:
-        """Return the processors that the VMs want which restart on each node."""
+        """Return the processor load that each node gets from the VMs that restart on it."""
         by_node: dict[NodeId, list[VirtualMachine]] = {}
         for vm, node in placed.items():
             by_node.setdefault(node, []).append(self._cluster.vms[vm])
         return {node: self.wanted(vms)[_CPU] for node, vms in by_node.items()}
 
-    def _estimated(self, lost: Collection[NodeId]) -> dict[NodeId, _Hours]:
-        """Return the same if all VMs had the average load. As in a failover, each goes to the node with the fewest."""
+    def _estimate_arriving(self, lost: Collection[NodeId]) -> dict[NodeId, _Hours]:
+        """Estimate `_arriving` from the average load. As in a failover, each VM goes to the node with the fewest."""
         count_on = self._cluster.vm_count_on
         nodes = [(count_on(node), node) for node in self._hosts if node not in lost]
         moving = sum(map(count_on, lost))
@@ -174,7 +179,7 @@ class UsualPeak:
             takers.append(node)
         level, left_over = divmod(total, len(takers))
         arriving = {node: level + (place < left_over) - count_on(node) for place, node in enumerate(sorted(takers))}
-        load_per_vm = self._moving(lost)[_CPU] / moving
+        load_per_vm = self._moving_demand(lost)[_CPU] / moving
         return {node: count * load_per_vm for node, count in arriving.items() if count}
 
     def wanted(self, vms: Sequence[VirtualMachine]) -> _Hours:

@@ -39,7 +39,7 @@ SERVICES = {
 }
 _CHECK_PATHS = "Check the cables, switches and adapters between {who} and the SAN, and its MPIO settings."
 
-_OF_NODES = {
+_NODE_CONDITIONS = {
     BadState.RESTART_PENDING: ConditionWording(
         "{who} {is} waiting for a restart",
         "Updates are only half installed, and the next restart takes longer.",
@@ -112,7 +112,7 @@ _OF_NODES = {
         Each.PART,
     ),
 }
-_OF_NETWORKS = {
+_NETWORK_CONDITIONS = {
     BadState.ADAPTER_DOWN: ConditionWording(
         "{who} has lost the link of {parts}",
         "Its virtual switch has {adapters} left. Without one, the VMs on it have no network.",
@@ -170,7 +170,7 @@ _OF_NETWORKS = {
         Each.PART,
     ),
 }
-_OF_VMS = {
+_VM_CONDITIONS = {
     BadState.MIGRATION_FAILED: ConditionWording(
         "The last live migration of {who} has failed",
         "The next drain can fail in the same way.",
@@ -199,7 +199,7 @@ _OF_VMS = {
         severity=INFO,
     ),
 }
-_OF_STORAGE = {
+_STORAGE_CONDITIONS = {
     BadState.SAN_PATHS_LOST: ConditionWording(
         "{who} has lost paths to the SAN",
         "It has only {paths} to {lun}, where other nodes have {usual}. The next fault can take its storage away.",
@@ -288,4 +288,4 @@ _OF_STORAGE = {
         Each.PART,
     ),
 }
-CONDITIONS = _OF_NODES | _OF_NETWORKS | _OF_VMS | _OF_STORAGE
+CONDITIONS = _NODE_CONDITIONS | _NETWORK_CONDITIONS | _VM_CONDITIONS | _STORAGE_CONDITIONS

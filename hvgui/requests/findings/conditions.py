@@ -22,7 +22,7 @@ _MAX_DETAILS = 20
 _KERBEROS_SECONDS = 300
 """The default limit for the difference between two clocks."""
 OF_VOLUMES = (BadState.VOLUME_NOT_CONNECTED, BadState.VOLUME_PAUSED, BadState.VOLUME_FILTERED, BadState.REFS_ON_SAN)
-_OF_LOST_REDUNDANCY = (*PATH_STATES, BadState.ADAPTER_DOWN)
+_LOST_REDUNDANCY_STATES = (*PATH_STATES, BadState.ADAPTER_DOWN)
 """They put all VMs of their nodes at risk."""
 
 
@@ -104,7 +104,9 @@ def _volume_of(cluster: Cluster, fault: ReportedFault) -> Volume | None:
 
 
 def _leaves_one_connection(cluster: Cluster, fault: ReportedFault) -> bool:
-    volume = _volume_of(cluster, fault) if fault.kind is BadState.VOLUME_NOT_CONNECTED else None
+    if fault.kind is not BadState.VOLUME_NOT_CONNECTED:
+        return False
+    volume = _volume_of(cluster, fault)
     if volume is None or (connected := cluster.luns[volume.lun].paths) is None:
         return False
     return sum(cluster.nodes[node].is_up for node in connected) <= 1 and bool(cluster.vms_on_volume(volume.id))
@@ -121,7 +123,7 @@ def condition_finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> Heal
     vms = of_vms(cluster, (fault.vm for fault in faults if fault.vm is not None))
     volumes = [of_volume(volume) for volume in cluster.volumes.values() if volume.name in parts]
     who = [thing.name for thing in (*nodes, *vms)]
-    words = {
+    placeholders = {
         "who": list_names(who),
         "has": plural(len(who), "has", "have"),
         "is": plural(len(who), "is", "are"),
@@ -135,16 +137,20 @@ def condition_finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> Heal
         "connections": count_of(first.amount, "connection"),
         "adapters": count_of(min(fault.amount for fault in faults), "working adapter"),
     }
-    exposed = {NodeId(node.id) for node in nodes} if first.kind in _OF_LOST_REDUNDANCY else ()
+    exposed = {NodeId(node.id) for node in nodes} if first.kind in _LOST_REDUNDANCY_STATES else ()
     at_risk = sum(cluster.vms[vm].is_running for node in exposed for vm in cluster.vms_on(node))
     key = first.kind.finding_kind
+    is_critical = any(_is_critical(cluster, fault) for fault in faults)
+    objects = [*nodes, *vms]
+    if first.kind in OF_VOLUMES:
+        objects += volumes
     return HealthFinding(
         key_of(key, name) if name else key,
-        CRITICAL if any(_is_critical(cluster, fault) for fault in faults) else wording.severity,
-        wording.title.format_map(words),
-        wording.consequence.format_map(words),
-        (*nodes, *vms, *(volumes if first.kind in OF_VOLUMES else ())) or (of_cluster(cluster),),
-        HealthFix(wording.advice.format_map(words)),
+        CRITICAL if is_critical else wording.severity,
+        wording.title.format_map(placeholders),
+        wording.consequence.format_map(placeholders),
+        tuple(objects) or (of_cluster(cluster),),
+        HealthFix(wording.advice.format_map(placeholders)),
         wording.urgency,
         len(vms) + at_risk,
         details=_details(cluster, faults),
@@ -163,16 +169,13 @@ def _is_critical(cluster: Cluster, fault: ReportedFault) -> bool:
 
 
 def _details(cluster: Cluster, faults: Sequence[ReportedFault]) -> tuple[str, ...]:
-    if faults[0].kind is BadState.SAN_PATHS_LOST:
-        lines = (
-            f"{fault.amount:,} of {fault.usual_amount:,} paths to the LUN with the serial number {fault.part}."
-            for fault in faults
-        )
-        return tuple(lines)[:_MAX_DETAILS]
-    if faults[0].kind is not BadState.VM_SHORT_OF_MEMORY:
-        return ()
-    vms = ((cluster.vms[fault.vm], fault.amount) for fault in faults if fault.vm is not None)
-    return tuple(
-        f"{vm.name} wants {format_bytes(demand_bytes)} and can get {format_bytes(vm.memory.settings.most_bytes)}."
-        for vm, demand_bytes in vms
-    )[:_MAX_DETAILS]
+    lines = []
+    for fault in faults:
+        if fault.kind is BadState.SAN_PATHS_LOST:
+            paths = f"{fault.amount:,} of {fault.usual_amount:,} paths"
+            lines.append(f"{paths} to the LUN with the serial number {fault.part}.")
+        elif fault.kind is BadState.VM_SHORT_OF_MEMORY and fault.vm is not None:
+            vm = cluster.vms[fault.vm]
+            maximum = format_bytes(vm.memory.settings.most_bytes)
+            lines.append(f"{vm.name} wants {format_bytes(fault.amount)} and can get {maximum}.")
+    return tuple(lines[:_MAX_DETAILS])

@@ -67,7 +67,7 @@ def drive_finding(cluster: Cluster, drive: Drive, title: str, consequence: str, 
     """Return a finding that a drive has to be replaced."""
     name = drive_name(cluster, drive.key)
     still_works = drive.state is DriveState.OK
-    known = ", ".join(filter(None, (drive.model, drive.serial and f"serial number {drive.serial}")))
+    description = ", ".join(filter(None, (drive.model, drive.serial and f"serial number {drive.serial}")))
     return HealthFinding(
         key_of("drive-failing" if still_works else "drive-failed", drive.serial or name),
         CRITICAL if is_critical else WARNING,
@@ -76,7 +76,7 @@ def drive_finding(cluster: Cluster, drive: Drive, title: str, consequence: str, 
         (HealthObject("drive", capitalized(name), drive.node, drive.number), of_node(cluster.nodes[drive.node])),
         HealthFix(f"Replace {name}."),
         Urgency.SOON if still_works else Urgency.NOW,
-        details=(f"The drive is {known}.",) if known else (),
+        details=(f"The drive is {description}.",) if description else (),
         explains=() if still_works else ("pool-reserve",),
     )
 

@@ -1,4 +1,4 @@
-"""Which of the faults that were read from a real cluster an effect meets."""
+"""Finds the faults, read from a real cluster, that endanger what a request does."""
 
 from __future__ import annotations
 
@@ -27,23 +27,23 @@ class _FaultIndex(NamedTuple):
 
 def fault_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
     """Yield the findings on the faults that endanger an effect. Those on VMs name only the effect's own VMs."""
-    index = _index(cluster, effect.action)
+    index = _fault_index(cluster, effect.action)
     if index.by_vm:
-        faults = _of_vms(cluster, index, effect)
+        faults = _vm_faults(cluster, index, effect)
         yield from reported_findings(cluster, faults)
         for group in by_cause(cluster, faults):
             yield condition_finding(cluster, group)
-    met = [fault for fault in index.others if not is_harmless(fault) and _meets(cluster, index, fault, effect)]
-    if met:
-        yield from reported_findings(cluster, met)
+    affecting = [fault for fault in index.others if not is_harmless(fault) and _affects(cluster, index, fault, effect)]
+    if affecting:
+        yield from reported_findings(cluster, affecting)
         for group in by_cause(cluster, index.others):
-            if any(fault in met for fault in group):
+            if any(fault in affecting for fault in group):
                 yield condition_finding(cluster, group)
 
 
-def _index(cluster: Cluster, action: RequestAction) -> _FaultIndex:
-    """It's kept, because thousands of VMs can have faults, and plans check thousands of migrations."""
-    index: _FaultIndex | None = cluster.remembered.get((_index, action))
+def _fault_index(cluster: Cluster, action: RequestAction) -> _FaultIndex:
+    """Return the cached index. Thousands of VMs can have faults, and plans check thousands of migrations."""
+    index: _FaultIndex | None = cluster.remembered.get((_fault_index, action))
     if index is not None and index.gaps is cluster.gaps:
         return index
     index = _FaultIndex(cluster.gaps, {}, {}, [])
@@ -56,11 +56,11 @@ def _index(cluster: Cluster, action: RequestAction) -> _FaultIndex:
             index.by_vm.setdefault(fault.vm, []).append(fault)
         if fault.kind is BadState.MAC_DUPLICATE:
             index.by_mac_address.setdefault(fault.part, []).append(fault)
-    cluster.remembered[_index, action] = index
+    cluster.remembered[_fault_index, action] = index
     return index
 
 
-def _of_vms(cluster: Cluster, index: _FaultIndex, effect: Effect) -> list[ReportedFault]:
+def _vm_faults(cluster: Cluster, index: _FaultIndex, effect: Effect) -> list[ReportedFault]:
     """Return the faults of an effect's VMs, and those of the VMs with which they share a MAC address."""
     faults = []
     for vm in effect.vms:
@@ -72,8 +72,8 @@ def _of_vms(cluster: Cluster, index: _FaultIndex, effect: Effect) -> list[Report
     return [fault for fault in dict.fromkeys(faults) if fault.vm in cluster.vms]
 
 
-def _meets(cluster: Cluster, index: _FaultIndex, fault: ReportedFault, effect: Effect) -> bool:
-    """Return whether an effect has the node of a fault, and uses the part of it that is faulty."""
+def _affects(cluster: Cluster, index: _FaultIndex, fault: ReportedFault, effect: Effect) -> bool:
+    """Return whether an effect involves the node of a fault, and uses the faulty part."""
     if fault.kind is BadState.REPLICA_BROKER:
         return any(vm.protection.replication is not None for vm in effect.vms)
     if not fault.name or fault.kind.is_of_pool:

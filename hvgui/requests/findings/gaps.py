@@ -50,25 +50,25 @@ _KIND_OF_TOPIC = {
 
 
 def finding_kind_of(gap: FactGap) -> str:
-    """Return the kind of the finding whose fault casts this doubt. Empty: a fact just wasn't read."""
+    """Return the kind of the finding whose fault causes this gap. Empty: a fact just wasn't read."""
     return gap.finding_kind or _KIND_OF_TOPIC.get(gap.topic, "")
 
 
 def gap_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
-    """Yield the findings on the doubts that faults of an effect's nodes and VMs cast."""
+    """Yield the findings on the gaps that faults of an effect's nodes and VMs cause."""
     for gap in cluster.gaps.gaps:
         if gap.topic is Topic.LIVE_MIGRATION:
             if any(node in effect.nodes for node in gap.nodes):
                 nodes = tuple(node for node in gap.nodes if node in cluster.nodes)
                 yield gap_finding(cluster, replace(gap, nodes=nodes))
         elif gap.topic is Topic.UNMATCHED_TPMS:
-            if part := _part_of_vms(cluster, gap, effect):
+            if part := _gap_for_vms(cluster, gap, effect):
                 yield gap_finding(cluster, part)
-        elif gap.topic is Topic.UNSHARED_DISKS and (part := _part_of_vms(cluster, gap, effect)):
+        elif gap.topic is Topic.UNSHARED_DISKS and (part := _gap_for_vms(cluster, gap, effect)):
             yield from pass_through_findings(cluster, part)
 
 
-def _part_of_vms(cluster: Cluster, gap: FactGap, effect: Effect) -> FactGap | None:
+def _gap_for_vms(cluster: Cluster, gap: FactGap, effect: Effect) -> FactGap | None:
     vms = tuple(vm.id for vm in effect.vms if vm.id in gap.vms)
     return open_part(cluster, replace(gap, vms=vms)) if vms else None
 
@@ -105,8 +105,9 @@ def _title(gap: FactGap, clause: str) -> str:
 
 def _consequence(gap: FactGap) -> str:
     if gap.topic is Topic.NODE:
-        is_silent = gap.cause is GapCause.UNANSWERED
-        known = "VMs there are shown as they were last read" if is_silent else "Hardware and VMs there are assumed"
+        known = "Hardware and VMs there are assumed"
+        if gap.cause is GapCause.UNANSWERED:
+            known = "VMs there are shown as they were last read"
         return f"{known}, so hvgui can't confirm that any node can fail."
     if gap.topic in _CONSEQUENCES:
         return _CONSEQUENCES[gap.topic]

@@ -1,4 +1,4 @@
-"""Joins what requests do with what findings endanger. Where they meet, the request warns in the finding's words.
+"""Warns of the Health findings that endanger a request, by matching them with the request's effects.
 
 Only the objects of the request are looked at, so the work doesn't grow with the cluster. A finding that was accepted
 warns too: living with a risk doesn't make an action safe.
@@ -34,7 +34,7 @@ from hvgui.requests.health.report import HealthFinding, HealthSeverity
 Finder = Callable[[Cluster, Effect], Iterator[HealthFinding]]
 """Yields the findings on the objects of an effect. Health gets them from the same code, for the whole cluster."""
 
-_OF_EVERY_LAB: dict[Finder, tuple[str, ...]] = {
+_GENERAL_FINDERS: dict[Finder, tuple[str, ...]] = {
     volume_findings: ("volume-full",),
     failed_witness_findings: ("witness-failed",),
     inner_witness_findings: ("witness-inside",),
@@ -42,7 +42,7 @@ _OF_EVERY_LAB: dict[Finder, tuple[str, ...]] = {
     share_findings: ("share-on-node", "share-inside"),
 }
 """Each finder with the kinds of its findings. It's only asked about the actions that those endanger."""
-_OF_WHAT_WAS_READ: dict[Finder, tuple[str, ...]] = {
+_INVENTORY_FINDERS: dict[Finder, tuple[str, ...]] = {
     file_findings: ("chain-broken", "checkpoint-failed", "leftover-files", "missing-iso", "local-checkpoint-folder"),
     fault_findings: tuple(state.finding_kind for state in BadState),
     gap_findings: ("pass-through", "not-read:unmatched tpms", "not-read:live migration"),
@@ -62,8 +62,8 @@ def _by_action(finders: dict[Finder, tuple[str, ...]]) -> dict[RequestAction, li
     return by_action
 
 
-_FINDERS_OF_OWN_LABS = _by_action(_OF_EVERY_LAB)
-_FINDERS_OF_REAL_CLUSTERS = _by_action(_OF_WHAT_WAS_READ | _OF_EVERY_LAB)
+_FINDERS_OF_OWN_LABS = _by_action(_GENERAL_FINDERS)
+_FINDERS_OF_REAL_CLUSTERS = _by_action(_INVENTORY_FINDERS | _GENERAL_FINDERS)
 
 
 class FindingWarning(NamedTuple):
@@ -74,7 +74,7 @@ class FindingWarning(NamedTuple):
 
 
 def with_findings(request: Request, cluster: Cluster, own_problems: Iterable[Problem]) -> tuple[Problem, ...]:
-    """Return the problems of a request after the warnings of the findings that endanger it, unless it's refused."""
+    """Return a request's problems, with warnings for the findings that endanger it first. A refused one gets none."""
     problems = tuple(own_problems)
     if blockers(problems):
         return unless_guessed(cluster, problems, request.check)
@@ -83,12 +83,12 @@ def with_findings(request: Request, cluster: Cluster, own_problems: Iterable[Pro
         return problems
     codes = {problem.code for problem in problems}
     warnings = [warning.problem for warning in warnings_of(findings)]
-    untold = [warning for warning in warnings if codes.isdisjoint(CHECK_OF_KIND[warning.cause].told_as)]
-    return tuple(dict.fromkeys((*untold, *problems)))
+    new_warnings = [warning for warning in warnings if codes.isdisjoint(CHECK_OF_KIND[warning.cause].told_as)]
+    return tuple(dict.fromkeys((*new_warnings, *problems)))
 
 
 def finding_behind(request: Request, cluster: Cluster, problem: Problem) -> HealthFinding | None:
-    """Return the finding that a warning of a request tells, if it tells one."""
+    """Return the finding that a request's warning comes from, if any."""
     if problem.cause not in CHECK_OF_KIND:
         return None
     for warning in warnings_of(endangering(cluster, request.effects(cluster))):
@@ -141,19 +141,20 @@ def findings_against_targets(cluster: Cluster, vm: VirtualMachine) -> dict[NodeI
     if not is_imported(cluster):
         return {}
 
-    def of_moves_to(targets: Sequence[NodeId]) -> list[HealthFinding]:
+    def findings_for_targets(targets: Sequence[NodeId]) -> list[HealthFinding]:
         return endangering(cluster, moving((vm,), sources, targets, is_live=True))
 
     # A VM that doesn't exist yet leaves no node.
-    sources = (vm.owner,) if vm.id in cluster.vms and cluster.vms[vm.id].guid == vm.guid else ()
+    is_in_cluster = vm.id in cluster.vms and cluster.vms[vm.id].guid == vm.guid
+    sources = (vm.owner,) if is_in_cluster else ()
     others = [node for node in cluster.nodes if node not in sources]
-    possible = of_moves_to(others)
-    unavoidable = {finding.key for finding in of_moves_to(())} if possible else set()
+    possible = findings_for_targets(others)
+    unavoidable = {finding.key for finding in findings_for_targets(())} if possible else set()
     if all(finding.key in unavoidable for finding in possible):
         return {}
     against = {}
     for node in others:
-        avoidable = [finding for finding in of_moves_to((node,)) if finding.key not in unavoidable]
+        avoidable = [finding for finding in findings_for_targets((node,)) if finding.key not in unavoidable]
         if avoidable:
             against[node] = avoidable[0]
     return against

@@ -38,7 +38,7 @@ def system_drive_findings(cluster: Cluster, nodes: Collection[NodeId]) -> Iterat
 
 
 def _with_unusual_drive(cluster: Cluster) -> set[NodeId]:
-    """It's kept until a node changes, because plans check thousands of migrations."""
+    """Return the nodes with an unusual system drive. It's cached, because plans check thousands of migrations."""
     nodes: set[NodeId]
     gaps, nodes = cluster.remembered.get(_with_unusual_drive, (None, None))
     if gaps is not cluster.gaps:

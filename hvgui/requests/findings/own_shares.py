@@ -18,18 +18,18 @@ _MAX_DETAILS = 20
 
 def own_share_findings(cluster: Cluster) -> list[HealthFinding]:
     """Return the findings of each server."""
-    return [*_disks_on_nodes(cluster, cluster.nodes), *_other_files(cluster, files_on_inner_shares(cluster))]
+    return [*_disk_findings(cluster, cluster.nodes), *_other_file_findings(cluster, files_on_inner_shares(cluster))]
 
 
 def share_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
     """Yield the findings on the shares that an effect's nodes serve."""
-    yield from _disks_on_nodes(cluster, effect.nodes)
+    yield from _disk_findings(cluster, effect.nodes)
     paths = files_on_inner_shares(cluster)
     served = {vm: path for vm, path in paths.items() if node_with_share(cluster, path) in effect.nodes}
-    yield from _other_files(cluster, served)
+    yield from _other_file_findings(cluster, served)
 
 
-def _disks_on_nodes(cluster: Cluster, nodes: Iterable[NodeId]) -> Iterator[HealthFinding]:
+def _disk_findings(cluster: Cluster, nodes: Iterable[NodeId]) -> Iterator[HealthFinding]:
     for node in (cluster.nodes[node] for node in nodes):
         shares = shares_on(cluster, (node.id,))
         vms = sorted({vm for volume in shares for vm in cluster.vms_on_volume(volume.id)})
@@ -48,7 +48,7 @@ def _disks_on_nodes(cluster: Cluster, nodes: Iterable[NodeId]) -> Iterator[Healt
         )
 
 
-def _other_files(cluster: Cluster, paths: dict[VmId, str]) -> Iterator[HealthFinding]:
+def _other_file_findings(cluster: Cluster, paths: dict[VmId, str]) -> Iterator[HealthFinding]:
     by_server: dict[str, list[VmId]] = {}
     for vm, path in paths.items():
         by_server.setdefault(server_of(path), []).append(vm)

@@ -21,8 +21,10 @@ from hvgui.requests.health.report import HealthFinding, HealthFix, HealthObject,
 CRITICAL = HealthSeverity.CRITICAL
 WARNING = HealthSeverity.WARNING
 INFO = HealthSeverity.INFO
-_MINUTE_SECONDS, _HOUR_SECONDS = 60, 3600
-_MAX_ALIKE, _MAX_DETAILS = 3, 10
+_MINUTE_SECONDS = 60
+_HOUR_SECONDS = 3600
+_MAX_ALIKE = 3
+_MAX_DETAILS = 10
 
 
 def key_of(kind: str, name: str) -> str:
@@ -90,7 +92,7 @@ def as_finding(
 def offered(cluster: Cluster, label: str, advice: str, requests: Sequence[Request], question: str = "") -> HealthFix:
     """Return a fix with its button, or only the advice and the reason if a request would be refused or lose data."""
     for request in requests:
-        if reasons := request.refusals(cluster) or _dangers(cluster, request):
+        if reasons := request.refusals(cluster) or _data_loss_warnings(cluster, request):
             return HealthFix(f"{advice} {reasons[0].message}")
     if requests:
         return HealthFix(advice, label, tuple(requests), question)
@@ -104,8 +106,8 @@ def with_button(
     return replace(finding, fix=offered(cluster, label, finding.fix.advice, requests, question))
 
 
-def _dangers(cluster: Cluster, request: Request) -> tuple[Problem, ...]:
-    """Warnings can take long to find, so they are only asked for where a chain may be damaged."""
+def _data_loss_warnings(cluster: Cluster, request: Request) -> tuple[Problem, ...]:
+    """Return the warnings on a damaged disk chain. The full check is slow, so it only runs if one may be damaged."""
     vm = cluster.vms.get(getattr(request, "vm", VmId(-1)))
     if vm is None or not vm.protection.is_fragile:
         return ()

@@ -27,7 +27,7 @@ def certificate_findings(cluster: Cluster, vms: Iterable[VirtualMachine]) -> Ite
             users.setdefault(replication.thumbprint.lower(), []).append(vm)
             replications.setdefault(replication.thumbprint.lower(), replication)
     for thumbprint, replication in replications.items():
-        yield from _of_certificate(cluster, users[thumbprint], replication)
+        yield from _findings_on_certificate(cluster, users[thumbprint], replication)
 
 
 def lacking_certificate_findings(cluster: Cluster, effect: Effect) -> Iterator[HealthFinding]:
@@ -44,21 +44,21 @@ def _stops_on(cluster: Cluster, vm: VirtualMachine, effect: Effect) -> bool:
     return any(cluster.nodes[node].name in lacking for node in effect.nodes)
 
 
-def _of_certificate(
+def _findings_on_certificate(
     cluster: Cluster, vms: Sequence[VirtualMachine], replication: Replication
 ) -> Iterator[HealthFinding]:
     """`vms` all sign in with the certificate of this replication."""
-    whose = some_vms(cluster, [vm.id for vm in vms])
+    vm_names = some_vms(cluster, [vm.id for vm in vms])
     objects = tuple(map(of_vm, vms))
     details = (f"Its thumbprint is {replication.thumbprint}.",)
-    needing = {name for vm in vms for name in host_names(cluster, vm)}
-    copies = [copy for copy in replication.certificates if copy.node_name in needing]
+    needing_nodes = {name for vm in vms for name in host_names(cluster, vm)}
+    copies = [copy for copy in replication.certificates if copy.node_name in needing_nodes]
     if lacking := [copy.node_name for copy in copies if not copy.is_present]:
         yield HealthFinding(
             key_of("replica-certificate-missing", replication.thumbprint),
             WARNING,
             f"{list_names(lacking)} {plural(len(lacking), 'lacks', 'lack')} a certificate for Hyper-V Replica",
-            f"The replication of {whose} stops there, as after a failover or a drain.",
+            f"The replication of {vm_names} stops there, as after a failover or a drain.",
             objects,
             HealthFix("Import the certificate with its private key into the Personal store of each node."),
             Urgency.ON_FAILURE,
@@ -72,7 +72,7 @@ def _of_certificate(
             key_of("replica-certificate-expires", replication.thumbprint),
             WARNING,
             f"A certificate for Hyper-V Replica {when}",
-            f"The replication of {whose} stops without a valid one.",
+            f"The replication of {vm_names} stops without a valid one.",
             objects,
             HealthFix("Install a new one on each node, and select it with Set-VMReplication -CertificateThumbprint."),
             Urgency.SOON,

@@ -91,7 +91,7 @@ _WORDING = {
         "Run Get-StorageJob and Get-VirtualDisk on a node, and repair the virtual disk again.",
     ),
 }
-_OF_RUNNING_VMS = (BadState.GUEST_SILENT, BadState.GUEST_APPLICATION, BadState.ADAPTER_DISCONNECTED)
+_RUNNING_VM_STATES = (BadState.GUEST_SILENT, BadState.GUEST_APPLICATION, BadState.ADAPTER_DISCONNECTED)
 _UNUSABLE = ("Unhealthy", "Read-only", "No Redundancy", "Detached")
 """States of a pool or a virtual disk that waiting doesn't end."""
 
@@ -103,7 +103,7 @@ def reported_findings(cluster: Cluster, faults: Iterable[ReportedFault]) -> Iter
             continue
         vm = None if fault.vm is None else cluster.vms[fault.vm]
         wording = _WORDING[fault.kind]
-        if vm is not None and fault.kind in _OF_RUNNING_VMS and not vm.is_running:
+        if vm is not None and fault.kind in _RUNNING_VM_STATES and not vm.is_running:
             continue
         name = fault.name if vm is None else vm.name
         yield HealthFinding(

@@ -23,20 +23,22 @@ def local_iso(cluster: Cluster, vm: VirtualMachine, stays_offline: bool) -> Heal
     """Return the finding on a disc from a local disk."""
     title = f"{vm.name} has an ISO from a local disk"
     disc = "it" if vm.dvd is None else vm.dvd.file_name
-    return _tied(cluster, vm, "local-iso", title, f"Eject {disc}, or use a file on a share.", stays_offline)
+    return _tied_vm_finding(cluster, vm, "local-iso", title, f"Eject {disc}, or use a file on a share.", stays_offline)
 
 
 def local_disk(cluster: Cluster, vm: VirtualMachine, stays_offline: bool) -> HealthFinding:
     """Return the finding on disks that are stored on the VM's node."""
     title = f"{vm.name} is stored on a local disk"
-    return _tied(cluster, vm, "local-disk", title, "Move its storage to a shared volume.", stays_offline)
+    return _tied_vm_finding(cluster, vm, "local-disk", title, "Move its storage to a shared volume.", stays_offline)
 
 
 def local_file(cluster: Cluster, vm: VirtualMachine, stays_offline: bool) -> HealthFinding:
     """Return the finding on a VM that has `binding_files`."""
     files = binding_files(vm)
     title = f"The {files[0].use.value} of {vm.name} is on a local disk"
-    finding = _tied(cluster, vm, "local-file", title, f"Move {files[0].path} to a shared volume.", stays_offline)
+    finding = _tied_vm_finding(
+        cluster, vm, "local-file", title, f"Move {files[0].path} to a shared volume.", stays_offline
+    )
     return replace(finding, details=tuple(f"{capitalized(file.use.value)}: {file.path}" for file in files))
 
 
@@ -44,7 +46,9 @@ def bound_device(cluster: Cluster, vm: VirtualMachine, device: HostDevice, stays
     """Return the finding on a device that no other node replaces."""
     upgrade = ", or upgrade the cluster to Windows Server 2025" if device.is_gpu else ""
     advice = f"Shut it down and remove its {device.name}{upgrade}."
-    return _tied(cluster, vm, "bound-device", f"{vm.name} has a device that doesn't fail over", advice, stays_offline)
+    return _tied_vm_finding(
+        cluster, vm, "bound-device", f"{vm.name} has a device that doesn't fail over", advice, stays_offline
+    )
 
 
 def has_one_owner(vm: VirtualMachine, members: Collection[NodeId]) -> bool:
@@ -57,10 +61,10 @@ def has_one_owner(vm: VirtualMachine, members: Collection[NodeId]) -> bool:
 def one_owner(cluster: Cluster, vm: VirtualMachine, stays_offline: bool) -> HealthFinding:
     """Return the finding on a VM for which `has_one_owner` holds."""
     title = f"{vm.name} has only one possible owner"
-    return _tied(cluster, vm, "one-owner", title, "Select a second possible owner.", stays_offline)
+    return _tied_vm_finding(cluster, vm, "one-owner", title, "Select a second possible owner.", stays_offline)
 
 
-def _tied(
+def _tied_vm_finding(
     cluster: Cluster, vm: VirtualMachine, kind: str, title: str, advice: str, stays_offline: bool
 ) -> HealthFinding:
     node = cluster.nodes[vm.owner]
@@ -88,12 +92,10 @@ def missing_switch(
     """Return the finding on nodes without a switch. `offline`: those of the VMs using it that it keeps offline."""
     if offline:
         owner = cluster.vms[offline[0]].owner
-        there = [vm for vm in offline if cluster.vms[vm].owner == owner]
-        stay = plural(len(there), "stays", "stay")
-        severity, consequence = (
-            CRITICAL,
-            f"{some_vms(cluster, there)} {stay} offline if {cluster.nodes[owner].name} fails.",
-        )
+        on_owner = [vm for vm in offline if cluster.vms[vm].owner == owner]
+        stay = plural(len(on_owner), "stays", "stay")
+        severity = CRITICAL
+        consequence = f"{some_vms(cluster, on_owner)} {stay} offline if {cluster.nodes[owner].name} fails."
     elif using:
         severity = WARNING
         consequence = f"{some_vms(cluster, using)} can't run there."

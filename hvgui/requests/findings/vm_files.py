@@ -88,10 +88,12 @@ def leftover_files(vm: VirtualMachine) -> HealthFinding | None:
         return on_vm("leftover-files", vm, WARNING, title, consequence, advice)
     if unlisted := [(disk, chain) for disk, chain in chains if chain.unlisted_files]:
         count = count_of(sum(chain.unlisted_files for _, chain in unlisted), "checkpoint file")
-        count = f"at least {count}" if vm.protection.has_unread_chain else count
+        if vm.protection.has_unread_chain:
+            count = f"at least {count}"
         size_bytes = sum(disk.file_bytes for disk, _ in unlisted)
-        size = f" The newest data takes {format_bytes(size_bytes)}." if size_bytes and not vm.snapshots else ""
-        consequence = f"A backup has probably left {count}. They grow unseen, and its disks can't be expanded.{size}"
+        consequence = f"A backup has probably left {count}. They grow unseen, and its disks can't be expanded."
+        if size_bytes and not vm.snapshots:
+            consequence += f" The newest data takes {format_bytes(size_bytes)}."
         title = f"{vm.name} runs on checkpoint files that Hyper-V doesn't list"
         finding = on_vm("leftover-files", vm, WARNING, title, consequence, _MERGE_BY_HAND)
         return replace(finding, endangers_instead=(RequestAction.CHECKPOINT, RequestAction.REWRITE))
@@ -126,7 +128,7 @@ def missing_isos(cluster: Cluster, vms: Iterable[VirtualMachine]) -> dict[str, H
             for disc in vm.discs:
                 if disc.is_missing:
                     users.setdefault(disc.file_name, {})[vm.id] = None
-    return {name: _missing_iso(cluster, name, list(held)) for name, held in users.items()}
+    return {name: _missing_iso(cluster, name, list(vm_ids)) for name, vm_ids in users.items()}
 
 
 def _missing_iso(cluster: Cluster, name: str, vms: Sequence[VmId]) -> HealthFinding:
@@ -146,22 +148,22 @@ def local_folders(cluster: Cluster, clustered: Sequence[VirtualMachine]) -> Iter
     """Yield the findings on local folders for checkpoints and for Smart Paging."""
     # A VM that is bound by its disks or its configuration has a finding whose fix moves these folders too.
     with_files = (vm for vm in clustered if vm.local_files and not binding_files(vm))
-    free = [vm for vm in with_files if all(disk.local_node is None for disk in vm.disks)]
-    paging = [vm for vm in free if vm.memory.settings.least_bytes < vm.memory.settings.startup_bytes]
+    movable = [vm for vm in with_files if all(disk.local_node is None for disk in vm.disks)]
+    paging = [vm for vm in movable if vm.memory.settings.least_bytes < vm.memory.settings.startup_bytes]
     kinds = (
-        (FileUse.CHECKPOINTS, free, "local-checkpoint-folder", "With the next checkpoint, no other node can start"),
+        (FileUse.CHECKPOINTS, movable, "local-checkpoint-folder", "With the next checkpoint, no other node can start"),
         (FileUse.SMART_PAGING, paging, "local-paging-folder", "A node with little memory may fail to restart"),
     )
     for use, vms, key, consequence in kinds:
-        if held := [vm.id for vm in vms if any(file.use is use for file in vm.local_files)]:
+        if affected := [vm.id for vm in vms if any(file.use is use for file in vm.local_files)]:
             yield HealthFinding(
                 key,
                 WARNING if use is FileUse.CHECKPOINTS else INFO,
-                f"The {use.value} of {some_vms(cluster, held)} is on a local disk",
-                f"{consequence} {plural(len(held), 'it', 'them')}.",
-                of_vms(cluster, held),
+                f"The {use.value} of {some_vms(cluster, affected)} is on a local disk",
+                f"{consequence} {plural(len(affected), 'it', 'them')}.",
+                of_vms(cluster, affected),
                 HealthFix("Move the folder to a shared volume."),
                 Urgency.SOMEDAY,
-                len(held),
+                len(affected),
                 endangers_instead=None if use is FileUse.CHECKPOINTS else (),
             )

@@ -97,8 +97,8 @@ def more_space_fix(volume: Volume) -> HealthFix:
 
 
 def _grows_on(vm: VirtualMachine, volume: Volume) -> bool:
-    there = (disk for disk in vm.disks if disk.volume == volume.id and disk.file_bytes < disk.size_bytes)
-    return any(disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING) for disk in there)
+    not_full = (disk for disk in vm.disks if disk.volume == volume.id and disk.file_bytes < disk.size_bytes)
+    return any(disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING) for disk in not_full)
 
 
 def gain_text(rise: UseRise) -> str:

@@ -84,12 +84,16 @@ def witness_inside(cluster: Cluster, essential_nodes: Collection[Node] = ()) -> 
         host = cluster.nodes[vm.owner]
     else:
         return None
-    stops = host in essential_nodes
+    stops_cluster = host in essential_nodes
+    server_kind = "VM" if server.kind == "vm" else "node"
+    consequence = f"If {host.name} fails, the witness is lost with it"
+    if stops_cluster:
+        consequence += ", and the cluster stops"
     return HealthFinding(
         "witness-inside",
-        CRITICAL if stops else WARNING,
-        f"The witness share is on the cluster's own {'VM' if server.kind == 'vm' else 'node'} {server.name}",
-        f"If {host.name} fails, the witness is lost with it{', and the cluster stops' if stops else ''}.",
+        CRITICAL if stops_cluster else WARNING,
+        f"The witness share is on the cluster's own {server_kind} {server.name}",
+        f"{consequence}.",
         (server, of_cluster(cluster)),
         MOVE_WITNESS,
         Urgency.ON_FAILURE,

@@ -300,9 +300,9 @@ class HealthReport(msgspec.Struct, frozen=True):
         if gone:
             state = "gone or milder" if any(finding.is_milder for finding in gone) else "gone"
             verb = plural(len(gone), "is", "are")
-            sentences.append(f"{_counted(gone)} {verb} {state} only in the lab, not in the real cluster.")
+            sentences.append(f"{_findings_text(gone)} {verb} {state} only in the lab, not in the real cluster.")
         if later:
-            sentences.append(f"A later reading has {_counted(later)} that the lab doesn't have.")
+            sentences.append(f"A later reading has {_findings_text(later)} that the lab doesn't have.")
         return " ".join(sentences)
 
     @property
@@ -313,19 +313,19 @@ class HealthReport(msgspec.Struct, frozen=True):
         return ""
 
     def _summary(self) -> str:
-        critical = self.count(HealthSeverity.CRITICAL)
-        warnings = self.count(HealthSeverity.WARNING)
-        parts = [f"{critical:,} critical {'finding' if critical == 1 else 'findings'}"] * bool(critical)
-        parts += [f"{warnings:,} {'warning' if warnings == 1 else 'warnings'}"] * bool(warnings)
+        parts = _nonzero_counts(
+            (self.count(HealthSeverity.CRITICAL), "critical finding"), (self.count(HealthSeverity.WARNING), "warning")
+        )
         if parts:
-            return f"{self.cluster} has {' and '.join(parts)}{'' if self.is_complete else ' so far'}."
+            so_far = "" if self.is_complete else " so far"
+            return f"{self.cluster} has {' and '.join(parts)}{so_far}."
         if not self.is_complete:
             return f"{self.cluster} is being checked."
-        smaller = self.count(HealthSeverity.INFO)
-        accepted = len(self.findings) - len(self.open_findings)
-        parts = [f"{smaller:,} smaller {'finding' if smaller == 1 else 'findings'}"] * bool(smaller)
-        parts += [f"{accepted:,} accepted {'risk' if accepted == 1 else 'risks'}"] * bool(accepted)
-        summary = f"{self.cluster} has only {' and '.join(parts)}" if parts else f"{self.cluster} has no findings"
+        accepted_count = len(self.findings) - len(self.open_findings)
+        parts = _nonzero_counts((self.count(HealthSeverity.INFO), "smaller finding"), (accepted_count, "accepted risk"))
+        summary = f"{self.cluster} has no findings"
+        if parts:
+            summary = f"{self.cluster} has only {' and '.join(parts)}"
         if PATCH_NIGHT in self.not_checked:
             return f"{summary}, but a patch night wasn't checked."
         if parts or self.only_in_lab:
@@ -333,7 +333,12 @@ class HealthReport(msgspec.Struct, frozen=True):
         return f"{self.cluster} passed every check."
 
 
-def _counted(findings: Sequence[RealFinding]) -> str:
+def _nonzero_counts(*counts: tuple[int, str]) -> list[str]:
+    """Return texts such as `2 warnings` for pairs of a count and a singular noun, leaving out counts of 0."""
+    return [f"{count:,} {plural(count, noun, noun + 's')}" for count, noun in counts if count]
+
+
+def _findings_text(findings: Sequence[RealFinding]) -> str:
     critical = sum(finding.severity is HealthSeverity.CRITICAL for finding in findings)
     noun = plural(len(findings), "finding", "findings")
     if critical == len(findings):

@@ -35,14 +35,15 @@ class AcceptRisk(Request, frozen=True, tag="accept-risk"):
 
     def title(self, cluster: Cluster) -> str:
         del cluster
-        return f"{'Accept the risk' if self.accepted else 'Reopen the finding'} '{self.subject}'"
+        action = "Accept the risk" if self.accepted else "Reopen the finding"
+        return f"{action} '{self.subject}'"
 
     def risks_after(self, before: AcceptedRisks) -> AcceptedRisks:
         """Return the risks that will be accepted."""
-        others = tuple(risk for risk in before.risks if risk != before.of(self.finding))
-        return AcceptedRisks(
-            (*others, AcceptedRisk(self.finding, self.note, self.severity.value)) if self.accepted else others
-        )
+        risks = [risk for risk in before.risks if risk != before.of(self.finding)]
+        if self.accepted:
+            risks.append(AcceptedRisk(self.finding, self.note, self.severity.value))
+        return AcceptedRisks(tuple(risks))
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         known = cluster.accepted_risks.of(self.finding)

@@ -106,7 +106,7 @@ class CancelMigration(CancelRequest, frozen=True, tag="cancel-migration"):
         if task.kind not in self.cancels:
             text = f"The current operation of {name} isn't a migration and can't be canceled."
             return (Problem("not-a-migration", text, "Wait until it has finished."),)
-        return () if task.can_cancel else (_past_cancelling(name, task),)
+        return () if task.can_cancel else (_too_late_problem(name, task),)
 
     def powershell(self, cluster: Cluster) -> str:
         task = cluster.tasks.get(self.task)
@@ -115,7 +115,7 @@ class CancelMigration(CancelRequest, frozen=True, tag="cancel-migration"):
         return on_role(cluster, task.vm, "Move-ClusterVirtualMachineRole", "-Cancel")
 
 
-def _past_cancelling(name: str, task: Task) -> Problem:
+def _too_late_problem(name: str, task: Task) -> Problem:
     """Return why the migration can't be canceled. A live migration can be until its last pass, others can't at all,
     because their VM isn't running."""
     doing = label(task.phase)

@@ -31,7 +31,7 @@ class MoveProposal(NamedTuple):
 
 
 def spare_bytes(cluster: Cluster, volume: Volume) -> int:
-    """Return what a volume can take before it would be a finding of Health. Negative: so much should leave it."""
+    """Return the bytes that a volume can take before Health reports it. If negative, that many should be moved off."""
     kept_bytes = (1 - ROOMY) * volume.size_bytes
     if trend := past_use_of(cluster, volume).trend:
         kept_bytes = max(kept_bytes, trend.gain(WARNING_DAYS + 1))
@@ -81,7 +81,7 @@ def why_files_stay(cluster: Cluster, vm: VirtualMachine) -> str:
 def propose_moves(
     cluster: Cluster, volume: VolumeId, lacking_bytes: int, max_moves: int, staying: Collection[VmId] = ()
 ) -> MoveProposal:
-    """Return few and small moves that free so much on a volume, as far as the others have space to spare."""
+    """Return few and small moves that free `lacking_bytes` on a volume, as far as the others have space to spare."""
     spare = spare_bytes_by_volume(cluster, besides=volume)
     sizes = sizes_on(cluster, volume)
     candidates = [
@@ -97,7 +97,7 @@ def propose_moves(
         vm_id = next((vm for vm in reversed(candidates) if sizes[vm] >= lacking_bytes), candidates[0])
         candidates.remove(vm_id)
         vm = cluster.vms[vm_id]
-        target = _roomiest(cluster, vm, spare)
+        target = _emptiest_volume(cluster, vm, spare)
         whole_bytes = stored_bytes(cluster, vm)
         if target is None or whole_bytes > spare[target] or MoveStorage(vm_id, target).refusals(cluster):
             continue
@@ -115,7 +115,9 @@ def spread_moves(cluster: Cluster, vms: Iterable[VmId], targets: Iterable[Volume
     for vm_id in vms:
         vm = cluster.vms[vm_id]
         whole_bytes = stored_bytes(cluster, vm)
-        target = _roomiest(cluster, vm, {volume: spare[volume] for volume in spare if room[volume] >= whole_bytes})
+        target = _emptiest_volume(
+            cluster, vm, {volume: spare[volume] for volume in spare if room[volume] >= whole_bytes}
+        )
         if target is None:
             raise ValueError(
                 f"no target that {cluster.nodes[vm.owner].name} can access has {format_bytes(whole_bytes)} left for "
@@ -127,7 +129,7 @@ def spread_moves(cluster: Cluster, vms: Iterable[VmId], targets: Iterable[Volume
     return moves
 
 
-def _roomiest(cluster: Cluster, vm: VirtualMachine, spare: dict[VolumeId, int]) -> VolumeId | None:
+def _emptiest_volume(cluster: Cluster, vm: VirtualMachine, spare: dict[VolumeId, int]) -> VolumeId | None:
     for volume in sorted(spare, key=spare.__getitem__, reverse=True):
         if volume_access(cluster, vm.owner, cluster.volumes[volume]).is_there:
             return volume

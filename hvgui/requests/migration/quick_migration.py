@@ -38,7 +38,8 @@ from hvgui.requests.core.request import Request, node_name, vm_name
 from hvgui.requests.findings.join import with_findings
 from hvgui.requests.vms.lifecycle import StartVm
 
-_SAVE, _SHUT_DOWN = 1, 2
+_SAVE = 1
+_SHUT_DOWN = 2
 """Values of OfflineAction: what happens to a VM whose role is taken offline."""
 
 
@@ -57,10 +58,9 @@ class QuickMigrate(Request, frozen=True, tag="quick-migrate"):
         if refusals:
             return refusals
         vm = cluster.vms[self.vm]
-        of_move = running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules)
         problems = (
             *not_running_problems(vm, "quick migrate", cluster),
-            *of_move,
+            *running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
             *group_problems(cluster, vm, self.to),
             *save_room_problems(cluster, vm),
             *protected_network_problems(cluster, vm, self.to),
@@ -78,7 +78,7 @@ class QuickMigrate(Request, frozen=True, tag="quick-migrate"):
         node = target_parameters(cluster, self.to, ignores=self.ignore_affinity_rules)
         if is_2012(cluster):
             return on_role(cluster, self.vm, "Move-ClusterVirtualMachineRole", f"{node} -MigrationType Quick")
-        return _moved_offline(cluster, self.vm, node, _SAVE)
+        return _offline_move_commands(cluster, self.vm, node, _SAVE)
 
 
 class MoveVm(Request, frozen=True, tag="move"):
@@ -105,7 +105,7 @@ class MoveVm(Request, frozen=True, tag="move"):
         # It boots there, so it needs the memory that ballooning has taken from it again.
         booted = replace(vm, assigned_bytes=0, saved_bytes=0) if runs else vm
         problems = (
-            *_must_stand_still_or_run(cluster, vm),
+            *_state_problems(cluster, vm),
             *move_target_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
             *(memory_problems(cluster, booted, self.to) if runs else ()),
             *storage_problems(cluster, vm, self.to),
@@ -141,12 +141,12 @@ class MoveVm(Request, frozen=True, tag="move"):
         elif is_2012(cluster):
             move = on_role(cluster, self.vm, "Move-ClusterVirtualMachineRole", f"{node} -MigrationType Shutdown")
         else:
-            move = _moved_offline(cluster, self.vm, node, _SHUT_DOWN)
+            move = _offline_move_commands(cluster, self.vm, node, _SHUT_DOWN)
         starts = self.then_start or (vm is not None and vm.state.holds_memory)
         return steps(move, on_role(cluster, self.vm, "Start-ClusterGroup") if starts else "")
 
 
-def _must_stand_still_or_run(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+def _state_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
     if vm.state in (VmState.OFF, VmState.SAVED, VmState.RUNNING, VmState.CRITICAL):
         return ()
     return (
@@ -165,7 +165,7 @@ def start_request(vm: VirtualMachine, node: NodeId) -> Request:
     return MoveVm(vm.id, node, then_start=True)
 
 
-def _moved_offline(cluster: Cluster, vm: VmId, node: str, action: int) -> str:
+def _offline_move_commands(cluster: Cluster, vm: VmId, node: str, action: int) -> str:
     """Return the commands that move a VM of 2008 R2 that was saved or shut down, and restore its settings
     afterwards."""
     return steps(

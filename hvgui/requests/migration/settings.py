@@ -52,9 +52,9 @@ class SetMigrationSettings(Request, frozen=True, tag="set-migration"):
             text = f"Can't change the migration settings because {name} has none."
             yield Problem("no-settings", text, "Use a cluster of Windows Server 2012 or later.")
             return
-        for what, value in (("live", self.simultaneous), ("storage", self.storage_simultaneous)):
+        for kind, value in (("live", self.simultaneous), ("storage", self.storage_simultaneous)):
             if value is not None and not 1 <= value <= MAX_AT_ONCE:
-                text = f"A node can't run {value:,} {what} migrations at once."
+                text = f"A node can't run {value:,} {kind} migrations at once."
                 yield Problem("simultaneous", text, f"Enter 1 to {MAX_AT_ONCE:,}.")
         if self.smb_limit_share is not None and not 0.0 <= self.smb_limit_share <= 1.0:
             yield Problem("limit", "The bandwidth limit of live migrations isn't valid.", "Enter 0 to 100 %.")
@@ -72,34 +72,32 @@ class SetMigrationSettings(Request, frozen=True, tag="set-migration"):
         """See Request.powershell. From 2022 on the cluster's own number overwrites that of the hosts."""
         if not capabilities(cluster.profile).functional_level:
             return comment(f"Windows Server {cluster.profile.title} has no such settings.")
-        host = "".join(f" -{name} {value}" for name, value in host_settings(cluster, self).items())
-        done = list[str]()
+        commands: list[str] = []
+        if settings := host_settings(cluster, self):
+            hosts = quoted_list(member.name for member in _members(cluster))
+            parameters = "".join(f" -{name} {value}" for name, value in settings.items())
+            commands.append(f"Set-VMHost -ComputerName {hosts}{parameters}")
         if self.simultaneous is not None and capabilities(cluster.profile).functional_level >= SETS_HOSTS:
-            done.append(f"(Get-Cluster).MaximumParallelMigrations = {self.simultaneous}")
-        if host:
-            done.insert(0, f"Set-VMHost -ComputerName {quoted_list(member.name for member in _members(cluster))}{host}")
+            commands.append(f"(Get-Cluster).MaximumParallelMigrations = {self.simultaneous}")
         if self.smb_limit_share is not None:
-            done.extend(_limit_smb(cluster, self.smb_limit_share))
+            commands.extend(_limit_smb(cluster, self.smb_limit_share))
         if self.move_type_threshold is not None:
-            done.append(
+            commands.append(
                 "Get-ClusterResourceType -Name 'Virtual Machine'"
                 f" | Set-ClusterParameter -Multiple @{{ MoveTypeThreshold = {self.move_type_threshold} }}"
             )
         if self.networks is not None:
-            done.extend(
-                _set_networks(
-                    [cluster.networks[network].name for network in self.networks if network in cluster.networks]
-                )
-            )
-        return steps(*done) or NOTHING
+            names = [cluster.networks[network].name for network in self.networks if network in cluster.networks]
+            commands.extend(_set_networks(names))
+        return steps(*commands) or NOTHING
 
 
 def host_settings(cluster: Cluster, wish: SetMigrationSettings) -> dict[str, str]:
     """Return the settings that a request gives each host, by their names in Set-VMHost."""
-    is_own = capabilities(cluster.profile).functional_level < SETS_HOSTS
+    hosts_set_number = capabilities(cluster.profile).functional_level < SETS_HOSTS
     values = {
         "VirtualMachineMigrationPerformanceOption": None if wish.transport is None else _OPTIONS[wish.transport],
-        "MaximumVirtualMachineMigrations": wish.simultaneous if is_own else None,
+        "MaximumVirtualMachineMigrations": wish.simultaneous if hosts_set_number else None,
         "MaximumStorageMigrations": wish.storage_simultaneous,
     }
     return {name: str(value) for name, value in values.items() if value is not None}

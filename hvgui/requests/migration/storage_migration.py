@@ -94,9 +94,9 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         vm = cluster.vms.get(self.vm)
         if self.to is not None and (vm is None or self.takes_vm(vm)):
             return f"Move {name} and its storage to {node_name(cluster, self.to)}"
-        return f"Move the storage of {name} to {self._place(cluster)}"
+        return f"Move the storage of {name} to {self._target_name(cluster)}"
 
-    def _place(self, cluster: Cluster) -> str:
+    def _target_name(self, cluster: Cluster) -> str:
         if self.volume is not None:
             return volume_name(cluster, self.volume)
         if self.lun is not None:
@@ -125,8 +125,8 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             text = f"Can't move the storage of {vm.name} to a local disk because it's clustered."
             yield Problem("clustered", text, "Select a volume or a LUN, which other nodes can access as well.")
         for node in busy_nodes(cluster, vm.owner, vm.owner if self.to is None else self.to):
-            most = storage_migration_limit(cluster)
-            text = f"{node_name(cluster, node)} is already involved in {most} storage migrations, its maximum."
+            limit = storage_migration_limit(cluster)
+            text = f"{node_name(cluster, node)} is already involved in {limit} storage migrations, its maximum."
             yield warning("will-wait", text, "This one starts when another one has ended.")
 
     def _basic_refusals(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -136,10 +136,10 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             return
         if vm.state not in (VmState.RUNNING, VmState.OFF):
             text = f"Can't move the storage of {vm.name} because it is {vm_state_words(cluster, vm)}."
-            yield Problem("wrong-state", text, _way_to_run(cluster, vm))
-        raw = next((disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL), None)
-        if raw is not None:
-            text = f"Can't move the storage of {vm.name} because {raw} is a pass-through disk."
+            yield Problem("wrong-state", text, _state_remedy(cluster, vm))
+        pass_through = next((disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL), None)
+        if pass_through is not None:
+            text = f"Can't move the storage of {vm.name} because {pass_through} is a pass-through disk."
             yield Problem("pass-through", text, "Remove the disk from the virtual machine first.")
         yield from _shared_disk_problems(cluster, vm)
         if not vm.disks:
@@ -166,10 +166,10 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
                 "no-home", f"No location is selected for the files of {vm.name}.", "Select a volume or a LUN."
             )
         elif not self.takes_vm(vm) and self._has_all_files(vm):
-            text = f"The files of {vm.name} are already on {self._place(cluster)}."
+            text = f"The files of {vm.name} are already on {self._target_name(cluster)}."
             yield Problem("same-place", text, "Select another location.")
         elif not self._reaches(cluster, node):
-            text = f"{node_name(cluster, node)} can't access {self._place(cluster)}."
+            text = f"{node_name(cluster, node)} can't access {self._target_name(cluster)}."
             yield Problem("no-path", text, "Restore its path, or select another location.")
 
     def _has_all_files(self, vm: VirtualMachine) -> bool:
@@ -191,10 +191,13 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
     def _space_problems(self, cluster: Cluster, going: Relocation) -> Iterator[Problem]:
         place = place_of(cluster, VirtualDisk("", 0, volume=self.volume, lun=self.lun))
         vm = cluster.vms[self.vm]
-        arrives = self.volume not in (None, memory_file_volume(vm)) or self.lun not in (None, memory_file_lun(vm))
-        needed_bytes = going.size_bytes + (memory_file_bytes(cluster.profile, vm) if arrives else 0)
-        there = replace(vm, disks=(*vm.disks, *(file for _, file in going.files)))
-        yield from slow_storage_problems(cluster, there)
+        needed_bytes = going.size_bytes
+        is_other_volume = self.volume not in (None, memory_file_volume(vm))
+        is_other_lun = self.lun not in (None, memory_file_lun(vm))
+        if is_other_volume or is_other_lun:
+            needed_bytes += memory_file_bytes(cluster.profile, vm)
+        with_copies = replace(vm, disks=(*vm.disks, *(file for _, file in going.files)))
+        yield from slow_storage_problems(cluster, with_copies)
         if place is not None and needed_bytes > place[2]:
             needed, free = format_compared_bytes(needed_bytes, place[2])
             text = f"The files of {vm_name(cluster, self.vm)} need {needed}, and {place[0]} has {free} of free space."
@@ -229,8 +232,8 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         if vm is None or not storage_migration_limit(cluster):
             return comment(f"Windows Server {cluster.profile.title} has no storage migration.")
         if self.lun is not None:  # the lab doesn't know the drive letter of a LUN
-            there = lun_name(cluster, self.lun)
-            return comment(f"In Failover Cluster Manager, add {there} to {vm.role_name} and move its storage there.")
+            lun = lun_name(cluster, self.lun)
+            return comment(f"In Failover Cluster Manager, add {lun} to {vm.role_name} and move its storage there.")
         local = self.local_node(vm)
         known = self.volume is None or self.volume in cluster.volumes
         path = quoted(_free_folder(cluster, vm, self, local) if known else "PATH")
@@ -238,7 +241,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             return on_vm(cluster, self.vm, f"Move-VMStorage -DestinationStoragePath {path}", "")
         host = quoted(node_name(cluster, self.to))
         move = f"Move-VM -DestinationHost {host} -IncludeStorage -DestinationStoragePath {path}"
-        return steps(comment(_authentication(cluster, vm)), on_vm(cluster, self.vm, move, ""))
+        return steps(comment(_authentication_note(cluster, vm)), on_vm(cluster, self.vm, move, ""))
 
 
 class CancelStorageMigration(CancelRequest, frozen=True, tag="cancel-storage"):
@@ -256,7 +259,7 @@ class CancelStorageMigration(CancelRequest, frozen=True, tag="cancel-storage"):
         return "Cancel a storage migration"
 
 
-def _way_to_run(cluster: Cluster, vm: VirtualMachine) -> str:
+def _state_remedy(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return the action that gets a VM running again if it is neither running nor off."""
     if vm.lacks_room:
         return remedy_for_lack_of_room(cluster, vm)
@@ -269,8 +272,8 @@ def _way_to_run(cluster: Cluster, vm: VirtualMachine) -> str:
     return "Start it first."
 
 
-def _authentication(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Check the authentication between the hosts, which a VM that isn't clustered needs to migrate."""
+def _authentication_note(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return a note on the authentication between hosts, which a VM that isn't clustered needs to migrate."""
     if capabilities(cluster.profile).functional_level >= _WITH_CREDENTIAL_GUARD:
         return "The hosts need Kerberos constrained delegation, because Credential Guard blocks CredSSP."
     return f"Run this on {node_name(cluster, vm.owner)}, or set up Kerberos constrained delegation between the hosts."
@@ -278,19 +281,19 @@ def _authentication(cluster: Cluster, vm: VirtualMachine) -> str:
 
 def busy_nodes(cluster: Cluster, source: NodeId, target: NodeId) -> list[NodeId]:
     """Return which of two nodes are at their limit of storage migrations. Those in the queue don't count."""
-    most = storage_migration_limit(cluster)
+    limit = storage_migration_limit(cluster)
 
     def running_on(node: NodeId) -> int:
         return sum(task.kind is TaskKind.STORAGE_MIGRATION for task in cluster.running_tasks_on(node))
 
-    return [node for node in dict.fromkeys((source, target)) if running_on(node) >= most]
+    return [node for node in dict.fromkeys((source, target)) if running_on(node) >= limit]
 
 
 def _shared_disk_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Check for virtual disks that several VMs share, as in guest clusters. These can't be moved."""
-    alone = next((disk for disk in vm.disks if disk.shared and not others_with(cluster, disk, vm.id)), None)
-    if alone is not None:
-        text = f"Can't move the storage of {vm.name} because {alone.name} is a shared disk."
+    unshared = next((disk for disk in vm.disks if disk.shared and not others_with(cluster, disk, vm.id)), None)
+    if unshared is not None:
+        text = f"Can't move the storage of {vm.name} because {unshared.name} is a shared disk."
         yield Problem("shared-disk", text, "Remove the disk from the virtual machine first.")
         return
     paths = {disk.path.lower(): disk.name for disk in vm.disks if disk.path and disk.volume is not None}
@@ -323,10 +326,12 @@ def _host_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Ite
         yield from check(cluster, vm, to)
 
 
-def _free_folder(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage, local: NodeId | None) -> str:
+def _free_folder(cluster: Cluster, vm: VirtualMachine, request: MoveStorage, local: NodeId | None) -> str:
     """Return the VM's new folder. It's a numbered subfolder if a VM of the same name has its files there."""
-    root = folder(cluster, vm, NewDisk(DiskKind.DYNAMIC, vm.name, volume=wish.volume, lun=wish.lun, local_node=local))
-    taken = _files_there(cluster, vm, wish, local)
+    root = folder(
+        cluster, vm, NewDisk(DiskKind.DYNAMIC, vm.name, volume=request.volume, lun=request.lun, local_node=local)
+    )
+    taken = _paths_in_use(cluster, vm, request, local)
     names = [disk.path.rpartition("\\")[2] for disk in disk_files(vm)]
 
     def is_taken(path: str) -> bool:
@@ -339,30 +344,20 @@ def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Reloc
     """Return each of the VM's files, including those of snapshots, with its new location."""
     local = wish.local_node(vm)
     root = _free_folder(cluster, vm, wish, local)
-    taken = _files_there(cluster, vm, wish, local)
+    taken = _paths_in_use(cluster, vm, wish, local)
     files = {disk.key: disk for disk in (*vm.disks, *(disk for held in vm.snapshots for disk in held.disks))}
     paths: dict[str, str] = {}
     for disk in files.values():
         path = _unique_path(root, disk.path.rpartition("\\")[2] or disk.name, taken)
         taken.add(path.lower())
         paths[disk.path.lower()] = path
-    return Relocation(
-        tuple(
-            (
-                key,
-                replace(
-                    disk,
-                    path=paths[disk.path.lower()],
-                    parent=paths.get(disk.parent.lower(), disk.parent),
-                    volume=wish.volume,
-                    lun=wish.lun,
-                    local_node=local,
-                ),
-            )
-            for key, disk in files.items()
-        ),
-        sum(snapshot.memory_bytes for snapshot in vm.snapshots),
-    )
+    moved_files = []
+    for key, disk in files.items():
+        path = paths[disk.path.lower()]
+        parent = paths.get(disk.parent.lower(), disk.parent)
+        moved = replace(disk, path=path, parent=parent, volume=wish.volume, lun=wish.lun, local_node=local)
+        moved_files.append((key, moved))
+    return Relocation(tuple(moved_files), sum(snapshot.memory_bytes for snapshot in vm.snapshots))
 
 
 def local_files_after(vm: VirtualMachine, going: Relocation) -> tuple[LocalFile, ...]:
@@ -376,12 +371,12 @@ def local_files_after(vm: VirtualMachine, going: Relocation) -> tuple[LocalFile,
     return (*(LocalFile(use, first.path.rpartition("\\")[0], first.local_node) for use in uses), *parents)
 
 
-def _files_there(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage, local: NodeId | None) -> set[str]:
+def _paths_in_use(cluster: Cluster, vm: VirtualMachine, request: MoveStorage, local: NodeId | None) -> set[str]:
     """Return the paths that other files use in the new location."""
-    if wish.volume is not None:
-        others = cluster.vms_on_volume(wish.volume)
-    elif wish.lun is not None:
-        others = cluster.vms_on_lun(wish.lun)
+    if request.volume is not None:
+        others = cluster.vms_on_volume(request.volume)
+    elif request.lun is not None:
+        others = cluster.vms_on_lun(request.lun)
     else:
         others = cluster.vms_on(local) if local is not None else ()
     machines = (cluster.vms[other] for other in others if other != vm.id)

@@ -27,13 +27,13 @@ from hvgui.requests.core.request import FreeVmRequest, node_name, node_names, vm
 
 LEGACY_ADAPTERS = 4
 """The maximum of legacy adapters per VM."""
-_OLDER_MOST = 8
+_MAX_IN_OLDER_VERSION = 8
 """The maximum of other adapters in a VM with an older configuration version."""
 HIGHEST_VLAN = 4094
 _KEEP_MAC = "ForEach-Object { $_ | Set-VMNetworkAdapter -StaticMacAddress $_.MacAddress }"
 """The real adapter's address may differ from the one in the lab."""
 _DYNAMIC_MAC = "Set-VMNetworkAdapter -DynamicMacAddress"
-_AT_REST = (VmState.OFF, VmState.CRITICAL)
+_STOPPED_STATES = (VmState.OFF, VmState.CRITICAL)
 
 
 class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
@@ -70,20 +70,20 @@ class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
             text = f"Windows Server {cluster.profile.title} doesn't have protected networks."
             yield Problem("no-protected-networks", text, "Use a cluster of Windows Server 2012 R2 or later.")
         if self.protected and self.switch is None and not vm.adapters[self.adapter].protected:
-            with_it = replace(vm, adapters=(replace(vm.adapters[self.adapter], protected=True),))
-            for problem in inner_switch_problems(cluster, with_it):
+            with_protection = replace(vm, adapters=(replace(vm.adapters[self.adapter], protected=True),))
+            for problem in inner_switch_problems(cluster, with_protection):
                 yield warning(
                     problem.code,
                     f"Live migrations of {vm.name} will fail, because that switch isn't external.",
                     problem.remedy,
                 )
-        if self.static_mac not in (None, vm.adapters[self.adapter].static_mac) and vm.state not in _AT_REST:
+        if self.static_mac not in (None, vm.adapters[self.adapter].static_mac) and vm.state not in _STOPPED_STATES:
             text = f"Can't change the MAC address of {vm.name} because it is {vm_state_words(cluster, vm)}."
             yield Problem("vm-not-off", text, "Shut it down first.")
 
     def arc_limit(self, vm: VirtualMachine) -> ArcLimit | None:
-        kept = [adapter.vlan for adapter in vm.adapters[self.adapter :][:1]]
-        return None if self.vlan in (None, *kept) else ArcLimit.UNSUPPORTED
+        present_vlans = [adapter.vlan for adapter in vm.adapters[self.adapter :][:1]]
+        return None if self.vlan in (None, *present_vlans) else ArcLimit.UNSUPPORTED
 
     def powershell(self, cluster: Cluster) -> str:
         by_hand = f"Open the settings of its network adapter no. {self.adapter + 1}."
@@ -95,15 +95,18 @@ class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
             by_hand += f" Make its MAC address {'static' if self.static_mac else 'dynamic'}."
         if not is_2012(cluster):
             return in_hyper_v_manager(cluster, self.vm, by_hand)
-        which = _adapter_in_powershell(cluster, self.vm, self.adapter)
-        connect = f"{which} | Connect-VMNetworkAdapter -SwitchName {quoted(self.switch)}" if self.switch else ""
-        commands = [f"{which} | Disconnect-VMNetworkAdapter" if self.switch == "" else connect]
+        get_adapter = _adapter_in_powershell(cluster, self.vm, self.adapter)
+        commands = []
+        if self.switch:
+            commands.append(f"{get_adapter} | Connect-VMNetworkAdapter -SwitchName {quoted(self.switch)}")
+        elif self.switch is not None:
+            commands.append(f"{get_adapter} | Disconnect-VMNetworkAdapter")
         if self.vlan is not None:
-            commands.append(f"{which} | {vlan_in_powershell(self.vlan)}")
+            commands.append(f"{get_adapter} | {vlan_in_powershell(self.vlan)}")
         if self.protected is not None:
-            commands.append(f"{which} | Set-VMNetworkAdapter -NotMonitoredInCluster {truth(not self.protected)}")
+            commands.append(f"{get_adapter} | Set-VMNetworkAdapter -NotMonitoredInCluster {truth(not self.protected)}")
         if self.static_mac is not None:
-            commands.append(f"{which} | {_KEEP_MAC if self.static_mac else _DYNAMIC_MAC}")
+            commands.append(f"{get_adapter} | {_KEEP_MAC if self.static_mac else _DYNAMIC_MAC}")
         return steps(*commands)
 
     def _adapter(self, cluster: Cluster) -> NetworkAdapter | None:
@@ -144,14 +147,14 @@ class AddAdapter(FreeVmRequest, frozen=True, tag="add-adapter"):
         yield from vlan_problems(self.vlan)
 
     def _adapter_limit_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        most = LEGACY_ADAPTERS if self.legacy else cluster.profile.limits.adapters_per_vm - LEGACY_ADAPTERS
-        there = sum(adapter.legacy == self.legacy for adapter in vm.adapters)
-        if _OLDER_MOST <= there < most and not has_version(cluster, vm, MANY_ADAPTERS_VERSION):
-            what = f"more than {_OLDER_MOST} network adapters"
-            yield older_version(cluster, vm, what, MANY_ADAPTERS_VERSION)
-        elif there >= most:
+        limit = LEGACY_ADAPTERS if self.legacy else cluster.profile.limits.adapters_per_vm - LEGACY_ADAPTERS
+        count = sum(adapter.legacy == self.legacy for adapter in vm.adapters)
+        if _MAX_IN_OLDER_VERSION <= count < limit and not has_version(cluster, vm, MANY_ADAPTERS_VERSION):
+            feature = f"more than {_MAX_IN_OLDER_VERSION} network adapters"
+            yield older_version(cluster, vm, feature, MANY_ADAPTERS_VERSION)
+        elif count >= limit:
             kind = "legacy network adapters" if self.legacy else "network adapters"
-            text = f"{vm.name} already has {most} {kind}, which is the maximum for a virtual machine."
+            text = f"{vm.name} already has {limit} {kind}, which is the maximum for a virtual machine."
             yield Problem("too-many-adapters", text, "Remove one first.")
         elif not free_macs(cluster, vm.owner, 1):
             yield no_mac(cluster, vm, 1)
@@ -206,24 +209,24 @@ def changes_adapters_while_running(profile: Profile, vm: VirtualMachine) -> bool
     return vm.generation == 2 and profile.features.balancing
 
 
-def _running_vm_problems(cluster: Cluster, vm: VirtualMachine, what: str) -> Iterator[Problem]:
-    if vm.state in _AT_REST or (vm.is_running and changes_adapters_while_running(cluster.profile, vm)):
+def _running_vm_problems(cluster: Cluster, vm: VirtualMachine, action: str) -> Iterator[Problem]:
+    if vm.state in _STOPPED_STATES or (vm.is_running and changes_adapters_while_running(cluster.profile, vm)):
         return
-    text = f"Can't {what} {vm.name} because it is {vm_state_words(cluster, vm)}."
+    text = f"Can't {action} {vm.name} because it is {vm_state_words(cluster, vm)}."
     if vm.is_running and changes_adapters_while_running(cluster.profile, replace(vm, generation=2)):
-        text = f"Can't {what} {vm.name} while it's running because it's a generation 1 virtual machine."
-    way = (
-        "Delete its saved state, or start it and shut it down." if vm.state is VmState.SAVED else "Shut it down first."
-    )
-    yield Problem("vm-not-off", text, way)
+        text = f"Can't {action} {vm.name} while it's running because it's a generation 1 virtual machine."
+    remedy = "Shut it down first."
+    if vm.state is VmState.SAVED:
+        remedy = "Delete its saved state, or start it and shut it down."
+    yield Problem("vm-not-off", text, remedy)
 
 
 def connection_problems(cluster: Cluster, vm: VirtualMachine, name: str) -> Iterator[Problem]:
     """Check whether a VM's adapter can be connected to the switch of that name, and warn of the consequences."""
     switch = switch_named(cluster, name)
     if switch is None or not switch.is_on(vm.owner):
-        there = node_name(cluster, vm.owner)
-        yield Problem("no-switch", f"{there} has no virtual switch named {name[:100]}.", "Select another switch.")
+        owner_name = node_name(cluster, vm.owner)
+        yield Problem("no-switch", f"{owner_name} has no virtual switch named {name[:100]}.", "Select another switch.")
         return
     if not vm.highly_available:
         return
@@ -255,4 +258,6 @@ def _adapter_in_powershell(cluster: Cluster, vm: VmId, adapter: int) -> str:
 
 def vlan_in_powershell(vlan: int) -> str:
     """Return the command that puts the adapters in its pipeline into a VLAN."""
-    return f"Set-VMNetworkAdapterVlan {f'-Access -VlanId {vlan}' if vlan else '-Untagged'}"
+    if vlan:
+        return f"Set-VMNetworkAdapterVlan -Access -VlanId {vlan}"
+    return "Set-VMNetworkAdapterVlan -Untagged"

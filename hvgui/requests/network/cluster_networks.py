@@ -148,8 +148,8 @@ class CutLink(LinkRequest, frozen=True, tag="cut-link"):
         return Isolation(cluster, (replace(cluster.links[self.node, self.network], up=False),))
 
     def _vm_warnings(self, cluster: Cluster) -> Iterator[Problem]:
-        there = (cluster.vms[vm] for vm in cluster.vms_on(self.node))
-        running = (vm for vm in there if vm.is_running)
+        vms = (cluster.vms[vm] for vm in cluster.vms_on(self.node))
+        running = (vm for vm in vms if vm.is_running)
         users = [vm.id for vm in running if any(adapter.network == self.network for adapter in vm.adapters)]
         if not users:
             return
@@ -216,22 +216,25 @@ class PartitionNetwork(Request, frozen=True, tag="partition-network"):
     """None: every network that carries cluster traffic."""
 
     def title(self, cluster: Cluster) -> str:
-        return f"Partition {network_name(cluster, self.network)}: {self._sides(cluster)}"
+        return f"Partition {network_name(cluster, self.network)}: {self._groups_text(cluster)}"
 
-    def _sides(self, cluster: Cluster) -> str:
+    def _groups_text(self, cluster: Cluster) -> str:
         """Return the groups in words. If they are large, only the numbers of nodes are given, because the event names
         all of them."""
         named = {node for group in self.groups for node in group}
         if len(named) <= _MAX_NAMED:
             groups = " from ".join(", ".join(node_name(cluster, node) for node in group) for group in self.groups)
             return groups + (" from the others" if len(self.groups) == 1 else "")
-        rest = len(set(cluster.nodes) - named)
-        counts = [len(group) for group in self.groups] + [rest] * bool(rest)
+        counts = [len(group) for group in self.groups]
+        if other_nodes := set(cluster.nodes) - named:
+            counts.append(len(other_nodes))
         if len(counts) == 2:
             first, second = counts
-            return f"{first} {'node' if first == 1 else 'nodes'} on one side, {second} on the other"
-        several = ", ".join(f"{count}" for count in counts[:_MAX_NAMED])
-        return f"{len(counts)} sides, of {several}{' ...' if len(counts) > _MAX_NAMED else ''} nodes"
+            return f"{first} {plural(first, 'node', 'nodes')} on one side, {second} on the other"
+        sizes = ", ".join(str(count) for count in counts[:_MAX_NAMED])
+        if len(counts) > _MAX_NAMED:
+            sizes += " ..."
+        return f"{len(counts)} sides, of {sizes} nodes"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         if not networks_meant(cluster, self.network):
@@ -244,7 +247,10 @@ class PartitionNetwork(Request, frozen=True, tag="partition-network"):
         if twice:
             text = f"{node_name(cluster, twice[0])} is in more than one group."
             return (Problem("twice", text, "List each node once."),)
-        if not all(self.groups) or len(self.groups) + (len(counted) < len(cluster.nodes)) < 2:
+        group_count = len(self.groups)
+        if len(counted) < len(cluster.nodes):
+            group_count += 1  # The nodes that aren't listed.
+        if not all(self.groups) or group_count < 2:
             text = "A partition needs at least two groups of nodes."
             return (Problem("no-partition", text, "Select the nodes to separate from the others."),)
         return with_findings(self, cluster, self._isolation(cluster).warnings())
@@ -270,10 +276,10 @@ class HealNetwork(Request, frozen=True, tag="heal-network"):
         return f"End the partition of {network_name(cluster, self.network)}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        meant = networks_meant(cluster, self.network)
-        if not meant:
+        networks = networks_meant(cluster, self.network)
+        if not networks:
             return (Problem("no-such-network", f"{network_name(cluster, self.network)} wasn't found in this cluster."),)
-        if not any(network.partition or network.is_reported_partitioned for network in meant):
+        if not any(network.partition or network.is_reported_partitioned for network in networks):
             return (Problem("whole", f"There is no partition in {network_name(cluster, self.network)}."),)
         return ()
 

@@ -53,37 +53,43 @@ class AddSwitch(Request, frozen=True, tag="add-switch"):
     """0: untagged."""
 
     def title(self, cluster: Cluster) -> str:
-        return f"Add the virtual switch {self.name[:LONGEST_SWITCH_NAME]}{_to(cluster, self.nodes)}"
+        return f"Add the virtual switch {self.name[:LONGEST_SWITCH_NAME]}{_to_nodes_text(cluster, self.nodes)}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         problems = (*_node_problems(cluster, self.nodes), *_name_problems(self.name))
         if problems:
             return problems
-        made = self.made(cluster)
-        problems = tuple(_shape_problems(cluster, made))
-        return problems or (*self._same_name(cluster), *_adapter_problems(cluster, made, self._on(cluster)))
+        switch = self.made(cluster)
+        problems = tuple(_setting_problems(cluster, switch))
+        return problems or (
+            *self._name_conflicts(cluster),
+            *_adapter_problems(cluster, switch, self._chosen_nodes(cluster)),
+        )
 
-    def _on(self, cluster: Cluster) -> tuple[NodeId, ...]:
+    def _chosen_nodes(self, cluster: Cluster) -> tuple[NodeId, ...]:
         return self.nodes or tuple(cluster.nodes)
 
     def made(self, cluster: Cluster) -> VirtualSwitch:
         """Return the switch as it will be, with the nodes that have one of that name already."""
         before = switch_named(cluster, self.name)
-        nodes = None if before is not None and before.nodes is None else self._on(cluster)
-        if nodes is not None and before is not None:
-            nodes = tuple(sorted({*nodes, *(before.nodes or ())}))
-        every = nodes is None or set(nodes) >= set(cluster.nodes)
-        return VirtualSwitch(
-            self.name, self.kind, self.network, None if every else nodes, self.team, self.host_shares, self.host_vlan
-        )
+        nodes: tuple[NodeId, ...] | None  # None: all of them.
+        if before is None:
+            nodes = self._chosen_nodes(cluster)
+        elif before.nodes is None:
+            nodes = None
+        else:
+            nodes = tuple(sorted({*self._chosen_nodes(cluster), *before.nodes}))
+        if nodes is not None and set(nodes) >= set(cluster.nodes):
+            nodes = None
+        return VirtualSwitch(self.name, self.kind, self.network, nodes, self.team, self.host_shares, self.host_vlan)
 
-    def _same_name(self, cluster: Cluster) -> Iterator[Problem]:
+    def _name_conflicts(self, cluster: Cluster) -> Iterator[Problem]:
         before = switch_named(cluster, self.name)
         if before is None:
             return
-        there = [node for node in self._on(cluster) if before.is_on(node)]
-        if there:
-            text = f"A virtual switch named {self.name} already exists on {node_names(cluster, there)}."
+        having_nodes = [node for node in self._chosen_nodes(cluster) if before.is_on(node)]
+        if having_nodes:
+            text = f"A virtual switch named {self.name} already exists on {node_names(cluster, having_nodes)}."
             yield Problem("name-taken", text, "Enter another name.")
         elif replace(before, nodes=None) != replace(self.made(cluster), nodes=None):
             text = f"On other nodes, the virtual switch {self.name} is {_kind_text(cluster, before)}."
@@ -91,7 +97,7 @@ class AddSwitch(Request, frozen=True, tag="add-switch"):
 
     def powershell(self, cluster: Cluster) -> str:
         make = f"New-VMSwitch -Name {quoted(self.name)}"
-        nodes = self._on(cluster)
+        nodes = self._chosen_nodes(cluster)
         if not is_2012(cluster):
             step = f"add the virtual network {self.name} ({_kind_text(cluster, self.made(cluster))})"
             return _in_network_manager(cluster, nodes, step)
@@ -101,11 +107,12 @@ class AddSwitch(Request, frozen=True, tag="add-switch"):
                 f"{make} -SwitchType {self.kind.value.capitalize()} {_hosts(cluster, nodes)}",
                 _host_vlan(cluster, self.name, self.host_vlan, nodes) if vlan else "",
             )
-        made = self.made(cluster)
+        switch = self.made(cluster)
         use = f"-NetAdapterName $adapters -AllowManagementOS {truth(self.host_shares)}"
-        use += " -EnableEmbeddedTeaming $true" if len(made.team) > 1 and is_2016(cluster) else ""
+        if len(switch.team) > 1 and is_2016(cluster):
+            use += " -EnableEmbeddedTeaming $true"
         return steps(
-            _with_adapters(cluster, made, nodes, f"{make} {use} -ComputerName $node"),
+            _with_adapters(cluster, switch, nodes, f"{make} {use} -ComputerName $node"),
             _host_vlan(cluster, self.name, self.host_vlan, nodes) if self.host_vlan else "",
         )
 
@@ -129,16 +136,19 @@ class SetSwitch(Request, frozen=True, tag="set-switch"):
         before = switch_named(cluster, self.switch)
         if before is None:
             return (_no_switch(self.switch),)
-        made = self.made(before)
-        problems = [*_name_problems(made.name)]
-        if made.name != before.name and switch_named(cluster, made.name) is not None:
-            text = f"A virtual switch named {made.name} already exists in this cluster."
+        after = self.made(before)
+        problems = [*_name_problems(after.name)]
+        if after.name != before.name and switch_named(cluster, after.name) is not None:
+            text = f"A virtual switch named {after.name} already exists in this cluster."
             problems.append(Problem("name-taken", text, "Enter another name."))
-        problems.extend(_shape_problems(cluster, made))
+        problems.extend(_setting_problems(cluster, after))
         if problems:
             return tuple(problems)
         nodes = [node for node in cluster.nodes if before.is_on(node)]
-        return (*_adapter_problems(cluster, made, nodes, besides=before.name), *self._inside(cluster, before, made))
+        return (
+            *_adapter_problems(cluster, after, nodes, besides=before.name),
+            *self._isolation_warnings(cluster, before, after),
+        )
 
     def made(self, before: VirtualSwitch) -> VirtualSwitch:
         """Return the switch as it will be."""
@@ -150,10 +160,10 @@ class SetSwitch(Request, frozen=True, tag="set-switch"):
             return changed
         return replace(changed, network=self.network)
 
-    def _inside(self, cluster: Cluster, before: VirtualSwitch, made: VirtualSwitch) -> Iterator[Problem]:
+    def _isolation_warnings(self, cluster: Cluster, before: VirtualSwitch, after: VirtualSwitch) -> Iterator[Problem]:
         """Warn of VMs that would be disconnected from their clients."""
         vms = vms_on_switch(cluster, before.name)
-        if before.kind is SwitchKind.EXTERNAL and made.kind is not SwitchKind.EXTERNAL and vms:
+        if before.kind is SwitchKind.EXTERNAL and after.kind is not SwitchKind.EXTERNAL and vms:
             text = f"Clients will lose access to {vm_names(cluster, vms)}."
             yield warning("switch-stays-inside", text, "Connect them to an external switch.")
 
@@ -161,28 +171,28 @@ class SetSwitch(Request, frozen=True, tag="set-switch"):
         before = switch_named(cluster, self.switch)
         if before is None:
             return comment(f"There is no virtual switch {self.switch}.")
-        made = self.made(before)
+        after = self.made(before)
         nodes = [node for node in cluster.nodes if before.is_on(node)]
         if not is_2012(cluster):
-            words = f"change the virtual network {self.switch} to {made.name} ({_kind_text(cluster, made)})"
-            return _in_network_manager(cluster, nodes, words)
+            step = f"change the virtual network {self.switch} to {after.name} ({_kind_text(cluster, after)})"
+            return _in_network_manager(cluster, nodes, step)
         commands = list[str]()
         switch = get_switch(self.switch, "$node")
-        if made.kind is not before.kind and made.kind is not SwitchKind.EXTERNAL:
+        if after.kind is not before.kind and after.kind is not SwitchKind.EXTERNAL:
             commands.append(
-                _on_each(cluster, nodes, f"{switch} | Set-VMSwitch -SwitchType {made.kind.value.capitalize()}")
+                _on_each(cluster, nodes, f"{switch} | Set-VMSwitch -SwitchType {after.kind.value.capitalize()}")
             )
-        elif (made.network, made.team) != (before.network, before.team):
-            commands.append(_rebound(cluster, before, made, nodes))
-        if made.kind is SwitchKind.EXTERNAL and (made.host_shares, made.kind) != (before.host_shares, before.kind):
-            sharing = f"Set-VMSwitch -AllowManagementOS {truth(made.host_shares)}"
+        elif (after.network, after.team) != (before.network, before.team):
+            commands.append(_rebind_commands(cluster, before, after, nodes))
+        if after.kind is SwitchKind.EXTERNAL and (after.host_shares, after.kind) != (before.host_shares, before.kind):
+            sharing = f"Set-VMSwitch -AllowManagementOS {truth(after.host_shares)}"
             commands.append(_on_each(cluster, nodes, f"{switch} | {sharing}"))
         # An adapter that the host gets only now has no VLAN yet.
         present_vlan = before.host_vlan if has_host_adapter(before) else 0
-        if made.host_vlan != present_vlan and has_host_adapter(made):
-            commands.append(_host_vlan(cluster, self.switch, made.host_vlan, nodes))
-        if made.name != before.name:
-            commands.append(_on_each(cluster, nodes, f"{switch} | Rename-VMSwitch -NewName {quoted(made.name)}"))
+        if after.host_vlan != present_vlan and has_host_adapter(after):
+            commands.append(_host_vlan(cluster, self.switch, after.host_vlan, nodes))
+        if after.name != before.name:
+            commands.append(_on_each(cluster, nodes, f"{switch} | Rename-VMSwitch -NewName {quoted(after.name)}"))
         return steps(*commands) or NOTHING
 
 
@@ -215,14 +225,14 @@ class RemoveSwitch(Request, frozen=True, tag="remove-switch"):
         """Return the problem that running VMs use the switch, because Hyper-V keeps it then."""
         nodes = set(self.nodes or cluster.nodes)
         coming = {task.vm for node in nodes for task in cluster.tasks_on(node)}
-        there = [vm for vm in vms_on_switch(cluster, self.switch) if cluster.vms[vm].owner in nodes or vm in coming]
-        running = [vm for vm in there if cluster.vms[vm].state.holds_memory or vm in coming]
+        users = [vm for vm in vms_on_switch(cluster, self.switch) if cluster.vms[vm].owner in nodes or vm in coming]
+        running = [vm for vm in users if cluster.vms[vm].state.holds_memory or vm in coming]
         if running:
             verb = "uses" if len(running) == 1 else "use"
             text = f"Can't delete {self.switch} because {vm_names(cluster, running)} {verb} it."
             yield Problem("switch-in-use", text, "Connect them to another switch, or shut them down.")
-        elif there:
-            text = f"{vm_names(cluster, there)} can't start until connected to another switch."
+        elif users:
+            text = f"{vm_names(cluster, users)} can't start until connected to another switch."
             yield warning("switch-in-use", text)
 
     def powershell(self, cluster: Cluster) -> str:
@@ -254,43 +264,43 @@ def _name_problems(name: str) -> Iterator[Problem]:
         yield Problem("name", text, f"Enter 1 to {LONGEST_SWITCH_NAME} characters on one line.")
 
 
-def _shape_problems(cluster: Cluster, made: VirtualSwitch) -> Iterator[Problem]:
+def _setting_problems(cluster: Cluster, switch: VirtualSwitch) -> Iterator[Problem]:
     """Check that the settings of a switch are valid."""
-    yield from vlan_problems(made.host_vlan)
-    if made.kind is not SwitchKind.EXTERNAL:
-        if made.network is not None or made.team:
-            text = f"{made.name} is {label(made.kind)}, so it can't use a physical adapter."
+    yield from vlan_problems(switch.host_vlan)
+    if switch.kind is not SwitchKind.EXTERNAL:
+        if switch.network is not None or switch.team:
+            text = f"{switch.name} is {label(switch.kind)}, so it can't use a physical adapter."
             yield Problem("network", text, "Change it to an external switch, or select no network and no adapters.")
         return
-    network = None if made.network is None else cluster.networks.get(made.network)
+    network = None if switch.network is None else cluster.networks.get(switch.network)
     if network is None:
         yield Problem(
             "no-network", "An external switch must be connected to a network of the cluster.", "Select a network."
         )
         return
-    if not made.host_shares and network.role is not NetworkRole.NONE:
+    if not switch.host_shares and network.role is not NetworkRole.NONE:
         text = f"The nodes communicate over {network.name}, so the host must share its adapter."
         yield Problem("host-needs-it", text, "Select another network, or let the host share the adapter.")
-    if len(made.team) > LARGEST_TEAM or len(set(made.team)) < len(made.team) or not all(made.team):
+    if len(switch.team) > LARGEST_TEAM or len(set(switch.team)) < len(switch.team) or not all(switch.team):
         text = f"A team can have up to {LARGEST_TEAM} different physical adapters."
         yield Problem("team", text, "Enter other adapters.")
-    elif len(made.team) > 1 and not cluster.profile.features.balancing:
+    elif len(switch.team) > 1 and not cluster.profile.features.balancing:
         # Both came with 2016.
         text = f"On Windows Server {cluster.profile.title}, a virtual switch can only use one adapter."
         yield Problem("team", text, "Enter one adapter. It can be an existing team's adapter.")
 
 
 def _adapter_problems(
-    cluster: Cluster, made: VirtualSwitch, nodes: Sequence[NodeId], besides: str = ""
+    cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[NodeId], besides: str = ""
 ) -> Iterator[Problem]:
     """Check that no other switch uses the same physical adapter."""
-    if made.network is None:
+    if switch.network is None:
         return
-    others = (other for other in every_switch(cluster) if other.network == made.network)
+    others = (other for other in every_switch(cluster) if other.network == switch.network)
     for other in others:
         taken = [node for node in nodes if other.is_on(node)]
-        if taken and other.name not in (made.name, besides):
-            network = cluster.networks[made.network].name
+        if taken and other.name not in (switch.name, besides):
+            network = cluster.networks[switch.network].name
             text = (
                 f"The virtual switch {other.name} already uses the adapter to {network} on "
                 f"{node_names(cluster, taken)}."
@@ -301,15 +311,15 @@ def _adapter_problems(
 # PowerShell
 
 
-def _rebound(cluster: Cluster, before: VirtualSwitch, made: VirtualSwitch, nodes: Sequence[NodeId]) -> str:
+def _rebind_commands(cluster: Cluster, before: VirtualSwitch, after: VirtualSwitch, nodes: Sequence[NodeId]) -> str:
     """Return the commands that change the physical adapters of a switch."""
-    is_team = len(made.team) > 1
+    is_team = len(after.team) > 1
     if is_team != (len(before.team) > 1) or (is_team and not is_2016(cluster)):
-        adapters = ", ".join(made.team) or "one adapter"
+        adapters = ", ".join(after.team) or "one adapter"
         return comment(f"A switch can't gain or lose a team. Create {before.name} again with {adapters}.")
     command = "Set-VMSwitchTeam" if is_team else "Set-VMSwitch"
     use = f"{get_switch(before.name, '$node')} | {command} -NetAdapterName $adapters"
-    return _with_adapters(cluster, made, nodes, use)
+    return _with_adapters(cluster, after, nodes, use)
 
 
 def _with_adapters(cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[NodeId], command: str) -> str:
@@ -318,10 +328,10 @@ def _with_adapters(cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[Node
     groups: dict[str, list[NodeId]] = {}
     for node in nodes:
         groups.setdefault(quoted_list(switch.team or _real_adapter(cluster, switch, node)), []).append(node)
-    commands = [
-        asked("NetAdapter", f"The name of the physical network adapter for {switch.name}") if "" in groups else ""
-    ]
-    for names, some in groups.items():
+    commands = []
+    if "" in groups:  # The adapter of some node isn't known.
+        commands.append(asked("NetAdapter", f"The name of the physical network adapter for {switch.name}"))
+    for names, group in groups.items():
         wanted = f"@({names or '$NetAdapter'})"
         physical = "Where-Object { $wanted -contains $_.Name -or $wanted -contains $_.InterfaceDescription }"
         lookup = (
@@ -329,7 +339,7 @@ def _with_adapters(cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[Node
         )
         lacking = 'if ($adapters.Count -ne $wanted.Count) { throw "$node lacks a physical adapter of: $wanted" }'
         single = "" if len(switch.team) > 1 else "$adapters = $adapters[0]"
-        commands += [f"$wanted = {wanted}", _on_each(cluster, some, lookup, lacking, single, command)]
+        commands += [f"$wanted = {wanted}", _on_each(cluster, group, lookup, lacking, single, command)]
     return steps(*commands)
 
 
@@ -359,8 +369,8 @@ def get_switch(name: str, host: str) -> str:
 
 def get_host_adapter(switch: str, host: str) -> str:
     """Return the command that gets a host's own adapter on a switch. It keeps its name when the switch is renamed."""
-    own = f"Where-Object {{ $_.SwitchName -eq {quoted(switch)} }}"
-    return f"Get-VMNetworkAdapter -ManagementOS -ComputerName {host} | {own}"
+    on_switch = f"Where-Object {{ $_.SwitchName -eq {quoted(switch)} }}"
+    return f"Get-VMNetworkAdapter -ManagementOS -ComputerName {host} | {on_switch}"
 
 
 def has_host_adapter(switch: VirtualSwitch) -> bool:
@@ -377,7 +387,7 @@ def _in_network_manager(cluster: Cluster, nodes: Sequence[NodeId], step: str) ->
     return comment(f"In Virtual Network Manager on {node_names(cluster, nodes)}, {step}.")
 
 
-def _to(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
+def _to_nodes_text(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
     return f" to {node_names(cluster, nodes)}" if nodes else ""
 
 

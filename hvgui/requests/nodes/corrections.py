@@ -14,7 +14,7 @@ from hvgui.requests.core.request import NodeRequest
 from hvgui.requests.nodes.servers import ReplaceProcessors
 
 MIN_RESERVE_BYTES = 64 * MIB
-_OF_REPLACING = ("vms-run", "mixed-vendors", "too-few-processors")
+_REPLACEMENT_ONLY_CODES = ("vms-run", "mixed-vendors", "too-few-processors")
 """Problems that processors only cause when they are really replaced."""
 
 
@@ -32,26 +32,25 @@ class CorrectNodeMemory(NodeRequest, frozen=True, tag="correct-node-memory"):
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         del state
         before = cluster.nodes[self.node]
-        most = cluster.profile.limits.host_memory_bytes
-        if self.memory_bytes and not MIN_NODE_BYTES <= self.memory_bytes <= most:
-            text = (
-                f"The memory of {before.name} must be between {format_bytes(MIN_NODE_BYTES)} and {format_bytes(most)}."
-            )
+        max_bytes = cluster.profile.limits.host_memory_bytes
+        if self.memory_bytes and not MIN_NODE_BYTES <= self.memory_bytes <= max_bytes:
+            span = f"{format_bytes(MIN_NODE_BYTES)} and {format_bytes(max_bytes)}"
+            text = f"The memory of {before.name} must be between {span}."
             return (Problem("memory", text),)
         node = with_node_memory(before, self.memory_bytes, self.reserve_bytes)
         if (self.reserve_bytes and self.reserve_bytes < MIN_RESERVE_BYTES) or node.memory_for_vms_bytes <= 0:
             least = format_bytes(MIN_RESERVE_BYTES)
-            whole = format_bytes(node.memory_bytes)
-            return (Problem("reserve", f"The reserve of {node.name} must be at least {least}, and less than {whole}."),)
+            total = format_bytes(node.memory_bytes)
+            return (Problem("reserve", f"The reserve of {node.name} must be at least {least}, and less than {total}."),)
         used = cluster.assigned_bytes_on(node.id)
         used += sum(task.reserved_bytes for task in cluster.tasks.values() if task.target == node.id)
         if used > node.memory_for_vms_bytes:
             available_text, used_text = format_compared_bytes(node.memory_for_vms_bytes, used)
             text = f"{node.name} would have {available_text} for virtual machines, but they use {used_text}."
-            room = node.memory_bytes - used
-            remedy = (
-                f"Enter a reserve of at most {room // MIB:,} MB" if room >= MIN_RESERVE_BYTES else "Enter more memory"
-            )
+            room_bytes = node.memory_bytes - used
+            remedy = "Enter more memory"
+            if room_bytes >= MIN_RESERVE_BYTES:
+                remedy = f"Enter a reserve of at most {room_bytes // MIB:,} MB"
             return (Problem("vms-use-more", text, f"{remedy}, or migrate VMs first."),)
         return ()
 
@@ -77,12 +76,14 @@ class CorrectNodeProcessors(NodeRequest, frozen=True, tag="correct-node-processo
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         del state
-        problems = tuple(problem for problem in self._replacing.check(cluster) if problem.code not in _OF_REPLACING)
+        problems = tuple(
+            problem for problem in self._replacing.check(cluster) if problem.code not in _REPLACEMENT_ONLY_CODES
+        )
         return problems or tuple(self._processor_count_problems(cluster, cluster.nodes[self.node]))
 
     def _processor_count_problems(self, cluster: Cluster, node: Node) -> Iterator[Problem]:
         logical = self.processor(node).logical
-        there = (cluster.vms[vm] for vm in cluster.vms_on(node.id))
-        if large := [vm.id for vm in there if vm.state.holds_memory and vm.vcpus > logical]:
+        vms = (cluster.vms[vm] for vm in cluster.vms_on(node.id))
+        if large := [vm.id for vm in vms if vm.state.holds_memory and vm.vcpus > logical]:
             text = f"{node.name} can't have only {logical} logical processors while it runs {vm_names(cluster, large)}."
             yield Problem("too-few-processors", text, "Use more sockets or a larger model.")

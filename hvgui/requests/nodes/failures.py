@@ -51,18 +51,11 @@ class CrashNode(NodeRequest, frozen=True, tag="crash-node"):
         if state is NodeState.DOWN and not cluster.nodes[self.node].has_power:
             return (Problem("down-already", f"{name} is already down."),)
         running = sum(cluster.vms[vm].state.holds_memory for vm in cluster.vms_on(self.node))
-        of_pool = (*leaving_warnings(cluster, (self.node,)), *pool_problems(cluster))
+        pool_warnings = (*leaving_warnings(cluster, (self.node,)), *pool_problems(cluster))
         if not running:
-            return of_pool
-        return (
-            warning(
-                "vms-die",
-                f"{running} virtual machines on {name} will fail."
-                if running > 1
-                else f"One virtual machine on {name} will fail.",
-            ),
-            *of_pool,
-        )
+            return pool_warnings
+        count = "One virtual machine" if running == 1 else f"{running} virtual machines"
+        return (warning("vms-die", f"{count} on {name} will fail."), *pool_warnings)
 
 
 class PowerOnNode(NodeRequest, frozen=True, tag="power-on-node"):
@@ -128,8 +121,8 @@ class CrashClusterService(NodeRequest, frozen=True, tag="crash-cluster-service")
 
     def _vm_warnings(self, cluster: Cluster) -> Iterator[Problem]:
         """Describe what happens to its clustered VMs in the meantime."""
-        there = [cluster.vms[vm] for vm in sorted(cluster.vms_on(self.node))]
-        vms = [vm for vm in there if vm.highly_available and vm.state is VmState.RUNNING]
+        on_node = [cluster.vms[vm] for vm in sorted(cluster.vms_on(self.node))]
+        vms = [vm for vm in on_node if vm.highly_available and vm.state is VmState.RUNNING]
         if not cluster.profile.failures.isolates:
             if vms:
                 names = vm_names(cluster, [vm.id for vm in vms])
@@ -144,8 +137,8 @@ class CrashClusterService(NodeRequest, frozen=True, tag="crash-cluster-service")
             yield warning("vms-unmonitored", f"{vm_names(cluster, on_shares)} will keep running without monitoring.")
 
 
-class _Words(msgspec.Struct, frozen=True):
-    """The texts of a misconfiguration: for its request, for the event, for their opposites, and the cmdlets."""
+class _MisconfigurationTexts(msgspec.Struct, frozen=True):
+    """The titles, event texts and cmdlets that cause (`harm`, `wrong`) and fix (`mend`, `right`) a misconfiguration."""
 
     harm: str
     wrong: str
@@ -155,8 +148,8 @@ class _Words(msgspec.Struct, frozen=True):
     mend_cmdlet: str
 
 
-WORDS: dict[Misconfiguration, _Words] = {
-    Misconfiguration.DOMAIN: _Words(
+WORDS: dict[Misconfiguration, _MisconfigurationTexts] = {
+    Misconfiguration.DOMAIN: _MisconfigurationTexts(
         "Remove {node} from its domain",
         "{node} isn't joined to a domain. After its Cluster service has stopped, it can't join the cluster",
         "Join {node} to the domain {domain}",
@@ -164,7 +157,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         "# On {node}, run Remove-Computer and restart it.",
         "# On {node}, run Add-Computer -DomainName {domain} and restart it.",
     ),
-    Misconfiguration.VIRTUALISATION: _Words(
+    Misconfiguration.VIRTUALISATION: _MisconfigurationTexts(
         "Disable hardware virtualization on {node}",
         "Hardware virtualization on {node} is disabled{when}, so Hyper-V can't start virtual machines there",
         "Enable hardware virtualization on {node}",
@@ -172,7 +165,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         "# In the firmware setup of {node}, turn off Intel VT or AMD-V.",
         "# In the firmware setup of {node}, turn on Intel VT or AMD-V.",
     ),
-    Misconfiguration.FIREWALL: _Words(
+    Misconfiguration.FIREWALL: _MisconfigurationTexts(
         "Block cluster traffic in the firewall of {node}",
         "The firewall of {node} blocks cluster traffic, so other nodes can't communicate with it",
         "Allow cluster traffic in the firewall of {node}",
@@ -180,7 +173,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         "# On {node}, clear Failover Clusters in Windows Firewall > Allowed programs.",
         "# On {node}, select Failover Clusters in Windows Firewall > Allowed programs.",
     ),
-    Misconfiguration.CLUSTER_SERVICE: _Words(
+    Misconfiguration.CLUSTER_SERVICE: _MisconfigurationTexts(
         "Set the Cluster service of {node} to start manually",
         "The Cluster service of {node} doesn't start automatically, so the node stays out of the cluster after a "
         "restart",
@@ -189,7 +182,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         "Set-Service -ComputerName {node} -Name ClusSvc -StartupType Manual",
         "Set-Service -ComputerName {node} -Name ClusSvc -StartupType Automatic",
     ),
-    Misconfiguration.SERVICES: _Words(
+    Misconfiguration.SERVICES: _MisconfigurationTexts(
         f"Stop {STOPPED_SERVICE} on {{node}}",
         f"{STOPPED_SERVICE}, which the cluster requires, isn't running on {{node}}",
         "Start the services that the cluster requires on {node}",
@@ -197,7 +190,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         "Get-Service -ComputerName {node} -Name RemoteRegistry | Stop-Service",
         "Get-Service -ComputerName {node} -Name RemoteRegistry | Start-Service",
     ),
-    Misconfiguration.DRIVER: _Words(
+    Misconfiguration.DRIVER: _MisconfigurationTexts(
         "Install an unsigned driver on {node}",
         f"{{node}} uses an unsigned driver: {UNSIGNED_DRIVER}",
         "Install signed drivers on {node}",
@@ -205,7 +198,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         f"# On {{node}}, run: pnputil -i -a {UNSIGNED_DRIVER.removesuffix('.sys')}.inf",
         f"# On {{node}}, run: pnputil -d {UNSIGNED_DRIVER.removesuffix('.sys')}.inf",
     ),
-    Misconfiguration.MEMORY_DUMP: _Words(
+    Misconfiguration.MEMORY_DUMP: _MisconfigurationTexts(
         "Disable memory dumps on {node}",
         "{node} doesn't save a memory dump when Windows stops unexpectedly",
         "Enable memory dumps on {node}",
@@ -213,7 +206,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         f"# On {{node}}, run: Set-ItemProperty {_REGISTRY} CrashDumpEnabled 0",
         f"# On {{node}}, run: Set-ItemProperty {_REGISTRY} CrashDumpEnabled 2",
     ),
-    Misconfiguration.UPDATE: _Words(
+    Misconfiguration.UPDATE: _MisconfigurationTexts(
         "Use different updates on {node}",
         "{node} has different updates than the other nodes",
         "Match the updates of {node} to the other nodes",
@@ -221,7 +214,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         f"# On {{node}}, run: wusa /uninstall /kb:{UPDATE.removeprefix('KB')}",
         f"# On {{node}}, install or remove {UPDATE} as on the other nodes.",
     ),
-    Misconfiguration.RELEASE: _Words(
+    Misconfiguration.RELEASE: _MisconfigurationTexts(
         "Install an older release of Windows on {node}",
         "{node} runs a different release of Windows than the other nodes",
         "Match the release of Windows on {node} to the other nodes",
@@ -229,7 +222,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         "# Install an older release of Windows Server on {node}.",
         "# Install the release of Windows Server that the other nodes have on {node}.",
     ),
-    Misconfiguration.SERVICE_PACK: _Words(
+    Misconfiguration.SERVICE_PACK: _MisconfigurationTexts(
         "Use a different service pack on {node}",
         "{node} has a different service pack than the other nodes",
         "Match the service pack of {node} to the other nodes",
@@ -237,7 +230,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         "# On {node}, install or remove Service Pack 1.",
         "# On {node}, install or remove Service Pack 1 as on the other nodes.",
     ),
-    Misconfiguration.OPTION: _Words(
+    Misconfiguration.OPTION: _MisconfigurationTexts(
         "Use a different installation option on {node} (full or Server Core)",
         "{node} has a different installation option than the other nodes",
         "Match the installation option of {node} to the other nodes",
@@ -245,7 +238,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         "# Install Windows Server on {node} again, with another option (full or Server Core).",
         "# Install Windows Server on {node} again, with the option of the other nodes.",
     ),
-    Misconfiguration.SYSTEM_DRIVE: _Words(
+    Misconfiguration.SYSTEM_DRIVE: _MisconfigurationTexts(
         "Use a different system drive on {node}",
         "{node} has a different system drive than the other nodes",
         "Match the system drive of {node} to the other nodes",
@@ -253,7 +246,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         "# Install Windows Server on {node} again, on another drive.",
         "# Install Windows Server on {node} again, on the drive that the other nodes use.",
     ),
-    Misconfiguration.MIGRATION_NETWORK: _Words(
+    Misconfiguration.MIGRATION_NETWORK: _MisconfigurationTexts(
         "Let {node} accept live migrations only on a network that doesn't exist",
         "{node} accepts no live migrations on the networks that the cluster prefers, so they use the management "
         "network",
@@ -337,18 +330,27 @@ class SetNodeRight(NodeRequest, frozen=True, tag="set-node-right"):
         return _cmdlet(cluster, self, WORDS[self.wrong].mend_cmdlet)
 
 
-def _cmdlet(cluster: Cluster, request: MisconfigureNode | SetNodeRight, words: str) -> str:
+def _cmdlet(cluster: Cluster, request: MisconfigureNode | SetNodeRight, template: str) -> str:
     if request.wrong is Misconfiguration.MIGRATION_NETWORK and not is_2012(cluster):
         return comment(f"Hosts of Windows Server {cluster.profile.title} have no networks for live migration.")
-    return _filled_in(cluster, request, words, quote=True)
+    if template.startswith("#"):
+        return comment(_filled_in(cluster, request, template).removeprefix("# "))
+    return _filled_in(cluster, request, template, quote=True)
 
 
-def _filled_in(cluster: Cluster, request: MisconfigureNode | SetNodeRight, words: str, *, quote: bool = False) -> str:
+def _filled_in(
+    cluster: Cluster, request: MisconfigureNode | SetNodeRight, template: str, *, quote: bool = False
+) -> str:
+    """Return a text with its placeholders filled in. `quote`: write the names as PowerShell literals."""
     node = cluster.nodes.get(request.node)
     name = node_name(cluster, request.node)
-    domain = domain_of(cluster, node) if node is not None else ""
-    when = " after its next start" if node is not None and (node.has_power or node.is_starting) else ""
-    is_cmdlet = quote and not words.startswith("#")
-    name, domain = (quoted(name), quoted(domain)) if is_cmdlet else (name, domain)
-    text = words.format(node=name, domain=domain or "of the cluster", when=when)
-    return comment(text.removeprefix("# ")) if quote and not is_cmdlet else text
+    domain = ""
+    when = ""
+    if node is not None:
+        domain = domain_of(cluster, node)
+        if node.has_power or node.is_starting:
+            when = " after its next start"
+    if quote:
+        name = quoted(name)
+        domain = quoted(domain)
+    return template.format(node=name, domain=domain or "of the cluster", when=when)

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Iterable, Iterator
-from itertools import islice
+from collections.abc import Callable, Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
@@ -61,9 +60,9 @@ MAX_SPREAD = 0.9
 _REBOOT_TIMEOUT_MINUTES = 15
 """What Cluster-Aware Updating allows for a restart. A restart that is planned to be long gets as much on top."""
 _LONGEST_SECONDS = 7 * 86_400.0
-_PER_NODE = ("cannot-leave", "anti-affinity-conflict", "restarted-by-drain", "hosts-overridden")
+_DRAIN_WARNING_CODES = ("cannot-leave", "anti-affinity-conflict", "restarted-by-drain", "hosts-overridden")
 """Warnings of each drain that name VMs that stay or are interrupted."""
-_OF_POOL = ("volume-not-healthy", "volumes-go-offline")
+_POOL_PROBLEM_CODES = ("volume-not-healthy", "volumes-go-offline")
 """Problems of a drain right now, which a plan checks for the time after the repairs."""
 
 INSTALLATION_SECONDS = 2700.0
@@ -110,8 +109,10 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
     @property
     def longest_restart_seconds(self) -> float:
         """Return how long a restart takes at most, with any seed."""
-        usual = self.offline_seconds + NODE_BOOT_SECONDS if self.restart_seconds is None else self.restart_seconds
-        return usual * (1.0 + self.spread)
+        usual_seconds = self.restart_seconds
+        if usual_seconds is None:
+            usual_seconds = self.offline_seconds + NODE_BOOT_SECONDS
+        return usual_seconds * (1.0 + self.spread)
 
     @property
     def restart_limit_seconds(self) -> float:
@@ -146,8 +147,8 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
                     "plan-runs", "Maintenance is already in progress.", "Wait until it has finished, or cancel it."
                 ),
             )
-        if wrong := next(self._choice_problems(cluster), None):
-            return (wrong,)
+        if problem := next(self._choice_problems(cluster), None):
+            return (problem,)
         if not self.meant(cluster):
             return (Problem("no-node", "No nodes are up.", "Bring a node up first."),)
         return with_findings(self, cluster, self._node_problems(cluster))
@@ -157,12 +158,12 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
             yield Problem("offline", "A node can't be off for longer than a week.")
         if not 0.0 <= self.install_seconds <= _LONGEST_SECONDS:
             yield Problem("install", "The time to install isn't valid.", "Enter up to a week.")
-        for code, what, seconds in (
+        for code, title, seconds in (
             ("restart", "time to restart", self.restart_seconds),
             ("restart-timeout", "time limit for a restart", self.restart_timeout_seconds),
         ):
             if seconds is not None and not 1.0 <= seconds <= _LONGEST_SECONDS:
-                yield Problem(code, f"The {what} isn't valid.", "Enter a second to a week.")
+                yield Problem(code, f"The {title} isn't valid.", "Enter a second to a week.")
         if not 0.0 <= self.spread <= MAX_SPREAD:
             yield Problem("spread", "The spread of the times isn't valid.", f"Enter 0 to {100 * MAX_SPREAD:.0f} %.")
         if self.at_once < 1:
@@ -170,44 +171,60 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
         if self.also_fails and (len(self.also_fails), len(set(self.also_fails))) != (2, 2):
             text = "The simulated failure needs two different nodes."
             yield Problem("also-fails", text, "Name the node that restarts, and then the one that fails meanwhile.")
-        if (gone := next((vm for vm in self.protected if vm not in cluster.vms), None)) is not None:
-            yield Problem("no-such-vm", f"Virtual machine no. {gone} wasn't found in this cluster.")
+        if (missing := next((vm for vm in self.protected if vm not in cluster.vms), None)) is not None:
+            yield Problem("no-such-vm", f"Virtual machine no. {missing} wasn't found in this cluster.")
 
     def _node_problems(self, cluster: Cluster) -> Iterator[Problem]:
         yield from self._pool_problems(cluster)
-        for number, node in enumerate(self.meant(cluster)):
-            problems = tuple(
-                problem
-                for problem in DrainNode(node).node_problems(cluster, cluster.nodes[node].state)
-                if problem.code not in _OF_POOL
-            )
-            yield from (problem for problem in blockers(problems) if problem.code != "no-other" or not number)
-            yield from (self._cannot_leave_problem(problem) for problem in problems if problem.code in _PER_NODE)
-        yield from islice(
-            (problem for batch in self.batches(cluster) for problem in together_problems(cluster, batch)), 1
-        )
+        yield from self._drain_problems(cluster)
+        yield from self._first_batch_problem(cluster, together_problems)
         if interrupted := interruptions(cluster, self.meant(cluster), self.protected, restarts=self.restarts):
             yield warning("protected", interruption_text(cluster, interrupted), "Maintenance stops before that.")
         yield from emptying_problems(cluster, self.meant(cluster))
-        yield from saved_problems(cluster, self._saved(cluster))
+        yield from saved_problems(cluster, self._saved_vms(cluster))
         yield from self._room_problems(cluster)
         yield from pool_problems(cluster)
         if self.restarts:
-            yield from islice(
-                (problem for batch in self.batches(cluster) for problem in restart_problems(cluster, batch)), 1
+            yield from self._first_batch_problem(cluster, restart_problems)
+            yield from self._restart_warnings(cluster)
+
+    def _drain_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        for index, node in enumerate(self.meant(cluster)):
+            problems = DrainNode(node).node_problems(cluster, cluster.nodes[node].state)
+            for problem in blockers(problems):
+                # Later nodes can drain to those that were updated before them.
+                has_earlier_target = problem.code == "no-other" and index > 0
+                if problem.code not in _POOL_PROBLEM_CODES and not has_earlier_target:
+                    yield problem
+            for problem in problems:
+                if problem.code in _DRAIN_WARNING_CODES:
+                    yield self._cannot_leave_problem(problem)
+
+    def _first_batch_problem(
+        self, cluster: Cluster, check: Callable[[Cluster, tuple[NodeId, ...]], Iterator[Problem]]
+    ) -> Iterator[Problem]:
+        """Yield the first problem that `check` finds with any batch."""
+        for batch in self.batches(cluster):
+            for problem in check(cluster, batch):
+                yield problem
+                return
+
+    def _restart_warnings(self, cluster: Cluster) -> Iterator[Problem]:
+        if self.longest_restart_seconds > self.restart_limit_seconds:
+            takes = format_seconds(self.longest_restart_seconds)
+            limit = format_seconds(self.restart_limit_seconds)
+            text = f"A restart takes up to {takes}, but maintenance stops if a node isn't back after {limit}."
+            yield warning("restart-timeout", text, "Raise the time limit.")
+        nodes = self.meant(cluster)
+        running = (vm for vm in cluster.vms.values() if not vm.highly_available and vm.state.holds_memory)
+        unclustered = [vm.id for vm in running if vm.owner in nodes]
+        if unclustered:
+            count = len(unclustered)
+            text = (
+                f"{vm_names(cluster, unclustered)} {plural(count, 'is', 'are')}n't clustered. "
+                f"{plural(count, 'It is', 'They are')} stopped while the node restarts, and started again afterwards."
             )
-            if self.longest_restart_seconds > self.restart_limit_seconds:
-                takes = format_seconds(self.longest_restart_seconds)
-                limit = format_seconds(self.restart_limit_seconds)
-                text = f"A restart takes up to {takes}, but maintenance stops if a node isn't back after {limit}."
-                yield warning("restart-timeout", text, "Raise the time limit.")
-            apart = [vm.id for vm in cluster.vms.values() if not vm.highly_available and vm.state.holds_memory]
-            apart = [vm for vm in apart if cluster.vms[vm].owner in self.meant(cluster)]
-            if apart:
-                text = f"{vm_names(cluster, apart)} {plural(len(apart), 'is', 'are')}n't clustered."
-                they_are = plural(len(apart), "It is", "They are")
-                then = f"{they_are} stopped while the node restarts, and started again afterwards."
-                yield warning("not-clustered", f"{text} {then}")
+            yield warning("not-clustered", text)
 
     def _pool_problems(self, cluster: Cluster) -> Iterator[Problem]:
         first = self.batches(cluster)[0]
@@ -229,7 +246,7 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
         stopped = "saved" if self.unmovable is Unmovable.SAVE else "shut down"
         return f"Virtual machines that can't move are {stopped} until their node is back."
 
-    def _saved(self, cluster: Cluster) -> list[VmId]:
+    def _saved_vms(self, cluster: Cluster) -> list[VmId]:
         """Return the VMs whose clients lose their connections because a drain saves them."""
         saved: list[VmId] = []
         for node in self.meant(cluster):
@@ -244,13 +261,13 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
         free = {node: max(0, cluster.free_bytes_on(node)) for node, record in cluster.nodes.items() if record.takes_vms}
         for batch in self.batches(cluster):
             vms = (cluster.vms[vm] for node in batch for vm in cluster.vms_on(node))
-            wanted = sum(vm.assigned_bytes for vm in vms if vm.highly_available)
-            there = sum(size for node, size in free.items() if node not in batch)
-            if wanted > there:
+            needed_bytes = sum(vm.assigned_bytes for vm in vms if vm.highly_available)
+            available_bytes = sum(size for node, size in free.items() if node not in batch)
+            if needed_bytes > available_bytes:
                 text = (
-                    f"{batch_names(cluster, batch)} {'has' if len(batch) == 1 else 'have'} virtual machines with "
-                    f"{format_bytes(wanted)} of memory to move, and the other nodes have {format_bytes(there)} "
-                    "available."
+                    f"{batch_names(cluster, batch)} {plural(len(batch), 'has', 'have')} virtual machines with "
+                    f"{format_bytes(needed_bytes)} of memory to move, and the other nodes have "
+                    f"{format_bytes(available_bytes)} available."
                 )
                 if self.unmovable is not Unmovable.STOP_PLAN:
                     yield warning("no-room", f"{text} {self._stops_text}")
@@ -266,17 +283,18 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Cluster-Aware Updating can't do this for some of the nodes, hence a loop."""
-        return _Loop(self, cluster).text()
+        return _PatchLoop(self, cluster).text()
 
 
-class _Loop:
+class _PatchLoop:
     """The PowerShell loop of a plan. A part has lines for one `$node`, and is run for each node of a batch."""
 
     def __init__(self, request: PatchNodes, cluster: Cluster) -> None:
-        self._plan, self._cluster = request, cluster
+        self._plan = request
+        self._cluster = cluster
         self._batches = request.batches(cluster)
         self._is_batched = any(len(batch) > 1 for batch in self._batches)
-        self._stops = request.unmovable is not Unmovable.STOP_PLAN
+        self._stops_unmovable = request.unmovable is not Unmovable.STOP_PLAN
         self._has_pool = cluster.pool.exists
         self._repairs_first = self._has_pool and request.repair_wait is RepairWait.BEFORE_FAILBACK
         # The cluster only knows where the VMs came from until the node is resumed, and not at all before 2012.
@@ -289,13 +307,20 @@ class _Loop:
         if not self._is_batched:
             head = f"foreach ($node in {', '.join(names)}) {{"
         else:
-            # A leading comma keeps a single batch from being taken for the list of batches.
-            head = f"foreach ($batch in {',' * (len(names) == 1)}{', '.join(f'@({name})' for name in names)}) {{"
-        tables = (name for name, is_used in (("resources", self._moves_back), ("stopped", self._stops)) if is_used)
-        body = (*self._drain(), *self._work(), *self._resume())
-        return steps(*(f"${name} = @{{}}" for name in tables), head, *indented(*body), "}")
+            batches = ", ".join(f"@({name})" for name in names)
+            if len(names) == 1:
+                # A leading comma keeps a single batch from being taken for the list of batches.
+                batches = f",{batches}"
+            head = f"foreach ($batch in {batches}) {{"
+        tables = []
+        if self._moves_back:
+            tables.append("$resources = @{}")
+        if self._stops_unmovable:
+            tables.append("$stopped = @{}")
+        body = (*self._drain(), *self._update_and_restart(), *self._resume())
+        return steps(*tables, head, *indented(*body), "}")
 
-    def _each(self, *lines: str) -> tuple[str, ...]:
+    def _for_each_node(self, *lines: str) -> tuple[str, ...]:
         if self._is_batched and any(lines):
             return ("foreach ($node in $batch) {", *indented(*lines), "}")
         return lines
@@ -304,49 +329,52 @@ class _Loop:
         cluster = self._cluster
         if is_2016(cluster):
             repairs = "Get-VirtualDisk -CimSession $node | Where-Object { $_.HealthStatus -ne 'Healthy' }"
-            yield from self._each(f"while ((Get-Cluster).S2DEnabled -and ({repairs})) {{ Start-Sleep -Seconds 30 }}")
-        yield from self._each(
+            yield from self._for_each_node(
+                f"while ((Get-Cluster).S2DEnabled -and ({repairs})) {{ Start-Sleep -Seconds 30 }}"
+            )
+        yield from self._for_each_node(
             *self._guard(),
             "Suspend-ClusterNode -Name $node" if self._is_batched or not is_2012(cluster) else "",
             f"$resources[$node] = @({_NODE} | {VM_RESOURCES})" if self._moves_back else "",
         )
         drain = "Suspend-ClusterNode -Name $node -Drain"
         if not is_2012(cluster):
-            yield from self._each(f"{_NODE} | {VMS_LEAVE}")
-        elif self._is_batched or self._stops:
-            yield from self._each(drain)
-            yield from self._each(f"while (({_NODE}).DrainStatus -eq 'InProgress') {{ Start-Sleep -Seconds 5 }}")
-        if self._stops:
-            yield from self._each(*self._stop_unmovable())
+            yield from self._for_each_node(f"{_NODE} | {VMS_LEAVE}")
+        elif self._is_batched or self._stops_unmovable:
+            yield from self._for_each_node(drain)
+            yield from self._for_each_node(
+                f"while (({_NODE}).DrainStatus -eq 'InProgress') {{ Start-Sleep -Seconds 5 }}"
+            )
+        if self._stops_unmovable:
+            yield from self._for_each_node(*self._stop_unmovable())
         if is_2012(cluster):
             # After a drain without waiting, this finds nothing to move, or fails.
-            yield from self._each(f"{drain} -Wait -ErrorAction Stop")
+            yield from self._for_each_node(f"{drain} -Wait -ErrorAction Stop")
 
-    def _is_protected(self, vms: Iterable[VmId]) -> str:
+    def _protected_filter(self, vms: Iterable[VmId]) -> str:
         names = quoted_list(role_name(self._cluster, vm) for vm in vms)
         return f"Where-Object {{ @({names}) -contains $_.OwnerGroup.Name }}"
 
     def _guard(self) -> Iterator[str]:
         """Stop at a node whose turn would interrupt a VM that must not be interrupted."""
-        plan, cluster = self._plan, self._cluster
-        if plan.protected:
-            for node in plan.meant(cluster):
-                if node in cluster.nodes and (
-                    interrupted := interruptions(cluster, (node,), plan.protected, restarts=plan.restarts)
-                ):
-                    yield stop_if(
-                        f"$node -eq {quoted(node_name(cluster, node))}", interruption_text(cluster, interrupted)
-                    )
+        plan = self._plan
+        cluster = self._cluster
+        if not plan.protected:
+            return
+        for node in plan.meant(cluster):
+            if node not in cluster.nodes:
+                continue
+            if interrupted := interruptions(cluster, (node,), plan.protected, restarts=plan.restarts):
+                name = quoted(node_name(cluster, node))
+                yield stop_if(f"$node -eq {name}", interruption_text(cluster, interrupted))
 
     def _stop_unmovable(self) -> Iterator[str]:
         yield f"$stopped[$node] = @({_NODE} | {VM_RESOURCES} | Where-Object {{ $_.State -eq 'Online' }})"
         if self._plan.protected:
-            left = f"$stopped[$node] | {self._is_protected(self._plan.protected)}"
+            left = f"$stopped[$node] | {self._protected_filter(self._plan.protected)}"
             yield stop_if(left, "A virtual machine that must not be interrupted can't leave its node.")
-        saves, vms = (
-            self._plan.unmovable is Unmovable.SAVE,
-            "$stopped[$node] | ForEach-Object { Get-VM -ClusterObject $_ }",
-        )
+        saves = self._plan.unmovable is Unmovable.SAVE
+        vms = "$stopped[$node] | ForEach-Object { Get-VM -ClusterObject $_ }"
         if not is_2012(self._cluster):
             prompt = f"{'Save' if saves else 'Shut down'} the VMs that are left on $node, then press Enter"
             yield f'if ($stopped[$node]) {{ Read-Host -Prompt "{prompt}" }}'
@@ -354,9 +382,10 @@ class _Loop:
             stop = "if (Get-VMAssignableDevice -VM $_) { Stop-VM -VM $_ -Force } else { Save-VM -VM $_ }"
             yield f"{vms} | ForEach-Object {{ {stop} }}"
         else:
-            yield f"{vms} | ForEach-Object {{ {'Save-VM -VM $_' if saves else 'Stop-VM -VM $_ -Force'} }}"
+            stop = "Save-VM -VM $_" if saves else "Stop-VM -VM $_ -Force"
+            yield f"{vms} | ForEach-Object {{ {stop} }}"
 
-    def _work(self) -> Iterator[str]:
+    def _update_and_restart(self) -> Iterator[str]:
         plan = self._plan
         nodes = "$batch" if self._is_batched else "$node"
         yield from self._storage_mode("Enable")
@@ -372,7 +401,7 @@ class _Loop:
                 yield from (restart, "Start-Sleep -Seconds 120  # until Windows is down")
             late = 'if ((Get-Date) -gt $end) { throw "$node is not back from its restart." }'
             is_away = f"'Down', 'Joining' -contains ({_NODE}).State"
-            yield from self._each(f"while ({is_away}) {{ {late}; Start-Sleep -Seconds 10 }}")
+            yield from self._for_each_node(f"while ({is_away}) {{ {late}; Start-Sleep -Seconds 10 }}")
         else:
             yield f'Read-Host -Prompt "Maintain {nodes}, then press Enter"'
         yield from self._storage_mode("Disable")
@@ -384,33 +413,36 @@ class _Loop:
             return ()
         command = on_drives(self._cluster, f"{verb}-StorageMaintenanceMode", "$node")
         if drives is DrainedDrives.STAY:
-            return self._each(command)
+            return self._for_each_node(command)
         look = f"$byDrain = [bool]({_DRIVES_IN_MAINTENANCE})" if verb == "Enable" else ""
-        return self._each(look, f"if (-not $byDrain) {{ {command} }}")
+        return self._for_each_node(look, f"if (-not $byDrain) {{ {command} }}")
 
     def _resume(self) -> Iterator[str]:
         """Yield the end of the loop. Roles that fail back are waited for, because the next drain needs their room."""
         fails_back = self._plan.failback and not self._moves_back
-        yield from self._each(f"Resume-ClusterNode -Name $node{' -Failback Immediate' if fails_back else ''}")
+        yield from self._for_each_node(f"Resume-ClusterNode -Name $node{' -Failback Immediate' if fails_back else ''}")
         if self._has_pool and self._cluster.profile.drained_drives.are_out:
             disable = "ForEach-Object { $_ | Disable-StorageMaintenanceMode -CimSession $node }"
             yield "Start-Sleep -Seconds 60  # single drives may stay in maintenance mode"
-            yield from self._each(f"{_DRIVES_IN_MAINTENANCE} | {disable}")
+            yield from self._for_each_node(f"{_DRIVES_IN_MAINTENANCE} | {disable}")
         if fails_back:
             pending = "Get-ClusterGroup | Where-Object { $_.State -eq 'Pending' }"
             moves = f"({_NODE}).FailbackStatus -eq 'InProgress' -or ({pending}) -or ({_RUNNING_MIGRATIONS})"
-            yield from self._each(f"do {{ Start-Sleep -Seconds 10 }} while ({moves})")
-        if self._stops:
+            yield from self._for_each_node(f"do {{ Start-Sleep -Seconds 10 }} while ({moves})")
+        if self._stops_unmovable:
             roles = "$stopped[$node] | ForEach-Object { Get-ClusterGroup -Name $_.OwnerGroup.Name }"
             elsewhere = "Where-Object { $_.OwnerNode.Name -ne $node }"
-            yield from self._each(
+            yield from self._for_each_node(
                 f"{roles} | {elsewhere} | ForEach-Object {{ Move-ClusterGroup -InputObject $_ -Node $node }}",
                 "$stopped[$node] | ForEach-Object { Start-ClusterGroup -InputObject $_.OwnerGroup }",
             )
-        repaired = self._each(_wait_for_repair("$node") if self._has_pool else "")
+        repaired = self._for_each_node(_wait_for_repair("$node") if self._has_pool else "")
         move = "Move-ClusterVirtualMachineRole -InputObject $_.OwnerGroup -Node $node"
-        moved = self._each(f"$resources[$node] | ForEach-Object {{ {move} }}" if self._moves_back else "")
-        yield from (*repaired, *moved) if self._repairs_first else (*moved, *repaired)
+        moved = self._for_each_node(f"$resources[$node] | ForEach-Object {{ {move} }}" if self._moves_back else "")
+        if self._repairs_first:
+            yield from (*repaired, *moved)
+        else:
+            yield from (*moved, *repaired)
 
 
 def _start_storage_mode(cluster: Cluster, node: str) -> str:
@@ -453,9 +485,8 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
     """Not possible: the node is evicted, so the cluster forgets which VMs it had."""
 
     def title(self, cluster: Cluster) -> str:
-        release = _next(cluster)
         names = node_names(cluster, self.nodes) if self.nodes else "all nodes"
-        return f"Upgrade {names} to {f'Windows Server {release.name}' if release is not None else 'the next release'}"
+        return f"Upgrade {names} to {name_of_next(cluster)}"
 
     def meant(self, cluster: Cluster) -> tuple[NodeId, ...]:
         """Return the nodes in their order. By default these are all that still have the older release."""
@@ -464,8 +495,8 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
         return tuple(node.id for node in cluster.nodes.values() if node.is_up and not has_next(cluster, node.id))
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        problems = self._found_at_once(cluster)
-        release = _next(cluster)
+        problems = self._quick_problems(cluster)
+        release = _next_release(cluster)
         if release is None or blockers(problems):
             return problems
         text = (
@@ -480,11 +511,11 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
         """See Request.refusals. It doesn't look at every VM."""
-        return blockers(self._found_at_once(cluster))
+        return blockers(self._quick_problems(cluster))
 
-    def _found_at_once(self, cluster: Cluster) -> tuple[Problem, ...]:
+    def _quick_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
         """Return the problems except for warnings about the upgrade itself."""
-        release = _next(cluster)
+        release = _next_release(cluster)
         if release is None or not capabilities(cluster.profile).features.rolling_upgrade:
             return (_no_next_release_problem(cluster, "no-upgrade"),)
         if self.failback:
@@ -523,12 +554,13 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
                 f"Windows Server {release.name} can't run {vm_names(cluster, old)}, because it supports configuration"
             )
             text = f"{text} versions from {release.oldest_vm_version:.1f} on."
-            remedy_for_one = "Shut it down and update its configuration version before the last node is upgraded."
-            several = "Shut them down and update their configuration versions before the last node is upgraded."
-            yield warning("old-vm-version", text, remedy_for_one if len(old) == 1 else several)
+            remedy = "Shut them down and update their configuration versions before the last node is upgraded."
+            if len(old) == 1:
+                remedy = "Shut it down and update its configuration version before the last node is upgraded."
+            yield warning("old-vm-version", text, remedy)
 
     def powershell(self, cluster: Cluster) -> str:
-        if _next(cluster) is None:
+        if _next_release(cluster) is None:
             return comment(f"Windows Server {cluster.profile.title} doesn't support rolling upgrades.")
         commands: list[str] = []
         for batch in self.batches(cluster):
@@ -537,26 +569,25 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
                 # The plan ends here, and lines after a `throw` would still run if they were pasted one by one.
                 return steps(*commands, f"throw {quoted(interruption_text(cluster, interrupted))}")
             commands += (on_node(cluster, "Suspend-ClusterNode", node) for node in batch if len(batch) > 1)
-            resting = self._resting(cluster, batch)
-            commands += (self._stop(cluster, vm) for vm in resting)
+            stopped = self._vms_to_stop(cluster, batch)
+            commands += (self._stop_command(cluster, vm) for vm in stopped)
             commands += (on_node(cluster, "Suspend-ClusterNode", node, "-Drain -Wait") for node in batch)
             with_drives = [quoted(node_name(cluster, node)) for node in batch if node in cluster.pool.nodes]
             commands += (_start_storage_mode(cluster, name) for name in with_drives)
             # Each step is taken for all nodes of the batch before the next one.
-            commands += (
-                line for step in zip(*(installation_of(cluster, node) for node in batch), strict=True) for line in step
-            )
+            for step in zip(*(installation_of(cluster, node) for node in batch), strict=True):
+                commands += step
             commands += (on_drives(cluster, "Disable-StorageMaintenanceMode", name) for name in with_drives)
-            commands += (on_role(cluster, vm, "Start-ClusterGroup") for vm in resting)
+            commands += (on_role(cluster, vm, "Start-ClusterGroup") for vm in stopped)
             commands += (_wait_for_repair(name) for name in with_drives)
         return steps(*commands) or comment(f"All nodes already run {name_of_next(cluster)}.")
 
-    def _resting(self, cluster: Cluster, batch: Iterable[NodeId]) -> list[VmId]:
+    def _vms_to_stop(self, cluster: Cluster, batch: Iterable[NodeId]) -> list[VmId]:
         """Return the VMs that the plan stops because no other node can host them."""
         nodes = [node for node in batch if node in cluster.nodes and self.unmovable is not Unmovable.STOP_PLAN]
         return [vm for node in nodes for vm in bound_vms(cluster, node) if vm not in self.protected]
 
-    def _stop(self, cluster: Cluster, vm: VmId) -> str:
+    def _stop_command(self, cluster: Cluster, vm: VmId) -> str:
         saves = self.unmovable is Unmovable.SAVE and not restarts_to_move(cluster.vms[vm])
         return f"{get_vm(cluster, vm)} | {'Save-VM' if saves else 'Stop-VM -Force'}"
 
@@ -570,7 +601,7 @@ class UpdateFunctionalLevel(Request, frozen=True, tag="update-functional-level")
         return tuple(self._problems(cluster))
 
     def _problems(self, cluster: Cluster) -> Iterator[Problem]:
-        release = _next(cluster)
+        release = _next_release(cluster)
         if release is None:
             yield _no_next_release_problem(cluster, "newest-level")
             return
@@ -592,7 +623,7 @@ class UpdateFunctionalLevel(Request, frozen=True, tag="update-functional-level")
         yield warning("no-way-back", text)
 
     def powershell(self, cluster: Cluster) -> str:
-        if _next(cluster) is None or capabilities(cluster.profile).functional_level < 8:
+        if _next_release(cluster) is None or capabilities(cluster.profile).functional_level < 8:
             return comment(f"Windows Server {cluster.profile.title} has no later functional level.")
         pool = f"Get-StoragePool {cim_session(cluster)} | Where-Object {{ $_.IsClustered -and -not $_.IsPrimordial }}"
         update = f"{pool} | Update-StoragePool {cim_session(cluster)} -Confirm:$false"
@@ -601,7 +632,7 @@ class UpdateFunctionalLevel(Request, frozen=True, tag="update-functional-level")
 
 def name_of_next(cluster: Cluster) -> str:
     """Return the name of the next release."""
-    release = _next(cluster)
+    release = _next_release(cluster)
     if release is None:
         return "the next release"
     return f"Windows Server {release.name}"
@@ -624,10 +655,10 @@ def installation_of(cluster: Cluster, node: NodeId) -> tuple[str, ...]:
 def _no_next_release_problem(cluster: Cluster, code: str) -> Problem:
     """The problem that a cluster has no next release: there is none yet, or it's too old for rolling upgrades."""
     name = f"Windows Server {cluster.profile.title}"
-    if capabilities(cluster.profile).functional_level and _next(cluster) is None:
+    if capabilities(cluster.profile).functional_level and _next_release(cluster) is None:
         return Problem(code, f"{name} is the newest release.")
     return Problem(code, f"{name} doesn't support rolling upgrades.", "Create a new cluster.")
 
 
-def _next(cluster: Cluster) -> Profile | None:
+def _next_release(cluster: Cluster) -> Profile | None:
     return next_release(capabilities(cluster.profile))

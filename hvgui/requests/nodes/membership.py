@@ -93,10 +93,10 @@ class StopClusterService(NodeRequest, frozen=True, tag="stop-cluster-service"):
 def _leaving_problems(cluster: Cluster, request: NodeRequest, *, powers_off: bool) -> Iterator[Problem]:
     """Warn of what stops when the node leaves."""
     yield from leaving_warnings(cluster, (request.node,))
-    now = quorum_status(cluster)
-    left = [node for node in now.active if node != request.node]
-    votes = tally_of(cluster, left, with_witness=now.has_witness)
-    if now.active and not votes.has_quorum and not cluster.profile.features.dynamic_quorum:
+    status = quorum_status(cluster)
+    remaining = [node for node in status.active if node != request.node]
+    votes = tally_of(cluster, remaining, with_witness=status.has_witness)
+    if status.active and not votes.has_quorum and not cluster.profile.features.dynamic_quorum:
         text = f"The cluster will stop because it loses quorum without {node_name(cluster, request.node)} ({votes})."
         yield warning("stops-cluster", text, "Bring other nodes up first.")
     else:
@@ -203,9 +203,9 @@ class AddNode(NodeRequest, frozen=True, tag="add-node"):
         if not quorum_status(cluster).active:
             text = f"Can't add a node because {cluster.name} has no quorum."
             return (Problem("no-quorum", text, "Bring its nodes up first."),)
-        most = cluster.profile.limits.nodes
-        if len(members(cluster)) >= most:
-            text = f"{cluster.name} already has {most} nodes, the maximum on Windows Server {cluster.profile.title}."
+        limit = cluster.profile.limits.nodes
+        if len(members(cluster)) >= limit:
+            text = f"{cluster.name} already has {limit} nodes, the maximum on Windows Server {cluster.profile.title}."
             return (Problem("too-many-nodes", text, "Evict a node first."),)
         problems = (
             _domain_problems(cluster, node) or _release_problems(cluster, node) or addition_problems(cluster, node.id)
@@ -214,7 +214,10 @@ class AddNode(NodeRequest, frozen=True, tag="add-node"):
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Without -NoStorage, every disk that the nodes share would be added, too."""
-        return f"Add-ClusterNode -Name {quoted(node_name(cluster, self.node))}{' -NoStorage' * is_2012(cluster)}"
+        command = f"Add-ClusterNode -Name {quoted(node_name(cluster, self.node))}"
+        if is_2012(cluster):
+            command += " -NoStorage"
+        return command
 
 
 def _domain_problems(cluster: Cluster, node: Node) -> tuple[Problem, ...]:
@@ -270,32 +273,34 @@ def processor_warnings(cluster: Cluster, node: Node) -> Iterator[Problem]:
         )
         yield warning("mixed-vendors", f"{text}. Running virtual machines can't migrate between them.")
         return
-    barred = _barred(cluster, node)
-    if barred:
-        text = f"{vm_names(cluster, barred)} can't live migrate to {node.name} because its processor lacks features"
-        text = f"{text} that the guest{'s use' if len(barred) > 1 else ' uses'}."
-        adapt = all(cluster.vms[vm].processor_compatibility for vm in barred)
-        yield warning("older-processor", text, _RESTART if adapt else _COMPATIBILITY)
+    incompatible = _incompatible_vms(cluster, node)
+    if incompatible:
+        text = (
+            f"{vm_names(cluster, incompatible)} can't live migrate to {node.name} because its processor lacks features"
+        )
+        text += " that the guests use." if len(incompatible) > 1 else " that the guest uses."
+        is_restart_enough = all(cluster.vms[vm].processor_compatibility for vm in incompatible)
+        yield warning("older-processor", text, _RESTART if is_restart_enough else _COMPATIBILITY)
     same = [other for other in others if other.processor.vendor == node.processor.vendor]
     older = [other.name for other in same if not set(node.processor.features) <= set(other.processor.features)]
     if older:
         names = list_names(older, commas_only=True)
-        text = (
-            f"Guests that start on {node.name} use processor features that {names} lack{'s' if len(older) == 1 else ''}"
-        )
+        verb = "lacks" if len(older) == 1 else "lack"
+        text = f"Guests that start on {node.name} use processor features that {names} {verb}"
         yield warning("newer-processor", f"{text}, so they can't live migrate there.", _COMPATIBILITY)
 
 
-def _barred(cluster: Cluster, node: Node) -> list[VmId]:
-    there = set(node.processor.features)
-    return [
-        vm.id
-        for vm in cluster.vms.values()
-        if vm.state.holds_memory
-        and vm.highly_available
-        and (vm.booted_vendor or node.processor.vendor) == node.processor.vendor
-        and not set(binding_features(cluster, vm)) <= there
-    ]
+def _incompatible_vms(cluster: Cluster, node: Node) -> list[VmId]:
+    """Return the running clustered VMs that use features which the node's processor of the same vendor lacks."""
+    offered = set(node.processor.features)
+    incompatible = []
+    for vm in cluster.vms.values():
+        if not vm.state.holds_memory or not vm.highly_available:
+            continue
+        is_same_vendor = not vm.booted_vendor or vm.booted_vendor == node.processor.vendor
+        if is_same_vendor and not offered.issuperset(binding_features(cluster, vm)):
+            incompatible.append(vm.id)
+    return incompatible
 
 
 def why_node_waits(cluster: Cluster, node: NodeId) -> str:
@@ -322,13 +327,13 @@ def _why_it_cannot_join(cluster: Cluster, node: NodeId) -> str:
 
 
 def _why_no_cluster_forms(cluster: Cluster, node: NodeId) -> str:
-    """Return the same if no node is up, so that the started ones have to form the cluster."""
+    """Return `_why_it_cannot_join` for the case that no node is up, so the started ones have to form the cluster."""
     started = [
         member for member in members(cluster) if member == node or cluster.nodes[member].state is NodeState.ISOLATED
     ]
     side = [other for other in started if can_communicate(cluster, node, other)]
-    now = quorum_status_among(cluster, side)
-    if now.forced or not set(side).isdisjoint(cluster.quorum.forced):
+    status = quorum_status_among(cluster, side)
+    if status.forced or not set(side).isdisjoint(cluster.quorum.forced):
         return ""
     last = [other for other in cluster.quorum.informed if other in members(cluster)]
     is_outdated = bool(last) and not model_of(cluster).needs_disk and set(last).isdisjoint(side)
@@ -339,14 +344,14 @@ def _why_no_cluster_forms(cluster: Cluster, node: NodeId) -> str:
             f"its copy of the cluster's configuration is older than that of {names}, which {was} in the cluster last. "
             f"{_bring_back_advice(cluster, last, started)}, {_FORCE}, which loses the later changes."
         )
-    if now.active:
+    if status.active:
         return ""
     absent = [member for member in members(cluster) if member not in side and cluster.nodes[member].has_vote]
-    lacks_witness = now.model.has_witness and cluster.quorum.witness_votes and not reaches_witness(cluster, node)
-    ways = [_bring_back_advice(cluster, absent, started)] if absent else []
+    lacks_witness = status.model.has_witness and cluster.quorum.witness_votes and not reaches_witness(cluster, node)
+    remedies = [_bring_back_advice(cluster, absent, started)] if absent else []
     if lacks_witness:
-        ways.append("restore access to the witness" if ways else "Restore access to the witness")
-    return f"there is no quorum ({now.tally}). {', '.join(ways or ['Start other nodes'])}, {_FORCE}."
+        remedies.append("restore access to the witness" if remedies else "Restore access to the witness")
+    return f"there is no quorum ({status.tally}). {', '.join(remedies or ['Start other nodes'])}, {_FORCE}."
 
 
 def _bring_back_advice(cluster: Cluster, wanted: list[NodeId], started: list[NodeId]) -> str:

@@ -46,8 +46,8 @@ class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
     """Pause a node and live migrate its clustered VMs to other nodes. Before 2012, this is an extension of hvgui."""
 
     def title(self, cluster: Cluster) -> str:
-        ours = "" if cluster.profile.features.drain else " (not available in Windows Server 2008 R2)"
-        return f"Drain {node_name(cluster, self.node)}{ours}"
+        note = "" if cluster.profile.features.drain else " (not available in Windows Server 2008 R2)"
+        return f"Drain {node_name(cluster, self.node)}{note}"
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         node = cluster.nodes[self.node]
@@ -75,7 +75,7 @@ class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
         return (
             *drain_problems(cluster, self.node),
             *bound_vm_problems(cluster, self.node, stays),
-            *_apart_problems(cluster, self.node),
+            *_unclustered_warnings(cluster, self.node),
             *_conflict_problems(cluster, self.node),
             *drain_save_problems(cluster, self.node, stays),
             *drain_restart_problems(cluster, self.node, stays),
@@ -105,11 +105,11 @@ def _limit_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
         yield warning("hosts-overridden", text, "Raise the number in the cluster's migration settings.")
 
 
-def _apart_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
-    apart = not_clustered(cluster, node)
-    if apart:
-        clause = plural(len(apart), "isn't clustered, so it stays", "aren't clustered, so they stay")
-        text = f"{vm_names(cluster, apart)} {clause}"
+def _unclustered_warnings(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
+    unclustered = not_clustered(cluster, node)
+    if unclustered:
+        clause = plural(len(unclustered), "isn't clustered, so it stays", "aren't clustered, so they stay")
+        text = f"{vm_names(cluster, unclustered)} {clause}"
         yield warning("not-clustered", f"{text} on {node_name(cluster, node)}.")
 
 
@@ -164,8 +164,8 @@ class ResumeNode(NodeRequest, frozen=True, tag="resume-node"):
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
         if not self.failback:
             return ()
-        away = [cluster.vms[vm] for vm in drained_vms(cluster, self.node)]
-        return moving(away, {vm.owner for vm in away}, (self.node,), is_live=True)
+        drained = [cluster.vms[vm] for vm in drained_vms(cluster, self.node)]
+        return moving(drained, {vm.owner for vm in drained}, (self.node,), is_live=True)
 
     def powershell(self, cluster: Cluster) -> str:
         if not self.failback:
@@ -182,18 +182,20 @@ class ResumeNode(NodeRequest, frozen=True, tag="resume-node"):
         )
 
     def _failback_problems(self, cluster: Cluster) -> Iterator[Problem]:
-        away = [cluster.vms[vm] for vm in drained_vms(cluster, self.node)] if self.failback else []
-        saved = [vm.id for vm in away if vm.is_running and is_saved_by_drains(cluster, vm)]
+        if not self.failback:
+            return
+        drained = [cluster.vms[vm] for vm in drained_vms(cluster, self.node)]
+        saved = [vm.id for vm in drained if vm.is_running and is_saved_by_drains(cluster, vm)]
         if saved:
             text = f"{vm_names(cluster, saved)} will be saved, moved and restored: clients may lose their connections."
             yield warning("saved-by-drain", text)
-        running = [vm for vm in away if vm.is_running]
+        running = [vm for vm in drained if vm.is_running]
         if running:
-            yield from _unable_to_return(cluster, running, self.node)
+            yield from _cannot_return_warnings(cluster, running, self.node)
             yield from mass_move_problems(cluster, {vm.owner for vm in running}, running, (self.node,))
 
 
-def _unable_to_return(cluster: Cluster, vms: Sequence[VirtualMachine], node: NodeId) -> Iterator[Problem]:
+def _cannot_return_warnings(cluster: Cluster, vms: Sequence[VirtualMachine], node: NodeId) -> Iterator[Problem]:
     """Warn of the first VM that can't move back however much memory is free."""
     for vm in vms:
         if vm.possible_owners is not None and node not in vm.possible_owners:

@@ -35,7 +35,8 @@ from hvgui.requests.nodes.shutdown import shutdown_problems
 _WITHOUT_SLAT = "Turn off second level address translation in its firmware."
 MAX_SERVERS = 128
 """Maximum servers in a lab, members or not: twice the nodes of the largest cluster."""
-_MIN_SPEED, _MAX_SPEED = 1_000.0, 1e12
+_MIN_SPEED = 1_000.0
+_MAX_SPEED = 1e12
 
 MAX_SOCKETS = 8
 """Maximum sockets of a server in the catalog."""
@@ -120,30 +121,33 @@ class NewServer(Request, frozen=True, tag="new-server"):
         )
 
     def _processor(self, like: Processor) -> Processor:
-        made = PROCESSOR_MODELS[self.model].processor(self.sockets or None) if self.model else like
+        processor = PROCESSOR_MODELS[self.model].processor(self.sockets or None) if self.model else like
         if not self.model and self.sockets:
-            made = replace(made, sockets=self.sockets)
-        if self.uses_slat or not made.slat:
-            return made
-        return replace(made, slat=False)
+            processor = replace(processor, sockets=self.sockets)
+        if self.uses_slat or not processor.slat:
+            return processor
+        return replace(processor, slat=False)
 
     def all_links(self, cluster: Cluster) -> tuple[ServerLink, ...]:
         """Return the links that are given, or else those of the node that the server copies."""
         if self.links is not None:
             return self.links
         like = self.template(cluster)
-        ties = sorted(cluster.links.items())
-        return tuple(
-            ServerLink(key[1], link.bytes_per_second) for key, link in ties if like is not None and key[0] == like.id
-        )
+        if like is None:
+            return ()
+        links = sorted(cluster.links.items())
+        return tuple(ServerLink(network, link.bytes_per_second) for (node, network), link in links if node == like.id)
 
     def all_paths(self, cluster: Cluster) -> tuple[ServerPath, ...]:
         """Return the storage paths that are given, or else those of the node that the server copies."""
         if self.paths is not None:
             return self.paths
         like = self.template(cluster)
-        known = {san: cluster.paths.get((like.id, san)) if like is not None else None for san in sorted(cluster.sans)}
-        return tuple(ServerPath(san, 0.0 if path is None else path.bytes_per_second) for san, path in known.items())
+        paths = []
+        for san in sorted(cluster.sans):
+            path = None if like is None else cluster.paths.get((like.id, san))
+            paths.append(ServerPath(san) if path is None else ServerPath(san, path.bytes_per_second))
+        return tuple(paths)
 
     def records(self, cluster: Cluster) -> tuple[Record, ...]:
         """Return all records that are added to the cluster: the server, its links and paths, and the LUNs that are
@@ -153,13 +157,13 @@ class NewServer(Request, frozen=True, tag="new-server"):
         paths = self._paths(cluster, node.id)
         reached = {path.san for path in self.all_paths(cluster)}
         luns = (lun for lun in cluster.luns.values() if lun.paths is not None and lun.san in reached)
-        parted = (network for network in cluster.networks.values() if _is_parted_whole(cluster, network))
+        partitioned = (network for network in cluster.networks.values() if _is_fully_partitioned(cluster, network))
         return (
             node,
             *links,
             *paths,
             *(replace(lun, paths=(*(lun.paths or ()), node.id)) for lun in luns),
-            *(replace(network, partition=_with_first(network.partition, node.id)) for network in parted),
+            *(replace(network, partition=_added_to_first_group(network.partition, node.id)) for network in partitioned),
         )
 
     def _link(self, cluster: Cluster, node: NodeId, wanted: ServerLink) -> Link:
@@ -185,25 +189,27 @@ class NewServer(Request, frozen=True, tag="new-server"):
     # Problems
 
     def title(self, cluster: Cluster) -> str:
-        return f"Create the server {self._shown}"
+        return f"Create the server {self._display_name}"
 
     @property
-    def _shown(self) -> str:
+    def _display_name(self) -> str:
         """Return the server's name, made safe for use in a sentence."""
         return one_line(self.name)[:LONGEST_COMPUTER_NAME]
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        problems = (*self._name(cluster), *self._hardware_problems(cluster), *self._cabling_problems(cluster))
+        problems = (*self._name_problems(cluster), *self._hardware_problems(cluster), *self._cabling_problems(cluster))
         return problems or tuple(self._warnings(cluster))
 
-    def _name(self, cluster: Cluster) -> Iterator[Problem]:
-        shown = one_line(self.name)[:40]
+    def _name_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        short_name = one_line(self.name)[:40]
         if not is_computer_name(self.name):
             remedy = f"Enter up to {LONGEST_COMPUTER_NAME} letters, digits and hyphens, without a hyphen at either end."
-            yield Problem("name", f"'{shown}' isn't a valid computer name.", remedy)
+            yield Problem("name", f"'{short_name}' isn't a valid computer name.", remedy)
         elif self.name.isdigit():
             yield Problem(
-                "name", f"'{shown}' isn't a valid computer name because it consists only of digits.", "Add a letter."
+                "name",
+                f"'{short_name}' isn't a valid computer name because it consists only of digits.",
+                "Add a letter.",
             )
         taken = next((node for node in cluster.nodes.values() if node.name.lower() == self.name.lower()), None)
         if taken is not None:
@@ -228,10 +234,10 @@ class NewServer(Request, frozen=True, tag="new-server"):
             return
         node = self.server(cluster)
         if node.processor.logical > limits.most_logical_processors:
-            most = limits.most_logical_processors
+            limit = limits.most_logical_processors
             text = (
                 f"{self.name} would have {node.processor.logical} logical processors, and {platform} supports up to "
-                f"{most}."
+                f"{limit}."
             )
             yield Problem("logical-processors", text, "Use fewer sockets or a smaller model.")
         if not MIN_NODE_BYTES <= node.memory_bytes <= limits.host_memory_bytes:
@@ -249,8 +255,8 @@ class NewServer(Request, frozen=True, tag="new-server"):
     def _cabling_problems(self, cluster: Cluster) -> Iterator[Problem]:
         networks = [link.network for link in self.links or ()]
         sans = [path.san for path in self.paths or ()]
-        for kind, ends, there in (("network", networks, {*cluster.networks}), ("SAN", sans, {*cluster.sans})):
-            unknown = [end for end in ends if end not in there]
+        for kind, ends, existing in (("network", networks, {*cluster.networks}), ("SAN", sans, {*cluster.sans})):
+            unknown = [end for end in ends if end not in existing]
             if unknown:
                 yield Problem("no-such-end", f"The {kind} {unknown[0]} wasn't found in this cluster.")
             elif len(set(ends)) < len(ends):
@@ -283,25 +289,22 @@ class NewServer(Request, frozen=True, tag="new-server"):
 
     def powershell(self, cluster: Cluster) -> str:
         name = one_line(self.name)
-        joins = bool(self.in_domain and cluster.domain)
-        later = is_2012(cluster)
-        join = f"Add-Computer -ComputerName {quoted(self.name)} -DomainName {quoted(cluster.domain)} -Restart -Force"
-        by_hand = comment(f"On {name}, join the domain {cluster.domain} and restart.")
+        lines = [f"Put {name} into the rack: {self.hardware(cluster)}", *self._setup_by_hand(cluster)]
+        joins_domain = self.in_domain and bool(cluster.domain)
         features = "Hyper-V, Failover-Clustering"
-        install = (
-            f"Install-WindowsFeature -ComputerName {quoted(name)} -Name {features} -IncludeManagementTools -Restart"
-        )
-        add = f"Add-WindowsFeature {features} -Restart"
-        joining = ""
-        if joins:
-            joining = comment(f"Join it to the domain: {join}") if later else by_hand
-        return steps(
-            comment(f"Put {name} into the rack: {self.hardware(cluster)}"),
-            *map(comment, self._setup_by_hand(cluster)),
-            joining,
-            comment(f"Install its roles: {install}" if later else f"On {name}, install its roles: {add}"),
-            "" if self.has_power else comment("Shut it down."),
-        )
+        if is_2012(cluster):
+            if joins_domain:
+                target = f"-ComputerName {quoted(self.name)} -DomainName {quoted(cluster.domain)}"
+                lines.append(f"Join it to the domain: Add-Computer {target} -Restart -Force")
+            install = f"Install-WindowsFeature -ComputerName {quoted(name)} -Name {features}"
+            lines.append(f"Install its roles: {install} -IncludeManagementTools -Restart")
+        else:
+            if joins_domain:
+                lines.append(f"On {name}, join the domain {cluster.domain} and restart.")
+            lines.append(f"On {name}, install its roles: Add-WindowsFeature {features} -Restart")
+        if not self.has_power:
+            lines.append("Shut it down.")
+        return steps(*map(comment, lines))
 
     def _setup_by_hand(self, cluster: Cluster) -> Iterator[str]:
         for path in self.paths or ():
@@ -325,8 +328,10 @@ class NewServer(Request, frozen=True, tag="new-server"):
             for network, speed in networks.items()
             if network in cluster.networks
         ]
-        words = [f"{node.processor.sockets} × {node.processor.model}", format_bytes(node.memory_bytes)]
-        return ", ".join([*words, *(["linked to " + " and ".join(links)] if links else [])])
+        parts = [f"{node.processor.sockets} × {node.processor.model}", format_bytes(node.memory_bytes)]
+        if links:
+            parts.append("linked to " + " and ".join(links))
+        return ", ".join(parts)
 
 
 def _domain_of(cluster: Cluster) -> str:
@@ -335,17 +340,23 @@ def _domain_of(cluster: Cluster) -> str:
     return cluster.domain or next((domain for domain in domains if domain), "")
 
 
-def _set_up_like(there: Installation) -> Installation:
+def _set_up_like(installation: Installation) -> Installation:
     """Return the same Windows installation as on another node, without its misconfigurations."""
-    return Installation(there.system, there.service_pack, there.option, there.architecture, there.updates)
+    return Installation(
+        installation.system,
+        installation.service_pack,
+        installation.option,
+        installation.architecture,
+        installation.updates,
+    )
 
 
-def _is_parted_whole(cluster: Cluster, network: Network) -> bool:
+def _is_fully_partitioned(cluster: Cluster, network: Network) -> bool:
     """Return whether a partition names every node. All other machines are then in the first group."""
     return bool(network.partition) and all(network.group_of(node) >= 0 for node in cluster.nodes)
 
 
-def _with_first(groups: tuple[tuple[NodeId, ...], ...], node: NodeId) -> tuple[tuple[NodeId, ...], ...]:
+def _added_to_first_group(groups: tuple[tuple[NodeId, ...], ...], node: NodeId) -> tuple[tuple[NodeId, ...], ...]:
     return ((*groups[0], node), *groups[1:])
 
 
@@ -396,16 +407,16 @@ class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
                     "Wait until it has started, or turn it off.",
                 ),
             )
-        problems = (*self._vm_problems(cluster), *self._storage_problems(cluster), *self._plans(cluster))
+        problems = (*self._vm_problems(cluster), *self._storage_problems(cluster), *self._maintenance_problems(cluster))
         return (*shutdown_problems(cluster, self.node), *problems, *removal_problems(cluster, self.node))
 
     def _vm_problems(self, cluster: Cluster) -> Iterator[Problem]:
         name = node_name(cluster, self.node)
-        here = cluster.vms_on(self.node)
-        if here:
+        vms = cluster.vms_on(self.node)
+        if vms:
             yield Problem(
                 "vms-there",
-                f"Can't remove {name} because it still has {vm_names(cluster, here)}.",
+                f"Can't remove {name} because it still has {vm_names(cluster, vms)}.",
                 "Move or delete them first.",
             )
         if cluster.tasks_on(self.node):
@@ -422,9 +433,9 @@ class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
         if holders:
             text = f"Can't remove {name} because files of {vm_names(cluster, holders)} are on its local disk."
             yield Problem("files-there", text, "Move or delete the files first.")
-        loose = [disk.disk for disk in cluster.detached_disks.values() if disk.disk.local_node == self.node]
-        if loose:
-            text = f"Can't remove {name} because the disk file {loose[0].path} is on its local disk."
+        detached = [disk.disk for disk in cluster.detached_disks.values() if disk.disk.local_node == self.node]
+        if detached:
+            text = f"Can't remove {name} because the disk file {detached[0].path} is on its local disk."
             yield Problem("files-there", text, "Delete it first.")
         owned = [lun.id for lun in cluster.luns.values() if self.node in (lun.owner, lun.moving_to)]
         if owned:
@@ -433,17 +444,17 @@ class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
                 f"Can't remove {name} because it owns {lun_name(cluster, owned[0])}.",
                 "Bring another node up first.",
             )
-        kept = [
+        coordinated = [
             volume.name for volume in cluster.volumes.values() if self.node in (volume.coordinator, volume.moving_to)
         ]
-        if kept:
+        if coordinated:
             yield Problem(
                 "coordinates",
-                f"Can't remove {name} because it is the coordinator of {kept[0]}.",
+                f"Can't remove {name} because it is the coordinator of {coordinated[0]}.",
                 "Bring another node up first.",
             )
 
-    def _plans(self, cluster: Cluster) -> Iterator[Problem]:
+    def _maintenance_problems(self, cluster: Cluster) -> Iterator[Problem]:
         plan = cluster.maintenance
         if plan.state is PlanState.RUNNING and self.node in plan.nodes:
             text = f"Can't remove {node_name(cluster, self.node)} because it is part of a maintenance plan."
@@ -483,10 +494,10 @@ class ReplaceProcessors(Request, frozen=True, tag="replace-processors"):
         """Return the processors that replace the installed ones. Raises KeyError if the model is unknown."""
         if not self.model and installed is not None:
             return replace(installed, sockets=self.sockets, slat=self.uses_slat and installed.supports_slat)
-        made = PROCESSOR_MODELS[self.model].processor(self.sockets)
-        if self.uses_slat or not made.slat:
-            return made
-        return replace(made, slat=False)
+        processor = PROCESSOR_MODELS[self.model].processor(self.sockets)
+        if self.uses_slat or not processor.slat:
+            return processor
+        return replace(processor, slat=False)
 
     def title(self, cluster: Cluster) -> str:
         model = PROCESSOR_MODELS.get(self.model)
@@ -510,19 +521,19 @@ class ReplaceProcessors(Request, frozen=True, tag="replace-processors"):
     def _limit_and_vm_problems(self, cluster: Cluster) -> Iterator[Problem]:
         name = node_name(cluster, self.node)
         limits = cluster.profile.limits
-        most = limits.most_logical_processors
+        limit = limits.most_logical_processors
         processor = self.processor(cluster.nodes[self.node].processor)
-        if processor.logical > most:
+        if processor.logical > limit:
             text = (
                 f"{name} would have {processor.logical} logical processors, and Windows Server {cluster.profile.title} "
-                f"supports up to {most}."
+                f"supports up to {limit}."
             )
             yield Problem("logical-processors", text, "Use fewer sockets or a smaller model.")
-        there = [vm for vm in cluster.vms_on(self.node) if cluster.vms[vm].state.holds_memory]
-        if there:
+        running = [vm for vm in cluster.vms_on(self.node) if cluster.vms[vm].state.holds_memory]
+        if running:
             text = (
-                f"Can't replace the processors of {name} because {vm_names(cluster, there)} "
-                f"{'is' if len(there) == 1 else 'are'} running there."
+                f"Can't replace the processors of {name} because {vm_names(cluster, running)} "
+                f"{'is' if len(running) == 1 else 'are'} running there."
             )
             yield Problem("vms-run", text, "Migrate or shut down the virtual machines first.")
         if cluster.tasks_on(self.node):

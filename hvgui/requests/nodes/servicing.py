@@ -22,14 +22,14 @@ def _is_update(name: str) -> bool:
     return name.strip() == name and name.isprintable() and 0 < len(name) <= _LONGEST_UPDATE
 
 
-def _not_simulated(node: Node, what: str) -> tuple[Problem, ...]:
-    text = f"{node.name} would have to be drained and {what}. The lab leaves that out."
+def _not_simulated(node: Node, action: str) -> tuple[Problem, ...]:
+    text = f"{node.name} would have to be drained and {action}. The lab leaves that out."
     if node.has_power:
         return (warning("restart-not-simulated", text, "Use Plan maintenance to try it."),)
     return ()
 
 
-def _afterward(cluster: Cluster, node: NodeId) -> str:
+def _last_step(cluster: Cluster, node: NodeId) -> str:
     """Return the last thing to do with a node, which ends as it began."""
     is_paused = node in cluster.nodes and cluster.nodes[node].state is NodeState.PAUSED
     return "leave it paused" if is_paused else "resume it"
@@ -49,8 +49,8 @@ class InstallUpdates(NodeRequest, frozen=True, tag="install-updates"):
 
     def changed(self, node: Node) -> Node:
         """Return the node with the updates."""
-        has = {update.casefold() for update in node.installation.updates}
-        new = {update.casefold(): update for update in self.updates if update.casefold() not in has}
+        installed = {update.casefold() for update in node.installation.updates}
+        new = {update.casefold(): update for update in self.updates if update.casefold() not in installed}
         return replace(
             node,
             installation=replace(node.installation, updates=(*node.installation.updates, *new.values())),
@@ -72,7 +72,7 @@ class InstallUpdates(NodeRequest, frozen=True, tag="install-updates"):
     def powershell(self, cluster: Cluster) -> str:
         updates = self._listed(len(self.updates))
         name = node_name(cluster, self.node)
-        then = _afterward(cluster, self.node)
+        then = _last_step(cluster, self.node)
         return comment(f"Drain {name}, install {updates}, restart it, and {then}.")
 
 
@@ -142,5 +142,5 @@ class AddNodeMemory(NodeMemoryRequest, frozen=True, tag="add-node-memory"):
     def powershell(self, cluster: Cluster) -> str:
         name = node_name(cluster, self.node)
         size = format_bytes(self.memory_bytes)
-        then = _afterward(cluster, self.node)
+        then = _last_step(cluster, self.node)
         return comment(f"Drain {name} and shut it down. Extend its memory to {size}, start it, and {then}.")

@@ -28,9 +28,8 @@ from hvgui.requests.nodes.membership import StartClusterService, StopClusterServ
 def shutdown_problems(cluster: Cluster, node: NodeId | None = None) -> tuple[Problem, ...]:
     """Check that neither the cluster nor the node is being shut down. Without a node, all nodes are checked."""
     for operation in cluster.operations.running:
-        if operation.request == "shut-down-cluster" or (
-            operation.request == "shut-down-node" and node in (None, operation.node)
-        ):
+        is_this_node = operation.request == "shut-down-node" and node in (None, operation.node)
+        if is_this_node or operation.request == "shut-down-cluster":
             return (
                 Problem("shutting-down", f"{operation.subject} is being shut down.", "Wait until that has finished."),
             )
@@ -49,11 +48,14 @@ class ShutDownNode(NodeRequest, frozen=True, tag="shut-down-node"):
         busy = shutdown_problems(cluster, self.node)
         if busy:
             return busy
-        problems = StopClusterService(self.node).stop_problems(cluster, state, powers_off=True) if node.is_up else ()
-        apart = not_clustered(cluster, self.node)
-        if not apart or blockers(problems):
+        problems: tuple[Problem, ...] = ()
+        if node.is_up:
+            problems = StopClusterService(self.node).stop_problems(cluster, state, powers_off=True)
+        unclustered = not_clustered(cluster, self.node)
+        if not unclustered or blockers(problems):
             return problems
-        text = f"{vm_names(cluster, apart)} {'is' if len(apart) == 1 else 'are'}n't clustered, and will be unavailable"
+        verb = "isn't" if len(unclustered) == 1 else "aren't"
+        text = f"{vm_names(cluster, unclustered)} {verb} clustered, and will be unavailable"
         return (*problems, warning("not-clustered", f"{text} until {node.name} is powered on."))
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
@@ -65,8 +67,8 @@ class ShutDownNode(NodeRequest, frozen=True, tag="shut-down-node"):
         yield from restarting_nodes(cluster, (self.node,))
 
     def powershell(self, cluster: Cluster) -> str:
-        is_in = self.node in cluster.nodes and cluster.nodes[self.node].is_up
-        stop = on_node(cluster, "Stop-ClusterNode", self.node) if is_in else ""
+        is_up = self.node in cluster.nodes and cluster.nodes[self.node].is_up
+        stop = on_node(cluster, "Stop-ClusterNode", self.node) if is_up else ""
         return steps(stop, f"Stop-Computer -ComputerName {quoted(node_name(cluster, self.node))} -Force")
 
 
@@ -115,21 +117,22 @@ class ShutDownCluster(Request, frozen=True, tag="shut-down-cluster"):
         """See Request.powershell. Stop-Cluster saves the VMs, so others are stopped before."""
         names = quoted_list(node_name(cluster, node) for node in members(cluster) if cluster.nodes[node].has_power)
         return steps(
-            *self._stops(cluster, (vm for vm in self.concerned(cluster) if vm.highly_available)),
+            *self._stop_commands(cluster, (vm for vm in self.concerned(cluster) if vm.highly_available)),
             "Stop-Cluster -Force",
             f"Stop-Computer -ComputerName {names} -Force" if self.power_off and names else "",
         )
 
-    def _stops(self, cluster: Cluster, vms: Iterable[VirtualMachine]) -> Iterator[str]:
+    def _stop_commands(self, cluster: Cluster, vms: Iterable[VirtualMachine]) -> Iterator[str]:
         if self.stop_action is StopAction.SAVE:
             return
         is_hard = self.stop_action is StopAction.TURN_OFF
         if not is_2012(cluster):
-            yield comment(
-                f"In Failover Cluster Manager, {'turn off' if is_hard else 'shut down'} all virtual machines."
-            )
+            action = "turn off" if is_hard else "shut down"
+            yield comment(f"In Failover Cluster Manager, {action} all virtual machines.")
             return
-        yield from (f"{get_vm(cluster, vm.id)} | Stop-VM{' -TurnOff' if is_hard else ''} -Force" for vm in vms)
+        stop = "Stop-VM -TurnOff -Force" if is_hard else "Stop-VM -Force"
+        for vm in vms:
+            yield f"{get_vm(cluster, vm.id)} | {stop}"
         yield comment("The cluster doesn't start these virtual machines again by itself. Use Start-ClusterGroup.")
 
 

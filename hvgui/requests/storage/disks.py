@@ -105,22 +105,22 @@ class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
         return AddDiskCommands(self.plan(cluster), self.format, self.replicate)
 
     def title(self, cluster: Cluster) -> str:
-        what = "a disk" if len(self.disks) == 1 else f"{len(self.disks)} disks"
-        return f"Add {what} to {vm_name(cluster, self.vm)}"
+        disks_text = "a disk" if len(self.disks) == 1 else f"{len(self.disks)} disks"
+        return f"Add {disks_text} to {vm_name(cluster, self.vm)}"
 
     def hardware_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         if not self.disks:
             return (Problem("nothing", f"No disks are selected for {vm.name}.", "Add a disk to the list."),)
-        refused = _controller_problems(cluster, vm, self.controllers) if self.controllers else ()
-        if refused:
-            return refused
+        if self.controllers and (refusals := _controller_problems(cluster, vm, self.controllers)):
+            return refusals
         plan = self.plan(cluster)
-        of_formatting = _format_problems(plan) if self.format else ()
-        of_guest = heartbeat_warnings(vm, "it doesn't see a disk that is added while it runs")
-        of_protection = protection_problems(plan, replicates=self.replicate)
-        return tuple(
-            dict.fromkeys((*plan.problems, *of_formatting, *of_guest, *of_protection, *real_disk_problems(cluster, vm)))
-        )
+        problems = list(plan.problems)
+        if self.format:
+            problems += _format_problems(plan)
+        problems += heartbeat_warnings(vm, "it doesn't see a disk that is added while it runs")
+        problems += protection_problems(plan, replicates=self.replicate)
+        problems += real_disk_problems(cluster, vm)
+        return tuple(dict.fromkeys(problems))
 
     def arc_limit(self, vm: VirtualMachine) -> ArcLimit | None:
         del vm
@@ -184,7 +184,8 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
     def title(self, cluster: Cluster) -> str:
         disk = self.disk(cluster)
         name = disk.name if disk is not None else f"the disk at {slot_text(self.slot)}"
-        return f"Remove {name} from {vm_name(cluster, self.vm)}{' and delete its file' if self.delete_file else ''}"
+        title = f"Remove {name} from {vm_name(cluster, self.vm)}"
+        return f"{title} and delete its file" if self.delete_file else title
 
     def disk(self, cluster: Cluster) -> VirtualDisk | None:
         """Return the disk to remove. None: it doesn't exist."""
@@ -297,11 +298,11 @@ class RemoveController(HardwareRequest, frozen=True, tag="remove-controller"):
         last = vm.scsi_controller_count - 1
         if last < 0:
             return (Problem("no-controller", f"{vm.name} has no SCSI controller."),)
-        held = [d.name for d in vm.disks if d.controller is Controller.SCSI and d.controller_number == last]
-        held += ["a DVD drive" for slot in dvd_slots_of(vm) if slot[:2] == (Controller.SCSI, last)]
-        if not held:
+        users = [disk.name for disk in vm.disks if disk.slot[:2] == (Controller.SCSI, last)]
+        users += ["a DVD drive" for slot in dvd_slots_of(vm) if slot[:2] == (Controller.SCSI, last)]
+        if not users:
             return ()
-        text = f"Can't remove SCSI controller {last} of {vm.name} because it is used by {', '.join(sorted(held)[:3])}."
+        text = f"Can't remove SCSI controller {last} of {vm.name} because it is used by {', '.join(sorted(users)[:3])}."
         return (Problem("controller-in-use", text, "Remove these disks first."),)
 
     def powershell(self, cluster: Cluster) -> str:
@@ -317,14 +318,14 @@ def _controller_problems(cluster: Cluster, vm: VirtualMachine, more: int) -> tup
         return (Problem("controllers", f"Can't add {more} SCSI controllers to {vm.name}.", "Enter 0 or more."),)
     if vm.state is VmState.RUNNING:
         return (_controller_while_running(vm),)
-    has = vm.scsi_controller_count
-    most = cluster.profile.limits.scsi_controllers
-    if has + more <= most:
+    count = vm.scsi_controller_count
+    limit = cluster.profile.limits.scsi_controllers
+    if count + more <= limit:
         return ()
     release = f"Windows Server {cluster.profile.title}"
-    text = f"Can't add {more} SCSI controllers to {vm.name}: it has {has}, and the maximum on {release} is {most}."
-    if has >= most:
-        text = f"{vm.name} already has {has} SCSI controllers, the maximum on {release}."
+    text = f"Can't add {more} SCSI controllers to {vm.name}: it has {count}, and the maximum on {release} is {limit}."
+    if count >= limit:
+        text = f"{vm.name} already has {count} SCSI controllers, the maximum on {release}."
     return (Problem("too-many-controllers", text, "Use the free locations of the existing controllers."),)
 
 
@@ -361,6 +362,9 @@ class DeleteDetachedDisk(Request, frozen=True, tag="delete-disk-file"):
 
     def powershell(self, cluster: Cluster) -> str:
         detached = cluster.detached_disks.get(self.key)
-        lun = None if detached is None or detached.disk.lun is None else cluster.luns.get(detached.disk.lun)
-        node = self.key[0] if lun is None else lun.owner
-        return delete_file(cluster, node, detached.disk.path if detached is not None else self.key[1])
+        node, path = self.key
+        if detached is not None:
+            path = detached.disk.path
+            if detached.disk.lun in cluster.luns:
+                node = cluster.luns[detached.disk.lun].owner
+        return delete_file(cluster, node, path)

@@ -126,15 +126,15 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
         return replace(disk, size_bytes=self.new_bytes, file_bytes=file_bytes, contents=contents)
 
     def hardware_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-        seen = disk_at(vm, self.slot)
-        if seen is None:
+        guest_disk = disk_at(vm, self.slot)
+        if guest_disk is None:
             return (Problem("no-such-disk", f"{vm.name} has no disk at {slot_text(self.slot)}."),)
         problems = (
-            *_disk_problems(cluster, vm, seen.disk),
-            *self._size_problems(cluster, seen.disk),
-            *self._guest_problems(seen.disk, seen.contents),
-            *_replica_warnings(vm, seen.disk),
-            *_unread_size_warnings(cluster, vm, seen.disk),
+            *_disk_problems(cluster, vm, guest_disk.disk),
+            *self._size_problems(cluster, guest_disk.disk),
+            *self._guest_problems(guest_disk.disk, guest_disk.contents),
+            *_replica_warnings(vm, guest_disk.disk),
+            *_unread_size_warnings(cluster, vm, guest_disk.disk),
         )
         return blockers(problems)[:1] or problems
 
@@ -142,7 +142,7 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
         most_bytes = MAX_VHD_BYTES if is_vhd(cluster, disk) else cluster.profile.limits.vhd_bytes
         is_size_guessed = is_guess(cluster, Input.DISK_SIZES, cluster.vms[self.vm])
         if self.size_bytes <= disk.size_bytes:
-            yield self._too_small(disk, is_size_guessed=is_size_guessed)
+            yield self._not_larger_problem(disk, is_size_guessed=is_size_guessed)
         elif self.new_bytes > most_bytes:
             text = f"A {'VHD' if is_vhd(cluster, disk) else 'VHDX'} file can't be larger than"
             yield Problem("size", f"{text} {format_bytes(most_bytes)}.", "Enter a smaller size, or add another disk.")
@@ -164,7 +164,7 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
                 text = overcommitted_text(name, ahead_bytes, free_bytes - needed_bytes)
                 yield warning("overcommitted", text, "If it becomes full, its virtual machines are paused.")
 
-    def _too_small(self, disk: VirtualDisk, *, is_size_guessed: bool) -> Problem:
+    def _not_larger_problem(self, disk: VirtualDisk, *, is_size_guessed: bool) -> Problem:
         smaller_bytes = self.size_bytes // 2 // MIB * MIB
         if disk.kind is not DiskKind.FIXED:
             smaller_bytes = max(smaller_bytes, disk.file_bytes)
@@ -192,12 +192,12 @@ class ExpandDisk(HardwareRequest, frozen=True, tag="expand-disk"):
 
     def powershell(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)
-        seen = None if vm is None else disk_at(vm, self.slot)
-        if vm is None or seen is None:
+        guest_disk = None if vm is None else disk_at(vm, self.slot)
+        if vm is None or guest_disk is None:
             return comment(f"{vm_name(cluster, self.vm)} has no disk at {slot_text(self.slot)}.")
-        in_guest = _in_guest(vm, seen.contents) if self.extend_volume else ""
+        in_guest = _guest_step(vm, guest_disk.contents) if self.extend_volume else ""
         if not is_2012(cluster):
-            step = f"Use Edit Disk to expand {seen.disk.name} to {format_bytes(self.new_bytes)}."
+            step = f"Use Edit Disk to expand {guest_disk.disk.name} to {format_bytes(self.new_bytes)}."
             return steps(in_hyper_v_manager(cluster, self.vm, step), in_guest)
         file = "-Path $drive.Path -ComputerName $vm.ComputerName"
         return steps(
@@ -218,7 +218,7 @@ def _unread_size_warnings(cluster: Cluster, vm: VirtualMachine, disk: VirtualDis
         yield UnreadValue("not-read", text, remedy, Severity.WARNING, refusal_code="size")
 
 
-def _in_guest(vm: VirtualMachine, contents: DiskContents) -> str:
+def _guest_step(vm: VirtualMachine, contents: DiskContents) -> str:
     where = f"In the guest of {vm.name}" if vm.is_running else f"When {vm.name} runs again, in its guest"
     last = last_volume(contents)
     if last is None or not last.letter or is_linux(vm.guest):

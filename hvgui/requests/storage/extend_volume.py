@@ -38,9 +38,9 @@ class LunExtension:
         self.more_bytes = more_bytes
         self.volume = next((volume for volume in cluster.volumes.values() if volume.lun == lun), None)
         self.in_pool = cluster.pool.volume(lun)
-        shown = self.volume or self.lun
-        self.name = shown.name
-        self.old_bytes = shown.size_bytes
+        extended = self.volume or self.lun
+        self.name = extended.name
+        self.old_bytes = extended.size_bytes
 
     @property
     def new_bytes(self) -> int:
@@ -63,7 +63,9 @@ class LunExtension:
     def largest_bytes(self, *, with_reserve: bool = False) -> int:
         """Return the largest size that the pool has room for. `with_reserve`: it may use up the reserve."""
         pool = self.cluster.pool
-        raw_bytes = unallocated_bytes(pool) if with_reserve else min(unallocated_bytes(pool), capacity(pool).free_bytes)
+        raw_bytes = unallocated_bytes(pool)
+        if not with_reserve:
+            raw_bytes = min(raw_bytes, capacity(pool).free_bytes)
         if self.in_pool is not None and self.in_pool.is_thin:
             raw_bytes -= promised_bytes(self.cluster)
         return self.old_bytes + math.floor(max(0, raw_bytes) / self._copies)
@@ -105,16 +107,19 @@ class LunExtension:
             yield Problem("drives-missing", text, "Bring them back, or replace them.")
         most_bytes = self.largest_bytes(with_reserve=True)
         if volume.is_thin:
-            yield from (OVERCOMMITTED,) * (self.new_bytes > most_bytes)
+            if self.new_bytes > most_bytes:
+                yield OVERCOMMITTED
         elif self.new_bytes > most_bytes:
             needs, has = format_compared_bytes(self.footprint_bytes, unallocated_bytes(self.cluster.pool))
             text = f"Can't extend {self.name}: its copies need another {needs}, and the pool has {has} left."
-            fits = most_bytes - self.old_bytes >= MIN_STEP_BYTES
-            remedy = f"Enter less than {format_bytes(most_bytes)}, or add drives." if fits else "Add drives first."
+            remedy = "Add drives first."
+            if most_bytes - self.old_bytes >= MIN_STEP_BYTES:
+                remedy = f"Enter less than {format_bytes(most_bytes)}, or add drives."
             yield Problem("no-room", text, remedy)
         elif self.new_bytes > (usable_bytes := self.largest_bytes()):
             yield uses_reserve(usable_bytes if usable_bytes > self.old_bytes else 0)
-        yield from (LARGE_VOLUME,) * (self.new_bytes > MAX_ADVISED_BYTES)
+        if self.new_bytes > MAX_ADVISED_BYTES:
+            yield LARGE_VOLUME
 
     @property
     def virtual_disk(self) -> str:

@@ -129,21 +129,22 @@ class CreatePartition(GuestDiskRequest, frozen=True, tag="create-partition"):
         unusable = _unusable_disk_problem(disk)
         if unusable is not None:
             return (unusable,)
-        left = disk.contents.unallocated_bytes(disk.disk.size_bytes)
-        mbr = disk.contents.style is PartitionStyle.MBR
-        most = MAX_MBR_PARTITIONS if mbr else MAX_GPT_PARTITIONS
-        if len(disk.contents.partitions) >= most:
-            text = f"Disk {disk.number} already has {most} partitions, which is the maximum."
+        unallocated_bytes = disk.contents.unallocated_bytes(disk.disk.size_bytes)
+        is_mbr = disk.contents.style is PartitionStyle.MBR
+        limit = MAX_MBR_PARTITIONS if is_mbr else MAX_GPT_PARTITIONS
+        if len(disk.contents.partitions) >= limit:
+            text = f"Disk {disk.number} already has {limit} partitions, which is the maximum."
             return (Problem("too-many-partitions", text, "Delete a partition, or use another disk."),)
-        if left < MIN_VOLUME_BYTES:
+        if unallocated_bytes < MIN_VOLUME_BYTES:
             return (
                 Problem("no-room", f"Disk {disk.number} has no unallocated space.", "Delete a volume, or add a disk."),
             )
         problems: list[Problem] = []
-        if self.size_bytes and not MIN_VOLUME_BYTES <= self.size_bytes <= left:
-            text = f"The size of a volume on disk {disk.number} must be between 8 MB and {format_bytes(left)}."
+        if self.size_bytes and not MIN_VOLUME_BYTES <= self.size_bytes <= unallocated_bytes:
+            largest = format_bytes(unallocated_bytes)
+            text = f"The size of a volume on disk {disk.number} must be between 8 MB and {largest}."
             problems.append(Problem("size", text))
-        problems.extend(_format_problems(self.file_system, self.label, self.size_bytes or left))
+        problems.extend(_format_problems(self.file_system, self.label, self.size_bytes or unallocated_bytes))
         problems.extend(_access_problems(vm, self.letter, self.mount_path))
         if not self.letter and not self.mount_path:
             problems.append(
@@ -284,9 +285,9 @@ class SetDiskOnline(GuestDiskRequest, frozen=True, tag="set-disk-online"):
     online: bool
 
     def title(self, cluster: Cluster) -> str:
-        return (
-            f"{'Bring' if self.online else 'Take'} {self.disk_name(cluster)} {'online' if self.online else 'offline'}"
-        )
+        if self.online:
+            return f"Bring {self.disk_name(cluster)} online"
+        return f"Take {self.disk_name(cluster)} offline"
 
     def disk_problems(self, vm: VirtualMachine, disk: GuestDisk) -> tuple[Problem, ...]:
         if disk.contents.online == self.online:
@@ -349,7 +350,8 @@ def _access_problems(vm: VirtualMachine, letter: str, mount_path: str) -> list[P
 def _mount_problems(vm: VirtualMachine, path: str) -> list[Problem]:
     if len(path) > 240 or path != one_line(path) or not _FOLDER.fullmatch(path):
         return [Problem("mount-path", "Enter the full path of a folder, such as C:\\Data\\Logs.")]
-    host = next((p for d in guest_disks(vm) for p in d.contents.partitions if p.letter == path[0].upper()), None)
+    partitions = (partition for disk in guest_disks(vm) for partition in disk.contents.partitions)
+    host = next((partition for partition in partitions if partition.letter == path[0].upper()), None)
     if host is None or host.file_system != "NTFS":
         text = f"{path[0].upper()}: isn't an NTFS volume of {vm.name}."
         return [Problem("mount-host", text, "Select a folder on an NTFS volume.")]

@@ -153,13 +153,13 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
         )
         lun = LunId(max(cluster.luns, default=-1) + 1)
         footprint = footprint_bytes(pool, resiliency, self.size_bytes, self.mirror_share)
-        made = PoolVolume(lun, resiliency, footprint, self.mirror_share, spans_racks=pool.spans_racks)
+        pool_volume = PoolVolume(lun, resiliency, footprint, self.mirror_share, spans_racks=pool.spans_racks)
         if self.thin:
-            made = made.made_thin(1.0 / efficiency(pool, resiliency, self.mirror_share))
+            pool_volume = pool_volume.made_thin(1.0 / efficiency(pool, resiliency, self.mirror_share))
         return (
             Lun(lun, lun_name_of(name), pool.san, self.size_bytes, LunUse.SHARED_VOLUME, node),
             Volume(VolumeId(cluster.last_volume_id + 1), name, lun, node, self.size_bytes),
-            pool.with_volume(made),
+            pool.with_volume(pool_volume),
         )
 
     def pool_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
@@ -194,30 +194,32 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
         if self.size_bytes < GIB:
             return (Problem("size", "The size of a volume must be at least 1 GB."),)
         resiliency = self.chosen(cluster)
-        most = usable_bytes(cluster.pool, resiliency, self.mirror_share, with_reserve=True)
+        max_bytes = usable_bytes(cluster.pool, resiliency, self.mirror_share, with_reserve=True)
         usable = usable_bytes(cluster.pool, resiliency, self.mirror_share)
         if self.thin:
-            return self._thin_problems(cluster, most)
-        if self.size_bytes > most:
-            text = f"The pool has room for {format_bytes(most)} as {resiliency.value}, including its reserve."
+            return self._thin_problems(cluster, max_bytes)
+        if self.size_bytes > max_bytes:
+            text = f"The pool has room for {format_bytes(max_bytes)} as {resiliency.value}, including its reserve."
             return (Problem("no-room", text, "Enter a smaller size, or select another resiliency."),)
         if self.size_bytes > usable:
             return (uses_reserve(usable),)
-        return self._large_problems()
+        return self._large_volume_warnings()
 
     def _thin_problems(self, cluster: Cluster, room_bytes: int) -> tuple[Problem, ...]:
         if why := why_not_thin(cluster.profile):
             return (Problem("not-in-release", why, "Create a fixed volume."),)
-        if self.size_bytes > (most := max_raw_bytes(cluster.profile)[1]):
-            return (Problem("size", f"A volume can't be larger than {format_bytes(most)}.", "Enter a smaller size."),)
+        if self.size_bytes > (max_bytes := max_raw_bytes(cluster.profile)[1]):
+            return (
+                Problem("size", f"A volume can't be larger than {format_bytes(max_bytes)}.", "Enter a smaller size."),
+            )
         if room_bytes < GIB:
             return (Problem("no-room", "The pool is full.", "Add drives, or delete files on its thin volumes."),)
-        of_others = promised_bytes(cluster) * efficiency(cluster.pool, self.chosen(cluster), self.mirror_share)
-        if self.size_bytes <= room_bytes - of_others:
-            return self._large_problems()
-        return (OVERCOMMITTED, *self._large_problems())
+        promised_to_others = promised_bytes(cluster) * efficiency(cluster.pool, self.chosen(cluster), self.mirror_share)
+        if self.size_bytes <= room_bytes - promised_to_others:
+            return self._large_volume_warnings()
+        return (OVERCOMMITTED, *self._large_volume_warnings())
 
-    def _large_problems(self) -> tuple[Problem, ...]:
+    def _large_volume_warnings(self) -> tuple[Problem, ...]:
         return (LARGE_VOLUME,) if self.size_bytes > MAX_ADVISED_BYTES else ()
 
     def pool_powershell(self, cluster: Cluster) -> str:
@@ -226,7 +228,8 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
         create = f"New-Volume {session} {_IN_POOL} -FriendlyName {quoted(self.name.strip())} -FileSystem CSVFS_ReFS"
         pool = f"$pool = Get-StoragePool {session} | Where-Object {{ $_.IsClustered -and -not $_.IsPrimordial }}"
         if resiliency in _SETTINGS:
-            return steps(pool, f"{create} -Size {self.size_bytes} {_SETTINGS[resiliency]}{_THIN * self.thin}")
+            provisioning = _THIN if self.thin else ""
+            return steps(pool, f"{create} -Size {self.size_bytes} {_SETTINGS[resiliency]}{provisioning}")
         media = "HDD" if any(drive.media is Media.HDD for drive in cluster.pool.drives) else "SSD"
         tiers = {quoted(f"{start}On{media}"): settings for start, settings in _TIERS[resiliency]}
         share = self.mirror_share if 0.0 <= self.mirror_share <= 1.0 else USUAL_MIRROR_SHARE
@@ -266,8 +269,10 @@ class AddDrives(PoolRequest, frozen=True, tag="add-drives"):
 
     def model(self, cluster: Cluster) -> Drive:
         """Return a drive with the type and size of the new ones."""
-        there = [drive for drive in cluster.pool.drives if not drive.is_cache and self.media in (None, drive.media)]
-        like = max(there, key=lambda drive: drive.size_bytes, default=Drive(NodeId(0), 0))
+        candidates = [
+            drive for drive in cluster.pool.drives if not drive.is_cache and self.media in (None, drive.media)
+        ]
+        like = max(candidates, key=lambda drive: drive.size_bytes, default=Drive(NodeId(0), 0))
         return Drive(like.node, 0, self.media or like.media, self.drive_size_bytes or like.size_bytes)
 
     def drives_of(self, cluster: Cluster, node: NodeId) -> tuple[Drive, ...]:
@@ -321,23 +326,24 @@ class AddDrives(PoolRequest, frozen=True, tag="add-drives"):
         pool = cluster.pool
         chosen = self.chosen_nodes(cluster)
         model = self.model(cluster)
-        raw = [
-            sum(drive.size_bytes for drive in pool.drives_of(node) if not drive.is_cache)
-            + (node in chosen) * self.per_node * model.size_bytes
-            for node in pool.nodes
-        ]
-        of_node, of_pool = max_raw_bytes(cluster.profile)
-        if max(raw) > of_node or sum(raw) > of_pool:
-            limits = f"{of_node / 1e12:,.0f} TB per node and {of_pool / 1e12:,.0f} TB per pool"
+        node_sizes = []
+        for node in pool.nodes:
+            size_bytes = sum(drive.size_bytes for drive in pool.drives_of(node) if not drive.is_cache)
+            if node in chosen:
+                size_bytes += self.per_node * model.size_bytes
+            node_sizes.append(size_bytes)
+        max_node_bytes, max_pool_bytes = max_raw_bytes(cluster.profile)
+        if max(node_sizes) > max_node_bytes or sum(node_sizes) > max_pool_bytes:
+            limits = f"{max_node_bytes / 1e12:,.0f} TB per node and {max_pool_bytes / 1e12:,.0f} TB per pool"
             text = f"Windows Server {cluster.profile.title} supports up to {limits}."
             yield Problem("too-large", text, "Add fewer or smaller drives.")
-        if max(raw) - min(raw) >= model.size_bytes:
+        if max(node_sizes) - min(node_sizes) >= model.size_bytes:
             text = "The nodes will have different capacities, so some of the new space may not be usable."
             yield warning("uneven", text, "Microsoft recommends the same drives in every node.")
 
     def pool_powershell(self, cluster: Cluster) -> str:
-        what = f"{self.described(cluster)} into {self._where(cluster)}"
-        return comment(f"Put {what}. The pool adds them automatically, and then rebalances.")
+        drives_text = f"{self.described(cluster)} into {self._where(cluster)}"
+        return comment(f"Put {drives_text}. The pool adds them automatically, and then rebalances.")
 
 
 class DriveRequest(PoolRequest, frozen=True):
@@ -408,8 +414,8 @@ class ReplaceDrive(DriveRequest, frozen=True, tag="replace-drive"):
     def drive_problems(self, cluster: Cluster, drive: Drive, name: str) -> tuple[Problem, ...]:
         if drive.state is DriveState.OK and not drive.warning:
             return (Problem("drive-works", f"{name} hasn't failed.", "Simulate its failure first."),)
-        alone = PoolOutage().plus(drives=() if drive.state is DriveState.RETIRED else (drive.key,))
-        needing = [volume.lun for volume in cluster.pool.volumes if not has_data(cluster, volume, alone)]
+        outage = PoolOutage().plus(drives=() if drive.state is DriveState.RETIRED else (drive.key,))
+        needing = [volume.lun for volume in cluster.pool.volumes if not has_data(cluster, volume, outage)]
         if needing:
             text = f"{name} has the last current copy of data of {volume_names(cluster, needing)}."
             remedy = "Wait for the repair." if drive.state is DriveState.OK else "Restore the drive instead."

@@ -41,7 +41,7 @@ class SanRequest(Request, frozen=True):
 def _failure_warnings(
     request: Request, cluster: Cluster, vms: tuple[VmId, ...], failed: San | Lun | StoragePath
 ) -> tuple[Problem, ...]:
-    """The storage may also hold the witness."""
+    """Return the warnings for a failure of storage. It can also cost quorum, if it holds the witness."""
     warnings = (*Isolation(cluster, (failed,)).warnings(), *loss_warnings(cluster, vms, failed))
     return with_findings(request, cluster, warnings)
 
@@ -265,12 +265,8 @@ class SetReservations(SanRequest, frozen=True, tag="set-reservations"):
     def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
         del cluster
         if san.persistent_reservations == self.supported:
-            return (
-                Problem(
-                    "so-already",
-                    f"Persistent reservations of {san.name} are already {'on' if self.supported else 'off'}.",
-                ),
-            )
+            state = "on" if self.supported else "off"
+            return (Problem("so-already", f"Persistent reservations of {san.name} are already {state}."),)
         return ()
 
     def powershell(self, cluster: Cluster) -> str:

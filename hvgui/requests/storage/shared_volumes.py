@@ -220,14 +220,16 @@ class MoveLun(LunRequest, frozen=True, tag="move-lun"):
     def moved(self, cluster: Cluster) -> list[Lun]:
         """Return the LUN and those that move with it: the cluster keeps all available disks in one group."""
         lun = cluster.luns[self.lun]
-        group = (
-            other for other in cluster.luns.values() if other.use is LunUse.AVAILABLE and lun.use is not LunUse.WITNESS
-        )
-        others = (other for other in group if other.id != lun.id and other.owner != self.to and other.moving_to is None)
-        return [
-            lun,
-            *(other for other in others if reaches_lun(cluster, self.to, other) and not cluster.vms_on_lun(other.id)),
-        ]
+        if lun.use is LunUse.WITNESS:
+            return [lun]
+        luns = [lun]
+        for other in cluster.luns.values():
+            if other.use is not LunUse.AVAILABLE or other.id == lun.id:
+                continue
+            can_move = other.owner != self.to and other.moving_to is None
+            if can_move and reaches_lun(cluster, self.to, other) and not cluster.vms_on_lun(other.id):
+                luns.append(other)
+        return luns
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Windows translates the names of its own groups, and 2008 R2 has no types of them."""
@@ -427,13 +429,13 @@ class LeaveRequest(VolumeRequest, frozen=True):
         on_it = f"Where-Object {{ ([string] $_.Path).StartsWith({folder}, 'OrdinalIgnoreCase') }}"
         in_use = f"{nodes} | {busy} | Get-VMHardDiskDrive | {on_it}"
         return steps(
-            *(_saved(cluster, vm) for vm in users_of(cluster, volume.id)),
+            *(_save_command(cluster, vm) for vm in users_of(cluster, volume.id)),
             stop_if(in_use, f"A VM on {volume.name} is still running. Save it first.") if is_2012(cluster) else "",
             super().powershell(cluster),
         )
 
 
-def _saved(cluster: Cluster, vm: VmId) -> str:
+def _save_command(cluster: Cluster, vm: VmId) -> str:
     """Return the command that saves a VM. The cluster of 2008 R2 saves those that it takes offline."""
     save = on_vm(cluster, vm, "Save-VM", "Select Save.")
     if not cluster.vms[vm].highly_available:

@@ -67,7 +67,8 @@ def assess(
         *storage_statements(cluster),
         *pool_statements(cluster),
     ]
-    assumed = [OF_AVERAGE_LOAD if cpu_shares is None else "guests keep their current load", *_assumed(cluster)]
+    load_assumption = OF_AVERAGE_LOAD if cpu_shares is None else "guests keep their current load"
+    assumed = [load_assumption, *_assumed(cluster)]
     unasked = (gap for gap in open_gaps(cluster) if gap.cause is GapCause.NOT_ASKED and QUESTIONS[gap.topic])
     not_checked = [*_NEVER_CHECKED, *dict.fromkeys(gap_phrase(cluster, gap) for gap in unasked)]
     if failures:
@@ -83,7 +84,9 @@ def assess(
     if not failures:
         return assessment
     verdicts = verdicts or FailureVerdicts(cluster)
-    of_places = verdicts.of_each_place().values() if verdicts.up and not verdicts.is_unsettled else ()
+    of_places: Iterable[Sequence[FailureVerdict]] = ()
+    if verdicts.up and not verdicts.is_unsettled:
+        of_places = verdicts.of_each_place().values()
     return with_verdicts(cluster, assessment, of_nodes or verdicts.of_each_node, of_places)
 
 
@@ -93,14 +96,14 @@ def with_verdicts(
     of_nodes: Sequence[FailureVerdict],
     of_places: Iterable[Sequence[FailureVerdict]] = (),
 ) -> Assessment:
-    """Return an assessment with these verdicts on each node, and on each place of some kinds, instead of its own."""
+    """Return an assessment whose statements on nodes, and on the given kinds of places, come from these verdicts."""
     by_kind = {verdicts[0].failure.place_kind: place_statement(cluster, verdicts) for verdicts in of_places}
-    kept = (
+    unchanged = (
         statement
         for statement in assessment.without(Aspect.N_MINUS_1).statements
         if statement.aspect is not Aspect.SITES or statement.subject not in by_kind
     )
-    statements = most_serious_first((*kept, node_statement(cluster, of_nodes), *filter(None, by_kind.values())))
+    statements = most_serious_first((*unchanged, node_statement(cluster, of_nodes), *filter(None, by_kind.values())))
     stated = state_each_node(cluster, of_nodes)
     return replace(assessment, statements=statements, n_minus_1=stated.value.answer, node_failure=stated)
 
@@ -168,8 +171,11 @@ def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bo
         statement.aspect in (Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL_FAILURES) for statement in foreseen
     )
     # Adding up the loads of all VMs takes longer than all the rest, and only an overloaded node needs it.
-    is_overloaded = any(statement.aspect is Aspect.PROCESSORS for statement in foreseen)
-    usual, usual_after = (usual_cpu_shares(before), usual_cpu_shares(after)) if is_overloaded else ({}, {})
+    usual: CpuShares = {}
+    usual_after: CpuShares = {}
+    if any(statement.aspect is Aspect.PROCESSORS for statement in foreseen):
+        usual = usual_cpu_shares(before)
+        usual_after = usual_cpu_shares(after)
     known = {
         (statement.aspect, statement.subject): statement
         for statement in assess(before, usual, failures=needs_failures).troubles
@@ -178,10 +184,10 @@ def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bo
     def is_worse(statement: Statement) -> bool:
         if statement.aspect is Aspect.PROCESSORS and statement.node is not None:
             return usual_after[statement.node] > usual.get(statement.node, 0.0) + 1e-9
-        was = known.get((statement.aspect, statement.subject))
-        if was is None or statement.aspect is Aspect.POOL or not was.forecast:
+        earlier = known.get((statement.aspect, statement.subject))
+        if earlier is None or statement.aspect is Aspect.POOL or not earlier.forecast:
             return True
-        return statement.rating.rank > was.rating.rank or statement.amount > was.amount + _NOTICEABLE
+        return statement.rating.rank > earlier.rating.rank or statement.amount > earlier.amount + _NOTICEABLE
 
     worse = [statement for statement in foreseen if is_worse(statement)]
     aspects = {statement.aspect for statement in worse}
@@ -202,10 +208,10 @@ def as_side_effect(statement: Statement) -> Statement:
 def placement_troubles(cluster: Cluster, nodes: Iterable[NodeId], cpu_shares: CpuShares) -> tuple[Statement, ...]:
     """Return what is wrong with the VMs on some nodes: overload, broken rules and missing networks. Unlike `assess`,
     this is quick enough for every refresh of the window."""
-    there = [cluster.nodes[node] for node in sorted(set(nodes)) if node in cluster.nodes]
-    of_nodes = (statement for node in there for statement in node_statements(cluster, node, cpu_shares))
+    records = [cluster.nodes[node] for node in sorted(set(nodes)) if node in cluster.nodes]
+    of_nodes = (statement for node in records for statement in node_statements(cluster, node, cpu_shares))
     rules = broken_rules(cluster)
-    ids = {node.id for node in there}
+    ids = {node.id for node in records}
     troubles = (
         *(statement for statement in of_nodes if statement.aspect is not Aspect.NODE_STATE),
         *(statement for statement in rules if any(cluster.vms[vm].owner in ids for vm in statement.vms)),

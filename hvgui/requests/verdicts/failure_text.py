@@ -1,4 +1,4 @@
-"""Words the verdicts on failures: the title, the few words and the sentence that every place shows."""
+"""The texts of verdicts on failures: a title, a short answer and a sentence, which all views share."""
 
 from __future__ import annotations
 
@@ -41,14 +41,14 @@ _ANSWERS = {
     ReasonCode.LOW_ON_MEMORY: "The rest is low on memory",
     ReasonCode.RULE_BROKEN: "A rule is broken",
 }
-_PRICES = {
+_PRICE_TITLES = {
     ReasonCode.VMS_STOPPED: "VMs are stopped",
     ReasonCode.NOT_CLUSTERED: "Unclustered VMs stop",
     ReasonCode.OVERLOADED: "Overloaded",
     ReasonCode.LOW_ON_MEMORY: "Low on memory",
     ReasonCode.RULE_BROKEN: "A rule is broken",
 }
-_LACKS = {
+_TITLE_SUFFIXES = {
     ReasonCode.PROCESSORS_SHORT: ": too few processors",
     ReasonCode.MEMORY_SHORT: ": too little memory",
     ReasonCode.NO_FAILOVER_LEFT: ": no failover left",
@@ -71,21 +71,23 @@ def state_each_node(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Sta
     alike = [verdict for verdict in verdicts if verdict.value is worst.value]
     if worst.value is VerdictValue.UNKNOWN:
         return _stated(
-            cluster, verdicts, "N-1 capacity is unknown", f"N-1 capacity is unknown: {_doubt(cluster, worst)}"
+            cluster, verdicts, "N-1 capacity is unknown", f"N-1 capacity is unknown: {_unknown_text(cluster, worst)}"
         )
     if_it_fails = if_they_fail(cluster, worst.failure)
     if worst.value is VerdictValue.AT_A_PRICE:
-        title = f"{_PRICES[reason.code]} {if_it_fails if len(alike) == 1 else 'if a node fails'}"
-        return _stated(cluster, verdicts, title, failure_sentence(cluster, worst))
+        condition = if_it_fails if len(alike) == 1 else "if a node fails"
+        return _stated(cluster, verdicts, f"{_PRICE_TITLES[reason.code]} {condition}", failure_sentence(cluster, worst))
     title = "No N-1 capacity"
     if len(alike) == 1 and worst.failure.nodes:
         if reason.code is ReasonCode.NO_HOST:  # The cause may be the VM's own, in a cluster with plenty of room.
             title = _answer(cluster, [worst])
         title += f" {if_it_fails}"
     sentence = f"The cluster has no N-1 capacity: {_consequence(cluster, worst)}."
-    if others := [name for verdict in alike if verdict is not worst for name in _names(cluster, verdict.failure)]:
+    if others := [
+        name for verdict in alike if verdict is not worst for name in _failing_names(cluster, verdict.failure)
+    ]:
         sentence += f" It can't sustain the failure of {list_names(others, word='or')} either."
-    return _stated(cluster, verdicts, title + _LACKS.get(reason.code, ""), sentence)
+    return _stated(cluster, verdicts, title + _TITLE_SUFFIXES.get(reason.code, ""), sentence)
 
 
 def state_failure(cluster: Cluster, verdict: FailureVerdict) -> StatedVerdict:
@@ -106,9 +108,11 @@ def state_each_place(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> St
         return replace(_stated(cluster, verdicts, title, sentence), rating=verdict_rating(worst))
     if worst.value is VerdictValue.UNKNOWN:
         title = f"Loss of a {kind} is unknown"
-        sentence = f"It isn't known whether the cluster can sustain the loss of a {kind}: {_doubt(cluster, worst)}"
+        sentence = (
+            f"It isn't known whether the cluster can sustain the loss of a {kind}: {_unknown_text(cluster, worst)}"
+        )
     elif worst.reasons:
-        title = f"{_PRICES[worst.reasons[0].code]} if a {kind} fails"
+        title = f"{_PRICE_TITLES[worst.reasons[0].code]} if a {kind} fails"
         sentence = failure_sentence(cluster, worst)
     else:
         title = f"Any one {kind} can fail"
@@ -132,15 +136,15 @@ def failure_sentence(cluster: Cluster, verdict: FailureVerdict) -> str:
         return f"I{condition[1:]}, the cluster keeps quorum and the other nodes can host the VMs."
     if verdict.value is VerdictValue.NO or verdict.reasons[0].code is ReasonCode.NOT_CLUSTERED:
         return f"I{condition[1:]}, {reason_clause(cluster, verdict.reasons[0])}."
-    its = "their" if len(_names(cluster, verdict.failure)) > 1 else "its"
-    return f"I{condition[1:]}, {its} VMs restart, but {reason_clause(cluster, verdict.reasons[0])}."
+    pronoun = "their" if len(_failing_names(cluster, verdict.failure)) > 1 else "its"
+    return f"I{condition[1:]}, {pronoun} VMs restart, but {reason_clause(cluster, verdict.reasons[0])}."
 
 
 def if_they_fail(cluster: Cluster, failure: Failure) -> str:
     """Return `if NODE1 and NODE2 fail`, or `if the site North fails`."""
     if failure.place:
         return f"if the {failure.place_kind} {failure.place} fails"
-    names = _names(cluster, failure) or ("a node",)
+    names = _failing_names(cluster, failure) or ("a node",)
     return f"if {list_names(names)} {plural(len(names), 'fails', 'fail')}"
 
 
@@ -148,7 +152,8 @@ def node_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Stat
     """Return whether any one node can fail, as a statement of the assessment."""
     worst = worst_of(verdicts)
     stated = state_each_node(cluster, verdicts)
-    forecast, amount = "", 0.0
+    forecast = ""
+    amount = 0.0
     if worst.value is VerdictValue.NO:
         forecast = f"The cluster will have no N-1 capacity: {_consequence(cluster, worst)}."
         amount = sum(verdict.value is VerdictValue.NO for verdict in verdicts)
@@ -167,7 +172,8 @@ def place_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Sta
     stated = state_each_place(cluster, verdicts)
     if worst.value.answer == "yes":
         return None
-    kind, forecast = worst.failure.place_kind, ""
+    kind = worst.failure.place_kind
+    forecast = ""
     lost = [verdict.failure.place for verdict in verdicts if verdict.value is VerdictValue.NO]
     if lost:
         loss = f"the loss of the {kind} {list_names(lost, word='or')}"
@@ -176,7 +182,7 @@ def place_statement(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> Sta
 
 
 def _has_all_nodes(cluster: Cluster, failure: Failure) -> bool:
-    """Giving the cluster's only site or rack a name doesn't add a risk."""
+    """Return whether the failing site or rack has all nodes. Giving the only one a name doesn't add a risk."""
     members = [node for node in cluster.nodes.values() if node.is_member]
     named = (place for place in places(cluster) if (place.kind, place.name) == (failure.place_kind, failure.place))
     return any(all(map(place.holds, members)) for place in named)
@@ -193,7 +199,7 @@ def _stated(cluster: Cluster, verdicts: Sequence[FailureVerdict], title: str, se
         sentence=sentence,
         reasons=tuple(_stated_reason(cluster, reason) for reason in worst.reasons),
         worst=worst.failure,
-        failing=_names(cluster, worst.failure) if worst.reasons else (),
+        failing=_failing_names(cluster, worst.failure) if worst.reasons else (),
         harmless=sum(not verdict.reasons for verdict in verdicts),
         judged=len(verdicts),
         load_share=load.share if load and worst.value is not VerdictValue.UNKNOWN else None,
@@ -201,10 +207,10 @@ def _stated(cluster: Cluster, verdicts: Sequence[FailureVerdict], title: str, se
 
 
 def _stated_reason(cluster: Cluster, reason: Reason) -> StatedReason:
-    nodes, vms = (reason.gap.nodes, reason.gap.vms) if reason.gap else (reason.nodes, reason.vms)
+    source = reason.gap or reason
     objects = (
-        *(cluster.nodes[node].name for node in nodes if node in cluster.nodes),
-        *(cluster.vms[vm].name for vm in vms if vm in cluster.vms),
+        *(cluster.nodes[node].name for node in source.nodes if node in cluster.nodes),
+        *(cluster.vms[vm].name for vm in source.vms if vm in cluster.vms),
         *(cluster.luns[lun].name for lun in reason.luns),
     )
     return StatedReason(reason.code.value, objects, reason_clause(cluster, reason))
@@ -237,15 +243,17 @@ def _who_stays_offline(cluster: Cluster, offline: Sequence[VmId], verdicts: Sequ
     if not offline:
         return "VMs stay offline"
     # The worst failure alone would hide the VMs that another one leaves offline.
-    every = sorted({*offline, *(vm for verdict in verdicts for vm in verdict.offline)})
-    if len(every) > len(offline):
-        return f"{_some_vms(cluster, every)} can stay offline"
+    all_offline = sorted({*offline, *(vm for verdict in verdicts for vm in verdict.offline)})
+    if len(all_offline) > len(offline):
+        return f"{_some_vms(cluster, all_offline)} can stay offline"
     return f"{_some_vms(cluster, offline)} {plural(len(offline), 'stays', 'stay')} offline"
 
 
 def _after_colon(verdict: FailureVerdict, answer: str) -> str:
-    """Return the few words in lower case, unless they begin with names."""
-    has_names = verdict.value is not VerdictValue.UNKNOWN and any(r.code not in _ANSWERS for r in verdict.reasons[:1])
+    """Return the short answer with a lowercase first letter, unless it begins with a name."""
+    has_names = False
+    if verdict.reasons and verdict.value is not VerdictValue.UNKNOWN:
+        has_names = verdict.reasons[0].code not in _ANSWERS
     if has_names or answer[1].isupper():
         return answer
     return answer[0].lower() + answer[1:]
@@ -262,7 +270,7 @@ def _some_vms(cluster: Cluster, vms: Sequence[VmId]) -> str:
     return f"{len(vms):,} VMs"
 
 
-def _names(cluster: Cluster, failure: Failure) -> tuple[str, ...]:
+def _failing_names(cluster: Cluster, failure: Failure) -> tuple[str, ...]:
     if failure.place:
         return (failure.place,)
     return (*(cluster.nodes[node].name for node in failure.nodes), *(cluster.sans[san].name for san in failure.sans))
@@ -270,7 +278,7 @@ def _names(cluster: Cluster, failure: Failure) -> tuple[str, ...]:
 
 def _consequence(cluster: Cluster, verdict: FailureVerdict) -> str:
     clause = reason_clause(cluster, verdict.reasons[0])
-    if _names(cluster, verdict.failure):
+    if _failing_names(cluster, verdict.failure):
         return f"{if_they_fail(cluster, verdict.failure)}, {clause}"
     return clause
 
@@ -279,7 +287,7 @@ def _without_place(cluster: Cluster, verdict: FailureVerdict) -> str:
     return f"without {verdict.failure.place}, {reason_clause(cluster, verdict.reasons[0])}"
 
 
-def _doubt(cluster: Cluster, verdict: FailureVerdict) -> str:
+def _unknown_text(cluster: Cluster, verdict: FailureVerdict) -> str:
     """Return why a verdict is unknown, and what settles it. This begins as a clause, and ends with a full stop."""
     reason = verdict.reasons[0]
     if reason.gap is not None:

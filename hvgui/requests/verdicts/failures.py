@@ -44,12 +44,12 @@ MAX_PAIRS = 150
 """Pairs of nodes that are judged one by one. If more are in doubt, two nodes aren't promised."""
 _PLACED_FOR_PAIRS = 500
 
-_OF_WITNESS = (Topic.QUORUM, Topic.WITNESS_STATE, Topic.WITNESS_FAULT)
-_OF_OWN_FAILOVER = (Topic.VM_DISKS, Topic.UNSHARED_DISKS, Topic.POSSIBLE_OWNERS, Topic.NUMA, Topic.VM_FAULT)
+_WITNESS_TOPICS = (Topic.QUORUM, Topic.WITNESS_STATE, Topic.WITNESS_FAULT)
+_PER_VM_TOPICS = (Topic.VM_DISKS, Topic.UNSHARED_DISKS, Topic.POSSIBLE_OWNERS, Topic.NUMA, Topic.VM_FAULT)
 """Gaps on some VMs that only matter if their own node fails."""
 OF_ROOM = (Topic.NODE, Topic.NODES, Topic.NODE_MEMORY, Topic.NODE_PROCESSORS)
 """Gaps that leave open how much the nodes have."""
-_MAY_BE_TOO_BAD: dict[ReasonCode, tuple[Topic, ...]] = {
+_GAPS_THAT_VOID_REASON: dict[ReasonCode, tuple[Topic, ...]] = {
     ReasonCode.QUORUM_LOST: (Topic.NODES, Topic.QUORUM),
     ReasonCode.VOLUMES_OFFLINE: (Topic.NODES, Topic.QUORUM),
     ReasonCode.NO_OTHER_NODE: (Topic.NODES,),
@@ -59,7 +59,7 @@ _MAY_BE_TOO_BAD: dict[ReasonCode, tuple[Topic, ...]] = {
     ReasonCode.PROCESSORS_SHORT: OF_ROOM,
     ReasonCode.MEMORY_SHORT: OF_ROOM,
 }
-"""A no that may only come from a value that the import had to assume is no better founded than a yes."""
+"""With a gap on one of these topics, the reason may only come from an assumed value, so the verdict is unknown."""
 
 
 class FailureVerdicts:
@@ -113,7 +113,7 @@ class FailureVerdicts:
                 reasons.append(replace(shortage, code=ReasonCode.LOW_ON_MEMORY))
         gaps = self.doubts_on(failure)
         topics = {gap.topic for gap in gaps}
-        reasons = [reason for reason in reasons if topics.isdisjoint(_MAY_BE_TOO_BAD.get(reason.code, ()))]
+        reasons = [reason for reason in reasons if topics.isdisjoint(_GAPS_THAT_VOID_REASON.get(reason.code, ()))]
         reasons += (Reason(ReasonCode.NOT_READ, gap=gap) for gap in gaps)
         if failure.nodes and loss.answer != "no" and (gap := doubt_on_voting_node(self.cluster)):
             reasons.append(Reason(ReasonCode.NOT_READ, gap=gap))
@@ -161,10 +161,11 @@ class FailureVerdicts:
                 return self.of(failure, loss)
             if unknown is None and (loss.answer == "unknown" or self.doubts_on(failure)):
                 unknown = self.of(failure, loss)
-        if (short := self.peak.shortage_of_any(2)) and (
-            verdict := self.of(Failure(short[0]), LossResult("yes"))
-        ).reasons:
-            return verdict
+        if shortage := self.peak.shortage_of_any(2):
+            nodes, _ = shortage
+            verdict = self.of(Failure(nodes), LossResult("yes"))
+            if verdict.reasons:
+                return verdict
         if unknown is None and (untried := next(pairs, None)):
             return FailureVerdict(Failure(untried), (Reason(ReasonCode.TOO_MANY_VMS),))
         return unknown
@@ -203,15 +204,15 @@ class FailureVerdicts:
     # Prices
 
     def _prices(self, failure: Failure, loss: LossResult) -> Iterator[Reason]:
-        """Yield what it costs although all clustered VMs run again."""
+        """Yield the side effects of a failure after which all clustered VMs run again."""
         if loss.stopped:
             yield Reason(ReasonCode.VMS_STOPPED, tuple(loss.stopped), tuple(dict.fromkeys(loss.stopped.values())))
-        hit = [vm for vm in self._vms_on(failure.nodes) if vm.assigned_bytes]
-        if alone := tuple(vm.id for vm in hit if not vm.highly_available):
-            yield Reason(ReasonCode.NOT_CLUSTERED, alone)
+        failed_vms = [vm for vm in self._vms_on(failure.nodes) if vm.assigned_bytes]
+        if unclustered := tuple(vm.id for vm in failed_vms if not vm.highly_available):
+            yield Reason(ReasonCode.NOT_CLUSTERED, unclustered)
         may_overload = self.peak.overload_at_most(failure.nodes) > self.cluster.load_watch.processors_limit
         affinity = self.cluster.affinity
-        may_break_rules = any(vm.anti_affinity or (affinity.rules and affinity.naming(vm.id)) for vm in hit)
+        may_break_rules = any(vm.anti_affinity or (affinity.rules and affinity.naming(vm.id)) for vm in failed_vms)
         if not (may_overload or may_break_rules):
             return
         placed = self.placement(failure, loss)
@@ -269,31 +270,33 @@ class FailureVerdicts:
         return tuple(gap for gap in dict.fromkeys((*self._gaps, *of_place)) if self._matters(gap, failure))
 
     def doubts_on_nodes(self) -> tuple[FactGap, ...]:
-        """Return the same for the failure of any one node."""
+        """Return `doubts_on` for the failure of any one node."""
         return tuple(dict.fromkeys(gap for node in self.up for gap in self.doubts_on(Failure((node,)))))
 
     def doubts_on_drains(self) -> tuple[FactGap, ...]:
-        """Return the same for draining and restarting the nodes one after the other."""
+        """Return the unread facts that matter to draining and restarting the nodes one after the other."""
         return tuple(dict.fromkeys((*doubts(self.cluster, Question.DRAIN), *self.doubts_on_nodes())))
 
     def _matters(self, gap: FactGap, failure: Failure) -> bool:
-        if gap.topic in _OF_WITNESS:
+        if gap.topic in _WITNESS_TOPICS:
             return not self._holds_without_witness(failure)
         if gap.finding_kind == SHARE_INSIDE:
             return True  # The server can be on any node by then.
-        if gap.topic in _OF_OWN_FAILOVER and gap.vms:
+        if gap.topic in _PER_VM_TOPICS and gap.vms:
             return any(vm.id in gap.vms and vm.assigned_bytes for vm in self._vms_on(failure.nodes))
         return True
 
     def _holds_without_witness(self, failure: Failure) -> bool:
         """Return whether the cluster and its pool keep quorum even if the witness doesn't exist, or has failed."""
         cluster = self.cluster
-        left = [node for node in self.up if node not in failure.nodes]
+        remaining = [node for node in self.up if node not in failure.nodes]
         # Before dynamic witness, one that has failed keeps its vote, which is worse than having none.
-        if not (cluster.profile.failures.dynamic_witness or tally_of(cluster, left, with_witness=False).has_quorum):
+        if not (
+            cluster.profile.failures.dynamic_witness or tally_of(cluster, remaining, with_witness=False).has_quorum
+        ):
             return False
         bare = self._without_witness
-        return bool(quorum_status_among(bare, left).active) and not offline_then(bare, failure.nodes)
+        return bool(quorum_status_among(bare, remaining).active) and not offline_then(bare, failure.nodes)
 
     @cached_property
     def _without_witness(self) -> Cluster:
@@ -303,7 +306,7 @@ class FailureVerdicts:
 
 
 def worst_of(verdicts: Iterable[FailureVerdict]) -> FailureVerdict:
-    """Return the verdict that stands for several. There has to be at least one."""
+    """Return the worst of one or more verdicts."""
     return max(verdicts, key=lambda verdict: verdict.badness)
 
 

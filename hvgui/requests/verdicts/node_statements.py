@@ -102,8 +102,8 @@ def node_state_statement(cluster: Cluster, node: Node) -> Statement | None:
     """Return the statement on a node that isn't simply up. One that was turned off to save power has none."""
     if node.is_up and node.drain is DrainState.IN_PROGRESS:
         left = sum(cluster.vms[vm].highly_available for vm in cluster.vms_on(node.id))
-        words = f"is draining: {left:,} {plural(left, 'VM', 'VMs')} left"
-        return _of_node(node, Rating.IN_PROGRESS, words, "node-paused", _TAKES_NO_VMS, WAIT_FOR_OPERATION)
+        predicate = f"is draining: {left:,} {plural(left, 'VM', 'VMs')} left"
+        return _state_statement(node, Rating.IN_PROGRESS, predicate, "node-paused", _TAKES_NO_VMS, WAIT_FOR_OPERATION)
     if node.saves_power:
         return None
     return _node_trouble(node)
@@ -115,24 +115,26 @@ def _node_trouble(node: Node) -> Statement | None:
     away = ("node-not-up", "The other nodes have to carry its VMs.", bring_back)
     statement = None
     if node.quarantined_until_ns is not None and not node.is_up:
-        statement = _of_node(node, Rating.BAD, "is quarantined", *away)
+        statement = _state_statement(node, Rating.BAD, "is quarantined", *away)
     elif node.is_up and node.service is ServiceState.HUNG:
         remedy = "Restart the Cluster service or the node."
-        words = "has a Cluster service that isn't responding"
-        statement = _of_node(node, Rating.BAD, words, "node-not-up", _TAKES_NO_VMS, remedy)
+        predicate = "has a Cluster service that isn't responding"
+        statement = _state_statement(node, Rating.BAD, predicate, "node-not-up", _TAKES_NO_VMS, remedy)
     elif node.is_up and node.blocks_cluster_traffic:
         statement = firewall_statement(node)
     elif node.is_up and node.drain is DrainState.FAILED:
-        words = "is paused, and some VMs couldn't be moved"
-        statement = _of_node(node, Rating.BAD, words, "node-paused", _TAKES_NO_VMS, resume)
+        predicate = "is paused, and some VMs couldn't be moved"
+        statement = _state_statement(node, Rating.BAD, predicate, "node-paused", _TAKES_NO_VMS, resume)
     elif node.state is NodeState.DOWN and not node.has_power:
-        statement = _of_node(node, Rating.BAD, "is down", *away[:2], f"Repair {node.name}, and power it on.")
+        statement = _state_statement(node, Rating.BAD, "is down", *away[:2], f"Repair {node.name}, and power it on.")
     elif node.state is NodeState.PAUSED:
-        statement = _of_node(node, Rating.WARNING, "is paused", "node-paused", _TAKES_NO_VMS, resume)
+        statement = _state_statement(node, Rating.WARNING, "is paused", "node-paused", _TAKES_NO_VMS, resume)
     elif node.state is not NodeState.UP:
-        statement = _of_node(node, Rating.WARNING, f"is {label(node.state)}", *away)
+        statement = _state_statement(node, Rating.WARNING, f"is {label(node.state)}", *away)
     elif node.set_up_wrongly:
-        statement = _of_node(node, Rating.WARNING, "is misconfigured", "misconfigured", "", "Validate the cluster.")
+        statement = _state_statement(
+            node, Rating.WARNING, "is misconfigured", "misconfigured", "", "Validate the cluster."
+        )
     return statement
 
 
@@ -140,21 +142,21 @@ def firewall_statement(node: Node) -> Statement:
     """Return the statement on a node whose firewall is closed."""
     consequence = "It can't communicate with the other nodes over UDP 3343."
     remedy = "Enable the firewall rules of the group 'Failover Clusters'."
-    words = "has a firewall that blocks cluster traffic"
-    return _of_node(node, Rating.BAD, words, "firewall-closed", consequence, remedy)
+    predicate = "has a firewall that blocks cluster traffic"
+    return _state_statement(node, Rating.BAD, predicate, "firewall-closed", consequence, remedy)
 
 
-def _of_node(node: Node, rating: Rating, words: str, code: str, consequence: str, remedy: str) -> Statement:
-    statement = stated(Aspect.NODE_STATE, rating, f"{node.name} {words}", consequence, remedy, code)
+def _state_statement(node: Node, rating: Rating, predicate: str, code: str, consequence: str, remedy: str) -> Statement:
+    statement = stated(Aspect.NODE_STATE, rating, f"{node.name} {predicate}", consequence, remedy, code)
     return replace(statement, subject=node.name, node=node.id)
 
 
 def quorum_statement(cluster: Cluster) -> Statement:
     """Return how many votes the cluster has, and whether it can spare one."""
-    now = shown_quorum_status(cluster)
-    tally = now.tally
+    status = shown_quorum_status(cluster)
+    tally = status.tally
     votes = f"{tally.present} of {tally.votes} {plural(tally.votes, 'vote', 'votes')}"
-    if now.forced:
+    if status.forced:
         return Statement(
             Aspect.QUORUM,
             Rating.WARNING,
@@ -164,7 +166,7 @@ def quorum_statement(cluster: Cluster) -> Statement:
             code="quorum-forced",
             remedy=_RESTORE_VOTES,
         )
-    if not now.active:
+    if not status.active:
         return Statement(
             Aspect.QUORUM,
             Rating.BAD,
@@ -177,14 +179,14 @@ def quorum_statement(cluster: Cluster) -> Statement:
     if gaps := doubts(cluster, Question.QUORUM):
         sentence = f"The votes aren't known: {gap_clause(cluster, gaps[0])}. {gap_remedy(cluster, gaps[0])}"
         return Statement(Aspect.QUORUM, Rating.UNKNOWN, "Quorum is unknown", sentence)
-    return _known_votes(cluster, tally, votes)
+    return _statement_on_votes(cluster, tally, votes)
 
 
-def _known_votes(cluster: Cluster, tally: Tally, votes: str) -> Statement:
+def _statement_on_votes(cluster: Cluster, tally: Tally, votes: str) -> Statement:
     if tally.spare <= 0:
         # While nodes are away, that is the fact to mend. Otherwise one node stops the cluster as it was built.
-        is_whole = all(node.takes_vms or node.saves_power for node in cluster.nodes.values() if node.is_member)
-        is_critical = is_whole and model_of(cluster) is not QuorumModel.DISK_ONLY
+        are_all_nodes_up = all(node.takes_vms or node.saves_power for node in cluster.nodes.values() if node.is_member)
+        is_critical = are_all_nodes_up and model_of(cluster) is not QuorumModel.DISK_ONLY
         return Statement(
             Aspect.QUORUM,
             Rating.BAD if is_critical else Rating.WARNING,

@@ -1,4 +1,4 @@
-"""The verdict on the failure of each node if one VM ran on another node, or one more VM ran. The stars rest on it.
+"""The verdict on the failure of each node if a VM were moved or added. The star ratings of hosts use it.
 
 The verdicts are those of `FailureVerdicts` for the cluster with the VM there. In a large cluster, judging every pair of
 target and failing node would take too long, so sums first filter out the failures for which the VM changes nothing.
@@ -29,7 +29,7 @@ class NMinus1Check:
 
     def __init__(self, cluster: Cluster, now: SpareCapacity | None = None) -> None:
         """`now`: the spare capacity of this cluster, if the caller has it."""
-        self._now = FailureVerdicts(cluster, spare=now)
+        self._present = FailureVerdicts(cluster, spare=now)
         self._before: dict[NodeId, FailureVerdict] = {}
         self._steps = self._prepare()
 
@@ -39,7 +39,8 @@ class NMinus1Check:
             yield
 
     def _prepare(self) -> Iterator[None]:
-        now, spare = self._now, self._now.spare
+        now = self._present
+        spare = now.spare
         for node in now.up:
             spare.needs_after_failure(node)
             now.peak.demand_on(node)
@@ -75,7 +76,7 @@ class NMinus1Check:
         """Return a copy of the cluster in which the VM runs on a node, and the verdict on each node in that copy."""
         for _ in self._steps:
             pass
-        after = self._with(vm, to, leaves=leaves)
+        after = self._verdicts_with_vm(vm, to, leaves=leaves)
         if not after.up:
             return after.cluster, list(after.of_each_node)
         is_large = len(after.cluster.vms) > _MAX_VMS_UNFILTERED
@@ -91,20 +92,21 @@ class NMinus1Check:
 
     def _doubtful(self, vm: VirtualMachine, to: NodeId, after: FailureVerdicts, *, leaves: bool) -> list[NodeId]:
         """Return the nodes whose failure was sustained, and may no longer be. What the VM frees isn't counted."""
-        now, up = self._now.spare, self._now.up
+        now = self._present.spare
+        up = self._present.up
         room = now.room.copy()
         if to in now.hosts:
             room[now.hosts.index(to)] -= (vm.memory_bytes + SHADOW_BYTES_A_VM, vm.vcpus, 1)
         pieces = np.floor(np.maximum(room, 0.0) / self._largest[:, np.newaxis]).min(axis=2)
         is_sure = (pieces * self._able).sum(axis=1) >= self._counts
         # Moving a clustered VM doesn't change what all of them want together.
-        short = None if leaves and vm.highly_available else after.peak.shortage_of_any(1)
-        doubtful = list(short[0]) if short else []
+        shortage = None if leaves and vm.highly_available else after.peak.shortage_of_any(1)
+        doubtful = list(shortage[0]) if shortage else []
         for row, node in enumerate(up):
             needs, able = self._needs[row]
             if node == to:
-                own, accepted = now.needs_of((vm,))
-                fits = surely_fit(np.vstack((needs, own)), room[now.takers(node, able & accepted)])
+                vm_needs, accepted = now.needs_of((vm,))
+                fits = surely_fit(np.vstack((needs, vm_needs)), room[now.takers(node, able & accepted)])
                 fits = fits and vm.highly_available and vm.priority is not Priority.NO_AUTO_START
             else:
                 fits = is_sure[row] or surely_fit(needs, room[self._able[row]])
@@ -112,13 +114,13 @@ class NMinus1Check:
                 doubtful.append(node)
         return [node for node in dict.fromkeys(doubtful) if self._before[node].value.answer != "no"]
 
-    def _with(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> FailureVerdicts:
-        after = self._now.cluster.fork()
+    def _verdicts_with_vm(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> FailureVerdicts:
+        after = self._present.cluster.fork()
         known = after.vms.get(vm.id)
         is_known = known is not None and known.name == vm.name and (leaves or not known.state.holds_memory)
         vm_id = vm.id if is_known else VmId(max(after.vms, default=0) + 1)
         after.put(replace(vm, id=vm_id, owner=to, state=VmState.RUNNING, assigned_bytes=vm.memory_bytes))
-        return self._now.after_change(after, (to,) if known is None else (to, known.owner))
+        return self._present.after_change(after, (to,) if known is None else (to, known.owner))
 
 
 def _without_stopping(verdict: FailureVerdict) -> Answer:

@@ -101,7 +101,8 @@ def pool_space_statements(cluster: Cluster) -> Iterator[Statement]:
     share = allocated_share(pool)
     names = volume_names(cluster, [volume.lun for volume in pool.thin_volumes])
     if is_full(pool):
-        rating, title = Rating.BAD, "The pool is full"
+        rating = Rating.BAD
+        title = "The pool is full"
         consequence = f"VMs on {names} are paused as soon as their disks grow, whatever is free there."
         full = f"full, so nothing more can be written to {names}, whatever is free there"
     elif is_above_alert(pool):
@@ -158,16 +159,17 @@ def pool_failures(cluster: Cluster) -> Iterator[Statement]:
             first = next(iter(risks.values()))
             failed = [
                 *(node_name(cluster, node) for node in first.nodes),
-                *(drive_name(cluster, k) for k in first.drives),
+                *(drive_name(cluster, key) for key in first.drives),
             ]
             if not failed:
                 return  # The cluster has lost quorum, which has its own statement.
             luns = [lun for lun, outage in risks.items() if outage == first]
             cause = offline_cause(cluster, luns[0], first.nodes, first.drives)
-            # What a degraded volume lacks has its own statement.
-            is_news = not cause.is_by_design and states[luns[0]] is Health.HEALTHY
             names = volume_names(cluster, luns)
-            if_it_fails = f"if {failed[0]} fails, because {cause.clause}" if is_news else f"if {failed[0]} fails"
+            if_it_fails = f"if {failed[0]} fails"
+            # What a degraded volume lacks has its own statement.
+            if not cause.is_by_design and states[luns[0]] is Health.HEALTHY:
+                if_it_fails += f", because {cause.clause}"
             # The failure of a node has its verdict, which says the same in a forecast.
             yield Statement(
                 Aspect.POOL_FAILURES,
@@ -181,13 +183,15 @@ def pool_failures(cluster: Cluster) -> Iterator[Statement]:
     if len(online) < len(states) or cluster.pool_doubt or is_pool_state_old(cluster):
         return
     if not at_risk(Loss.TWO_NODES):
-        most, limit = "two nodes", "any two nodes fail"
+        survivable = "two nodes"
+        limit = "any two nodes fail"
     elif not at_risk(Loss.NODE_AND_DRIVE):
-        most = "a node and a drive"
+        survivable = "a node and a drive"
         limit = "a node and a drive fail, but not if two nodes fail"
     else:
-        most = "a node or a drive"
+        survivable = "a node or a drive"
         limit = "one node or one drive fails, but not if a node and a drive fail"
-    room = " The pool has room to rebuild a drive." if has_room_for_repair(cluster.pool, one_more=True) else ""
-    sentence = f"All volumes of the pool stay online if {limit}.{room}"
-    yield Statement(Aspect.POOL_FAILURES, Rating.GOOD, f"Volumes can lose {most}", sentence)
+    sentence = f"All volumes of the pool stay online if {limit}."
+    if has_room_for_repair(cluster.pool, one_more=True):
+        sentence += " The pool has room to rebuild a drive."
+    yield Statement(Aspect.POOL_FAILURES, Rating.GOOD, f"Volumes can lose {survivable}", sentence)

@@ -54,7 +54,7 @@ def no_witness(cluster: Cluster, stopping: Sequence[Node], *, are_nodes_absent: 
     elif _pool_needs_witness(cluster):
         consequence = "If a node fails while another is down, as in a patch night, the pool goes offline."
     else:
-        consequence = _price(count)
+        consequence = _risk_without_witness(count)
     is_critical = bool(stopping) or is_pool_lost
     return HealthFinding(
         "no-witness",
@@ -90,14 +90,16 @@ def cluster_stops_text(cluster: Cluster, stopping: Sequence[Node]) -> str:
 
 def _pool_needs_witness(cluster: Cluster) -> bool:
     """Return whether only a witness keeps the pool's quorum without two nodes. Dynamic quorum doesn't help it."""
-    outages = (PoolOutage().plus(pair, ()) for pair in combinations(cluster.pool.nodes, 2))
-    return len(cluster.pool.nodes) > 2 and any(
-        not pool_quorum(cluster, outage).has_quorum and pool_quorum(cluster, outage, has_witness=True).has_quorum
-        for outage in outages
-    )
+    if len(cluster.pool.nodes) <= 2:
+        return False
+    for pair in combinations(cluster.pool.nodes, 2):
+        outage = PoolOutage().plus(pair, ())
+        if not pool_quorum(cluster, outage).has_quorum and pool_quorum(cluster, outage, has_witness=True).has_quorum:
+            return True
+    return False
 
 
-def _price(count: int) -> str:
+def _risk_without_witness(count: int) -> str:
     """Return the failures that only a cluster with a witness sustains."""
     without = survivable_losses(QuorumModel.NODE_MAJORITY, count, witness_up=False) or 0
     if (survivable_losses(QuorumModel.NODE_AND_SHARE, count, witness_up=True) or 0) > without:

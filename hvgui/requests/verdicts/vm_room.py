@@ -43,8 +43,11 @@ from hvgui.requests.failover_rules.usual_peak import UsualPeak, without_week
 from hvgui.requests.verdicts.failures import OF_ROOM, FailureVerdicts
 
 MAX_COUNTED = 100_000
-_PLENTY_BYTES, _PLENTY_SOCKETS = 2**50, 2**12
-_LARGE_SHARE, _MAX_MOVES = 0.25, 30
+_PLENTY_BYTES = 2**50
+_PLENTY_SOCKETS = 2**12
+_LARGE_SHARE = 0.25
+"""A VM that needs more than this share of a node's memory counts as large."""
+_MAX_MOVES = 30
 _MAX_PROBES = 200
 """In how many VMs the spare memory is measured at most, so that no limit on their number gets in the way."""
 
@@ -80,36 +83,41 @@ def most_common_vm(cluster: Cluster) -> VmId | None:
     sizes: dict[tuple[int, int], list[VirtualMachine]] = {}
     for vm in cluster.vms.values():
         if vm.state.holds_memory:
-            sizes.setdefault((_memory_of(vm), vm.vcpus), []).append(vm)
+            sizes.setdefault((_memory_bytes(vm), vm.vcpus), []).append(vm)
     if not sizes:
         return None
     alike = max(sizes.values(), key=lambda vms: (len(vms), -vms[0].id))
-    middle_bytes = sorted(map(_files_of, alike))[len(alike) // 2]
-    return next(vm.id for vm in alike if _files_of(vm) == middle_bytes)
+    middle_bytes = sorted(map(_disk_bytes, alike))[len(alike) // 2]
+    return next(vm.id for vm in alike if _disk_bytes(vm) == middle_bytes)
 
 
 def size_like(vm: VirtualMachine) -> NewVmSize:
     """Return the size of a new VM like this one. Dynamic Memory counts with the most that the guest usually gets."""
-    return NewVmSize(_memory_of(vm), vm.vcpus, _files_of(vm))
+    return NewVmSize(_memory_bytes(vm), vm.vcpus, _disk_bytes(vm))
 
 
-def _memory_of(vm: VirtualMachine) -> int:
+def _memory_bytes(vm: VirtualMachine) -> int:
     settings = vm.memory.settings
-    most_bytes = max(vm.memory_bytes, settings.startup_bytes, sizes_of(vm)[0]) if settings.dynamic else 0
-    return -(-most_bytes // (2 * MIB)) * 2 * MIB or settings.startup_bytes
+    if not settings.dynamic:
+        return settings.startup_bytes
+    peak_bytes = max(vm.memory_bytes, settings.startup_bytes, sizes_of(vm)[0])
+    return peak_bytes + -peak_bytes % (2 * MIB)  # Hyper-V only takes multiples of 2 MB.
 
 
-def _files_of(vm: VirtualMachine) -> int:
+def _disk_bytes(vm: VirtualMachine) -> int:
     """Return what a VM's disks take once their checkpoints are merged. A pass-through disk counts with its size."""
-    frozen = Counter[object]()
-    for disk in (disk for snapshot in vm.snapshots for disk in snapshot.disks):
-        frozen[disk.slot] += disk.file_bytes
-    return sum(
-        disk.size_bytes
-        if disk.kind is DiskKind.PHYSICAL
-        else max(disk.file_bytes, min(disk.size_bytes, disk.file_bytes + frozen[disk.slot]))
-        for disk in vm.disks
-    )
+    frozen_bytes = Counter[object]()
+    for snapshot in vm.snapshots:
+        for disk in snapshot.disks:
+            frozen_bytes[disk.slot] += disk.file_bytes
+    total_bytes = 0
+    for disk in vm.disks:
+        if disk.kind is DiskKind.PHYSICAL:
+            total_bytes += disk.size_bytes
+        else:
+            merged_bytes = min(disk.size_bytes, disk.file_bytes + frozen_bytes[disk.slot])
+            total_bytes += max(disk.file_bytes, merged_bytes)
+    return total_bytes
 
 
 def spare_cases(cluster: Cluster, spare_for: SpareFor) -> list[SpareCase]:
@@ -117,18 +125,15 @@ def spare_cases(cluster: Cluster, spare_for: SpareFor) -> list[SpareCase]:
     up = [node.id for node in cluster.nodes.values() if node.is_up]
     if spare_for is SpareFor.SITE:
         sites = [place for place in places(cluster) if place.kind == "site"]
-        lost = [(site, tuple(node for node in nodes_in(cluster, site) if node in up)) for site in sites]
-        return [
-            SpareCase(
-                f"If the site {site.name} fails",
-                nodes,
-                tuple(sans_in(cluster, site)),
-                has_witness(cluster, site),
-                site.name,
-            )
-            for site, nodes in lost
-            if len(sites) > 1
-        ]
+        if len(sites) < 2:
+            return []
+        cases = []
+        for site in sites:
+            nodes = tuple(node for node in nodes_in(cluster, site) if node in up)
+            sans = tuple(sans_in(cluster, site))
+            condition = f"If the site {site.name} fails"
+            cases.append(SpareCase(condition, nodes, sans, has_witness(cluster, site), site.name))
+        return cases
     count, verb = (1, "fails") if spare_for is SpareFor.NODE else (2, "fail")
     hosts = sum(node.takes_vms or node.saves_power for node in cluster.nodes.values())
     groups = combinations(up, count) if hosts > count else ()
@@ -144,8 +149,8 @@ def _with_plenty(cluster: Cluster, *, of_processors: bool) -> Cluster:
         processor = replace(node.processor, sockets=_PLENTY_SOCKETS) if of_processors else node.processor
         roomy.put(replace(node, memory_bytes=_PLENTY_BYTES, processor=processor))
     if of_processors:
-        most = {"vcpus_per_node": 2**30, "running_vms_per_node": 2**30, "vcpus_per_logical_processor": 0}
-        roomy.put(replace(cluster.profile, limits=replace(cluster.profile.limits, **most)))
+        no_limits = {"vcpus_per_node": 2**30, "running_vms_per_node": 2**30, "vcpus_per_logical_processor": 0}
+        roomy.put(replace(cluster.profile, limits=replace(cluster.profile.limits, **no_limits)))
     return roomy
 
 
@@ -169,7 +174,7 @@ class RoomCounter:
         self._pause = pause
         self._accepted = accepted
         verdicts = FailureVerdicts(cluster)
-        self._given = self.cluster = verdicts.cluster
+        self._original = self.cluster = verdicts.cluster
         self.cases = spare_cases(self.cluster, spare_for)
         failures = (Failure(case.nodes, case.sans, case.witness, case.site) for case in self.cases)
         self.gaps = tuple(dict.fromkeys(gap for failure in failures for gap in verdicts.doubts_on(failure)))
@@ -180,7 +185,8 @@ class RoomCounter:
         """The failure for which the cluster lacks capacity even without the obstacles, if there is one."""
         too_large = self._make_room_for_large_vm()
         self.needs_moves = too_large is not None
-        obstacles += [] if too_large is None else [too_large]
+        if too_large is not None:
+            obstacles.append(too_large)
         self.obstacles = tuple(dict.fromkeys(obstacle.sentence for obstacle in obstacles))
         """What keeps the cluster from sustaining the failure although it has the capacity. `cluster` is without it."""
         self.open_obstacles = tuple(dict.fromkeys(text for text, is_accepted in obstacles if not is_accepted))
@@ -189,11 +195,11 @@ class RoomCounter:
 
     def doubt_sentence(self, gap: FactGap) -> str:
         """Return the obstacle that a fact wasn't read."""
-        return f"It isn't known whether the cluster can lose {self.spare_for.loss}: {gap_clause(self._given, gap)}."
+        return f"It isn't known whether the cluster can lose {self.spare_for.loss}: {gap_clause(self._original, gap)}."
 
     def _remove_obstacles(self) -> Iterator[_Obstacle]:
-        """Name what fails however large the nodes are, and free the VMs of `cluster` from it."""
-        given = self._given
+        """Yield what fails however large the nodes are, and set `cluster` to a copy without those causes."""
+        given = self._original
         if not self.cases:
             too_few = "sites" if self.spare_for is SpareFor.SITE else "available nodes"
             yield _Obstacle(f"The cluster has too few {too_few} to lose {self.spare_for.loss}.")
@@ -212,7 +218,7 @@ class RoomCounter:
                 reported.add((result.reason, is_accepted))
                 yield _Obstacle(f"{case.condition}, {result.why}.", is_accepted)
             if roomy.capacity_without(case.nodes).answer != "yes":
-                self._untie(roomy, case)
+                self._remove_ties(roomy, case)
 
     def _is_accepted(self, roomy: SpareCapacity, case: SpareCase, result: LossResult) -> bool:
         """Return whether accepted risks explain everything that goes wrong in a failure."""
@@ -229,9 +235,9 @@ class RoomCounter:
         vms = {*result.offline, *(result.reason.vms if result.reason else ())}
         return result.answer == "yes" or (bool(vms) and vms <= accepted.offline_vms)
 
-    def _untie(self, roomy: SpareCapacity, case: SpareCase) -> None:
-        there = [vm for node in case.nodes for vm in roomy.failing_over_from(node)]
-        for vm in (vm for vm in there if roomy.hosts_of(vm) != -1):
+    def _remove_ties(self, roomy: SpareCapacity, case: SpareCase) -> None:
+        failing_over = [vm for node in case.nodes for vm in roomy.failing_over_from(node)]
+        for vm in (vm for vm in failing_over if roomy.hosts_of(vm) != -1):
             bare = VirtualMachine(vm.id, vm.name, vm.guid, vm.owner, vm.state, vm.vcpus, vm.memory, vm.assigned_bytes)
             self.cluster.put(replace(bare, load=vm.load, priority=vm.priority or Priority.MEDIUM))
         if self.cluster.affinity.in_force and not SpareCapacity(self._roomy()).capacity_without(case.nodes).is_harmless:
@@ -251,7 +257,8 @@ class RoomCounter:
 
     def _make_room_for_large_vm(self) -> _Obstacle | None:
         """If all that is short is a node with room for one large VM, move others off a node, and say so."""
-        case, spare = self.shortfall, self._spare
+        case = self.shortfall
+        spare = self._spare
         if case is None or len(case.nodes) > 1 or (largest := self._largest_vm(case.nodes)) is None:
             return None
         large, node = largest
@@ -304,11 +311,11 @@ class RoomCounter:
         roomy = _with_plenty(cluster, of_processors=True)
         most_vms = cluster.profile.limits.running_vms_per_node
         roomy.put(replace(roomy.profile, limits=replace(roomy.profile.limits, running_vms_per_node=most_vms)))
-        return LimitedBy.VCPUS if SpareCapacity(roomy).capacity_without(
-            case.nodes
-        ).is_harmless else LimitedBy.OTHER, why
+        if SpareCapacity(roomy).capacity_without(case.nodes).is_harmless:
+            return LimitedBy.VCPUS, why
+        return LimitedBy.OTHER, why
 
-    def _with(self, vm: VirtualMachine, nodes: Sequence[NodeId]) -> Cluster:
+    def _with_new_vms(self, vm: VirtualMachine, nodes: Sequence[NodeId]) -> Cluster:
         grown = self.cluster.fork()
         for node in nodes:
             grown.put(replace(vm, id=VmId(grown.vm_rows), owner=node))
@@ -325,7 +332,7 @@ class RoomCounter:
         failure = None
         while good + 1 < bad:
             count = max(bad - step, (good + bad) // 2)
-            failed_case = self._first_failure(self._spare.after_moves(self._with(vm, nodes[:count])))
+            failed_case = self._first_failure(self._spare.after_moves(self._with_new_vms(vm, nodes[:count])))
             if failed_case is None:
                 good = count
             else:
@@ -348,7 +355,7 @@ class RoomCounter:
         for case in cases:
             wanted, capacity = self.peak.pooled(case.nodes)
             counts = ((capacity[:, np.newaxis] - wanted) / np.maximum(load_per_vm, 1e-9)).min(axis=1)
-            for row, (limit, what) in enumerate(((LimitedBy.CPU, "processors"), (LimitedBy.MEMORY, "memory"))):
+            for row, (limit, resource) in enumerate(((LimitedBy.CPU, "processors"), (LimitedBy.MEMORY, "memory"))):
                 if limit is LimitedBy.CPU and not vm.vcpus:
                     continue
                 count = max(0, int(counts[row] + 1e-9))
@@ -356,12 +363,12 @@ class RoomCounter:
                 needs = f"{100 * share:.0f} % of" if share > 1 else "more than all of"
                 verb = "are" if limit is LimitedBy.CPU else "is"
                 rest = f" that {verb} left" if case.nodes else ""
-                clause = f"the VMs need {needs} the {what}{rest} at their usual peak"
+                clause = f"the VMs need {needs} the {resource}{rest} at their usual peak"
                 yield _Count(count, limit, _sentence(case, clause, is_already=share > 1))
 
     # Places
 
-    def _nodes_for(self, vm: VirtualMachine, most: int, *, keeps_room: bool) -> tuple[list[NodeId], _Count]:
+    def _nodes_for(self, vm: VirtualMachine, max_count: int, *, keeps_room: bool) -> tuple[list[NodeId], _Count]:
         """Return the nodes of new VMs until no node takes another, and why that is.
 
         `keeps_room`: they leave room for the largest VM on one node.
@@ -372,14 +379,22 @@ class RoomCounter:
         hosts = [row for row, node in enumerate(spare.hosts) if not outages.network(vm, node)]
         large = [row for row in hosts if cluster.logical_processors_of(spare.hosts[row]) >= vm.vcpus]
         room = spare.room.copy()
-        if keeps_room and (kept := self._largest_vm(spare.hosts)):
-            row = spare.hosts.index(kept[1])
-            room[row, 0] -= room[row, 0] if self.needs_moves else kept[0].memory.settings.startup_bytes
-        heap = [(-memory, row, vcpus, count) for row in large for memory, vcpus, count in [room[row].tolist()]]
+        if keeps_room and (largest := self._largest_vm(spare.hosts)):
+            largest_vm, host = largest
+            row = spare.hosts.index(host)
+            if self.needs_moves:
+                room[row, 0] = 0
+            else:
+                room[row, 0] -= largest_vm.memory.settings.startup_bytes
+        # The memory is negated, so that the node with the most is on top.
+        heap = []
+        for row in large:
+            memory, vcpus, count = room[row].tolist()
+            heap.append((-memory, row, vcpus, count))
         heapq.heapify(heap)
         nodes: list[NodeId] = []
         ends = Counter[LimitedBy]({LimitedBy.VCPUS: len(hosts) - len(large)})
-        while heap and len(nodes) < most:
+        while heap and len(nodes) < max_count:
             lacking, row, vcpus, count = heapq.heappop(heap)
             node = cluster.nodes[spare.hosts[row]]
             size_bytes = vm.memory_bytes + (0 if node.processor.slat else SHADOW_BYTES_A_VM)
@@ -392,9 +407,9 @@ class RoomCounter:
                 heapq.heappush(heap, (lacking + size_bytes, row, vcpus - vm.vcpus, count - 1))
         if not hosts:
             return nodes, _Count(0, LimitedBy.OTHER, "No node can host virtual machines now.")
-        if len(nodes) >= most:
+        if len(nodes) >= max_count:
             why = f"A cluster on Windows Server {cluster.profile.title} has up to {cluster.profile.limits.vms:,} VMs."
-            return nodes, _Count(most, LimitedBy.OTHER, why)
+            return nodes, _Count(max_count, LimitedBy.OTHER, why)
         limit = ends.most_common(1)[0][0]
         reasons = {
             LimitedBy.MEMORY: f"Memory is the limit: no node has {format_bytes(vm.memory_bytes)} left for another.",
@@ -403,11 +418,11 @@ class RoomCounter:
         }
         return nodes, _Count(len(nodes), limit, reasons[limit])
 
-    def _volumes_for(self, size_bytes: int, most: int) -> tuple[Sequence[VolumeId | None], _Count]:
+    def _volumes_for(self, size_bytes: int, max_count: int) -> tuple[Sequence[VolumeId | None], _Count]:
         """Return the volumes of new VMs until the next would make one full, and why that is."""
         volumes = [volume for volume in self.cluster.volumes.values() if _is_online(self.cluster, volume)]
         if not self.cluster.volumes or not all(is_size_known(self.cluster, volume) for volume in volumes):
-            return [volumes[0].id if volumes else None] * most, _Count(MAX_COUNTED, LimitedBy.STORAGE, "")
+            return [volumes[0].id if volumes else None] * max_count, _Count(MAX_COUNTED, LimitedBy.STORAGE, "")
         heap = [(volume.used_bytes - FULL * volume.size_bytes, volume.id) for volume in volumes]
         filling = [volume for lacking, volume in heap if volume in self._filling and -lacking > size_bytes]
         heap = [place for place in heap if place[1] not in filling]
@@ -415,13 +430,15 @@ class RoomCounter:
         chosen: list[VolumeId] = []
         pool = self.cluster.pool
         size = format_bytes(size_bytes)
-        thin = {volume.id: own.thin_factor for volume in volumes if (own := pool.thin_volume(volume.lun))}
+        thin = {
+            volume.id: pool_volume.thin_factor for volume in volumes if (pool_volume := pool.thin_volume(volume.lun))
+        }
         pool_bytes = float(pool_capacity.capacity(pool).free_bytes) if thin else 0.0
         why = f"Storage is the limit: another {size} would fill any volume to {100 * FULL:.0f} %."
         if filling:
             names = list_names([self.cluster.volumes[volume].name for volume in filling])
             why = f"Storage is the limit: {names} will soon be full even without new VMs."
-        while heap and -heap[0][0] > size_bytes and len(chosen) <= most:
+        while heap and -heap[0][0] > size_bytes and len(chosen) <= max_count:
             lacking_bytes, volume_id = heapq.heappop(heap)
             if (taken_bytes := size_bytes * thin.get(volume_id, 0.0)) > pool_bytes:
                 why = f"Storage is the limit: with its copies, another {size} would use the pool's reserve."
@@ -435,8 +452,8 @@ class RoomCounter:
 
     def new_vm(self, like: VmId | NewVmSize) -> VirtualMachine:
         """Return a running VM with static memory and without ties to nodes. An entered size gets the average load."""
-        model = None if isinstance(like, NewVmSize) else self._given.vms[like]
-        size = like if isinstance(like, NewVmSize) else size_like(self._given.vms[like])
+        model = None if isinstance(like, NewVmSize) else self._original.vms[like]
+        size = like if isinstance(like, NewVmSize) else size_like(self._original.vms[like])
         memory = GuestMemory(MemorySettings(size.memory_bytes))
         vm = VirtualMachine(VmId(0), "a new VM", "", NodeId(0), VmState.RUNNING, size.vcpus, memory, size.memory_bytes)
         if model is not None:
@@ -455,19 +472,19 @@ class RoomCounter:
         """Return how many more VMs like one of the cluster's, or of a size, fit."""
         cluster = self.cluster
         vm = self.new_vm(like)
-        size = like if isinstance(like, NewVmSize) else size_like(self._given.vms[like])
-        most = min(MAX_COUNTED, max(0, cluster.profile.limits.vms - len(cluster.vms)))
-        nodes, on_nodes = self._nodes_for(vm, most, keeps_room=False)
+        size = like if isinstance(like, NewVmSize) else size_like(self._original.vms[like])
+        max_count = min(MAX_COUNTED, max(0, cluster.profile.limits.vms - len(cluster.vms)))
+        nodes, on_nodes = self._nodes_for(vm, max_count, keeps_room=False)
         volumes, stored = self._volumes_for(size.disk_bytes + memory_file_bytes(cluster.profile, vm), len(nodes))
         in_all = min((on_nodes, stored, *self._by_peak(vm, [SpareCase("", ())])), key=lambda count: count.vms)
         count = self._with_failure(vm, nodes, in_all)
-        if count.limit is LimitedBy.MEMORY and (kept := self._kept_room()):
-            careful, on_careful = self._nodes_for(vm, most, keeps_room=True)
+        if count.limit is LimitedBy.MEMORY and (reserved_room := self._reserved_room_text()):
+            careful, on_careful = self._nodes_for(vm, max_count, keeps_room=True)
             more = self._with_failure(vm, careful, min(in_all, on_careful, key=lambda count: count.vms))
             if more.vms > count.vms and self.needs_moves:
-                count = more._replace(why=f"{more.why} New VMs must leave {kept}.")
+                count = more._replace(why=f"{more.why} New VMs must leave {reserved_room}.")
             elif more.vms > count.vms:
-                count = count._replace(why=f"{count.why} {more.vms:,} fit if they leave {kept}.")
+                count = count._replace(why=f"{count.why} {more.vms:,} fit if they leave {reserved_room}.")
         waiting = "VMs that are waiting for a node aren't counted" if self._spare.is_unsettled else ""
         is_blocked = bool(self.open_obstacles) and (count.vms > 0 or not self.cases)
         return VmRoom(
@@ -484,25 +501,26 @@ class RoomCounter:
             in_all=in_all.vms,
             limit_in_all=in_all.limit,
             why_in_all=in_all.why,
-            doubts=tuple(filter(None, (load_doubt(self._given), storage_doubt(self._given), waiting))),
+            doubts=tuple(filter(None, (load_doubt(self._original), storage_doubt(self._original), waiting))),
             places=tuple(map(VmPlace, nodes[: in_all.vms], volumes)),
             has_accepted_risk=self.obstacles != self.open_obstacles,
             is_known=self._is_room_known(),
         )
 
     def _is_room_known(self) -> bool:
-        """As in a verdict, only a no is left standing by facts that weren't read."""
+        """Return whether the count holds despite facts that weren't read. As in a verdict, only a no does."""
         if any(gap.topic in OF_ROOM for gap in self.gaps):
             return False
         unread = set(map(self.doubt_sentence, self.gaps))
         return not unread or self.shortfall is not None or not unread.issuperset(self.open_obstacles)
 
-    def _kept_room(self) -> str:
+    def _reserved_room_text(self) -> str:
         """Return `room for ERP on HV02` if the largest VM is so large that it matters where new ones go."""
         largest = self._largest_vm(self._spare.hosts)
         if largest is None or self.shortfall is not None:
             return ""
-        vm, node = largest[0], self.cluster.nodes[largest[1]]
+        vm, node_id = largest
+        node = self.cluster.nodes[node_id]
         is_large = self.needs_moves or vm.memory.settings.startup_bytes > _LARGE_SHARE * node.memory_bytes
         return f"room for {vm.name} on {node.name}" if is_large else ""
 
@@ -516,21 +534,22 @@ class RoomCounter:
         if failure is None:
             return fewest
         is_already = self.shortfall is not None
-        limit, why = self.lack_in(self._with(vm, nodes[: 0 if is_already else count + 1]), failure)
+        added_count = 0 if is_already else count + 1
+        limit, why = self.lack_in(self._with_new_vms(vm, nodes[:added_count]), failure)
         return _Count(count, limit, _sentence(failure, why, is_already=is_already))
 
     def spare_memory_bytes(self) -> int:
         """Return the memory that new VMs of the usual size could take if nothing else were a limit."""
         like = most_common_vm(self.cluster)
         free_bytes = self._spare.room[:, 0].sum()
-        usual_bytes = 4 * GIB if like is None else _memory_of(self.cluster.vms[like])
+        usual_bytes = 4 * GIB if like is None else _memory_bytes(self.cluster.vms[like])
         usual_bytes = max(usual_bytes, int(free_bytes / _MAX_PROBES))
-        return self._taken_by(usual_bytes) or self._taken_by(max(256 * MIB, usual_bytes // 8))
+        return self._bytes_taken_by(usual_bytes) or self._bytes_taken_by(max(256 * MIB, usual_bytes // 8))
 
-    def _taken_by(self, size_bytes: int) -> int:
+    def _bytes_taken_by(self, size_bytes: int) -> int:
         probe = replace(self.new_vm(NewVmSize(size_bytes)), vcpus=0)
         counts = []
-        for keeps_room in {False, bool(self._kept_room())}:
+        for keeps_room in {False, bool(self._reserved_room_text())}:
             nodes, on_nodes = self._nodes_for(probe, MAX_COUNTED, keeps_room=keeps_room)
             if self.shortfall is None:
                 counts.append(self._with_failure(probe, nodes, on_nodes).vms)
@@ -540,16 +559,20 @@ class RoomCounter:
 
     def vcpus_left(self) -> int:
         """Return how many virtual processors the nodes may run together after the worst failure."""
-        most = {node: min_vcpus(self.cluster, self.cluster.nodes[node]) for node in self._spare.hosts}
+        vcpus_by_node = {node: min_vcpus(self.cluster, self.cluster.nodes[node]) for node in self._spare.hosts}
         cases = self.cases or [SpareCase("", ())]
-        return sum(most.values()) - max(sum(most.get(node, 0) for node in case.nodes) for case in cases)
+        return sum(vcpus_by_node.values()) - max(
+            sum(vcpus_by_node.get(node, 0) for node in case.nodes) for case in cases
+        )
 
 
 def _sentence(case: SpareCase, clause: str, *, is_already: bool) -> str:
     condition = case.condition or "Even if nothing fails"
     if is_already:
         return f"{condition}, {clause}."
-    return f"With one more, {f'{condition[0].lower()}{condition[1:]}, ' if case.condition else ''}{clause}."
+    if not case.condition:
+        return f"With one more, {clause}."
+    return f"With one more, {condition[0].lower()}{condition[1:]}, {clause}."
 
 
 def _is_online(cluster: Cluster, volume: Volume) -> bool:

@@ -103,9 +103,9 @@ def _long_blackouts(cluster: Cluster, blackouts: list[tuple[float, Task]]) -> tu
 
 def broken_rules(cluster: Cluster) -> Iterator[Statement]:
     """Return a statement for each anti-affinity class and each affinity rule that is broken."""
-    yield from _of_classes(cluster)
+    yield from _broken_class_statements(cluster)
     for rule in cluster.affinity.in_force:
-        yield from _of_rule(cluster, rule)
+        yield from _broken_rule_statements(cluster, rule)
 
 
 def broken_classes(cluster: Cluster) -> dict[str, dict[NodeId, list[VmId]]]:
@@ -118,7 +118,7 @@ def broken_classes(cluster: Cluster) -> dict[str, dict[NodeId, list[VmId]]]:
     return {name: by_node for name, by_node in classes.items() if any(len(vms) > 1 for vms in by_node.values())}
 
 
-def _of_classes(cluster: Cluster) -> Iterator[Statement]:
+def _broken_class_statements(cluster: Cluster) -> Iterator[Statement]:
     for name, by_node in broken_classes(cluster).items():
         groups = [(node, vms) for node, vms in by_node.items() if len(vms) > 1]
         node, vms = max(groups, key=lambda group: len(group[1]))
@@ -144,17 +144,18 @@ def rule_breakers(cluster: Cluster, rule: AffinityRule) -> tuple[list[VirtualMac
     domains: Mapping[NodeId, object] = fault_domains(cluster) if rule.kind.is_by_domain else {}
     vms = [cluster.vms[vm] for vm in rule.vms if vm in cluster.vms and cluster.vms[vm].state.holds_memory]
     volumes = [cluster.volumes[volume] for volume in rule.volumes if volume in cluster.volumes]
-    of_vms = [domains.get(vm.owner, vm.owner) for vm in vms]
-    of_volumes = [domains.get(volume.coordinator, volume.coordinator) for volume in volumes]
+    vm_places = [domains.get(vm.owner, vm.owner) for vm in vms]
+    volume_places = [domains.get(volume.coordinator, volume.coordinator) for volume in volumes]
     if rule.kind.keeps_apart:
-        vms = [vm for vm, at in zip(vms, of_vms, strict=True) if of_vms.count(at) > 1 or at in of_volumes]
-        volumes = [volume for volume, at in zip(volumes, of_volumes, strict=True) if at in of_vms]
-    elif len({*of_vms, *of_volumes}) < 2:
+        shared = {place for place in vm_places if vm_places.count(place) > 1 or place in volume_places}
+        vms = [vm for vm, place in zip(vms, vm_places, strict=True) if place in shared]
+        volumes = [volume for volume, place in zip(volumes, volume_places, strict=True) if place in shared]
+    elif len({*vm_places, *volume_places}) < 2:
         return [], []
     return vms, volumes
 
 
-def _of_rule(cluster: Cluster, rule: AffinityRule) -> Iterator[Statement]:
+def _broken_rule_statements(cluster: Cluster, rule: AffinityRule) -> Iterator[Statement]:
     vms, volumes = rule_breakers(cluster, rule)
     if not vms:
         return

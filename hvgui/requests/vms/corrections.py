@@ -32,16 +32,16 @@ class CorrectVmSize(FreeVmRequest, frozen=True, tag="correct-vm-size"):
         limits = cluster.profile.limits
         node = cluster.nodes[vm.owner]
         most_bytes = limits.memory_bytes_of(vm.generation)
-        most = min(limits.vcpus_of(vm.generation), node.processor.logical)
-        if self.vcpus and not 1 <= self.vcpus <= most:
-            yield Problem("vcpus", f"{vm.name} can have 1 to {most:,} virtual processors on {node.name}.")
+        max_vcpus = min(limits.vcpus_of(vm.generation), node.processor.logical)
+        if self.vcpus and not 1 <= self.vcpus <= max_vcpus:
+            yield Problem("vcpus", f"{vm.name} can have 1 to {max_vcpus:,} virtual processors on {node.name}.")
         if self.memory_bytes and (not MIN_BYTES <= self.memory_bytes <= most_bytes or self.memory_bytes % MIB):
             span = f"{format_bytes(MIN_BYTES)} and {format_bytes(most_bytes)}"
             yield Problem("memory", f"The memory of {vm.name} must be whole megabytes between {span}.")
             return
-        more = with_vm_size(vm, self.memory_bytes).assigned_bytes - vm.assigned_bytes
-        if more > max(0, free := cluster.free_bytes_on(node.id)):
-            more_text, free_text = format_compared_bytes(more, max(0, free))
+        more_bytes = with_vm_size(vm, self.memory_bytes).assigned_bytes - vm.assigned_bytes
+        if more_bytes > max(0, free := cluster.free_bytes_on(node.id)):
+            more_text, free_text = format_compared_bytes(more_bytes, max(0, free))
             text = f"{vm.name} would use {more_text} more, but {node.name} has {free_text} left."
             yield Problem("no-memory", text, f"Correct the memory of {node.name} first.")
 

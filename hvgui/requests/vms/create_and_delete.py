@@ -181,9 +181,9 @@ class NewVm(Request, frozen=True, tag="new-vm"):
         if self.iso:
             yield from image_problems(cluster, self.iso)
         if self.size_bytes and not MIN_BYTES <= self.size_bytes <= cluster.profile.limits.vhd_bytes:
-            most = cluster.profile.limits.vhd_bytes // GIB
+            max_gb = cluster.profile.limits.vhd_bytes // GIB
             yield Problem(
-                "disk-size", f"The size of a disk must be between 3 MB and {most:,} GB.", "Enter another size."
+                "disk-size", f"The size of a disk must be between 3 MB and {max_gb:,} GB.", "Enter another size."
             )
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
@@ -196,34 +196,43 @@ class NewVm(Request, frozen=True, tag="new-vm"):
         """See Request.powershell. The disk is made first: then the same command creates the VM in every release."""
         name = quoted(self.name)
         host = on_host(cluster, self.node)
-        memory = self.memory_settings(cluster)
         if not is_2012(cluster) or self.lun is not None:  # the lab doesn't know the drive letter of a LUN
-            return steps(*map(comment, self._by_hand(cluster)))
-        is_there = self.volume is None or self.volume in cluster.volumes
-        disk = new_machine(cluster, self).disks[0].path if self.size_bytes and is_there else ""
+            return steps(*map(comment, self._manual_steps(cluster)))
+        is_location_known = self.volume is None or self.volume in cluster.volumes
+        commands = []
         create = f"New-VM -Name {name} -MemoryStartupBytes {self.startup_bytes} -Generation {self.generation}"
-        # The configuration is stored with the disk, because a node that takes over the VM needs both.
-        create += f" -Path {quoted(_root_of(disk))} -VHDPath {quoted(disk)}" if disk else " -NoVHD"
-        if not disk and self.volume is not None and is_there:
-            create += f" -Path {quoted(cluster.volumes[self.volume].path)}"
-        switch = switch_name(cluster, _adapter(cluster, self))
-        if switch:
+        if self.size_bytes and is_location_known:
+            disk = new_machine(cluster, self).disks[0].path
+            kind = "-Fixed" if self.is_fixed else "-Dynamic"
+            commands.append(f"New-VHD -Path {quoted(disk)} -SizeBytes {self.size_bytes} {kind} {host}")
+            # The configuration is stored with the disk, because a node that takes over the VM needs both.
+            create += f" -Path {quoted(_root_of(disk))} -VHDPath {quoted(disk)}"
+        else:
+            create += " -NoVHD"
+            if self.volume is not None and is_location_known:
+                create += f" -Path {quoted(cluster.volumes[self.volume].path)}"
+        if switch := switch_name(cluster, _adapter(cluster, self)):
             create += f" -SwitchName {quoted(switch)}"
-        kind = "-Fixed" if self.is_fixed else "-Dynamic"
-        vm = get_new_vm(cluster, self.node, self.name)
-        limits = f"-MinimumBytes {memory.least_bytes} -MaximumBytes {memory.most_bytes} -Buffer {memory.buffer_percent}"
-        drive = "Get-VMDvdDrive | Set-VMDvdDrive" if self.generation == 1 else "Add-VMDvdDrive"
-        return steps(
-            f"New-VHD -Path {quoted(disk)} -SizeBytes {self.size_bytes} {kind} {host}" if disk else "",
-            f"{create} {host}",
-            f"{vm} | Set-VMProcessor -Count {self.vcpus}" if self.vcpus != 1 else "",
-            f"{vm} | Set-VMMemory -DynamicMemoryEnabled $true {limits}" if memory.dynamic else "",
-            f"{vm} | {drive} -Path {quoted(self.iso)}" if self.iso else "",
-            f"Add-ClusterVirtualMachineRole -VMName {name}" if self.is_clustered else "",
-            f"{vm} | Start-VM" if self.then_start else "",
-        )
+        return steps(*commands, f"{create} {host}", *self._setup_commands(cluster))
 
-    def _by_hand(self, cluster: Cluster) -> Iterator[str]:
+    def _setup_commands(self, cluster: Cluster) -> Iterator[str]:
+        """Yield the commands that follow New-VM."""
+        vm = get_new_vm(cluster, self.node, self.name)
+        memory = self.memory_settings(cluster)
+        if self.vcpus != 1:
+            yield f"{vm} | Set-VMProcessor -Count {self.vcpus}"
+        if memory.dynamic:
+            limits = f"-MinimumBytes {memory.least_bytes} -MaximumBytes {memory.most_bytes}"
+            yield f"{vm} | Set-VMMemory -DynamicMemoryEnabled $true {limits} -Buffer {memory.buffer_percent}"
+        if self.iso:
+            drive = "Get-VMDvdDrive | Set-VMDvdDrive" if self.generation == 1 else "Add-VMDvdDrive"
+            yield f"{vm} | {drive} -Path {quoted(self.iso)}"
+        if self.is_clustered:
+            yield f"Add-ClusterVirtualMachineRole -VMName {quoted(self.name)}"
+        if self.then_start:
+            yield f"{vm} | Start-VM"
+
+    def _manual_steps(self, cluster: Cluster) -> Iterator[str]:
         where = f"In Hyper-V Manager on {node_name(cluster, self.node)}"
         yield f"{where}, create {self.name} with {self.startup_bytes // MIB:,} MB of memory."
         if self.dynamic_memory:
@@ -233,7 +242,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
             yield f"Select generation {self.generation}."
         if self.size_bytes:
             kind = "fixed size" if self.is_fixed else "dynamically expanding"
-            yield f"Give it a {kind} disk of {format_bytes(self.size_bytes)} on {self._place(cluster)}."
+            yield f"Give it a {kind} disk of {format_bytes(self.size_bytes)} on {self._location_name(cluster)}."
         if self.vcpus != 1:
             yield f"Give it {self.vcpus} virtual processors."
         if switch := switch_name(cluster, _adapter(cluster, self)):
@@ -245,7 +254,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
         if self.then_start:
             yield "Start it."
 
-    def _place(self, cluster: Cluster) -> str:
+    def _location_name(self, cluster: Cluster) -> str:
         if self.lun is not None:
             return lun_name(cluster, self.lun)
         if self.volume is not None:
@@ -295,43 +304,43 @@ def new_machine(cluster: Cluster, wish: NewVm) -> VirtualMachine:
     return _with_disk(cluster, machine, wish)
 
 
-def _with_workload(machine: VirtualMachine, workload: Workload, wish: NewVm) -> VirtualMachine:
+def _with_workload(machine: VirtualMachine, workload: Workload, request: NewVm) -> VirtualMachine:
     """Give a VM as much of a workload as its hardware allows."""
     load = by_the_clock(workload.load())
     clients = Clients(workload.connections)
-    if not wish.size_bytes:
+    if not request.size_bytes:
         load = replace(load, disk_iops=LoadCurve(), disk_growth_bytes_per_second=LoadCurve())
     if machine.adapters[0].network is None:
         load = replace(load, network_bytes_per_second=LoadCurve())
         clients = Clients(0)
-    regions = regions_of(workload.regions, wish.startup_bytes)
+    regions = regions_of(workload.regions, request.startup_bytes)
     memory = replace(machine.memory, regions=regions, cold_zero_share=workload.cold_zero_share)
     return replace(machine, load=load, clients=clients, memory=memory)
 
 
-def _adapter(cluster: Cluster, wish: NewVm) -> NetworkAdapter:
-    adapter = NetworkAdapter("Network Adapter", "", wish.network)
-    if wish.switch:
-        return connected(cluster, adapter, wish.switch)
-    if wish.network not in cluster.networks:
+def _adapter(cluster: Cluster, request: NewVm) -> NetworkAdapter:
+    adapter = NetworkAdapter("Network Adapter", "", request.network)
+    if request.switch:
+        return connected(cluster, adapter, request.switch)
+    if request.network not in cluster.networks:
         return adapter
-    return joined_to_switch(cluster, adapter, wish.network, wish.node)
+    return joined_to_switch(cluster, adapter, request.network, request.node)
 
 
-def _with_disk(cluster: Cluster, machine: VirtualMachine, wish: NewVm) -> VirtualMachine:
-    kind = DiskKind.FIXED if wish.is_fixed else DiskKind.DYNAMIC
-    local = wish.node if wish.volume is None and wish.lun is None else None
-    place = NewDisk(kind, wish.name, volume=wish.volume, lun=wish.lun, local_node=local)
-    file = f"{wish.name}.{extension(cluster)}"
+def _with_disk(cluster: Cluster, machine: VirtualMachine, request: NewVm) -> VirtualMachine:
+    kind = DiskKind.FIXED if request.is_fixed else DiskKind.DYNAMIC
+    local = request.node if request.volume is None and request.lun is None else None
+    place = NewDisk(kind, request.name, volume=request.volume, lun=request.lun, local_node=local)
+    file = f"{request.name}.{extension(cluster)}"
     disk = VirtualDisk(
         name=file,
-        size_bytes=wish.size_bytes,
+        size_bytes=request.size_bytes,
         kind=kind,
-        file_bytes=first_file_bytes(kind, wish.size_bytes),
+        file_bytes=first_file_bytes(kind, request.size_bytes),
         path=f"{folder(cluster, machine, place)}\\{file}",
-        controller=Controller.IDE if wish.generation == 1 else Controller.SCSI,
-        volume=wish.volume,
-        lun=wish.lun,
+        controller=Controller.IDE if request.generation == 1 else Controller.SCSI,
+        volume=request.volume,
+        lun=request.lun,
         local_node=local,
     )
     return replace(machine, disks=(disk,))
@@ -356,21 +365,21 @@ class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
         if refusals:
             yield from refusals
             return
-        own = []
+        own_disks = []
         for disk in vm.disks:
             sharers = others_with(cluster, disk, vm.id)
             if not sharers:
-                own.append(disk)
+                own_disks.append(disk)
             elif self.delete_files:
                 text = f"{disk.name} will be kept because it's shared with {user_names(cluster, sharers, vm)}."
                 yield warning("shared-file-stays", text)
-        size = sum(disk.file_bytes for disk in own if disk.kind is not DiskKind.PHYSICAL)
+        size = sum(disk.file_bytes for disk in own_disks if disk.kind is not DiskKind.PHYSICAL)
         size += sum(file_bytes(snapshot) for snapshot in vm.snapshots)
         if self.delete_files and size:
             text = f"{format_bytes(size)} of disk files of {vm.name} will be permanently deleted."
             yield warning("data-loss", text)
             yield from unread_user_warnings(cluster, vm, f"a disk of {vm.name}")
-        elif own:
+        elif own_disks:
             yield warning("files-stay", f"The disk files of {vm.name} will be kept as detached disks.")
         if vm.state is VmState.SAVED:
             yield warning("data-loss", f"The saved state of {vm.name} will be permanently deleted.")
@@ -399,14 +408,14 @@ class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
         preparation = steps(f"$vm = {get_vm(cluster, self.vm)}", without_checkpoints("$vm"))
         if not self.delete_files:
             return steps(preparation, role, "$vm | Remove-VM -Force")
-        kept = quoted_list(disk.path for disk in vm.disks if others_with(cluster, disk, vm.id))
-        and_own = f" -and $_.Path -notin @({kept})" if kept else ""
-        own = f"Where-Object {{ $_.Path -and $null -eq $_.DiskNumber{and_own} }}"
+        shared_paths = quoted_list(disk.path for disk in vm.disks if others_with(cluster, disk, vm.id))
+        not_shared = f" -and $_.Path -notin @({shared_paths})" if shared_paths else ""
+        own_files = f"Where-Object {{ $_.Path -and $null -eq $_.DiskNumber{not_shared} }}"
         drives = "Get-VM -Id $vm.Id -ComputerName $node | Get-VMHardDiskDrive"
         return steps(
             preparation,
             "$node = $vm.ComputerName",
-            f"$files = @({drives} | {own} | ForEach-Object {{ $_.Path }})",
+            f"$files = @({drives} | {own_files} | ForEach-Object {{ $_.Path }})",
             role,
             "$vm | Remove-VM -Force",
             "foreach ($file in $files) {",

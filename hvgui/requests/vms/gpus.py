@@ -22,7 +22,8 @@ from hvgui.requests.core.request import FreeVmRequest, NodeRequest, node_name
 
 _FIRST_LEVEL = first_level_of(DeviceKind.ASSIGNED, is_clustered=False)
 
-MAX_GPUS, MAX_PARTITIONS = 64, 64
+MAX_GPUS = 64
+MAX_PARTITIONS = 64
 LONGEST_NAME = 100
 
 
@@ -41,8 +42,8 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
         release = f"Windows Server {cluster.profile.title}"
         is_partition = self.kind is DeviceKind.PARTITION
         if level < first_level_of(self.kind, is_clustered=False):
-            what = "a GPU partition" if is_partition else "a device of its host"
-            yield Problem("no-devices", f"{release} can't give a virtual machine {what}.")
+            device_text = "a GPU partition" if is_partition else "a device of its host"
+            yield Problem("no-devices", f"{release} can't give a virtual machine {device_text}.")
             return
         if not self.device.strip() or len(self.device) > 100:
             yield Problem("name", "A device's name must have 1 to 100 characters.", "Enter another name.")
@@ -83,10 +84,11 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
         if self.kind is DeviceKind.PARTITION:
             return f"{get_vm(cluster, self.vm)} | Add-VMGpuPartitionAdapter"
         # Hyper-V refuses the device as long as the VM would be saved when its host shuts down.
-        stops = vm.automatic.stop is StopAction.SAVE
-        stop = f"{get_vm(cluster, self.vm)} | Set-VM -AutomaticStopAction TurnOff" if stops else ""
+        stop = ""
+        if vm.automatic.stop is StopAction.SAVE:
+            stop = f"{get_vm(cluster, self.vm)} | Set-VM -AutomaticStopAction TurnOff"
         if vm.highly_available:
-            return steps(stop, *_from_pool(cluster, self.vm))
+            return steps(stop, *_pool_device_commands(cluster, self.vm))
         return steps(
             stop,
             asked("LocationPath", f"The location path of {self.device} for {vm.name} (Get-VMHostAssignableDevice)"),
@@ -94,7 +96,7 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
         )
 
 
-def _from_pool(cluster: Cluster, vm: VmId) -> Iterator[str]:
+def _pool_device_commands(cluster: Cluster, vm: VmId) -> Iterator[str]:
     """Yield the commands that give a clustered VM a device of a pool, so that it finds one on every node."""
     pool = "GpuChildPool"
     yield comment(f"{pool} is the resource pool of these devices. Create it once on each node:")
@@ -126,15 +128,12 @@ class ReleaseDevices(FreeVmRequest, frozen=True, tag="release-devices"):
         # Windows Server 2016 has no cmdlets for partitions.
         vm = cluster.vms.get(self.vm)
         kinds = {device.kind for device in vm.devices} if vm is not None else set[DeviceKind]()
-        return steps(
-            f"$vm = {get_vm(cluster, self.vm)}",
-            "Get-VMAssignableDevice -VM $vm | ForEach-Object { $_ | Remove-VMAssignableDevice }"
-            if DeviceKind.ASSIGNED in kinds
-            else "",
-            "Get-VMGpuPartitionAdapter -VM $vm | ForEach-Object { $_ | Remove-VMGpuPartitionAdapter }"
-            if DeviceKind.PARTITION in kinds
-            else "",
-        )
+        commands = [f"$vm = {get_vm(cluster, self.vm)}"]
+        if DeviceKind.ASSIGNED in kinds:
+            commands.append("Get-VMAssignableDevice -VM $vm | ForEach-Object { $_ | Remove-VMAssignableDevice }")
+        if DeviceKind.PARTITION in kinds:
+            commands.append("Get-VMGpuPartitionAdapter -VM $vm | ForEach-Object { $_ | Remove-VMGpuPartitionAdapter }")
+        return steps(*commands)
 
 
 class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
@@ -157,8 +156,8 @@ class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
         node = cluster.nodes[self.node]
         kind = DeviceKind.PARTITION if self.partitions else DeviceKind.ASSIGNED
         if level < first_level_of(kind, is_clustered=False):
-            what = "parts of a GPU" if self.partitions else "a GPU of their node"
-            text = f"Windows Server {cluster.profile.title} can't give virtual machines {what}."
+            device_text = "parts of a GPU" if self.partitions else "a GPU of their node"
+            text = f"Windows Server {cluster.profile.title} can't give virtual machines {device_text}."
             since = "2025" if self.partitions else "2016"
             yield Problem("no-devices", text, f"Use a cluster of Windows Server {since} or later.")
             return
@@ -173,8 +172,8 @@ class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
         if not 0 <= self.partitions <= MAX_PARTITIONS:
             text = f"A GPU can be divided into up to {MAX_PARTITIONS} partitions."
             yield Problem("partitions", text, "Enter another number.")
-        there = (cluster.vms[vm] for vm in cluster.vms_on(self.node))
-        using = next((vm for vm in there if vm.devices and vm.state.holds_memory), None)
+        vms = (cluster.vms[vm] for vm in cluster.vms_on(self.node))
+        using = next((vm for vm in vms if vm.devices and vm.state.holds_memory), None)
         if using is not None:
             text = f"Can't change the GPUs of {node.name} because {using.name} uses one."
             yield Problem("gpu-in-use", text, "Shut it down first.")

@@ -131,15 +131,15 @@ class RecordExport(Request, frozen=True, tag="record-export"):
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. The lab's folder is on this computer, and Hyper-V needs one that the node reaches."""
         if not is_2012(cluster):
-            what = f"its snapshot {self.snapshot_name}" if self.snapshot_name else "it"
-            return in_hyper_v_manager(cluster, self.vm, f"Export {what}.")
+            exported = f"its snapshot {self.snapshot_name}" if self.snapshot_name else "it"
+            return in_hyper_v_manager(cluster, self.vm, f"Export {exported}.")
         export = f"Get-VMSnapshot -VM $vm | {where_name_is(self.snapshot_name)} | Export-VMSnapshot"
-        made = "($ExportFolder + '\\' + $vm.Name + '\\Virtual Machines')"
+        expected_folder = "($ExportFolder + '\\' + $vm.Name + '\\Virtual Machines')"
         return steps(
             asked("ExportFolder", f"The folder to export {vm_name(cluster, self.vm)} to, as its node reaches it"),
             f"$vm = {get_vm(cluster, self.vm)}",
             f"{export if self.snapshot_name else '$vm | Export-VM'} -Path $ExportFolder",
-            *in_export_folder("$vm.ComputerName", "$isThere", HAS_FILE, made),
+            *in_export_folder("$vm.ComputerName", "$isThere", HAS_FILE, expected_folder),
             stop_if("-not $isThere", "The export isn't in its folder."),
         )
 
@@ -167,7 +167,7 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
 
     def has_its_objects(self, cluster: Cluster) -> bool:
         """Return whether the original and the location exist, as `incoming` requires."""
-        return self.vm in cluster.vms and not self._missing_home(cluster)
+        return self.vm in cluster.vms and not self._location_error(cluster)
 
     def incoming(self, cluster: Cluster) -> IncomingVm:
         """Return the VM that this brings into the cluster."""
@@ -186,22 +186,22 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
         return f"Copy {vm_name(cluster, self.vm)} as {self.name[:100]}"
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-        why_not = self._why_not(cluster, vm)
+        why_not = self._first_refusal(cluster, vm)
         if why_not is not None:
             return (why_not,)
         return (*_arrival_problems(cluster, self.incoming(cluster)), *_shared_disk_warnings(vm), *memory_warnings(vm))
 
-    def _why_not(self, cluster: Cluster, vm: VirtualMachine) -> Problem | None:
+    def _first_refusal(self, cluster: Cluster, vm: VirtualMachine) -> Problem | None:
         """Return what prevents the clone: the original, the node or the location."""
         problem = copy_problem(cluster, vm)
         if problem is not None:
             return problem
         if self.to is not None and self.to not in cluster.nodes:
             return Problem("no-such-node", f"{node_name(cluster, self.to)} wasn't found in this cluster.")
-        missing = self._missing_home(cluster)
+        missing = self._location_error(cluster)
         return Problem("no-home", missing) if missing else None
 
-    def _missing_home(self, cluster: Cluster) -> str:
+    def _location_error(self, cluster: Cluster) -> str:
         if self.volume is not None and self.volume not in cluster.volumes:
             return "The volume wasn't found in this cluster."
         if self.lun is not None and self.lun not in cluster.luns:
@@ -226,9 +226,8 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
 
 def export_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
     """Return why the state or the files of a VM prevent its export. None: it doesn't."""
-    return _state_problem(cluster, vm, "export", exports_running_vms(cluster.profile)) or _name_problem(
-        cluster, vm, "export"
-    )
+    may_run = exports_running_vms(cluster.profile)
+    return _state_problem(cluster, vm, "export", may_run) or _name_problem(cluster, vm, "export")
 
 
 def _name_problem(cluster: Cluster, vm: VirtualMachine, verb: str) -> Problem | None:
@@ -251,9 +250,9 @@ def copy_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
 
 def original_problem(vm: VirtualMachine, *, may_run: bool = False, cluster: Cluster | None = None) -> Problem | None:
     """Return why the disks or the state of a VM prevent a copy. `may_run`: the platform copies running VMs."""
-    raw = next((disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL), None)
-    if raw is not None:
-        text = f"Can't copy {vm.name} because {raw} is a pass-through disk."
+    pass_through = next((disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL), None)
+    if pass_through is not None:
+        text = f"Can't copy {vm.name} because {pass_through} is a pass-through disk."
         return Problem("pass-through", text, "Remove the disk from the virtual machine first.")
     return _state_problem(cluster, vm, "copy", may_run)
 
@@ -354,21 +353,21 @@ def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
     )
 
 
-def _copied_disks(cluster: Cluster, vm: VirtualMachine, wish: CloneVm, owner: NodeId) -> tuple[VirtualDisk, ...]:
-    below = {disk.path.lower(): disk for snapshot in vm.snapshots for disk in snapshot.disks}
-    below |= {key[1]: detached.disk for key, detached in cluster.detached_disks.items()}
-    made: list[VirtualDisk] = []
+def _copied_disks(cluster: Cluster, vm: VirtualMachine, request: CloneVm, owner: NodeId) -> tuple[VirtualDisk, ...]:
+    disks_by_path = {disk.path.lower(): disk for snapshot in vm.snapshots for disk in snapshot.disks}
+    disks_by_path |= {key[1]: detached.disk for key, detached in cluster.detached_disks.items()}
+    copies: list[VirtualDisk] = []
     for disk in vm.disks:
-        merged = _merged_with_parents(disk, below)
-        home = _home(disk, wish, owner)
-        path = _free_path(cluster, merged, home, wish.name, {other.path.lower() for other in made})
+        merged = _merged_with_parents(disk, disks_by_path)
+        home = _home(disk, request, owner)
+        path = _free_path(cluster, merged, home, request.name, {other.path.lower() for other in copies})
         name = path.rpartition("\\")[2]
         mark = content_mark(disk, vm.guid)
-        made.append(replace(merged, **home, name=name, path=path, parent="", origin=mark, shared=False, away=False))
-    return tuple(made)
+        copies.append(replace(merged, **home, name=name, path=path, parent="", origin=mark, shared=False, away=False))
+    return tuple(copies)
 
 
-def _merged_with_parents(disk: VirtualDisk, below: dict[str, VirtualDisk]) -> VirtualDisk:
+def _merged_with_parents(disk: VirtualDisk, disks_by_path: dict[str, VirtualDisk]) -> VirtualDisk:
     """Return a disk and all of its parents merged into one file."""
     if disk.kind is not DiskKind.DIFFERENCING:
         return disk
@@ -376,20 +375,20 @@ def _merged_with_parents(disk: VirtualDisk, below: dict[str, VirtualDisk]) -> Vi
     path = disk.parent.lower()
     seen = set()
     named = disk.path
-    while path in below and path not in seen:
+    while path in disks_by_path and path not in seen:
         seen.add(path)
         # Hyper-V merges the file of a checkpoint into the one below it.
-        named = below[path].path if named.lower().endswith((".avhd", ".avhdx")) else named
-        size += below[path].file_bytes
-        path = below[path].parent.lower()
+        named = disks_by_path[path].path if named.lower().endswith((".avhd", ".avhdx")) else named
+        size += disks_by_path[path].file_bytes
+        path = disks_by_path[path].parent.lower()
     return replace(disk, kind=DiskKind.DYNAMIC, path=named, file_bytes=min(size, disk.size_bytes))
 
 
-def _home(disk: VirtualDisk, wish: CloneVm, owner: NodeId) -> dict[str, VolumeId | LunId | NodeId | None]:
-    if wish.volume is None and wish.lun is None:
+def _home(disk: VirtualDisk, request: CloneVm, owner: NodeId) -> dict[str, VolumeId | LunId | NodeId | None]:
+    if request.volume is None and request.lun is None:
         local = owner if disk.local_node is not None else None
         return {"volume": disk.volume, "lun": disk.lun, "local_node": local}
-    return {"volume": wish.volume, "lun": wish.lun, "local_node": None}
+    return {"volume": request.volume, "lun": request.lun, "local_node": None}
 
 
 def _free_path(
@@ -399,14 +398,16 @@ def _free_path(
     vm_name: str,
     taken: set[str],
 ) -> str:
-    volume, lun = home["volume"], home["lun"]
+    volume = home["volume"]
+    lun = home["lun"]
     root = "D:\\Hyper-V"
     if volume is not None:
         root = cluster.volumes[VolumeId(volume)].path
     elif lun is not None:
         root = lun_root(LunId(lun))
     stem, _, ending = (disk.path or disk.name).rpartition("\\")[2].rpartition(".")
-    ending = extension(cluster) if ending.lower() not in ("vhd", "vhdx") else ending
+    if ending.lower() not in ("vhd", "vhdx"):
+        ending = extension(cluster)
     folder = free_folder(cluster, f"{root}\\{vm_name}", replace(disk, **home))
     return unique_name(
         lambda number: f"{folder}\\{stem}-{number}.{ending}",
@@ -428,8 +429,8 @@ class SetTemplate(FreeVmRequest, frozen=True, tag="set-template"):
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if vm.is_template == self.is_template:
-            what = "a template" if vm.is_template else "a virtual machine"
-            yield Problem("nothing-to-do", f"{vm.name} is already {what}.")
+            kind = "a template" if vm.is_template else "a virtual machine"
+            yield Problem("nothing-to-do", f"{vm.name} is already {kind}.")
         elif self.is_template and vm.state is not VmState.OFF:
             text = f"Can't convert {vm.name} to a template because it is {vm_state_words(cluster, vm)}."
             yield Problem("wrong-state", text, "Shut it down first.")

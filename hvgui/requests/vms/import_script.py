@@ -80,7 +80,7 @@ def import_script(cluster: Cluster, incoming: IncomingVm) -> str:
         *arrival,
         *_discard_memory(incoming.vm),
         settled(cluster, incoming.vm, moves_disks=incoming.copies_files),
-        *_into_service(cluster, incoming),
+        *_put_into_service(cluster, incoming),
     )
 
 
@@ -138,7 +138,7 @@ def _block(*lines: str) -> Iterator[str]:
 
 
 def _from_export(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
-    """The lab doesn't know where the real cluster finds the export, so it asks."""
+    """Yield the commands that import an existing export. The lab doesn't know its folder there, so they ask."""
     vm = incoming.vm
     node = node_name(cluster, vm.owner)
     exported = incoming.export.name or vm.name
@@ -155,8 +155,8 @@ def _from_export(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
     if incoming.export.guid:
         yield stop_if(f"{export_ids(cluster, incoming)} -notcontains $id", f"This isn't the export of {exported}.")
     if not incoming.is_copy:
-        yield from _id_is_free()
-    yield from _files_are_new(cluster, incoming)
+        yield from _check_id_is_free()
+    yield from _check_files_are_new(cluster, incoming)
     yield from _import(cluster, incoming)
 
 
@@ -177,14 +177,14 @@ def in_export_folder(host: str, variable: str, command: str, path: str) -> tuple
     )
 
 
-def _id_is_free() -> Iterator[str]:
-    """Hyper-V refuses an ID only if the same node has it."""
+def _check_id_is_free() -> Iterator[str]:
+    """Yield the commands that stop if any node has the ID. Hyper-V itself only checks the same node."""
     yield "$nodes = @(Get-ClusterNode | Where-Object { $_.State -ne 'Down' })"
     has_the_id = "$nodes | ForEach-Object { Get-VM -ComputerName $_.Name } | Where-Object { $_.Id -eq $id }"
     yield stop_if(has_the_id, "The cluster already has a VM with the ID of the export. Import it as a copy.")
 
 
-def _files_are_new(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
+def _check_files_are_new(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
     if not incoming.copies_files:
         return
     for disk in all_disks(incoming.vm):
@@ -201,7 +201,7 @@ def _from_original(cluster: Cluster, incoming: IncomingVm, original: VirtualMach
     if is_2016(cluster) and not 0.0 < original.version <= _LAST_XML_VERSION:
         ending = "vmcx"
     yield f"$vm = {get_vm(cluster, original.id)}"
-    yield from _files_are_new(cluster, incoming)
+    yield from _check_files_are_new(cluster, incoming)
     yield stop_if(has_export, f"The folder {export} already exists.")
     yield "try {"
     yield from _block(
@@ -289,7 +289,7 @@ def _adjust_identity(incoming: IncomingVm) -> Iterator[str]:
 
 
 def _discard_memory(vm: VirtualMachine) -> Iterator[str]:
-    """The export of a running VM has its memory too. With that, a copy would resume as the original."""
+    """Yield the commands that delete exported memory, with which a copy would resume as the original."""
     if vm.state is not VmState.OFF:
         return
     is_saved = f"({_GET_NEW}).State -eq 'Saved'"
@@ -318,9 +318,9 @@ def settled(cluster: Cluster, machine: VirtualMachine, *, moves_disks: bool = Tr
     commands = []
     if moves_disks:
         for disk in machine.disks:
-            there = disk.path.rpartition("\\")[0]
-            if there and there.lower() != folder:
-                target = quoted(f"{there}\\") + " + ($file -replace '.*\\\\', '')"
+            disk_folder = disk.path.rpartition("\\")[0]
+            if disk_folder and disk_folder.lower() != folder:
+                target = quoted(f"{disk_folder}\\") + " + ($file -replace '.*\\\\', '')"
                 commands += [
                     f"$drive = {get_drive('$new', disk.slot)}",
                     "$file = [string] $drive.Path",
@@ -329,12 +329,12 @@ def settled(cluster: Cluster, machine: VirtualMachine, *, moves_disks: bool = Tr
     if machine.highly_available:
         commands += [
             f"Add-ClusterVirtualMachineRole -VMId $new.Id -Name {quoted(machine.name)}",
-            *_policy(cluster, machine),
+            *_policy_commands(cluster, machine),
         ]
     return steps(*commands)
 
 
-def _policy(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...]:
+def _policy_commands(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...]:
     """Return the commands that give a new role the owners, the policy and the other settings that it has in the lab."""
     vm = VmId(cluster.last_vm_id + 1)
     policy = SetFailoverPolicy(vm, machine.failover, machine.anti_affinity, priority=machine.priority)
@@ -346,21 +346,23 @@ def _policy(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...]:
         SetVmResiliency(vm, machine.resiliency_seconds): bool(machine.resiliency_seconds),
         SetPreferredSite(machine.preferred_site, vm): bool(machine.preferred_site),
     }
-    wishes = [wish for wish, is_needed in differs.items() if is_needed]
-    if not wishes:
+    requests = [request for request, is_needed in differs.items() if is_needed]
+    if not requests:
         return ()
-    later = cluster.fork()
+    # Requests only write what differs, so they are given a cluster in which the new role has the defaults.
+    with_defaults = cluster.fork()
     usual = replace(
         machine, id=vm, role="", preferred_owners=(), possible_owners=None, anti_affinity=(), preferred_site=""
     )
-    later.put(replace(usual, failover=FailoverPolicy(), priority=Priority.MEDIUM, resiliency_seconds=0.0))
-    return tuple(text for wish in wishes if (text := wish.powershell(later)) != NOTHING)
+    with_defaults.put(replace(usual, failover=FailoverPolicy(), priority=Priority.MEDIUM, resiliency_seconds=0.0))
+    commands = (request.powershell(with_defaults) for request in requests)
+    return tuple(command for command in commands if command != NOTHING)
 
 
 # The network and the first start
 
 
-def _into_service(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
+def _put_into_service(cluster: Cluster, incoming: IncomingVm) -> Iterator[str]:
     if incoming.is_generalized or incoming.stays_disconnected:
         is_connected = f"{_GET_NEW} | Get-VMNetworkAdapter | Where-Object {{ $_.SwitchName }}"
         yield stop_if(is_connected, f"{incoming.vm.name} is still connected. Disconnect it before you start it.")

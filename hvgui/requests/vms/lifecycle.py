@@ -43,9 +43,9 @@ from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_b
 from hvgui.requests.core.request import Request, node_name, vm_name
 from hvgui.requests.findings.join import with_findings
 
-_IN_BETWEEN = (VmState.STARTING, VmState.RESTORING, VmState.SAVING, VmState.STOPPING)
+_TRANSITIONAL_STATES = (VmState.STARTING, VmState.RESTORING, VmState.SAVING, VmState.STOPPING)
 
-_AT_REST = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
+_STOPPED_STATES = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
 
 
 class VmRequest(Request, frozen=True):
@@ -93,11 +93,12 @@ class VmRequest(Request, frozen=True):
             if vm.lacks_room:
                 remedy = remedy_for_lack_of_room(cluster, vm)
                 return Problem("wrong-state", f"{text} {full_storage(cluster, vm)}.", remedy)
-            place = full_storage(cluster, vm)
-            why, what = (place, "Free some space") if place else ("it can't access its disks", "Restore its storage")
-            return Problem("wrong-state", f"{text} {why}.", f"{what}. It then continues automatically.")
+            if place := full_storage(cluster, vm):
+                return Problem("wrong-state", f"{text} {place}.", "Free some space. It then continues automatically.")
+            remedy = "Restore its storage. It then continues automatically."
+            return Problem("wrong-state", f"{text} it can't access its disks.", remedy)
         remedy = ""
-        if vm.state in _IN_BETWEEN:
+        if vm.state in _TRANSITIONAL_STATES:
             remedy = "Wait until the operation has finished."
         elif is_lost_unnoticed(cluster, vm):
             remedy = WAIT_FOR_ISOLATED_NODE
@@ -238,7 +239,7 @@ class SaveVm(VmRequest, frozen=True, tag="save"):
     on_azure_local = ArcLimit.THROUGH_AZURE
     verb = "Save"
     allowed = (VmState.RUNNING, VmState.PAUSED)
-    from_states = _AT_REST
+    from_states = _STOPPED_STATES
     cmdlet = "Save-VM"
     wmi_state = 32769
 
@@ -258,7 +259,7 @@ class PauseVm(VmRequest, frozen=True, tag="pause"):
     verb = "Pause"
     actions = ()
     allowed = (VmState.RUNNING,)
-    from_states = _AT_REST
+    from_states = _STOPPED_STATES
     cmdlet = "Suspend-VM"
     wmi_state = 32768
 
@@ -269,7 +270,7 @@ class ResumeVm(VmRequest, frozen=True, tag="resume"):
     verb = "Resume"
     actions = ()
     allowed = (VmState.PAUSED,)
-    from_states = _AT_REST
+    from_states = _STOPPED_STATES
     cmdlet = "Resume-VM"
     wmi_state = 2
 
@@ -294,7 +295,7 @@ class ResetVm(VmRequest, frozen=True, tag="reset"):
     on_azure_local = ArcLimit.THROUGH_AZURE
     verb = "Reset"
     allowed = (VmState.RUNNING,)
-    from_states = (*_AT_REST, VmState.PAUSED)
+    from_states = (*_STOPPED_STATES, VmState.PAUSED)
     cmdlet = "Stop-VM -TurnOff -Passthru | Start-VM"
     wmi_state = 10
 
@@ -305,17 +306,17 @@ class ResetVm(VmRequest, frozen=True, tag="reset"):
         return (*super().further_problems(cluster, vm), lost, *self._memory_problems(cluster, vm))
 
     def _memory_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-        more = vm.memory.settings.startup_bytes - vm.assigned_bytes
+        more_bytes = vm.memory.settings.startup_bytes - vm.assigned_bytes
         free = max(0, cluster.free_bytes_on(vm.owner))
-        if more <= free:
+        if more_bytes <= free:
             return ()
         name = node_name(cluster, vm.owner)
-        needed_text, free_text = format_compared_bytes(more, free)
+        needed_text, free_text = format_compared_bytes(more_bytes, free)
         text = f"{vm.name} needs another {needed_text} to start, and {name} has {free_text} available"
         if cluster.profile.features.smart_paging:
             return (warning("smart-paging", f"{text}. Smart Paging uses the disk for the rest."),)
         refusal = Problem("memory", f"{text}.", "Move or shut down another virtual machine on this node first.")
-        return (with_assumed_memory(cluster, vm, vm.owner, more - cluster.free_bytes_on(vm.owner), refusal),)
+        return (with_assumed_memory(cluster, vm, vm.owner, more_bytes - cluster.free_bytes_on(vm.owner), refusal),)
 
 
 class DeleteSavedState(VmRequest, frozen=True, tag="delete-saved-state"):

@@ -48,7 +48,7 @@ from hvgui.requests.core.request import FreeVmRequest, Request, vm_name
 from hvgui.requests.findings.join import with_findings
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 
-_AT_REST = (VmState.OFF, VmState.CRITICAL)
+_STOPPED_STATES = (VmState.OFF, VmState.CRITICAL)
 _TASKS_ON_ONE_DISK = (TaskKind.ADD_DISKS, TaskKind.EXPAND_DISK)
 
 
@@ -91,9 +91,9 @@ class SetMemory(FreeVmRequest, frozen=True, tag="set-memory"):
         old_parameters = {}
         settings = self.settings
         if vm is not None:
-            old_parameters = _memory(vm.memory.settings)
+            old_parameters = _memory_parameters(vm.memory.settings)
             settings = rounded_settings(vm, settings)
-        command = setting("Set-VMMemory", changes(old_parameters, _memory(settings)))
+        command = setting("Set-VMMemory", changes(old_parameters, _memory_parameters(settings)))
         if not command and vm is not None and vm.memory.settings.weight != self.settings.weight:
             return comment(f"Set the Weight of the memory of {vm.name} to {self.settings.weight} through WMI.")
         return on_vm(cluster, self.vm, command, _memory_by_hand(cluster, settings))
@@ -115,7 +115,7 @@ def _memory_by_hand(cluster: Cluster, settings: MemorySettings) -> str:
     return text
 
 
-def _memory(settings: MemorySettings) -> dict[str, object]:
+def _memory_parameters(settings: MemorySettings) -> dict[str, object]:
     """Return settings as the parameters of Set-VMMemory."""
     values: dict[str, object] = {"StartupBytes": f"{settings.startup_bytes // MIB}MB"}
     values["DynamicMemoryEnabled"] = settings.dynamic
@@ -147,7 +147,7 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
 
     def _value_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         limit = cluster.profile.limits.vcpus_of(vm.generation)
-        asked = self.scheduling
+        scheduling = self.scheduling
         if not 1 <= self.vcpus <= limit:
             text = (
                 f"{vm.name} can't have {self.vcpus} virtual processors. Windows Server {cluster.profile.title} "
@@ -155,22 +155,23 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
             )
             is_fewer = limit < cluster.profile.limits.vcpus_per_vm
             yield Problem("vcpus", f"{text} in generation 1." if is_fewer else f"{text}.")
-        older = cluster.profile.limits.vcpus_of(1)
-        if older < self.vcpus <= limit and not has_version(cluster, vm, LARGE_VM_VERSION):
-            yield older_version(cluster, vm, f"more than {older} virtual processors", LARGE_VM_VERSION)
-        if not 1 <= asked.weight <= 10_000:
+        older_limit = cluster.profile.limits.vcpus_of(1)
+        if older_limit < self.vcpus <= limit and not has_version(cluster, vm, LARGE_VM_VERSION):
+            yield older_version(cluster, vm, f"more than {older_limit} virtual processors", LARGE_VM_VERSION)
+        if not 1 <= scheduling.weight <= 10_000:
             yield Problem(
-                "weight", f"The relative weight of {vm.name} must be between 1 and 10,000, not {asked.weight:,}."
+                "weight", f"The relative weight of {vm.name} must be between 1 and 10,000, not {scheduling.weight:,}."
             )
-        if not 0 <= asked.reserve_percent <= asked.limit_percent <= 100 or asked.limit_percent < 1:
+        if not 0 <= scheduling.reserve_percent <= scheduling.limit_percent <= 100 or scheduling.limit_percent < 1:
             text = (
-                f"{vm.name} can't have a reserve of {asked.reserve_percent} % and a limit of {asked.limit_percent} %."
+                f"{vm.name} can't have a reserve of {scheduling.reserve_percent} % and a limit of "
+                f"{scheduling.limit_percent} %."
             )
             yield Problem("reserve", text, "The limit must be between 1 % and 100 %, and the reserve can't exceed it.")
 
     def _state_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         """Return what can only be changed while the VM is off."""
-        if vm.state in _AT_REST:
+        if vm.state in _STOPPED_STATES:
             return
         has_modes = self.compatibility and cluster.profile.features.rescales_dynamic_processors
         other_mode = has_modes and self.minimum_features != vm.minimum_features
@@ -178,7 +179,7 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
             ("the number of virtual processors", self.vcpus != vm.vcpus),
             ("processor compatibility", self.compatibility != vm.processor_compatibility or other_mode),
         )
-        fixed = [what for what, changed in changes if changed]
+        fixed = [title for title, changed in changes if changed]
         if fixed:
             text = f"Can't change {' and '.join(fixed)} of {vm.name} because it is {vm_state_words(cluster, vm)}."
             yield Problem("vm-not-off", text, "Shut it down first.")
@@ -193,29 +194,30 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
         return ArcLimit.THROUGH_AZURE if self.vcpus != vm.vcpus else None
 
     def powershell(self, cluster: Cluster) -> str:
-        asked = self.scheduling
+        scheduling = self.scheduling
         vm = cluster.vms.get(self.vm)
         old = {} if vm is None else processors_of(vm)._parameters(cluster)
         command = setting("Set-VMProcessor", changes(old, self._parameters(cluster)))
-        older = "Select" if self.compatibility else "Clear"
+        verb = "Select" if self.compatibility else "Clear"
         by_hand = (
             f"In its settings under Processor, set {self.vcpus} logical processors, a reserve of"
-            f" {asked.reserve_percent} %, a limit of {asked.limit_percent} % and a relative weight of {asked.weight}."
-            f" {older} migration to a computer with a different processor version."
+            f" {scheduling.reserve_percent} %, a limit of {scheduling.limit_percent} % and a relative weight of"
+            f" {scheduling.weight}. {verb} migration to a computer with a different processor version."
         )
         return on_vm(cluster, self.vm, command, by_hand)
 
     def _parameters(self, cluster: Cluster) -> dict[str, object]:
-        has_modes = self.compatibility and cluster.profile.features.rescales_dynamic_processors
-        mode = "MinimumFeatureSet" if self.minimum_features else "CommonClusterFeatureSet"
-        return {
+        parameters: dict[str, object] = {
             "Count": self.vcpus,
             "RelativeWeight": self.scheduling.weight,
             "Reserve": self.scheduling.reserve_percent,
             "Maximum": self.scheduling.limit_percent,
             "CompatibilityForMigrationEnabled": self.compatibility,
-            **({"CompatibilityForMigrationMode": mode} if has_modes else {}),
         }
+        if self.compatibility and cluster.profile.features.rescales_dynamic_processors:
+            mode = "MinimumFeatureSet" if self.minimum_features else "CommonClusterFeatureSet"
+            parameters["CompatibilityForMigrationMode"] = mode
+        return parameters
 
 
 def processors_of(vm: VirtualMachine) -> SetProcessors:
@@ -254,14 +256,14 @@ class ResizeVm(FreeVmRequest, frozen=True, tag="resize-vm"):
             return
         off = replace(vm, state=VmState.OFF, assigned_bytes=0)
         problems = tuple(problem for change in self._changes(vm) for problem in change.problems_of(cluster, off))
-        wrong = blockers(problems)
-        more = with_vm_size(vm, self.rounded_bytes(vm)).assigned_bytes - vm.assigned_bytes
-        if wrong:
-            yield from wrong
-        elif more > max(0, cluster.free_bytes_on(vm.owner)):
-            text = f"Can't give {vm.name} {format_bytes(more)} more memory because its node has less free."
+        refusals = blockers(problems)
+        more_bytes = with_vm_size(vm, self.rounded_bytes(vm)).assigned_bytes - vm.assigned_bytes
+        if refusals:
+            yield from refusals
+        elif more_bytes > max(0, cluster.free_bytes_on(vm.owner)):
+            text = f"Can't give {vm.name} {format_bytes(more_bytes)} more memory because its node has less free."
             refusal = Problem("memory", text, "Enter a smaller size.")
-            yield with_assumed_memory(cluster, vm, vm.owner, more - cluster.free_bytes_on(vm.owner), refusal)
+            yield with_assumed_memory(cluster, vm, vm.owner, more_bytes - cluster.free_bytes_on(vm.owner), refusal)
         else:
             yield warning("restart", f"{vm.name} would have to be shut down for this. The lab leaves that out.")
             yield from problems

@@ -58,7 +58,8 @@ from hvgui.requests.core.request import FreeVmRequest, Request, node_name, vm_na
 
 LONGEST_NOTES = 10_000
 
-LONGEST_TAG, MAX_TAGS = 64, 32
+LONGEST_TAG = 64
+MAX_TAGS = 32
 
 LONGEST_PATH = 260
 _FIRST = "Select-Object -First 1"
@@ -127,9 +128,9 @@ class RenameVm(FreeVmRequest, frozen=True, tag="rename-vm"):
 
     def role_after(self, vm: VirtualMachine) -> str:
         """Return the new name of the VM's role. It keeps a pattern such as VMM's `SCVMM X Resources`."""
-        own = re.compile(rf"(?<!\S){re.escape(vm.name)}(?!\S)", re.IGNORECASE)
-        if own.search(vm.role):
-            return own.sub(lambda _: self.name, vm.role, count=1)
+        name_pattern = re.compile(rf"(?<!\S){re.escape(vm.name)}(?!\S)", re.IGNORECASE)
+        if name_pattern.search(vm.role):
+            return name_pattern.sub(lambda _: self.name, vm.role, count=1)
         return self.name
 
     def powershell(self, cluster: Cluster) -> str:
@@ -176,9 +177,9 @@ class ChangeTags(Request, frozen=True, tag="change-tags"):
         name = vm_name(cluster, self.vm)
         if vm is None:
             return (Problem("no-such-vm", f"{name} wasn't found in this cluster."),)
-        wrong = next((tag for tag in self.add if not _is_tag(tag)), None)
-        if wrong is not None:
-            text = f"Can't use '{one_line(wrong)[:LONGEST_TAG]}' as a tag."
+        invalid_tag = next((tag for tag in self.add if not _is_tag(tag)), None)
+        if invalid_tag is not None:
+            text = f"Can't use '{one_line(invalid_tag)[:LONGEST_TAG]}' as a tag."
             return (Problem("tag", text, f"Enter 1 to {LONGEST_TAG} characters without a comma."),)
         tags = self.tags_after(vm.tags)
         if len(tags) > MAX_TAGS:
@@ -190,11 +191,11 @@ class ChangeTags(Request, frozen=True, tag="change-tags"):
 
     def tags_after(self, before: tuple[str, ...]) -> tuple[str, ...]:
         """Return the tags that a VM will have. Upper and lower case are treated as equal."""
-        gone = {tag.casefold() for tag in self.remove}
-        kept = {tag.casefold(): tag for tag in before if tag.casefold() not in gone}
+        removed = {tag.casefold() for tag in self.remove}
+        tags = {tag.casefold(): tag for tag in before if tag.casefold() not in removed}
         for tag in self.add:
-            kept.setdefault(tag.casefold(), tag)
-        return tuple(kept.values())
+            tags.setdefault(tag.casefold(), tag)
+        return tuple(tags.values())
 
     def powershell(self, cluster: Cluster) -> str:
         """See Request.powershell. Hyper-V has no tags; Virtual Machine Manager keeps them as one text."""
@@ -240,9 +241,9 @@ class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
 
     def _path_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         path = self.path
-        wrong = tuple(image_problems(cluster, path))
-        yield from wrong
-        if not wrong and vm.highly_available and home_of(cluster, vm, path) is not None:
+        problems = tuple(image_problems(cluster, path))
+        yield from problems
+        if not problems and vm.highly_available and home_of(cluster, vm, path) is not None:
             text = f"{vm.name} can't migrate or fail over while it uses an image on {node_name(cluster, vm.owner)}."
             yield warning(
                 "local-dvd",
@@ -258,17 +259,19 @@ class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
             return in_hyper_v_manager(cluster, self.vm, step)
         drives = f"{get_vm(cluster, self.vm)} | Get-VMDvdDrive"
         if not self.path:
-            paths = quoted_list(dict.fromkeys(disc.path for disc in (() if vm is None else discs_to_eject(vm))))
+            discs = () if vm is None else discs_to_eject(vm)
+            paths = quoted_list(dict.fromkeys(disc.path for disc in discs))
             eject = "ForEach-Object { $_ | Set-VMDvdDrive -Path $null }"
             return f"{drives} | Where-Object {{ @({paths}) -contains $_.Path }} | {eject}"
-        is_empty = vm is None or vm.dvd is None
-        which = "-not $_.Path" if vm is None or vm.dvd is None else f"$_.Path -eq {quoted(vm.dvd.path)}"
-        # A VM of generation 2 is created without a drive.
-        add = f"if (-not ({drives})) {{ {get_vm(cluster, self.vm)} | Add-VMDvdDrive }}"
-        return steps(
-            add if is_empty and vm is not None and (vm.generation == 2 or vm.dvd_slots == ()) else "",
-            f"{drives} | Where-Object {{ {which} }} | {_FIRST} | Set-VMDvdDrive -Path {quoted(self.path)}",
-        )
+        commands = []
+        is_drive = "-not $_.Path"
+        if vm is not None and vm.dvd is not None:
+            is_drive = f"$_.Path -eq {quoted(vm.dvd.path)}"
+        elif vm is not None and (vm.generation == 2 or vm.dvd_slots == ()):
+            # A VM of generation 2 is created without a drive.
+            commands.append(f"if (-not ({drives})) {{ {get_vm(cluster, self.vm)} | Add-VMDvdDrive }}")
+        insert = f"Set-VMDvdDrive -Path {quoted(self.path)}"
+        return steps(*commands, f"{drives} | Where-Object {{ {is_drive} }} | {_FIRST} | {insert}")
 
 
 def image_problems(cluster: Cluster, path: str) -> Iterator[Problem]:
@@ -342,7 +345,7 @@ def boot_devices(order: tuple[StartDevice, ...], before_disks: str = "") -> str:
     return f"({' + '.join(lists.values())})"
 
 
-def _starts_kept(vm: VirtualMachine) -> tuple[tuple[StartAction, float], ...]:
+def _unchanged_start_settings(vm: VirtualMachine) -> tuple[tuple[StartAction, float], ...]:
     """Return the values with which a request leaves the start of a clustered VM alone: its own, and the defaults."""
     return (vm.automatic.start, vm.automatic.delay_seconds), (AS_USUAL.start, AS_USUAL.delay_seconds)
 
@@ -364,7 +367,7 @@ class SetAutomaticActions(Request, frozen=True, tag="set-automatic-actions"):
         vm = cluster.vms.get(self.vm)
         if vm is None:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
-        if vm.highly_available and (self.start, self.delay_seconds) not in _starts_kept(vm):
+        if vm.highly_available and (self.start, self.delay_seconds) not in _unchanged_start_settings(vm):
             text = f"Can't set the automatic start of {vm.name} because it's clustered."
             return (Problem("clustered", text, "The cluster decides when it starts. Set its failover policy instead."),)
         changed = replace(vm, automatic=replace(vm.automatic, stop=self.stop))
@@ -378,8 +381,8 @@ class SetAutomaticActions(Request, frozen=True, tag="set-automatic-actions"):
         if self.stop is StopAction.SAVE and restarts_to_move(vm):
             text = f"{vm.name} can't be saved because it has {vm.devices[0].name} of its node for its exclusive use."
             yield Problem("assigned-device", text, "Select a stop action that shuts it down or turns it off.")
-        deaf = not vm.guest.integration_components or IntegrationService.SHUTDOWN in vm.services_off
-        if self.stop is StopAction.SHUT_DOWN and deaf:
+        cannot_shut_down = not vm.guest.integration_components or IntegrationService.SHUTDOWN in vm.services_off
+        if self.stop is StopAction.SHUT_DOWN and cannot_shut_down:
             text = (
                 f"The guest of {vm.name} can't shut down because the integration service is turned off. It will be "
                 "saved instead."
@@ -388,8 +391,8 @@ class SetAutomaticActions(Request, frozen=True, tag="set-automatic-actions"):
 
     def powershell(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)
-        new = _automatic(AutomaticActions(self.start, self.delay_seconds, self.stop))
-        values = changes({} if vm is None else _automatic(vm.automatic), new)
+        new = _automatic_parameters(AutomaticActions(self.start, self.delay_seconds, self.stop))
+        values = changes({} if vm is None else _automatic_parameters(vm.automatic), new)
         by_hand = f"In its settings, set the automatic start action to {label(self.start)}, after "
         by_hand += f"{self.delay_seconds:.0f} seconds, and the automatic stop action to {label(self.stop)}."
         if vm is not None and vm.highly_available:
@@ -398,7 +401,7 @@ class SetAutomaticActions(Request, frozen=True, tag="set-automatic-actions"):
         return on_vm(cluster, self.vm, setting("Set-VM", values), by_hand)
 
 
-def _automatic(actions: AutomaticActions) -> dict[str, object]:
+def _automatic_parameters(actions: AutomaticActions) -> dict[str, object]:
     return {
         "AutomaticStartAction": START_IN_POWERSHELL[actions.start],
         "AutomaticStartDelay": round(actions.delay_seconds),
@@ -415,12 +418,12 @@ class InstallIntegrationServices(FreeVmRequest, frozen=True, tag="install-integr
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         return (
-            self._why_not(cluster, vm)
+            self._refusal(cluster, vm)
             or warning("restart", f"The integration services are used after the next restart of {vm.name}."),
         )
 
     @staticmethod
-    def _why_not(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
+    def _refusal(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
         if vm.guest.integration_components and not may_lack_components(vm):
             return Problem("installed", f"Integration services are already installed in {vm.name}.")
         if vm.guest.components_at_restart:
@@ -475,22 +478,16 @@ class SetIntegrationServices(FreeVmRequest, frozen=True, tag="set-integration-se
             step = f"In its settings under Integration Services, select all services except: {names}."
             return in_hyper_v_manager(cluster, self.vm, step)
         machine = cluster.vms.get(self.vm)
-        on = [
-            service
-            for service in (IntegrationService if machine is None else machine.services_off)
-            if service not in self.off
-        ]
-        off = [service for service in self.off if machine is None or service not in machine.services_off]
-        verbs = [*(("Enable", service) for service in on), *(("Disable", service) for service in off)]
-        if not verbs:
+        # For an unknown VM, every service is set.
+        were_off = tuple(IntegrationService) if machine is None else machine.services_off
+        switches = [("Enable", service) for service in were_off if service not in self.off]
+        switches += [("Disable", service) for service in self.off if machine is None or service not in were_off]
+        if not switches:
             return NOTHING
-        return steps(
-            f"$vm = {get_vm(cluster, self.vm)}",
-            *(
-                f"{get_service(service)} | {verb}-VMIntegrationService  {comment(service.value)}"
-                for verb, service in verbs
-            ),
-        )
+        commands = [f"$vm = {get_vm(cluster, self.vm)}"]
+        for verb, service in switches:
+            commands.append(f"{get_service(service)} | {verb}-VMIntegrationService  {comment(service.value)}")
+        return steps(*commands)
 
 
 def get_service(service: IntegrationService) -> str:
@@ -515,13 +512,9 @@ class UpdateVmVersion(FreeVmRequest, frozen=True, tag="update-vm-version"):
             yield Problem("newest-version", text)
         elif vm.state is not VmState.OFF:
             text = f"Can't update the configuration version of {vm.name} because it's {vm_state_words(cluster, vm)}."
-            yield Problem("vm-not-off", text, _way_to_off(cluster, vm))
-        elif (
-            held := next(
-                (snapshot for snapshot in vm.snapshots if snapshot.memory_bytes and not snapshot.is_deleted), None
-            )
-        ) is not None:
-            text = f"Can't update the configuration version of {vm.name} because its checkpoint '{held.name}' contains"
+            yield Problem("vm-not-off", text, _turn_off_remedy(cluster, vm))
+        elif names := [snapshot.name for snapshot in vm.snapshots if snapshot.memory_bytes and not snapshot.is_deleted]:
+            text = f"Can't update the configuration version of {vm.name} because its checkpoint '{names[0]}' contains"
             yield Problem("saved-memory", f"{text} memory.", "Delete the checkpoint first.")
         else:
             text = f"{vm.name} can't go back to version {version_of(cluster, vm):.1f}, nor to nodes that need it."
@@ -533,7 +526,7 @@ class UpdateVmVersion(FreeVmRequest, frozen=True, tag="update-vm-version"):
         return f"{get_vm(cluster, self.vm)} | Update-VMVersion -Force"
 
 
-def _way_to_off(cluster: Cluster, vm: VirtualMachine) -> str:
+def _turn_off_remedy(cluster: Cluster, vm: VirtualMachine) -> str:
     """Return what to do so that a VM is off. Its saved state is lost if no node runs its version."""
     if vm.state is not VmState.SAVED:
         return "Shut it down first."

@@ -1,4 +1,4 @@
-"""Requests that take, apply, rename and delete snapshots (checkpoints), and merge their files."""
+"""Requests that take, apply, rename and delete checkpoints (snapshots), and merge their files."""
 
 from __future__ import annotations
 
@@ -62,9 +62,9 @@ from hvgui.requests.vms.settings import can_prepare, checkpoint_type, not_for_co
 
 LONGEST_NAME = 100
 """Maximum length of a snapshot's name."""
-_MOVING = (VmState.RUNNING, VmState.PAUSED)
-_TAKES = (VmState.OFF, VmState.SAVED, VmState.RUNNING, VmState.PAUSED)
-_GOES_BACK = (*_TAKES, VmState.PAUSED_CRITICAL, VmState.CRITICAL)
+_IN_MEMORY_STATES = (VmState.RUNNING, VmState.PAUSED)
+_CAN_TAKE_STATES = (VmState.OFF, VmState.SAVED, VmState.RUNNING, VmState.PAUSED)
+_CAN_APPLY_STATES = (*_CAN_TAKE_STATES, VmState.PAUSED_CRITICAL, VmState.CRITICAL)
 
 CANCELLABLE = frozenset({TaskKind.SNAPSHOT, TaskKind.APPLY_SNAPSHOT, TaskKind.MERGE})
 """Tasks that `CancelSnapshot` ends."""
@@ -131,7 +131,7 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
     """Empty: the VM's name and the moment."""
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        if vm.state not in _TAKES:
+        if vm.state not in _CAN_TAKE_STATES:
             snapshot = in_terms_of(cluster.profile, "snapshot")
             text = f"Can't take a {snapshot} of {vm.name} because it is {vm_state_words(cluster, vm)}."
             remedy = "Start it first." if vm.state is VmState.CRITICAL else "Wait until that has ended."
@@ -160,7 +160,7 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
             text = f"Can't take a checkpoint of {vm.name} because {shared} is a shared disk."
             yield Problem("shared-disk", text, "Back the disk up inside the guest, or remove it first.")
         if not vm.disks:
-            yield _without_disks(cluster, vm)
+            yield _no_disks_problem(cluster, vm)
         yield from _access_problems(cluster, vm, vm.disks)
         kind = checkpoint_type(cluster, vm)
         if kind is CheckpointType.DISABLED:
@@ -183,7 +183,7 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
 
     def powershell(self, cluster: Cluster) -> str:
         by_hand = f"Select Snapshot, and call it {self.name}." if self.name.strip() else "Select Snapshot."
-        return on_vm(cluster, self.vm, _checkpoint(cluster, self.vm, self.name), by_hand)
+        return on_vm(cluster, self.vm, _checkpoint_command(cluster, self.vm, self.name), by_hand)
 
     def powershell_at(self, cluster: Cluster, now_ns: int) -> str:
         """See Request.powershell_at. Later commands find the snapshot by the name that it has in the lab."""
@@ -196,12 +196,12 @@ def default_name(vm: str, now_ns: int) -> str:
     return f"{vm} - {format_clock(now_ns)}"
 
 
-def _checkpoint(cluster: Cluster, vm: VmId, name: str) -> str:
+def _checkpoint_command(cluster: Cluster, vm: VmId, name: str) -> str:
     dated = f"({quoted(f'{vm_name(cluster, vm)} - ')} + (Get-Date -Format s))"
     return f"Checkpoint-VM -SnapshotName {quoted(name.strip()) if name.strip() else dated}"
 
 
-def _turned_off(cluster: Cluster, vm: VmId) -> str:
+def _turn_off_command(cluster: Cluster, vm: VmId) -> str:
     """Return the command that turns a running VM off, so that it stays stopped after a snapshot is applied, as in a
     lab.
     """
@@ -234,9 +234,9 @@ def _access_problems(cluster: Cluster, vm: VirtualMachine, disks: tuple[VirtualD
         text = f"{node.name}, the owner of {vm.name}, is {label(node.state)}."
         yield Problem("node-down", text, "Bring the node up, or move the virtual machine to another node.")
         return
-    away = [disk.name for disk in disks if not disk_access(cluster, vm.owner, disk).is_there]
-    if away:
-        text = f"{node.name} can't access {', '.join(dict.fromkeys(away[:3]))} of {vm.name}."
+    unreachable = [disk.name for disk in disks if not disk_access(cluster, vm.owner, disk).is_there]
+    if unreachable:
+        text = f"{node.name} can't access {', '.join(dict.fromkeys(unreachable[:3]))} of {vm.name}."
         yield Problem("no-way", text, "Restore its storage (path, LUN, SAN or volume), or move the virtual machine.")
 
 
@@ -245,7 +245,7 @@ def memory_to_keep(vm: VirtualMachine, cluster: Cluster | None = None) -> int:
     assumed."""
     if cluster is not None and takes_disks_alone(cluster, vm):
         return 0
-    if vm.state in _MOVING:
+    if vm.state in _IN_MEMORY_STATES:
         return vm.assigned_bytes
     if vm.state is VmState.SAVED:
         return vm.saved_bytes
@@ -287,7 +287,7 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         snapshot = by_id(vm.snapshots)[self.snapshot]
         if self.takes_first:
             yield from TakeSnapshot(self.vm).problems_of(cluster, vm)
-        elif vm.state not in _GOES_BACK:
+        elif vm.state not in _CAN_APPLY_STATES:
             yield Problem(
                 "wrong-state",
                 f"Can't do this while {vm.name} is {vm_state_words(cluster, vm)}.",
@@ -322,10 +322,14 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         return self._commands(cluster, default_name(vm_name(cluster, self.vm), now_ns))
 
     def _commands(self, cluster: Cluster, name: str) -> str:
-        by_hand = "Select Apply, then Take Snapshot and Apply." if self.takes_first else "Select Apply."
-        by_hand += f" Call the new snapshot {name}." if self.takes_first and name else ""
-        take = f"{get_vm(cluster, self.vm)} | {_checkpoint(cluster, self.vm, name)}" if self.takes_first else ""
-        first = steps(take, _turned_off(cluster, self.vm))
+        by_hand = "Select Apply."
+        take = ""
+        if self.takes_first:
+            by_hand = "Select Apply, then Take Snapshot and Apply."
+            if name:
+                by_hand += f" Call the new snapshot {name}."
+            take = f"{get_vm(cluster, self.vm)} | {_checkpoint_command(cluster, self.vm, name)}"
+        first = steps(take, _turn_off_command(cluster, self.vm))
         return self.in_powershell(cluster, "Restore-VMSnapshot -Confirm:$false", by_hand, first)
 
 
@@ -340,18 +344,14 @@ def rest_after(snapshot: Snapshot) -> str:
 
 def _snapshot_access_problems(cluster: Cluster, vm: VirtualMachine, snapshot: Snapshot) -> Iterator[Problem]:
     """Check access to the snapshot's own files, which may be stored elsewhere than the VM's present ones."""
-    yield from (
-        Problem(
-            "other-node",
-            f"{disk.name} of '{snapshot.name}' is on a local disk of {cluster.nodes[disk.local_node].name}.",
-            f"Move {vm.name} to that node first.",
-        )
-        for disk in snapshot.disks
-        if disk.local_node not in (None, vm.owner) and disk.local_node is not None
-    )
-    yield from _access_problems(
-        cluster, vm, tuple(disk for disk in snapshot.disks if disk.local_node in (None, vm.owner))
-    )
+    other_disks = []
+    for disk in snapshot.disks:
+        if disk.local_node is None or disk.local_node == vm.owner:
+            other_disks.append(disk)
+        else:
+            text = f"{disk.name} of '{snapshot.name}' is on a local disk of {cluster.nodes[disk.local_node].name}."
+            yield Problem("other-node", text, f"Move {vm.name} to that node first.")
+    yield from _access_problems(cluster, vm, tuple(other_disks))
 
 
 def _changed_hardware_warnings(cluster: Cluster, vm: VirtualMachine, snapshot: Snapshot) -> Iterator[Problem]:
@@ -411,7 +411,7 @@ class RevertVm(FreeVmRequest, frozen=True, tag="revert"):
             return in_hyper_v_manager(cluster, self.vm, "Select Revert.")
         parent = f"Get-VMSnapshot -ParentOf ({get_vm(cluster, self.vm)})"
         restore = "$checkpoint | Restore-VMSnapshot -Confirm:$false"
-        return steps(f"$checkpoint = {parent}", _turned_off(cluster, self.vm), restore)
+        return steps(f"$checkpoint = {parent}", _turn_off_command(cluster, self.vm), restore)
 
 
 class RenameSnapshot(OneSnapshot, frozen=True, tag="rename-snapshot"):
@@ -441,8 +441,8 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
     subtree: bool = False
 
     def title(self, cluster: Cluster) -> str:
-        what = " and its subtree" if self.subtree else ""
-        return f"Delete {self.snapshot_text(cluster)}{what} of {vm_name(cluster, self.vm)}"
+        subtree_text = " and its subtree" if self.subtree else ""
+        return f"Delete {self.snapshot_text(cluster)}{subtree_text} of {vm_name(cluster, self.vm)}"
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         checkpoint = by_id(vm.snapshots)[self.snapshot]
@@ -469,19 +469,19 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
     def merging(self, vm: VirtualMachine) -> Merging | None:
         """Return the merge that follows. None: other snapshots still depend on the files."""
         below = descendants(vm.snapshots, self.snapshot) if self.subtree else ()
-        gone = {self.snapshot, *(descendant.id for descendant in below)}
+        deleted_ids = {self.snapshot, *(descendant.id for descendant in below)}
         tree = tuple(
-            replace(snapshot, is_deleted=True) if snapshot.id in gone else snapshot for snapshot in vm.snapshots
+            replace(snapshot, is_deleted=True) if snapshot.id in deleted_ids else snapshot for snapshot in vm.snapshots
         )
         return next_merging(replace(vm, snapshots=tree))
 
     def _merge_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         """Check that there is enough space for the merge that follows."""
         merging = self.merging(vm)
-        short = room_problem(cluster, vm, merging) if merging is not None else None
-        if short is not None:
-            text = f"{short.message} The files are merged when there is enough space."
-            yield warning("merge-needs-room", text, short.remedy)
+        problem = room_problem(cluster, vm, merging) if merging is not None else None
+        if problem is not None:
+            text = f"{problem.message} The files are merged when there is enough space."
+            yield warning("merge-needs-room", text, problem.remedy)
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         return with_findings(self, cluster, super().check(cluster))
@@ -524,9 +524,8 @@ class Merging(msgspec.Struct, frozen=True):
         for upper, merged in self.pairs:
             if merged.path != upper.path:
                 home = (upper.volume, upper.lun)
-                bytes_by_home[home] = bytes_by_home.get(home, 0) + max(
-                    0, merged.file_bytes - before.get(merged.path, 0)
-                )
+                growth_bytes = max(0, merged.file_bytes - before.get(merged.path, 0))
+                bytes_by_home[home] = bytes_by_home.get(home, 0) + growth_bytes
         return bytes_by_home
 
 
@@ -650,7 +649,7 @@ class CancelSnapshot(CancelRequest, frozen=True, tag="cancel-snapshot"):
         return in_terms_of(cluster.profile, text).format(vm=vm_name(cluster, task.vm))
 
 
-def _without_disks(cluster: Cluster, vm: VirtualMachine) -> Problem:
+def _no_disks_problem(cluster: Cluster, vm: VirtualMachine) -> Problem:
     subject = f"a {in_terms_of(cluster.profile, 'snapshot')} of {vm.name}"
     if has_unread_disks(cluster, vm):
         text = f"Can't simulate {subject} because no disks of it were read."

@@ -214,12 +214,12 @@ def test_large_cluster_rates_the_same_targets_in_steps(
 
 @pytest.mark.thorough
 def test_large_cluster_rates_one_node_per_step_for_a_copy(paced: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:
-    cluster, guids, rated, rate = paced.context.cluster, Guids(), [], HostRatings._rated
+    cluster, guids, rated, rate = paced.context.cluster, Guids(), [], HostRatings._rate
     draft = CopyChoices((cluster.vms[VM],), ("COPY",))
     whole = CopyPlanning(draft, cluster, guids)
     list(whole.steps())
     monkeypatch.setattr(import_plan, "FEW_VMS", 0)
-    monkeypatch.setattr(HostRatings, "_rated", lambda *given: rated.append(1) or rate(*given))
+    monkeypatch.setattr(HostRatings, "_rate", lambda *given: rated.append(1) or rate(*given))
     planning = CopyPlanning(draft, cluster, guids)
     counts = [len(rated) for _ in planning.steps()]
     assert max(after - before for before, after in pairwise([0, *counts])) == 1

@@ -48,7 +48,7 @@ def course(cluster: Cluster) -> Course:
     The rule stops as soon as no VM waits. A VM that no other node may host keeps it going to the end.
     """
     failover = _FailoverOnCopy(change(cluster.fork(), vm_on(NODE1, 99, 1, possible_owners=(NODE1,), **LOW)), (NODE1,))
-    failover.to_the_end(inf)
+    failover.run(inf)
     assert all(runs == pytest.approx(boots + BOOT) for boots, runs in failover._started_seconds.values())
     return Course({vm: times[0] for vm, times in failover._started_seconds.items()}, failover._cluster)
 
