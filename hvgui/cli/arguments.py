@@ -52,7 +52,7 @@ COMMANDS = {
         "RVTools export or another table",
     ),
     "readings": CommandEntry(
-        "readings:add_readings_arguments",
+        "readings_command:add_readings_arguments",
         "LAB.hvlab [--add FILE ...] [--changes] [--json]",
         "list the readings of a lab's real cluster, and add inventories to them",
     ),

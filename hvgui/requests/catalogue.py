@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+import hvgui.requests.add_readings
 import hvgui.requests.balancing.load_balancing
 import hvgui.requests.checks.disk_plan
 import hvgui.requests.failover.affinity
@@ -31,7 +32,6 @@ import hvgui.requests.nodes.repairs
 import hvgui.requests.nodes.servers
 import hvgui.requests.nodes.servicing
 import hvgui.requests.nodes.shutdown
-import hvgui.requests.readings
 import hvgui.requests.storage.corrections
 import hvgui.requests.storage.disks
 import hvgui.requests.storage.expand_disk

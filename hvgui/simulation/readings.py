@@ -9,7 +9,7 @@ from os import PathLike
 from msgspec.structs import astuple
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.readings import Reading, Readings
+from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.comparing.changes import InventoryChange, changes_since
 from hvgui.exchange.inventory.comparing.summary import TOTALS_COLUMNS, YEAR_SERIES, findings_of

@@ -65,7 +65,7 @@ _MAX_DIFFERENCES = 30
 _RELEASE = re.compile(r"Windows Server 20\d\d( R2)?( SP1)?")
 
 
-class _Difference(NamedTuple):
+class _ReleaseDifference(NamedTuple):
     """A failed request or an incident, with the releases on which it has happened."""
 
     at_seconds: float
@@ -390,7 +390,7 @@ def _representative_outcome(runs: list[Run], number: int) -> RequestOutcome:
 
 def _differences(runs: list[Run], title_of: Callable[[RequestOutcome], str]) -> list[str]:
     """Return why requests failed, and the incidents that only some releases have, grouped by those releases."""
-    groups: dict[tuple[str, ...], list[_Difference]] = {}
+    groups: dict[tuple[str, ...], list[_ReleaseDifference]] = {}
     for difference in _find_differences(runs, title_of):
         groups.setdefault(tuple(difference.releases), []).append(difference)
     lines: list[str] = []
@@ -405,15 +405,15 @@ def _differences(runs: list[Run], title_of: Callable[[RequestOutcome], str]) -> 
     return lines
 
 
-def _find_differences(runs: list[Run], title_of: Callable[[RequestOutcome], str]) -> list[_Difference]:
+def _find_differences(runs: list[Run], title_of: Callable[[RequestOutcome], str]) -> list[_ReleaseDifference]:
     """Return the failed requests, and the first incident of each kind unless all releases have it."""
     # A request is known by its number, and an incident by its code.
-    differences: dict[tuple[int | str, str], _Difference] = {}
+    differences: dict[tuple[int | str, str], _ReleaseDifference] = {}
 
     def add(subject: int | str, message: str, at_seconds: float, sentence: str, release: str) -> None:
         # Many messages name the release, and are the same otherwise.
         key = (subject, _RELEASE.sub("", message))
-        differences.setdefault(key, _Difference(at_seconds, sentence, [])).releases.append(release)
+        differences.setdefault(key, _ReleaseDifference(at_seconds, sentence, [])).releases.append(release)
 
     for profile, rehearsal in runs:
         for number, outcome in enumerate(rehearsal.requests):

@@ -11,8 +11,8 @@ from hvgui.cluster.records.gaps import FactGaps
 from hvgui.cluster.records.network import LabSurroundings, Link, Network, VirtualSwitch
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.past_migrations import PastMigrations
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.records.quorum import BY_RELEASE, HeartbeatSettings, QuorumSettings, usual_heartbeat
-from hvgui.cluster.records.readings import Readings
 from hvgui.cluster.records.settings import Chaos, MaintenancePlan, MigrationSettings
 from hvgui.cluster.records.sources import InputSources
 from hvgui.cluster.records.storage import DetachedDisk, DiskKey, Lun, San, StoragePath, Volume

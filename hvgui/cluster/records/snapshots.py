@@ -1,4 +1,4 @@
-"""The snapshots (checkpoints) of a VM as a tree, each with frozen disks, settings and sometimes memory.
+"""The checkpoints (snapshots) of a VM as a tree, each with frozen disks, settings and sometimes memory.
 
 Taking a snapshot freezes the file of every disk, and the VM continues in a differencing disk based on it. Each snapshot
 therefore has its own files, whose parents belong to the previous snapshot, and the tree of snapshots is the tree of

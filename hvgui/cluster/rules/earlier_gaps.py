@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.gaps import MAX_NOTES, BadState, FactGap, FactGaps, GapCause, ReportedFault, Topic
-from hvgui.cluster.records.readings import Reading
+from hvgui.cluster.records.past_readings import Reading
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import UnreadMemory, VirtualMachine
 from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE, UNREPORTED_MEMORY_NOTE

@@ -10,7 +10,7 @@ from typing import NamedTuple
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.readings import Reading, Readings
+from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.results.use_trend import UseTrend
 from hvgui.cluster.rules.thin_volumes import room_bytes

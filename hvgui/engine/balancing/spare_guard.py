@@ -56,7 +56,7 @@ class NMinus1Capacity:
         for node in range(tables.nodes):
             self._update(node)
         self._answers: dict[int, bool] = {}
-        self._planned: _PlannedCluster | None = None
+        self._planned: _ClusterAfterMoves | None = None
 
     def keeps(self, step: BalancingMove) -> bool:
         """Return whether every node that is covered stays covered after the move."""
@@ -100,7 +100,7 @@ class NMinus1Capacity:
             return True
         if tables.restarts is None:
             return False
-        self._planned = self._planned or _PlannedCluster(tables, tables.restarts.spare)
+        self._planned = self._planned or _ClusterAfterMoves(tables, tables.restarts.spare)
         return self._planned.with_owners(owner).has_room_without(tables.node_ids[node])
 
     def _takers_of(self, node: int, vms: Rows) -> Mask:
@@ -152,7 +152,7 @@ def _vms_that_fit(room: Column, size: Column) -> Column:
     return pieces
 
 
-class _PlannedCluster:
+class _ClusterAfterMoves:
     """A copy of the cluster that follows the owners of a plan. Nodes that are to be emptied accept no VMs there."""
 
     def __init__(self, tables: Population, now: SpareCapacity) -> None:

@@ -1,5 +1,6 @@
 """Imports every module that handles requests, so that its handlers are registered."""
 
+import hvgui.engine.procedures.add_readings
 import hvgui.engine.procedures.balancing.load_balancing
 import hvgui.engine.procedures.cancel
 import hvgui.engine.procedures.failover.affinity
@@ -28,7 +29,6 @@ import hvgui.engine.procedures.nodes.repairs
 import hvgui.engine.procedures.nodes.servers
 import hvgui.engine.procedures.nodes.servicing
 import hvgui.engine.procedures.nodes.shutdown
-import hvgui.engine.procedures.readings
 import hvgui.engine.procedures.storage.corrections
 import hvgui.engine.procedures.storage.disks
 import hvgui.engine.procedures.storage.expand_disk

@@ -7,7 +7,7 @@ from datetime import date, timedelta
 from random import Random
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.readings import DailySeries, Readings, daily_series
+from hvgui.cluster.records.past_readings import DailySeries, Readings, daily_series
 
 _DAYS = 365
 # What was added in the year, as a share of today's use.

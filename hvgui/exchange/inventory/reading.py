@@ -19,7 +19,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import FactGaps, Topic
 from hvgui.cluster.records.joined_logs import packed_excerpts
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.records.sources import Input, Origin, Source
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.consistency import beyond_limits, inconsistencies

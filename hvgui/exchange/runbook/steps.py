@@ -40,6 +40,7 @@ from hvgui.exchange.runbook.plan import (
     with_roles_by_id,
 )
 from hvgui.exchange.runbook.step_parts import arc_warnings, role_ids, with_hosts
+from hvgui.requests.add_readings import AddReadings
 from hvgui.requests.balancing.load_balancing import DismissTip
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.core.powershell import (
@@ -96,7 +97,6 @@ from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
 from hvgui.requests.nodes.repairs import RestoreLater
 from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
-from hvgui.requests.readings import AddReadings
 from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, EnterCopyTime, SetFileSystem, SetOdx
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.expand_disk import ExpandDisk

@@ -12,7 +12,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.command import CommandPlan, Planning, does_damage
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.model.cluster_view import Refresh
-from hvgui.gui.model.labels.quorum import rated_consequences
+from hvgui.gui.model.labels.consequences import rated_consequences
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import counted, tr

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
-from hvgui.cluster.records.readings import Reading, Readings
+from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.exchange.recognition import FileKind, kind_of
 from hvgui.lab.file.first_state import readings_of_lab
 from hvgui.lab.file.opening import last_saved_world

@@ -7,7 +7,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.readings import ClusterAsRead, Readings
+from hvgui.cluster.records.past_readings import ClusterAsRead, Readings
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.exchange.inventory.comparing.summary import readings_of_first_state

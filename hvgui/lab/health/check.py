@@ -18,7 +18,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import Question
-from hvgui.cluster.records.readings import Reading
+from hvgui.cluster.records.past_readings import Reading
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.rules.gaps import doubts

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.readings import ClusterAsRead, Reading, Readings
+from hvgui.cluster.records.past_readings import ClusterAsRead, Reading, Readings
 from hvgui.cluster.rules.sources import SIZES, Subject, inputs_of, is_tried
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Literal, NamedTuple
 
-from hvgui.cluster.records.readings import Reading, Readings
+from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import format_date
 from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChange, changes_since

@@ -10,11 +10,11 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.exchange.inventory.comparing.changes import why_no_reading
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.lab.importing.inventory import import_inventory
-from hvgui.requests.readings import AddReadings
+from hvgui.requests.add_readings import AddReadings
 
 
 class FoundReadings(msgspec.Struct, frozen=True):

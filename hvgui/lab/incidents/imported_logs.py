@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.readings import ClusterAsRead, Readings
+from hvgui.cluster.records.past_readings import ClusterAsRead, Readings
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.incident import BlindSpot, BlindSpotKind, WhatHappened
 from hvgui.cluster.values.calendar import MINUTE_NS, WEEK_NS

@@ -5,7 +5,7 @@ from __future__ import annotations
 import zlib
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.readings import ClusterAsRead
+from hvgui.cluster.records.past_readings import ClusterAsRead
 from hvgui.engine.saving import saved_world
 
 

@@ -13,7 +13,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import GIGABIT
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, Lun, Slot
 from hvgui.cluster.records.storage_pool import Resiliency

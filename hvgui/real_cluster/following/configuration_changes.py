@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import Topic
-from hvgui.cluster.records.readings import ClusterFacts
+from hvgui.cluster.records.past_readings import ClusterFacts
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.exchange.inventory.comparing.changes import InventoryChange, changes_in_facts

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.gaps import GapCause, Topic
-from hvgui.cluster.records.readings import ClusterAsRead
+from hvgui.cluster.records.past_readings import ClusterAsRead
 from hvgui.cluster.records.tasks import KEPT, EndedTask, Operations, TaskKind, TaskState
 from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.values.ids import TaskId

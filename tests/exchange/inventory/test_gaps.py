@@ -13,8 +13,8 @@ from collected_inventories import GIB, Json, cluster_of, collected_by, sound_inv
 from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import FactGaps, GapCause, Question, Topic
+from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.cluster.records.quorum import QuorumModel
-from hvgui.cluster.records.readings import Reading, Readings
 from hvgui.cluster.results.assessment import OPEN_QUESTION_NOTE, UNKNOWN_MEMORY_NOTE
 from hvgui.cluster.rules.gap_topics import TOPICS
 from hvgui.cluster.rules.gaps import doubts, gap_clause, gap_phrase, gap_remedy, open_faults, open_gaps

@@ -10,7 +10,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.joined_logs import MAX_EVENTS_OF_A_NUMBER, joined_excerpts, without_floods
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.merging.merge import merged_inventory

@@ -11,7 +11,7 @@ from typing import Any
 import pytest
 
 from hvgui.cluster.records.past_nights import NOT_COLLECTED, NightStep, PastNight
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.patch_times import install_time
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory

@@ -14,7 +14,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui import Lab, cli
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.comparing.changes import changes_since, compare_with_lab
 from hvgui.exchange.inventory.format.powershell_json import InventoryError

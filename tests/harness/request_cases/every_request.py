@@ -6,7 +6,7 @@ from failover_labs import ONE_OF_EACH_ON_THE_CLUSTER
 from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode, LoadWatch, WatchMode
 from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, ResiliencySettings
 from hvgui.cluster.records.network import NetworkRole, SwitchKind
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.records.storage import Controller, FileSystem
 from hvgui.cluster.records.storage_pool import RepairSpeed, Resiliency
 from hvgui.cluster.records.vm_settings import (
@@ -28,6 +28,7 @@ from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
+from hvgui.requests.add_readings import AddReadings
 from hvgui.requests.balancing.load_balancing import DismissTip, ImplementTip, SetAutoBalancer, SetLoadWatch
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.affinity import AddAffinityRule, RemoveAffinityRule, SetAffinityRule, SetAntiAffinity
@@ -64,7 +65,6 @@ from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
 from hvgui.requests.nodes.servers import ReplaceProcessors
 from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates, SetNodeMemory
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
-from hvgui.requests.readings import AddReadings
 from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, EnterCopyTime, SetFileSystem, SetOdx
 from hvgui.requests.storage.expand_disk import CancelExpandDisk, ExpandDisk
 from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume

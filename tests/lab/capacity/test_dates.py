@@ -9,7 +9,7 @@ import pytest
 
 from capacity_promises import TODAY, forecast_and_truth
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.readings import Readings, daily_series
+from hvgui.cluster.records.past_readings import Readings, daily_series
 from hvgui.cluster.results.capacity import CapacityResource, growth_factor
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.trend import trend_of

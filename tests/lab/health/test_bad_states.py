@@ -12,8 +12,8 @@ from hvgui import Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.records.quorum import QuorumModel
-from hvgui.cluster.records.readings import Readings
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.quorum import reaches_witness

@@ -12,8 +12,8 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.past_readings import Reading, ReadingDetails, Readings, VolumeSize, daily_series
 from hvgui.cluster.records.quorum import QuorumModel
-from hvgui.cluster.records.readings import Reading, ReadingDetails, Readings, VolumeSize, daily_series
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import Priority, VirtualMachine
 from hvgui.cluster.releases.profiles import PROFILES

@@ -33,7 +33,7 @@ from dormant_conditions import (
 )
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, Check, FactGaps, ReportedFault
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.results.validation import Verdict
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.inventory.anonymizing import anonymize_inventory

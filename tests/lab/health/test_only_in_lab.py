@@ -10,7 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui import Lab, cli
-from hvgui.cluster.records.readings import ClusterAsRead
+from hvgui.cluster.records.past_readings import ClusterAsRead
 from hvgui.cluster.records.vm_settings import Clients, VideoStream
 from hvgui.cluster.values.units import GIB
 from hvgui.lab.health.check import first_look

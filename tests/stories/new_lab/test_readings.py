@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QDialog, QListWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChange
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.gui.features.new_lab.import_cluster import ChangesPage, ReadBy

@@ -1,4 +1,4 @@
-"""Takes, applies, renames and deletes snapshots (checkpoints), and merges the files of deleted ones.
+"""Takes, applies, renames and deletes checkpoints (snapshots), and merges the files of deleted ones.
 
 ==============  =============================================  ======================================================
 Procedure       Step                                           Cancel; node down; VM's disks lost (turned off: not

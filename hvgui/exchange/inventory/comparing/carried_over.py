@@ -12,7 +12,7 @@ from typing import Any
 from msgspec.structs import fields, replace
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.readings import ClusterFacts
+from hvgui.cluster.records.past_readings import ClusterFacts
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities

@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.readings import ClusterFacts, Fact, ObjectFacts, Reading, Readings
+from hvgui.cluster.records.past_readings import ClusterFacts, Fact, ObjectFacts, Reading, Readings
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.comparing.change_words import change_words

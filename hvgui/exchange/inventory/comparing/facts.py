@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.readings import ClusterFacts, Fact, ObjectFacts
+from hvgui.cluster.records.past_readings import ClusterFacts, Fact, ObjectFacts
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind, LunUse, Volume

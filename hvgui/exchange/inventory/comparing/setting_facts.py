@@ -7,7 +7,7 @@ separates the name of a table from that of a property in it.
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.readings import Fact
+from hvgui.cluster.records.past_readings import Fact
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.live_migration import smb_limit_share, transport_of
 

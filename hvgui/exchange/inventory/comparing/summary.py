@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
-from hvgui.cluster.records.readings import (
+from hvgui.cluster.records.past_readings import (
     DailySeries,
     NodeSize,
     Reading,

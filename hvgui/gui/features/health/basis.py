@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 
 from hvgui.cluster.records.events import Level
-from hvgui.cluster.records.readings import Reading
+from hvgui.cluster.records.past_readings import Reading
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.gui.features.health.side_panels import BasisLine

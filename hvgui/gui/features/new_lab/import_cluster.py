@@ -15,7 +15,7 @@ from PySide6.QtCore import QSize, Signal
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.cluster.results.brief import Remark, brief_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import unique_name

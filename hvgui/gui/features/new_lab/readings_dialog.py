@@ -11,7 +11,7 @@ from PySide6.QtCore import Qt
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QHeaderView, QProgressBar, QTreeWidget, QTreeWidgetItem, QWidget
 
-from hvgui.cluster.records.readings import Reading, Readings
+from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.inventory.comparing.changes import ChangeKind, InventoryChange, changes_since

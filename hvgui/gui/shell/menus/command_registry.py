@@ -12,7 +12,7 @@ from hvgui.gui.commands.availability import AvailabilityChecker
 from hvgui.gui.commands.command import Availability, Command, CommandPlan, Planning, chosen, does_damage
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, import_named, is_assembling, open_in_steps
-from hvgui.gui.model.labels.quorum import stops_nodes
+from hvgui.gui.model.labels.consequences import stops_nodes
 from hvgui.gui.model.scheduling import Pacing, Slices, soon
 from hvgui.gui.shell.menus.all_commands import COMMANDS
 from hvgui.gui.shell.menus.command_menus import LaidOutMenu

@@ -21,10 +21,10 @@ from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.health.votes_panel import lay_out as lay_out_votes
 from hvgui.gui.features.network.map_painting import lay_out, rail_segments
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.consequences import rated_consequences, stops_nodes
 from hvgui.gui.model.labels.failover import detection_range, failover_rows, heartbeat_rows
 from hvgui.gui.model.labels.network import network_state, partition_text
 from hvgui.gui.model.labels.nodes import node_look, node_state
-from hvgui.gui.model.labels.quorum import rated_consequences, stops_nodes
 from hvgui.gui.model.votes import count_votes, survivals, vote_of
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.failures import MisconfigureNode

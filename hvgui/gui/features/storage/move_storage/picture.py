@@ -21,7 +21,7 @@ from hvgui.requests.core.request import vm_name
 _MAX_BARS = 2
 
 
-class _Row(NamedTuple):
+class _PlaceRow(NamedTuple):
     place: StoragePlace
     more_bytes: int
     change: SpaceChange
@@ -55,34 +55,36 @@ class MovePicture(QWidget):
         self._more.setText(counted(left_out, "The rest goes to another volume.", "The rest goes to {count} volumes."))
         self._more.setVisible(left_out > 0)
 
-    def _source_rows(self) -> list[_Row]:
+    def _source_rows(self) -> list[_PlaceRow]:
         job = self._job
         leaving_bytes = job.moved.leaving
         source = job.source or max(leaving_bytes, key=leaving_bytes.__getitem__, default=None)
         if source is None or source.is_local:
             return []
         if job.phase.is_over:
-            return [_Row(source, 0, NO_CHANGE, self._vms())]
+            return [_PlaceRow(source, 0, NO_CHANGE, self._vms())]
         more_bytes = -leaving_bytes[source] if job.phase is JobPhase.DRAFTING else 0
-        return [_Row(source, more_bytes, SpaceChange(is_leaving=True), self._vms())]
+        return [_PlaceRow(source, more_bytes, SpaceChange(is_leaving=True), self._vms())]
 
-    def _target_rows(self) -> list[_Row]:
+    def _target_rows(self) -> list[_PlaceRow]:
         job = self._job
         if job.phase.is_over or not job.moves:
-            return [_Row(target, 0, NO_CHANGE, self._vms()) for target in job.targets]
+            return [_PlaceRow(target, 0, NO_CHANGE, self._vms()) for target in job.targets]
         return [self._arrival(target) for target in job.targets]
 
-    def _arrival(self, target: StoragePlace) -> _Row:
+    def _arrival(self, target: StoragePlace) -> _PlaceRow:
         job = self._job
         vms = [move.vm for move in job.moves if StoragePlace(move.volume, move.lun) == target]
         label = counted(len(vms), "{vm}", "{count} VMs", vm=vm_name(job.cluster, vms[0]))
         size_bytes = job.moved.arriving[target]
         max_bytes = size_bytes + job.moved.growth[target]
         if job.phase is not JobPhase.RUNNING:
-            return _Row(target, size_bytes, SpaceChange(size_bytes, max_bytes, label), [])
+            return _PlaceRow(target, size_bytes, SpaceChange(size_bytes, max_bytes, label), [])
         # A volume reserves the space for a file from the start.
         done_share = sum(part.done_share for part in job.parts) / len(job.parts)
-        return _Row(target, 0, SpaceChange(size_bytes, max_bytes, label, done_share, target.volume is not None), [])
+        return _PlaceRow(
+            target, 0, SpaceChange(size_bytes, max_bytes, label, done_share, target.volume is not None), []
+        )
 
     def _vms(self) -> list[VmId]:
         return [move.vm for move in self._job.moves] or list(self._job.vms)

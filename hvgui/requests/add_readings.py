@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from hvgui.cluster.values.names import plural
 from hvgui.engine.state.agenda import handles
-from hvgui.requests.readings import AddReadings
+from hvgui.requests.add_readings import AddReadings
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

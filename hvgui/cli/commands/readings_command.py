@@ -11,7 +11,7 @@ import msgspec
 
 from hvgui.cli.files import record_with_readings
 from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_json, print_line, print_lines, progress
-from hvgui.cluster.records.readings import Readings
+from hvgui.cluster.records.past_readings import Readings
 from hvgui.exchange.inventory.comparing.changes import changes_since
 from hvgui.exchange.inventory.comparing.summary import TOTALS_COLUMNS, findings_of
 from hvgui.lab.batch.unattended import open_unattended
