@@ -92,7 +92,7 @@ _WAITING_FOR_MEMORY = Phase.WAITING_FOR_MEMORY
 _ACCESS_TO_VOLUME = attrgetter("lun", "coordinator", "state", "moving_to", "share")
 _FIRST_REVISIONS = count(step=2**40)
 """Each cluster counts in a range of its own, so that a cache also notices when the whole cluster is replaced."""
-_Home = tuple[bool, int]
+_StoragePlaceKey = tuple[bool, int]
 """(True, a volume's ID) or (False, a LUN's ID)."""
 
 _Arguments = TypeVarTuple("_Arguments")
@@ -177,8 +177,8 @@ class Cluster:
     gaps: FactGaps
 
     def __init__(self, record: ClusterRecord) -> None:
-        given = {name: getattr(record, name) for name in record.__struct_fields__}
-        for name, value in given.items():
+        fields = {name: getattr(record, name) for name in record.__struct_fields__}
+        for name, value in fields.items():
             setattr(self, name, {} if isinstance(value, tuple) else value)
         self._on_storage = StorageIndex()
         self._copies = Copies()
@@ -214,7 +214,7 @@ class Cluster:
         self.access_changes = first
         """How a node reaches a LUN or a volume, or how fast."""
         self._changed: dict[tuple[type, object], Record] = {}
-        for value in given.values():
+        for value in fields.values():
             if isinstance(value, tuple):
                 for item in value:
                     self.put(item)
@@ -249,8 +249,8 @@ class Cluster:
     def record(self) -> ClusterRecord:
         """Return the cluster as plain records."""
         values: dict[str, Any] = {name: getattr(self, name) for name in ClusterRecord.__struct_fields__}
-        for last, there in (("last_volume_id", self.volumes), ("last_vm_id", self.vms), ("last_node_id", self.nodes)):
-            values[last] = values[last] if values[last] > max(there, default=-1) else -1
+        for last, records in (("last_volume_id", self.volumes), ("last_vm_id", self.vms), ("last_node_id", self.nodes)):
+            values[last] = values[last] if values[last] > max(records, default=-1) else -1
         for name, value in values.items():
             if isinstance(value, dict):
                 values[name] = tuple(value.values())
@@ -272,8 +272,11 @@ class Cluster:
                 self.access_changes += 1
             self.volumes[record.id] = self._changed[Volume, record.id] = record
             self.last_volume_id = max(self.last_volume_id, record.id)
-            if (thin := self.pool.thin_volume(record.lun)) and (now := thin.holding(record.used_bytes)) != thin:
-                self._put_rare(self.pool.with_volume(now))
+            thin = self.pool.thin_volume(record.lun)
+            if thin is not None:
+                resized = thin.holding(record.used_bytes)
+                if resized != thin:
+                    self._put_rare(self.pool.with_volume(resized))
         else:
             self._put_rare(record)
 
@@ -685,12 +688,12 @@ def _memory_of_nodes(cluster: Cluster) -> list[tuple[NodeId, int, int]]:
 
 
 class StorageIndex:
-    """Keeps the index up to date with each changed record. VMs whose disks haven't changed are skipped."""
+    """Which VMs have disks on each volume and LUN, and how much of each LUN is used. Each changed record updates it."""
 
     __slots__ = ("_used", "_vms", "with_snapshots")
 
     def __init__(self) -> None:
-        self._vms: dict[_Home, dict[VmId, None]] = {}
+        self._vms: dict[_StoragePlaceKey, dict[VmId, None]] = {}
         self._used: dict[LunId, int] = {}
         self.with_snapshots = 0
         """How many VMs have snapshots."""
@@ -708,8 +711,8 @@ class StorageIndex:
         old = before.disks if before is not None else ()
         new = after.disks if after is not None else ()
         if before is None or after is None or before.snapshots is not after.snapshots:
-            self._count_frozen(before, -1)
-            self._count_frozen(after, +1)
+            self._count_snapshots(before, -1)
+            self._count_snapshots(after, +1)
         if old is new or _are_on_same_volumes(old, new):
             return
         self._count(old, -1)
@@ -717,15 +720,15 @@ class StorageIndex:
         present = after if after is not None else before
         if present is None:
             return
-        left = _homes(old)
-        come = _homes(new)
-        for home in left:
-            if home not in come:
+        old_places = _storage_places(old)
+        new_places = _storage_places(new)
+        for home in old_places:
+            if home not in new_places:
                 self._vms[home].pop(present.id, None)
-        for home in come:
+        for home in new_places:
             self._vms.setdefault(home, {})[present.id] = None
 
-    def _count_frozen(self, vm: VirtualMachine | None, sign: int) -> None:
+    def _count_snapshots(self, vm: VirtualMachine | None, sign: int) -> None:
         """Count the files of a VM's snapshots, and their saved memory, which is stored with the first disk."""
         if vm is None or not vm.snapshots:
             return
@@ -768,8 +771,8 @@ def _are_on_same_volumes(old: tuple[VirtualDisk, ...], new: tuple[VirtualDisk, .
     return len(old) == len(new)
 
 
-def _homes(disks: Iterable[VirtualDisk]) -> dict[_Home, None]:
-    homes: dict[_Home, None] = {}
+def _storage_places(disks: Iterable[VirtualDisk]) -> dict[_StoragePlaceKey, None]:
+    homes: dict[_StoragePlaceKey, None] = {}
     for disk in disks:
         if disk.volume is not None:
             homes[(True, disk.volume)] = None

@@ -27,9 +27,9 @@ class AcceptedRisks(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def of(self, key: str) -> AcceptedRisk | None:
         """Return the accepted risk with this key, if there is one."""
-        own = next((risk for risk in self.risks if risk.key == key), None)
-        if own is not None:
-            return own
+        accepted = next((risk for risk in self.risks if risk.key == key), None)
+        if accepted is not None:
+            return accepted
         # Until 0.6, these were part of the finding on the state of their node or pool, and made that critical.
         kind, _, name = key.partition(":")
         former_key = {NODE_NEEDED: f"node:{name}", POOL_AT_RISK: "pool:degraded"}.get(kind)

@@ -59,7 +59,7 @@ class WatchedResource(enum.Enum):
     NETWORK = "network"
 
 
-_PLACE_OF = {resource: place for place, resource in enumerate(WatchedResource)}
+_RESOURCE_INDEX = {resource: place for place, resource in enumerate(WatchedResource)}
 
 
 class Patience(msgspec.Struct, frozen=True):
@@ -134,7 +134,7 @@ class LoadWatch(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def limit(self, resource: WatchedResource) -> float:
         """Return the share of a resource above which a node is overloaded."""
-        return self.limits[_PLACE_OF[resource]]
+        return self.limits[_RESOURCE_INDEX[resource]]
 
     @property
     def limits(self) -> tuple[float, ...]:
@@ -278,8 +278,8 @@ class PowerCourse(msgspec.Struct, frozen=True, omit_defaults=True):
 
 def saved_node_seconds(course: PowerCourse, nodes: Iterable[Node], now_ns: int) -> float:
     """Return how long nodes have been off to save power, added up over all nodes."""
-    still = sum(max(0, now_ns - (node.saving_since_ns or 0)) for node in nodes if node.saves_power)
-    return (course.saved_ns + still) / NANOSECONDS
+    still_off_ns = sum(max(0, now_ns - (node.saving_since_ns or 0)) for node in nodes if node.saves_power)
+    return (course.saved_ns + still_off_ns) / NANOSECONDS
 
 
 def saved_kilowatt_hours(settings: PowerSaving, course: PowerCourse, nodes: Iterable[Node], now_ns: int) -> float:

@@ -131,8 +131,10 @@ class Changes(msgspec.Struct, frozen=True):
     """When a followed cluster has been read fully again. Empty: it hasn't."""
 
     def __bool__(self) -> bool:
-        gone = self.removed_vms or self.ended_tasks or self.removed_volumes or self.removed_disks or self.removed_nodes
-        return bool(self.records or gone or self.shared_volumes_enabled or self.collected)
+        removed = (
+            self.removed_vms or self.ended_tasks or self.removed_volumes or self.removed_disks or self.removed_nodes
+        )
+        return bool(self.records or removed or self.shared_volumes_enabled or self.collected)
 
 
 class NetChanges:
@@ -152,17 +154,17 @@ class NetChanges:
 
     def add(self, changes: Changes) -> None:
         """Add the next change. Its removals are applied before its additions."""
-        for kind, gone in (
+        for kind, removed_keys in (
             (Task, changes.ended_tasks),
             (VirtualMachine, changes.removed_vms),
             (Volume, changes.removed_volumes),
             (DetachedDisk, changes.removed_disks),
             (Node, changes.removed_nodes),
         ):
-            for removed in gone:
+            for removed in removed_keys:
                 self._records.pop((kind, removed), None)
         if changes.removed_nodes:
-            self._forget_ties(set(changes.removed_nodes))
+            self._forget_links_and_paths(set(changes.removed_nodes))
         self._tasks.update(dict.fromkeys(changes.ended_tasks))
         self._vms.update(dict.fromkeys(changes.removed_vms))
         self._volumes.update(dict.fromkeys(changes.removed_volumes))
@@ -185,14 +187,14 @@ class NetChanges:
             self._collected,
         )
 
-    def _forget_ties(self, nodes: set[NodeId]) -> None:
+    def _forget_links_and_paths(self, nodes: set[NodeId]) -> None:
         """Remove the links and paths of a removed server."""
-        ties = [
+        keys = [
             key
             for key, record in self._records.items()
             if isinstance(record, Link | StoragePath) and record.node in nodes
         ]
-        for key in ties:
+        for key in keys:
             del self._records[key]
 
 

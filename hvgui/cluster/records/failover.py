@@ -161,12 +161,11 @@ class GroupSets(msgspec.Struct, frozen=True, omit_defaults=True):
 
     def without(self, vm: VmId) -> GroupSets:
         """Return the sets after a VM was deleted."""
-        return GroupSets(
-            tuple(
-                replace(group_set, vms=tuple(other for other in group_set.vms if other != vm))
-                for group_set in self.sets
-            )
-        )
+        sets = []
+        for group_set in self.sets:
+            remaining = tuple(other for other in group_set.vms if other != vm)
+            sets.append(replace(group_set, vms=remaining))
+        return GroupSets(tuple(sets))
 
     def before(self, vm: VmId) -> tuple[GroupSet, ...]:
         """Return the sets that start before a VM."""
@@ -232,4 +231,6 @@ def isolation_seconds(
 
 def isolation_end_ns(profile: Profile, since_ns: int, seconds: float) -> int:
     """Return when VMs restart elsewhere if they stay for `seconds` on a node that was isolated at `since_ns`."""
-    return since_ns + (nanoseconds(seconds + profile.failures.regroup_seconds) if seconds else 0)
+    if not seconds:
+        return since_ns
+    return since_ns + nanoseconds(seconds + profile.failures.regroup_seconds)

@@ -25,7 +25,7 @@ class GuestHeartbeat(enum.Enum):
 
 
 class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """None: that wasn't read."""
+    """The addresses, heartbeat, uptime and VLANs of a real VM. None stands for a value that wasn't read."""
 
     addresses: tuple[str, ...] | None = None
     """Empty: the guest has reported none."""

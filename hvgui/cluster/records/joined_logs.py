@@ -27,7 +27,7 @@ def joined_excerpts(excerpts: Iterable[LogExcerpt]) -> tuple[LogExcerpt, ...]:
     joined: list[LogExcerpt] = []
     for of_log in by_log.values():
         of_log.sort(key=lambda excerpt: excerpt.from_ms - (excerpt.clock_ahead_ms or 0))
-        joined += map(_as_one, _unbroken_runs(_without_repeats(of_log)))
+        joined += map(_joined_run, _unbroken_runs(_without_repeats(of_log)))
     return tuple(joined)
 
 
@@ -36,17 +36,17 @@ def without_floods(excerpt: LogExcerpt) -> LogExcerpt:
     if len(excerpt.events) <= MAX_EVENTS_OF_A_NUMBER:
         return excerpt
     counts: Counter[int] = Counter()
-    kept = []
+    newest_events = []
     from_ms = excerpt.from_ms
     for event in reversed(excerpt.events):
         counts[event.number] += 1
         if counts[event.number] <= MAX_EVENTS_OF_A_NUMBER:
-            kept.append(event)
+            newest_events.append(event)
         else:
             from_ms = max(from_ms, event.time_ms + 1)
-    if len(kept) == len(excerpt.events):
+    if len(newest_events) == len(excerpt.events):
         return excerpt
-    return replace(excerpt, events=tuple(reversed(kept)), from_ms=min(from_ms, excerpt.until_ms), is_cut=True)
+    return replace(excerpt, events=tuple(reversed(newest_events)), from_ms=min(from_ms, excerpt.until_ms), is_cut=True)
 
 
 def excerpts_until(excerpts: Iterable[LogExcerpt], time_ms: int) -> list[LogExcerpt]:
@@ -79,7 +79,7 @@ def unpacked_excerpts(packed: bytes) -> tuple[LogExcerpt, ...]:
 
 
 def _follow_each_other(of_log: list[LogExcerpt]) -> bool:
-    """Reading on mostly gives only later events, and then none has to be looked at."""
+    """Return whether each excerpt only has later events than the one before. That is usual, and rules out repeats."""
     batches = (excerpt.events for excerpt in of_log if excerpt.events)
     return all(earlier[-1].time_ms < later[0].time_ms for earlier, later in pairwise(batches))
 
@@ -119,7 +119,7 @@ def _has_same_clock(first: LogExcerpt, second: LogExcerpt) -> bool:
     return abs(first.clock_ahead_ms - second.clock_ahead_ms) <= _SAME_CLOCK_MS
 
 
-def _as_one(run: list[LogExcerpt]) -> LogExcerpt:
+def _joined_run(run: list[LogExcerpt]) -> LogExcerpt:
     events = run[0].events + tuple(chain.from_iterable(excerpt.events for excerpt in run[1:]))
     if not _follow_each_other(run):
         events = tuple(sorted(events, key=attrgetter("time_ms")))

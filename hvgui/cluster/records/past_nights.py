@@ -150,11 +150,11 @@ class PastNight(msgspec.Struct, frozen=True, omit_defaults=True):
 
 def whole_nights(nights: Iterable[PastNight]) -> tuple[PastNight, ...]:
     """Return nights, given the oldest first, without those of a single node that follow one of several nodes."""
-    kept: list[PastNight] = []
+    selected: list[PastNight] = []
     for night in nights:
-        if len(night.turns) > 1 or night.lacks_nodes or all(len(earlier.turns) == 1 for earlier in kept):
-            kept.append(night)
-    return tuple(kept)
+        if len(night.turns) > 1 or night.lacks_nodes or all(len(earlier.turns) == 1 for earlier in selected):
+            selected.append(night)
+    return tuple(selected)
 
 
 def merged_nights(nights: Iterable[PastNight]) -> tuple[PastNight, ...]:
@@ -163,13 +163,14 @@ def merged_nights(nights: Iterable[PastNight]) -> tuple[PastNight, ...]:
     def fullness(night: PastNight) -> tuple[int, int]:
         return len(night.turns), -sum(len(turn.unknown) for turn in night.turns)
 
-    kept: list[PastNight] = []
+    merged: list[PastNight] = []
     for night in sorted(nights, key=lambda night: night.start):
-        before = kept[-1] if kept else None
-        if before and night.start <= datetime.fromisoformat(before.last_evening or before.began) + timedelta(
-            seconds=before.seconds
-        ):
-            kept[-1] = max(before, night, key=fullness)
+        if merged and night.start <= _latest_end(merged[-1]):
+            merged[-1] = max(merged[-1], night, key=fullness)
         else:
-            kept.append(night)
-    return whole_nights(kept)[-MAX_NIGHTS:]
+            merged.append(night)
+    return whole_nights(merged)[-MAX_NIGHTS:]
+
+
+def _latest_end(night: PastNight) -> datetime:
+    return datetime.fromisoformat(night.last_evening or night.began) + timedelta(seconds=night.seconds)

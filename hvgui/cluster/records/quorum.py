@@ -113,13 +113,13 @@ class Tally(msgspec.Struct, frozen=True, gc=False):
         return self.present - self.needed
 
     def __str__(self) -> str:
-        of = f"{self.present} of {self.votes} {'vote' if self.votes == 1 else 'votes'}"
+        counted = f"{self.present} of {self.votes} {'vote' if self.votes == 1 else 'votes'}"
         if not self.has_quorum:
-            return f"{of}, but {self.needed} {'is' if self.needed == 1 else 'are'} needed for quorum"
+            return f"{counted}, but {self.needed} {'is' if self.needed == 1 else 'are'} needed for quorum"
         if self.spare == 0:
-            return f"{of}, and the cluster stops if one more is lost"
+            return f"{counted}, and the cluster stops if one more is lost"
         more = "1 more vote" if self.spare == 1 else f"{self.spare} more votes"
-        return f"{of}, and {more} can be lost"
+        return f"{counted}, and {more} can be lost"
 
 
 def needed_of(votes: int) -> int:
@@ -231,8 +231,8 @@ class HeartbeatSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=Fals
     def detection_seconds(self, distance: Distance = Distance.SAME_SUBNET, *, cross_subnet: bool = False) -> float:
         """Return the shortest time between the last heartbeat of a node and its removal. It can take one delay
         longer."""
-        asked = Distance.CROSS_SUBNET if cross_subnet else distance
-        return self.delay_seconds(asked) * self.threshold(asked)
+        applicable = Distance.CROSS_SUBNET if cross_subnet else distance
+        return self.delay_seconds(applicable) * self.threshold(applicable)
 
 
 BY_RELEASE = HeartbeatSettings(0, 0, 0, 0)

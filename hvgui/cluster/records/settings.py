@@ -221,10 +221,10 @@ class MaintenancePlan(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
 
     def title(self, nodes: str = "") -> str:
         """Return what the plan does, as the start of a sentence. `nodes`: their names, or their number."""
-        of = f" of {nodes}" if nodes else ""
+        of_nodes = f" of {nodes}" if nodes else ""
         if self.release:
-            return f"The upgrade{of} to Windows Server {self.release}"
-        return f"Rolling maintenance{of}"
+            return f"The upgrade{of_nodes} to Windows Server {self.release}"
+        return f"Rolling maintenance{of_nodes}"
 
 
 class FaultKind(enum.Enum):

@@ -172,11 +172,10 @@ def file_bytes(snapshot: Snapshot) -> int:
 
 def grown_bytes(tree: Tree, snapshot: int, current: int, now: tuple[VirtualDisk, ...]) -> int:
     """Return the size of the differencing disks that build on a snapshot: what keeping it costs."""
-    above = (
-        *(disk for child in children(tree, snapshot) for disk in child.disks),
-        *(now if current == snapshot else ()),
-    )
-    return sum(disk.file_bytes for disk in above if disk.kind is DiskKind.DIFFERENCING)
+    disks = [disk for child in children(tree, snapshot) for disk in child.disks]
+    if current == snapshot:
+        disks += now
+    return sum(disk.file_bytes for disk in disks if disk.kind is DiskKind.DIFFERENCING)
 
 
 def checkpoint_bytes(tree: Tree, now: tuple[VirtualDisk, ...]) -> int:
@@ -195,4 +194,7 @@ def taken_text(snapshot: Snapshot) -> str:
 
 def files(tree: Tree, now: tuple[VirtualDisk, ...]) -> dict[str, VirtualDisk]:
     """Return every disk file of a VM by path, including those of its snapshots."""
-    return {disk.path: disk for disk in (*(disk for held in tree for disk in held.disks), *now)}
+    by_path = {disk.path: disk for snapshot in tree for disk in snapshot.disks}
+    for disk in now:
+        by_path[disk.path] = disk
+    return by_path

@@ -62,7 +62,8 @@ class Input(enum.Enum):
     def title(self) -> str:
         """Return the name for tables: `VM memory`."""
         first, _, rest = self.value.partition(" ")
-        return f"{first.upper() if first in ('vm', 'cpu') else first.capitalize()} {rest}".rstrip()
+        first = first.upper() if first in ("vm", "cpu") else first.capitalize()
+        return f"{first} {rest}".rstrip()
 
 
 class Origin(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

@@ -344,14 +344,15 @@ def hot_bytes(first: VirtualDisk) -> float:
 
 def merged_disk(upper: VirtualDisk, lower: VirtualDisk, hot: float) -> VirtualDisk:
     """Return two files of a chain merged into the parent. `hot` is the frequently written data of their chain."""
-    new = upper.file_bytes - upper.rewritten_bytes
+    new_bytes = upper.file_bytes - upper.rewritten_bytes
     if lower.kind is DiskKind.DIFFERENCING:
-        both = upper.rewritten_bytes * lower.rewritten_bytes / hot if hot > 0.0 else 0.0
-        both = min(both, upper.rewritten_bytes, lower.rewritten_bytes)
-        rewritten = round(upper.rewritten_bytes + lower.rewritten_bytes - both)
-        size = lower.file_bytes - lower.rewritten_bytes + new + rewritten
+        overlap = upper.rewritten_bytes * lower.rewritten_bytes / hot if hot > 0.0 else 0.0
+        overlap = min(overlap, upper.rewritten_bytes, lower.rewritten_bytes)
+        rewritten = round(upper.rewritten_bytes + lower.rewritten_bytes - overlap)
+        size = lower.file_bytes - lower.rewritten_bytes + new_bytes + rewritten
     else:
-        rewritten, size = 0, lower.file_bytes + new
+        rewritten = 0
+        size = lower.file_bytes + new_bytes
     size = lower.file_bytes if lower.kind is DiskKind.FIXED else min(max(size, lower.file_bytes), lower.size_bytes)
     return replace(
         upper,

@@ -369,15 +369,15 @@ class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
 
     def with_drained(self, node: NodeId) -> StoragePool:
         """Return the pool without the use of a node's drives, until the node is resumed."""
-        out, drained = (tuple(sorted({*nodes, node})) for nodes in (self.in_maintenance, self.drained))
-        return replace(self, in_maintenance=out, drained=drained)
+        in_maintenance = tuple(sorted({*self.in_maintenance, node}))
+        drained = tuple(sorted({*self.drained, node}))
+        return replace(self, in_maintenance=in_maintenance, drained=drained)
 
     def without_maintenance(self, node: NodeId) -> StoragePool:
         """Return the pool with storage maintenance mode ended for a node, whatever began it."""
-        out, drained = (
-            tuple(other for other in nodes if other != node) for nodes in (self.in_maintenance, self.drained)
-        )
-        return replace(self, in_maintenance=out, drained=drained)
+        in_maintenance = tuple(other for other in self.in_maintenance if other != node)
+        drained = tuple(other for other in self.drained if other != node)
+        return replace(self, in_maintenance=in_maintenance, drained=drained)
 
     def with_volume(self, volume: PoolVolume) -> StoragePool:
         """Return the pool with a new or changed volume."""

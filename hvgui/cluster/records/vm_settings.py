@@ -384,16 +384,15 @@ class Load(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         The write rates of its memory still refer to the previous usual load. A curve that replaces a measured week
         keeps its values without using them, so that the week can be selected again.
         """
-        kept: dict[str, object] = {
-            name: msgspec.structs.replace(curve, recorded=week)
-            for name in ("cpu", "memory", "disk_iops", "network_bytes_per_second")
-            if len(week := getattr(before, name).recorded) == WEEK_HOURS
-            and not (curve := getattr(self, name)).recorded
-            and curve.kind is not CurveKind.RECORDED
-        }
+        changes: dict[str, object] = {}
+        for name in ("cpu", "memory", "disk_iops", "network_bytes_per_second"):
+            week = getattr(before, name).recorded
+            curve = getattr(self, name)
+            if len(week) == WEEK_HOURS and not curve.recorded and curve.kind is not CurveKind.RECORDED:
+                changes[name] = msgspec.structs.replace(curve, recorded=week)
         if self.cpu_at_write_rates is None and before.usual_cpu > 0.0:
-            kept["cpu_at_write_rates"] = before.usual_cpu
-        return msgspec.structs.replace(self, **kept) if kept else self
+            changes["cpu_at_write_rates"] = before.usual_cpu
+        return msgspec.structs.replace(self, **changes) if changes else self
 
 
 class VideoStream(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

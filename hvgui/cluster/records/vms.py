@@ -332,8 +332,8 @@ def has_sid(vm: VirtualMachine) -> bool:
 
 def sid_of(vm: VirtualMachine) -> str:
     """Return the guest's machine SID. It's always the same for the same installation."""
-    drawn = hashlib.sha256(identity_of(vm).encode("utf-8")).digest()
-    parts = (int.from_bytes(drawn[start : start + 4], "big") for start in (0, 4, 8))
+    digest = hashlib.sha256(identity_of(vm).encode("utf-8")).digest()
+    parts = (int.from_bytes(digest[start : start + 4], "big") for start in (0, 4, 8))
     return "S-1-5-21-" + "-".join(str(part) for part in parts)
 
 

@@ -81,36 +81,36 @@ class ProcessorModel(msgspec.Struct, frozen=True):
         )
 
 
-def _more(before: tuple[str, ...], text: str) -> tuple[str, ...]:
+def _with_features(before: tuple[str, ...], text: str) -> tuple[str, ...]:
     return (*before, *text.split())
 
 
-_NETBURST = _more(BASELINE, "sse3")
-_WOODCREST = _more(_NETBURST, "ssse3")
-_HARPERTOWN = _more(_WOODCREST, "sse4.1")
-_NEHALEM = _more(_HARPERTOWN, "sse4.2 popcnt")
-_WESTMERE = _more(_NEHALEM, "aes pclmulqdq")
-_SANDY_BRIDGE = _more(_WESTMERE, "xsave avx")
-_IVY_BRIDGE = _more(_SANDY_BRIDGE, "f16c rdrand")
-_HASWELL = _more(_IVY_BRIDGE, "fma avx2 bmi1 bmi2 movbe")
-_BROADWELL = _more(_HASWELL, "rdseed adx")
-_SKYLAKE = _more(_BROADWELL, "avx512f avx512bw avx512dq avx512vl")
-_CASCADE_LAKE = _more(_SKYLAKE, "avx512_vnni")
-_ICE_LAKE = _more(_CASCADE_LAKE, "sha avx512_vbmi gfni vaes")
-_SAPPHIRE_RAPIDS = _more(_ICE_LAKE, "avx512_bf16 amx_tile")
-_GRANITE_RAPIDS = _more(_SAPPHIRE_RAPIDS, "amx_fp16")
-_K8 = _more(BASELINE, "sse3")
-_BARCELONA = _more(_K8, "sse4a popcnt lzcnt")
-_BULLDOZER = _more(_BARCELONA, "ssse3 sse4.1 sse4.2 aes pclmulqdq xsave avx xop fma4")
-_PILEDRIVER = _more(_BULLDOZER, "f16c fma bmi1 tbm")
-_ZEN = _more(
+_NETBURST = _with_features(BASELINE, "sse3")
+_WOODCREST = _with_features(_NETBURST, "ssse3")
+_HARPERTOWN = _with_features(_WOODCREST, "sse4.1")
+_NEHALEM = _with_features(_HARPERTOWN, "sse4.2 popcnt")
+_WESTMERE = _with_features(_NEHALEM, "aes pclmulqdq")
+_SANDY_BRIDGE = _with_features(_WESTMERE, "xsave avx")
+_IVY_BRIDGE = _with_features(_SANDY_BRIDGE, "f16c rdrand")
+_HASWELL = _with_features(_IVY_BRIDGE, "fma avx2 bmi1 bmi2 movbe")
+_BROADWELL = _with_features(_HASWELL, "rdseed adx")
+_SKYLAKE = _with_features(_BROADWELL, "avx512f avx512bw avx512dq avx512vl")
+_CASCADE_LAKE = _with_features(_SKYLAKE, "avx512_vnni")
+_ICE_LAKE = _with_features(_CASCADE_LAKE, "sha avx512_vbmi gfni vaes")
+_SAPPHIRE_RAPIDS = _with_features(_ICE_LAKE, "avx512_bf16 amx_tile")
+_GRANITE_RAPIDS = _with_features(_SAPPHIRE_RAPIDS, "amx_fp16")
+_K8 = _with_features(BASELINE, "sse3")
+_BARCELONA = _with_features(_K8, "sse4a popcnt lzcnt")
+_BULLDOZER = _with_features(_BARCELONA, "ssse3 sse4.1 sse4.2 aes pclmulqdq xsave avx xop fma4")
+_PILEDRIVER = _with_features(_BULLDOZER, "f16c fma bmi1 tbm")
+_ZEN = _with_features(
     _BARCELONA,
     "ssse3 sse4.1 sse4.2 aes pclmulqdq xsave avx f16c rdrand fma avx2 bmi1 bmi2 movbe rdseed adx sha",
 )
-_ZEN2 = _more(_ZEN, "clwb rdpid")
-_ZEN3 = _more(_ZEN2, "vaes pku")
-_ZEN4 = _more(_ZEN3, "avx512f avx512bw avx512dq avx512vl avx512_vnni avx512_vbmi avx512_bf16 gfni")
-_ZEN5 = _more(_ZEN4, "avx_vnni movdiri")
+_ZEN2 = _with_features(_ZEN, "clwb rdpid")
+_ZEN3 = _with_features(_ZEN2, "vaes pku")
+_ZEN4 = _with_features(_ZEN3, "avx512f avx512bw avx512dq avx512vl avx512_vnni avx512_vbmi avx512_bf16 gfni")
+_ZEN5 = _with_features(_ZEN4, "avx_vnni movdiri")
 
 
 def _intel(

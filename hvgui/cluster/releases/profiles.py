@@ -200,11 +200,15 @@ class Limits(msgspec.Struct, frozen=True):
 
     def vcpus_of(self, generation: int) -> int:
         """Return the maximum virtual processors of a VM of that generation."""
-        return (self.vcpus_per_first_generation_vm if generation == 1 else 0) or self.vcpus_per_vm
+        if generation == 1 and self.vcpus_per_first_generation_vm:
+            return self.vcpus_per_first_generation_vm
+        return self.vcpus_per_vm
 
     def memory_bytes_of(self, generation: int) -> int:
         """Return the maximum memory of a VM of that generation."""
-        return (self.memory_per_first_generation_vm_bytes if generation == 1 else 0) or self.memory_per_vm_bytes
+        if generation == 1 and self.memory_per_first_generation_vm_bytes:
+            return self.memory_per_first_generation_vm_bytes
+        return self.memory_per_vm_bytes
 
 
 class Features(msgspec.Struct, frozen=True):
@@ -443,7 +447,7 @@ _2016_FAILURES = replace(
 _2019_FAILURES = replace(_2016_FAILURES, same_subnet_threshold=20)
 
 
-def _later(
+def _profile_from_2012_r2(
     name: str, limits: Limits, features: Features, failures: FailureRules, level: int, versions: tuple[float, float]
 ) -> Profile:
     """Return a platform from 2012 R2 on. `versions`: the oldest and newest configuration version of its VMs."""
@@ -482,11 +486,11 @@ PROFILES: dict[str, Profile] = {
         ),
         Profile("2008 R2", _R2, Features(), timings=_ON_2008_R2),
         Profile("2008 R2 SP1", _SP1, _SP1_FEATURES, timings=_ON_2008_R2),
-        _later("2012 R2", _2012_R2, _2012_R2_FEATURES, _2012_R2_FAILURES, 8, (5.0, 5.0)),
-        _later("2016", _2016, _2016_FEATURES, _2016_FAILURES, 9, (5.0, 8.0)),
-        _later("2019", _2019, _2016_FEATURES, _2019_FAILURES, 10, (5.0, 9.0)),
-        _one_at_a_time(_later("2022", _2022, _2022_FEATURES, _2019_FAILURES, 11, (8.0, 10.0))),
-        _one_at_a_time(_later("2025", _2025, _2025_FEATURES, _2019_FAILURES, 12, (8.0, 12.0))),
+        _profile_from_2012_r2("2012 R2", _2012_R2, _2012_R2_FEATURES, _2012_R2_FAILURES, 8, (5.0, 5.0)),
+        _profile_from_2012_r2("2016", _2016, _2016_FEATURES, _2016_FAILURES, 9, (5.0, 8.0)),
+        _profile_from_2012_r2("2019", _2019, _2016_FEATURES, _2019_FAILURES, 10, (5.0, 9.0)),
+        _one_at_a_time(_profile_from_2012_r2("2022", _2022, _2022_FEATURES, _2019_FAILURES, 11, (8.0, 10.0))),
+        _one_at_a_time(_profile_from_2012_r2("2025", _2025, _2025_FEATURES, _2019_FAILURES, 12, (8.0, 12.0))),
     )
 }
 """Every profile by its name, oldest first."""

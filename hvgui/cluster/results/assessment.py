@@ -21,7 +21,7 @@ UNREPORTED_MEMORY_NOTE = "The inventory doesn't specify this VM's memory."
 """The same for a VM of an inventory."""
 OPEN_QUESTION_NOTE = "A question about the imported table is open."
 """The same for a table that may have more or larger VMs. One VM has the note for the whole cluster."""
-_MAX_TOLD = 3
+_MAX_WARNINGS = 3
 
 
 class Aspect(enum.Enum):
@@ -111,11 +111,8 @@ class Assessment(msgspec.Struct, frozen=True):
     @property
     def rating(self) -> Rating:
         """Return the worst rating of all statements."""
-        return max(
-            (statement.rating for statement in self.statements),
-            key=lambda statement: statement.rank,
-            default=Rating.GOOD,
-        )
+        ratings = (statement.rating for statement in self.statements)
+        return max(ratings, key=lambda rating: rating.rank, default=Rating.GOOD)
 
     @property
     def basis(self) -> str:
@@ -131,7 +128,7 @@ class Assessment(msgspec.Struct, frozen=True):
         """
         troubles = self.without(Aspect.POOL).troubles
         shown = troubles
-        if len(troubles) > _MAX_TOLD:
+        if len(troubles) > _MAX_WARNINGS:
             aspects = dict.fromkeys(statement.aspect for statement in troubles)
             shown = tuple(max(self.about(aspect), key=lambda statement: statement.badness) for aspect in aspects)
         more = len(troubles) - len(shown)
@@ -165,11 +162,14 @@ class Assessment(msgspec.Struct, frozen=True):
 
     def without(self, *aspects: Aspect) -> Assessment:
         """Return the assessment without its statements on some aspects."""
-        return msgspec.structs.replace(self, statements=tuple(s for s in self.statements if s.aspect not in aspects))
+        statements = tuple(statement for statement in self.statements if statement.aspect not in aspects)
+        return msgspec.structs.replace(self, statements=statements)
 
     def added_to(self, words: str, tone: str) -> tuple[str, str]:
         """Return a verdict's text and tone with these problems added. The tone is only good if there are none."""
-        return f"{words} {self.warning}".strip(), "warning" if tone == "good" and self.troubles else tone
+        if tone == "good" and self.troubles:
+            tone = "warning"
+        return f"{words} {self.warning}".strip(), tone
 
     def for_programs(self) -> dict[str, object]:
         """Return the assessment as it appears in JSON."""

@@ -40,7 +40,7 @@ class GroupedDetail(Detail, frozen=True):
 
 
 class Brief(msgspec.Struct, frozen=True):
-    """Make it with `brief_of`, so that the sentence says why the answer has its color."""
+    """An answer in one sentence, with remarks and details. Make it with `brief_of`, which puts the worst first."""
 
     sentence: str
     rating: Rating = Rating.UNKNOWN

@@ -209,24 +209,24 @@ class Runway(msgspec.Struct, frozen=True):
     doubt: str = ""
     """A clause on what widens the range."""
 
-    def _date(self, days: float) -> date | None:
+    def _date_after(self, days: float) -> date | None:
         is_near = self.is_known and days <= FARTHEST_YEARS * YEAR_DAYS
         return self.today + timedelta(round(days)) if is_near else None
 
     @property
     def until(self) -> date | None:
         """Return the most likely date. None: it isn't known, or is beyond `FARTHEST_YEARS`."""
-        return self._date(self.days)
+        return self._date_after(self.days)
 
     @property
     def earliest(self) -> date | None:
         """Return the first date of the range."""
-        return self._date(self.earliest_days)
+        return self._date_after(self.earliest_days)
 
     @property
     def latest(self) -> date | None:
         """Return the last date of the range. None also if the range is open."""
-        return self._date(self.latest_days)
+        return self._date_after(self.latest_days)
 
     @property
     def is_over(self) -> bool:
@@ -236,25 +236,27 @@ class Runway(msgspec.Struct, frozen=True):
     @property
     def text(self) -> str:
         """Return `May 2027`, `3 Jan 2027`, `Now`, `Over 10 years` or `Unknown`."""
-        if self.is_over or not self.is_known:
-            return "Now" if self.is_known else "Unknown"
+        if not self.is_known:
+            return "Unknown"
+        if self.is_over:
+            return "Now"
         if self.until is None:
             if self.is_trusted:
                 return f"Over {FARTHEST_YEARS} years"
             return "No limit in sight"
-        return self._name(self.until)
+        return self._date_text(self.until)
 
     @property
     def range_text(self) -> str:
         """Return `Mar 2027 to Aug 2027` or `Mar 2027 at the earliest`. Empty: the range adds nothing."""
         if self.earliest is None or self.is_over:
             return ""
-        first = self._name(self.earliest)
+        first = self._date_text(self.earliest)
         if self.latest is None:
             return f"{first} at the earliest"
-        if first == self._name(self.latest):
+        if first == self._date_text(self.latest):
             return ""
-        return f"{first} to {self._name(self.latest)}"
+        return f"{first} to {self._date_text(self.latest)}"
 
     @property
     def explained_range(self) -> str:
@@ -264,7 +266,7 @@ class Runway(msgspec.Struct, frozen=True):
             return f"{self.range_text}, because {self.doubt}"
         return self.range_text
 
-    def _name(self, day: date) -> str:
+    def _date_text(self, day: date) -> str:
         is_near = self.days <= SOON_DAYS and (day - self.today).days <= YEAR_DAYS
         return format_date(day) if is_near else format_month(day)
 
@@ -367,14 +369,20 @@ class CapacityResource(msgspec.Struct, frozen=True):
         """Return `V1 has grown by 2.73 TB in the last 10 days`. Empty: it has no rise that hasn't ended."""
         if self.trend is None or (rise := self.trend.rise) is None:
             return ""
-        name = self.name if self.kind == "volume" else f"The use of {self.name}".replace("cpu", "CPU")
-        name = "The use of the pool" if self.kind == "pool" else name
+        if self.kind == "volume":
+            name = self.name
+        elif self.kind == "pool":
+            name = "The use of the pool"
+        else:
+            name = f"The use of {self.name}".replace("cpu", "CPU")
         return f"{name} has grown by {self.format(rise.per_day * rise.days)} in the last {rise.days:,.0f} days"
 
     def expected(self, day: date) -> ExpectedUse:
         """Return its use on a day from today on. It stays as it is if its growth isn't known."""
-        days, trend = (day - self.today).days, self.trend
-        used = self.used + (self.planned[1] if self.planned and day >= self.planned[0] else 0.0)
+        days = (day - self.today).days
+        trend = self.trend
+        planned_use = self.planned[1] if self.planned and day >= self.planned[0] else 0.0
+        used = self.used + planned_use
         if self.growth_percent is not None or trend is None:
             value = used + self.used * (growth_factor(self.growth_percent or 0.0, days / YEAR_DAYS) - 1)
             return ExpectedUse(day, value, value, value)
@@ -398,9 +406,12 @@ class CapacityResource(msgspec.Struct, frozen=True):
             return Runway(self.today, 0.0, 0.0, 0.0)
         days = self._days_for(self.limit - self.used)
         if self.planned is not None:
-            then = max(0, (self.planned[0] - self.today).days)
+            days_until_planned = max(0, (self.planned[0] - self.today).days)
             after = self.limit - self.used - self.planned[1]
-            days = [min(before, max(then, later)) for before, later in zip(days, self._days_for(after), strict=True)]
+            days = [
+                min(before, max(days_until_planned, later))
+                for before, later in zip(days, self._days_for(after), strict=True)
+            ]
         is_trusted = self.growth_percent is not None or self.trend is None or self.trend.span_days >= TRUSTED_DAYS
         doubt = "" if self.trend is None or self.growth_percent is not None else self.trend.doubt
         return Runway(self.today, days[0], days[1], days[2], self.has_growth or days[0] < math.inf, is_trusted, doubt)
@@ -411,11 +422,14 @@ class CapacityResource(msgspec.Struct, frozen=True):
             return [0.0] * 3
         if self.growth_percent is not None or self.trend is None:
             rate = log1p((self.growth_percent or 0.0) / 100)
-            return [YEAR_DAYS * log1p(free / self.used) / rate if rate > 0 < self.used else math.inf] * 3
+            if rate > 0 and self.used > 0:
+                return [YEAR_DAYS * log1p(free / self.used) / rate] * 3
+            return [math.inf] * 3
         likely = self.trend.days_until_used(free)
-        least, most = self.trend.days_range(free)
-        likely = math.inf if likely is None else likely
-        return [likely, min(least, likely), max(most, likely)]
+        earliest, latest = self.trend.days_range(free)
+        if likely is None:
+            likely = math.inf
+        return [likely, min(earliest, likely), max(latest, likely)]
 
 
 class CapacityCard(msgspec.Struct, frozen=True):

@@ -108,10 +108,10 @@ def series_of(incidents: Sequence[IncidentAccount]) -> list[IncidentSeries]:
             alike.setdefault(likeness, []).extend(run)
     repeated: dict[int, list[IncidentAccount]] = {}
     for members in alike.values():
-        least = _MIN_REPEATS
+        needed = _MIN_REPEATS
         if members[0].nodes:
-            least = _MIN_REPEATS_OF_A_NODE
-        if len(members) >= least:
+            needed = _MIN_REPEATS_OF_A_NODE
+        if len(members) >= needed:
             repeated.update(dict.fromkeys(map(id, members), members))
     series = []
     for incident in incidents:
@@ -142,32 +142,32 @@ def condensed(lines: Sequence[IncidentEvidence], moment: MomentText) -> Sequence
     if len(lines) < _MIN_EQUAL_LINES:
         return lines
     equal: dict[tuple[int, str], list[IncidentEvidence]] = {}
-    kept = []
+    result = []
     for line in lines:
         if line.events:
             equal.setdefault((line.event_number, line.sentence), []).append(line)
         else:
-            kept.append(line)
+            result.append(line)
     listed: Counter[int] = Counter()
     surplus: dict[int, list[IncidentEvidence]] = {}
     for (number, sentence), repeats in equal.items():
         if listed[number] >= _MAX_LINES_OF_AN_ID:
             surplus.setdefault(number, []).extend(repeats)
         elif len(repeats) < _MIN_EQUAL_LINES:
-            kept += repeats
+            result += repeats
             listed[number] += len(repeats)
         else:
-            line = _as_one(repeats)
+            line = _joined_lines(repeats)
             count = f"Logged {len(line.events):,} times until {moment(line.last_ns)}."
-            kept.append(replace(line, sentence=f"{sentence.removesuffix('.')}. {count}"))
+            result.append(replace(line, sentence=f"{sentence.removesuffix('.')}. {count}"))
             listed[number] += 1
-    for line in map(_as_one, surplus.values()):
+    for line in map(_joined_lines, surplus.values()):
         count = f"Further events with this ID until {moment(line.last_ns)}: {len(line.events):,}."
-        kept.append(replace(line, sentence=count))
-    return sorted(kept, key=_BY_TIME)
+        result.append(replace(line, sentence=count))
+    return sorted(result, key=_BY_TIME)
 
 
-def _as_one(lines: Iterable[IncidentEvidence]) -> IncidentEvidence:
+def _joined_lines(lines: Iterable[IncidentEvidence]) -> IncidentEvidence:
     in_order = sorted(lines, key=_BY_TIME)
     events = sorted(chain.from_iterable(line.events for line in in_order), key=_BY_TIME)
     nodes = sorted({event.node for event in events})

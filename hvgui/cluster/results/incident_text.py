@@ -126,7 +126,7 @@ def plain_title(incident: IncidentAccount) -> str:
     if incident.kind is IncidentKind.OUTAGE:
         return _outage_title(incident)
     if incident.kind is IncidentKind.PROBLEM or incident.has_vm_stops:
-        return _words_for(_failure_pattern(incident.parts[0]), incident.parts)
+        return _fill_pattern(_failure_pattern(incident.parts[0]), incident.parts)
     if incident.kind is IncidentKind.CHANGES:
         return f"{_count(len(incident.evidence), 'setting')} changed"
     if incident.kind is not IncidentKind.GAP:
@@ -229,7 +229,7 @@ def failure_sentences(incident: IncidentAccount, moment: MomentText) -> list[str
         if incident.is_continuation and time_ns <= incident.began_ns:
             sentences.append(f"{words}.")  # The lab's clock doesn't tell when it began.
         elif incident.began_earlier and time_ns <= incident.began_ns:
-            sentences.append(f"{words} before {_rounded_up(time_ns, moment)}.")
+            sentences.append(f"{words} before {_moment_rounded_up(time_ns, moment)}.")
         else:
             sentences.append(f"{words} at {moment(time_ns)}.")
     return sentences
@@ -264,8 +264,8 @@ def part_label(part: IncidentPart) -> str:
     return part.name
 
 
-def _rounded_up(time_ns: int, moment: MomentText) -> str:
-    """What happened before 19:25:34 needn't have happened before 19:25."""
+def _moment_rounded_up(time_ns: int, moment: MomentText) -> str:
+    """Name a moment that follows "before". It's rounded up, because before 19:25:34 isn't always before 19:25."""
     minute_ns = time_ns - time_ns % MINUTE_NS
     hides_seconds = time_ns - minute_ns >= NANOSECONDS and moment(time_ns) == moment(minute_ns)
     if hides_seconds:
@@ -312,14 +312,14 @@ def _failures(incident: IncidentAccount) -> list[tuple[str, int]]:
             together.setdefault((pattern, part.reached_from, second), []).append(part)
     failures = []
     for (pattern, _, second), parts in together.items():
-        words = _words_for(pattern, parts)
+        words = _fill_pattern(pattern, parts)
         if second is None and len(parts) > 1:
-            words = f"{_words_for(pattern, parts, _MAX_NAMED_STOPS)}, beginning"
+            words = f"{_fill_pattern(pattern, parts, _MAX_NAMED_STOPS)}, beginning"
         failures.append((words, _failed_ns(incident, parts[0])))
     return failures
 
 
-def _words_for(pattern: str, parts: Sequence[IncidentPart], max_names: int = 2) -> str:
+def _fill_pattern(pattern: str, parts: Sequence[IncidentPart], max_names: int = 2) -> str:
     names = list(dict.fromkeys(part.name for part in parts))
     nodes = list(dict.fromkeys(part.reached_from for part in parts))
     grammar = {"was": plural(len(names), "was", "were"), "s": plural(len(names), "", "s")}
@@ -390,7 +390,7 @@ def _detail_sentences(incident: IncidentAccount, moment: MomentText) -> list[str
 def _repeat_sentence(incident: IncidentAccount, part: IncidentPart, moment: MomentText) -> str:
     sentence = f"That happened {part.times:,} times"
     if len(incident.parts) > 1:
-        sentence = f"{_words_for(_failure_pattern(part), [part])} {part.times:,} times"
+        sentence = f"{_fill_pattern(_failure_pattern(part), [part])} {part.times:,} times"
     if part.last_failed_ns is None:
         return f"{sentence}."
     return f"{sentence}, the last time at {moment(part.last_failed_ns)}."
@@ -412,7 +412,7 @@ def _quarantine_sentence(part: IncidentPart, span: StateSpan, moment: MomentText
 def _sentence_without_outage(incident: IncidentAccount, moment: MomentText) -> str:
     began = f"at {moment(incident.began_ns)}"
     if incident.began_earlier:
-        began = f"before {_rounded_up(incident.began_ns, moment)}"
+        began = f"before {_moment_rounded_up(incident.began_ns, moment)}"
     elif len(incident.parts) > 1:
         began = f"from {moment(incident.began_ns)} on"
     endings = [_end_of_problem(incident)]

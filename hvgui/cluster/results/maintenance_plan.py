@@ -458,8 +458,8 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def end_range_ns(self) -> tuple[int, int] | None:
         """Return the earliest and the latest end of the runs that complete. None: fewer than two do."""
-        every: tuple[Night | OtherRun, ...] = (self.night, *self.other_runs)
-        ends = [run.end_ns for run in every if not run.stopped]
+        runs: tuple[Night | OtherRun, ...] = (self.night, *self.other_runs)
+        ends = [run.end_ns for run in runs if not run.stopped]
         return (min(ends), max(ends)) if len(ends) > 1 else None
 
     @property
@@ -479,8 +479,8 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def runs_that_fit(self) -> int:
         """Return how many runs complete within the window."""
-        every: tuple[Night | OtherRun, ...] = (self.night, *self.other_runs)
-        return sum(not run.stopped and run.end_ns <= self.end_ns for run in every)
+        runs: tuple[Night | OtherRun, ...] = (self.night, *self.other_runs)
+        return sum(not run.stopped and run.end_ns <= self.end_ns for run in runs)
 
     @property
     def fits_window(self) -> bool:
@@ -510,9 +510,8 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     @property
     def rating(self) -> Rating:
         """Return the color of the verdict. It's only good once the range and the risks are known."""
-        worst = max(
-            (finding.rating for finding in self.findings), key=lambda finding: finding.rank, default=Rating.GOOD
-        )
+        ratings = (finding.rating for finding in self.findings)
+        worst = max(ratings, key=lambda rating: rating.rank, default=Rating.GOOD)
         if worst is not Rating.BAD and any(finding.gap for finding in self.findings):
             return Rating.UNKNOWN
         if worst.is_trouble:
@@ -529,9 +528,9 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
             stops = f"stops at {self.clock(night.end_ns)}" if night.end_ns > night.start_ns else "can't start"
             lead = "With the simulated failure," if self.choices.has_failure else "This plan can't work:"
             return f"{lead} maintenance {stops}. {self.headline}".rstrip()
-        spare = self.end_ns // MINUTE_NS - night.end_ns // MINUTE_NS
+        spare_minutes = self.end_ns // MINUTE_NS - night.end_ns // MINUTE_NS
         side = "before" if night.end_ns <= self.end_ns else "after"
-        margin = f"{format_minutes(60 * abs(spare))} {side}" if spare else f"just {side}"
+        margin = f"{format_minutes(60 * abs(spare_minutes))} {side}" if spare_minutes else f"just {side}"
         text = f"at {self.clock(night.end_ns)}, {margin} the window ends"
         if self.depends_on_speed and self.outer_range_ns is not None:
             first, last = map(self.clock, self.outer_range_ns)

@@ -25,7 +25,7 @@ RESOURCE_ROW = {resource: row for row, resource in enumerate(WatchedResource)}
 """The row of each resource in the columns below."""
 
 
-def _nothing() -> Column:
+def _empty_column() -> Column:
     return np.zeros(0)
 
 
@@ -46,38 +46,38 @@ class MetricsSample(msgspec.Struct, frozen=True, eq=False):
     vm_memory_bytes: Column
     """Assigned memory."""
     vm_memory_demand_bytes: Column
-    vm_memory_target_bytes: Column = msgspec.field(default_factory=_nothing)
+    vm_memory_target_bytes: Column = msgspec.field(default_factory=_empty_column)
     """The memory that dynamic memory would assign for the demand. For other VMs, their current memory."""
-    vm_memory_balloon_bytes: Column = msgspec.field(default_factory=_nothing)
+    vm_memory_balloon_bytes: Column = msgspec.field(default_factory=_empty_column)
     """Memory that the guest has seen since its start and has released again."""
-    node_overhead_share: Column = msgspec.field(default_factory=_nothing)
+    node_overhead_share: Column = msgspec.field(default_factory=_empty_column)
     """Part of `node_cpu_share` that address translation and the emulation of devices take."""
-    node_shadow_bytes: Column = msgspec.field(default_factory=_nothing)
+    node_shadow_bytes: Column = msgspec.field(default_factory=_empty_column)
     """Part of `node_memory_bytes` that shadow page tables take, where there is no SLAT."""
-    link_sent_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
+    link_sent_bytes_per_second: Column = msgspec.field(default_factory=_empty_column)
     """By link, in the order of their keys (node, network): migrations, streams, redirected I/O and, on a node's first
     client network, its guests' other traffic.
     """
-    link_received_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
-    vm_iops: Column = msgspec.field(default_factory=_nothing)
+    link_received_bytes_per_second: Column = msgspec.field(default_factory=_empty_column)
+    vm_iops: Column = msgspec.field(default_factory=_empty_column)
     """Disk operations served per second."""
-    vm_iops_wanted: Column = msgspec.field(default_factory=_nothing)
-    lun_iops: Column = msgspec.field(default_factory=_nothing)
-    lun_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
-    lun_latency_seconds: Column = msgspec.field(default_factory=_nothing)
+    vm_iops_wanted: Column = msgspec.field(default_factory=_empty_column)
+    lun_iops: Column = msgspec.field(default_factory=_empty_column)
+    lun_bytes_per_second: Column = msgspec.field(default_factory=_empty_column)
+    lun_latency_seconds: Column = msgspec.field(default_factory=_empty_column)
     """How long an operation takes on the SAN itself. 0 if no node can access the LUN."""
-    volume_direct_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
-    volume_redirected_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
+    volume_direct_bytes_per_second: Column = msgspec.field(default_factory=_empty_column)
+    volume_redirected_bytes_per_second: Column = msgspec.field(default_factory=_empty_column)
     """What goes over the cluster network through the coordinator."""
-    volume_iops: Column = msgspec.field(default_factory=_nothing)
-    volume_latency_seconds: Column = msgspec.field(default_factory=_nothing)
+    volume_iops: Column = msgspec.field(default_factory=_empty_column)
+    volume_latency_seconds: Column = msgspec.field(default_factory=_empty_column)
     """The mean of all operations, including the detour of redirected ones."""
-    volume_free_bytes: Column = msgspec.field(default_factory=_nothing)
-    vm_owner_node: Column = msgspec.field(default_factory=_nothing)
+    volume_free_bytes: Column = msgspec.field(default_factory=_empty_column)
+    vm_owner_node: Column = msgspec.field(default_factory=_empty_column)
     """The ID of the node that owns the VM, and so holds its assigned memory."""
     disks: DiskActivity | MeasuredDisks | None = None
     """What each disk of each VM reads and writes."""
-    vm_copy_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
+    vm_copy_bytes_per_second: Column = msgspec.field(default_factory=_empty_column)
     """What the import, the copy or the creation of a VM reads and writes. It isn't part of `lun_bytes_per_second`."""
 
 

@@ -20,10 +20,9 @@ class ComparedNode(msgspec.Struct, frozen=True):
 
     def seconds_of(self, step: NightStep) -> tuple[float | None, float | None]:
         """Return how long a step took, and its forecast. None: it isn't known."""
-        real, forecast = (
-            sum(entry.seconds for entry in steps if entry.step is step) for steps in (self.real, self.forecast)
-        )
-        return None if step in self.unknown else real, forecast if self.forecast else None
+        real = sum(entry.seconds for entry in self.real if entry.step is step)
+        forecast = sum(entry.seconds for entry in self.forecast if entry.step is step)
+        return (None if step in self.unknown else real), (forecast if self.forecast else None)
 
 
 class NightComparison(msgspec.Struct, frozen=True):
@@ -49,13 +48,12 @@ class NightComparison(msgspec.Struct, frozen=True):
     def table(self) -> tuple[tuple[str, ...], list[tuple[str, ...]]]:
         """Return the heads, and two rows for each node, as text."""
         steps = [step for step in NightStep if any(any(node.seconds_of(step)) for node in self.nodes)]
-
-        def row(node: ComparedNode, side: int) -> tuple[str, ...]:
-            times = (node.seconds_of(step)[side] for step in steps)
-            cells = map(_cell, times)
-            return (*((node.name, "real"), ("", "hvgui"))[side], *cells)
-
-        rows = [row(node, side) for node in self.nodes for side in range(1 + bool(node.forecast))]
+        rows: list[tuple[str, ...]] = []
+        for node in self.nodes:
+            times = [node.seconds_of(step) for step in steps]
+            rows.append((node.name, "real", *(_cell(real) for real, _ in times)))
+            if node.forecast:
+                rows.append(("", "hvgui", *(_cell(forecast) for _, forecast in times)))
         return ("Node", "Times", *(step.title for step in steps)), rows
 
     def __repr__(self) -> str:

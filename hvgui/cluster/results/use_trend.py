@@ -87,8 +87,10 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
         span = f"{self.span_days:,.0f} days of {self.source}"
         if self.rise is not None and self.rise.is_pace:
             return f"the rise in the last {self.rise.days:,.0f} of {span}"
-        span = span if self.teeth is None else f"the peaks in {span}"
-        span = span if self.speedup is None else f"growth that speeds up in {span}"
+        if self.teeth is not None:
+            span = f"the peaks in {span}"
+        if self.speedup is not None:
+            span = f"growth that speeds up in {span}"
         if self.jumps:
             return f"{span}, without {self.jumps} {plural(self.jumps, 'jump', 'jumps')}"
         return span
@@ -135,24 +137,25 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
 
     def gain_range(self, days: float) -> tuple[float, float]:
         """Return the least and the most that is added in so many days."""
-        most = self.fastest_per_day * days + max(self.margin, self.leap)
-        most = most if self.curve is None else max(most, self.curve.gain(days) + self.margin)
-        return self.slowest_per_day * days - self.margin, max(most, self.gain(days))
+        highest = self.fastest_per_day * days + max(self.margin, self.leap)
+        if self.curve is not None:
+            highest = max(highest, self.curve.gain(days) + self.margin)
+        return self.slowest_per_day * days - self.margin, max(highest, self.gain(days))
 
     def days_until_used(self, free: float) -> float | None:
         """Return how long so much most likely lasts. None: the use doesn't grow that far."""
         days = _days_at(free, self.per_day) if self.speedup is None else self.speedup.days_for(free)
         if self.teeth is not None:
             beyond_peaks = free - self.teeth.below_peaks
-            days = max(
-                _days_at(free, self.teeth.per_day), _days_at(beyond_peaks, self.per_day) if beyond_peaks > 0 else 0
-            )
+            days_of_peaks = _days_at(beyond_peaks, self.per_day) if beyond_peaks > 0 else 0
+            days = max(_days_at(free, self.teeth.per_day), days_of_peaks)
         return days if days < math.inf else None
 
     def days_range(self, free: float) -> tuple[float, float]:
         """Return how long so much lasts at least and at most."""
         beyond_leap = free - max(self.margin, self.leap)
         # Noise alone fills nothing, but a peak does.
-        least = 0.0 if self.leap > max(free, self.margin) else _days_at(beyond_leap, self.fastest_per_day)
-        least = least if self.curve is None else min(least, self.curve.days_for(free - self.margin))
-        return least, _days_at(free + self.margin, self.slowest_per_day)
+        fewest_days = 0.0 if self.leap > max(free, self.margin) else _days_at(beyond_leap, self.fastest_per_day)
+        if self.curve is not None:
+            fewest_days = min(fewest_days, self.curve.days_for(free - self.margin))
+        return fewest_days, _days_at(free + self.margin, self.slowest_per_day)

@@ -183,9 +183,7 @@ class ValidationReport(msgspec.Struct, frozen=True):
             sentences[Verdict.NOT_CHECKED] = (
                 "It isn't known whether the configuration is suitable, because parts of the cluster weren't read."
             )
-        partial = (
-            ""
-            if self.is_complete
-            else " Only some of the tests were selected. Run all tests for a complete validation."
-        )
-        return sentences[self.verdict] + partial
+        sentence = sentences[self.verdict]
+        if self.is_complete:
+            return sentence
+        return f"{sentence} Only some of the tests were selected. Run all tests for a complete validation."

@@ -31,10 +31,10 @@ def with_calibration(after: Profile, before: Profile, past: PastMigrations) -> P
     usual = PROFILES.get(before.name, before).timings
     if PROFILES.get(after.name, after).timings != usual:
         return after
-    kept = {
+    calibrated = {
         name: getattr(before.timings, name) for name in _FITTED if getattr(after.timings, name) == getattr(usual, name)
     }
-    return replace(after, timings=replace(after.timings, **kept))
+    return replace(after, timings=replace(after.timings, **calibrated))
 
 
 def why_uncalibrated(cluster: Cluster, transport: Transport | None = None) -> str:

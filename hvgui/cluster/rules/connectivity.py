@@ -132,7 +132,8 @@ def sides(cluster: Cluster, nodes: Iterable[NodeId]) -> tuple[Side, ...]:
             alone.append((node,))
     if not cluster.networks:
         return tuple(tuple(members) for members in classes.values())
-    left, groups = classes, alone
+    left = classes
+    groups = alone
     while left:
         side = _fully_joined(left)
         groups.append(tuple(sorted(node for reach in side for node in left[reach])))
@@ -159,7 +160,7 @@ def _fully_joined(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
 def _largest_component(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
     waiting = set(classes)
     best = set[_Reach]()
-    most = -1
+    best_size = -1
     for first in sorted(classes, key=lambda reach: min(classes[reach])):
         if first not in waiting:
             continue
@@ -171,8 +172,8 @@ def _largest_component(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
             border.extend(more)
         waiting -= component
         size = sum(len(classes[member]) for member in component)
-        if size > most:
-            best, most = component, size
+        if size > best_size:
+            best, best_size = component, size
     return best
 
 
@@ -186,12 +187,12 @@ def _reach(cluster: Cluster, node: NodeId) -> _Reach:
     for network in cluster.networks.values():
         if network.role is not NetworkRole.NONE and network.heartbeat_loss < 1.0:
             link = cluster.links.get((node, network.id))
-            if _carries(link) and link is not None and link.heartbeat_loss < 1.0:
+            if _carries_traffic(link) and link is not None and link.heartbeat_loss < 1.0:
                 reached.append((network.id, network.group_of(node) if network.partition else -1))
     return cluster.connections.setdefault(node, frozenset(reached))
 
 
-def _carries(link: Link | None) -> bool:
+def _carries_traffic(link: Link | None) -> bool:
     return link is not None and link.goodput_bytes_per_second > 0.0
 
 

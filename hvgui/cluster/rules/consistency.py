@@ -36,17 +36,17 @@ def inconsistencies(record: ClusterRecord) -> tuple[str, ...]:
     Nodes, VMs and volumes are in ascending order, and the IDs of removed ones aren't reused.
     """
     return (
-        *_numbering(record),
-        *_links(record),
-        *_switches(record),
-        *_around(record),
-        *_storage(record),
-        *_paths(record),
+        *_id_errors(record),
+        *_link_errors(record),
+        *_switch_errors(record),
+        *_attached_machine_errors(record),
+        *_storage_errors(record),
+        *_path_errors(record),
         *pool_inconsistencies(record),
-        *_machines(record),
-        *_attachments(record),
-        *_node_memory(record),
-        *_tasks(record),
+        *_vm_errors(record),
+        *_attachment_errors(record),
+        *_node_memory_errors(record),
+        *_task_errors(record),
     )
 
 
@@ -69,7 +69,7 @@ def beyond_limits(record: ClusterRecord) -> tuple[str, ...]:
     return tuple(faults)
 
 
-def _numbering(record: ClusterRecord) -> Iterator[str]:
+def _id_errors(record: ClusterRecord) -> Iterator[str]:
     kinds: tuple[tuple[str, Sequence[_WithId]], ...] = (
         ("network", record.networks),
         ("SAN", record.sans),
@@ -93,7 +93,7 @@ def _numbering(record: ClusterRecord) -> Iterator[str]:
             yield f"{count} virtual machines have the same ID {guid}."
 
 
-def _links(record: ClusterRecord) -> Iterator[str]:
+def _link_errors(record: ClusterRecord) -> Iterator[str]:
     nodes = _ids(record.nodes)
     networks = _ids(record.networks)
     for key, count in Counter(link.key for link in record.links).items():
@@ -105,11 +105,11 @@ def _links(record: ClusterRecord) -> Iterator[str]:
                 f"The link '{link.adapter}' connects node {link.node} to network {link.network}, and one of them is "
                 "missing."
             )
-        elif not _sensible(link):
+        elif not _is_valid_link(link):
             yield f"The link '{link.adapter}' of node {link.node} has a negative speed or latency."
 
 
-def _switches(record: ClusterRecord) -> Iterator[str]:
+def _switch_errors(record: ClusterRecord) -> Iterator[str]:
     nodes = _ids(record.nodes)
     networks = _ids(record.networks)
     for name, count in Counter(switch.name for switch in record.switches).items():
@@ -121,7 +121,7 @@ def _switches(record: ClusterRecord) -> Iterator[str]:
         yield from _missing(f"The virtual switch {switch.name} is on", switch.nodes or (), nodes)
 
 
-def _around(record: ClusterRecord) -> Iterator[str]:
+def _attached_machine_errors(record: ClusterRecord) -> Iterator[str]:
     """Check the SANs and other machines that are connected to the cluster's networks."""
     networks = _ids(record.networks)
     tied = [(san.name, san.network) for san in record.sans if san.network is not None]
@@ -131,11 +131,11 @@ def _around(record: ClusterRecord) -> Iterator[str]:
             yield f"{name} is connected to network {network}, which is missing."
 
 
-def _sensible(link: Link) -> bool:
+def _is_valid_link(link: Link) -> bool:
     return link.bytes_per_second >= 0 and link.latency_seconds >= 0
 
 
-def _storage(record: ClusterRecord) -> Iterator[str]:
+def _storage_errors(record: ClusterRecord) -> Iterator[str]:
     nodes = _ids(record.nodes)
     sans = _ids(record.sans)
     luns = {lun.id: lun for lun in record.luns}
@@ -152,9 +152,9 @@ def _storage(record: ClusterRecord) -> Iterator[str]:
             yield f"The coordinator of {volume.name} is node {volume.coordinator}, which is missing."
         if not 0 <= volume.used_bytes <= volume.size_bytes:
             yield f"{volume.name} uses {volume.used_bytes} of its {volume.size_bytes} bytes."
-    for what, count in Counter(volume.lun for volume in record.volumes).items():
+    for lun_id, count in Counter(volume.lun for volume in record.volumes).items():
         if count > 1:
-            yield f"{count} volumes are on LUN {what}."
+            yield f"{count} volumes are on LUN {lun_id}."
     for name, count in Counter(volume.name for volume in record.volumes).items():
         if count > 1:
             yield f"{count} volumes have the same name {name}."
@@ -193,7 +193,7 @@ def pool_inconsistencies(record: ClusterRecord) -> Iterator[str]:
         yield "A value of a volume of the pool is out of range."
 
 
-def _paths(record: ClusterRecord) -> Iterator[str]:
+def _path_errors(record: ClusterRecord) -> Iterator[str]:
     nodes = _ids(record.nodes)
     sans = _ids(record.sans)
     for key, count in Counter(path.key for path in record.paths).items():
@@ -206,7 +206,7 @@ def _paths(record: ClusterRecord) -> Iterator[str]:
             yield f"The path of node {path.node} to SAN {path.san} has a negative speed."
 
 
-def _attachments(record: ClusterRecord) -> Iterator[str]:
+def _attachment_errors(record: ClusterRecord) -> Iterator[str]:
     """Check that each pass-through LUN has one VM only, and that no file is both attached and detached."""
     attached = {disk.key for vm in record.vms for disk in vm.disks if disk.path}
     for detached in record.detached_disks:
@@ -215,13 +215,13 @@ def _attachments(record: ClusterRecord) -> Iterator[str]:
     for key, count in Counter(detached.key for detached in record.detached_disks).items():
         if count > 1:
             yield f"{count} detached disks use the same file {key[1]}."
-    raw = Counter(disk.lun for vm in record.vms for disk in vm.disks if disk.kind is DiskKind.PHYSICAL)
-    for lun, count in raw.items():
+    pass_through_counts = Counter(disk.lun for vm in record.vms for disk in vm.disks if disk.kind is DiskKind.PHYSICAL)
+    for lun, count in pass_through_counts.items():
         if lun is not None and count > 1:
             yield f"LUN {lun} is used as a pass-through disk {count} times."
 
 
-def _machines(record: ClusterRecord) -> Iterator[str]:
+def _vm_errors(record: ClusterRecord) -> Iterator[str]:
     nodes = _ids(record.nodes)
     networks = _ids(record.networks)
     volumes = _ids(record.volumes)
@@ -233,21 +233,22 @@ def _machines(record: ClusterRecord) -> Iterator[str]:
             yield f"{vm.name} is on node {vm.owner}, which is missing."
         yield from _missing(f"{vm.name} prefers", vm.preferred_owners, nodes)
         yield from _missing(f"{vm.name} may be owned by", vm.possible_owners or (), nodes)
-        yield from _missing(f"{vm.name} fails back to", () if vm.fails_back_to is None else (vm.fails_back_to,), nodes)
+        if vm.fails_back_to is not None:
+            yield from _missing(f"{vm.name} fails back to", (vm.fails_back_to,), nodes)
         yield from _missing(f"{vm.name} migrates over", vm.migration_networks, networks, "network")
         if vm.task is not None and vm.task not in tasks:
             yield f"{vm.name} belongs to task {vm.task}, which is missing."
         for adapter in vm.adapters:
             if adapter.network is not None and adapter.network not in networks:
                 yield f"{adapter.name} of {vm.name} is connected to network {adapter.network}, which is missing."
-        yield from _memory(vm)
-        yield from _disks(vm, volumes, luns, nodes)
-        yield from _frozen(vm, in_terms_of(record.profile, "snapshot"), volumes, luns, nodes)
+        yield from _vm_memory_errors(vm)
+        yield from _disk_errors(vm, volumes, luns, nodes)
+        yield from _snapshot_errors(vm, in_terms_of(record.profile, "snapshot"), volumes, luns, nodes)
     yield from _shared_files(record.vms)
     yield from _shared_macs(record.vms)
 
 
-def _memory(vm: VirtualMachine) -> Iterator[str]:
+def _vm_memory_errors(vm: VirtualMachine) -> Iterator[str]:
     settings = vm.memory.settings
     if vm.vcpus < 1 or settings.startup_bytes < 1:
         yield f"{vm.name} has no processors or no memory."
@@ -265,7 +266,7 @@ def _memory(vm: VirtualMachine) -> Iterator[str]:
             yield f"The memory region '{region.name}' of {vm.name} has a value out of range."
 
 
-def _disks(
+def _disk_errors(
     vm: VirtualMachine, volumes: Collection[int], luns: Collection[int], nodes: Collection[int]
 ) -> Iterator[str]:
     places = Counter((disk.controller, disk.controller_number, disk.controller_location) for disk in vm.disks)
@@ -276,17 +277,16 @@ def _disks(
         homes = (disk.volume, disk.lun, disk.local_node)
         if sum(home is not None for home in homes) > 1:
             yield f"{disk.name} of {vm.name} is stored in more than one place."
-        if (
-            (disk.volume is not None and disk.volume not in volumes)
-            or (disk.lun is not None and disk.lun not in luns)
-            or (disk.local_node is not None and disk.local_node not in nodes)
-        ):
+        is_volume_missing = disk.volume is not None and disk.volume not in volumes
+        is_lun_missing = disk.lun is not None and disk.lun not in luns
+        is_node_missing = disk.local_node is not None and disk.local_node not in nodes
+        if is_volume_missing or is_lun_missing or is_node_missing:
             yield f"{disk.name} of {vm.name} is stored on a volume, LUN or node that is missing."
         if disk.size_bytes < 0 or disk.file_bytes < 0:
             yield f"{disk.name} of {vm.name} has a negative size."
 
 
-def _frozen(
+def _snapshot_errors(
     vm: VirtualMachine, snapshot: str, volumes: Collection[int], luns: Collection[int], nodes: Collection[int]
 ) -> Iterator[str]:
     """Check that the snapshots of a VM form a tree."""
@@ -294,7 +294,7 @@ def _frozen(
     for entry in vm.snapshots:
         if entry.parent and (entry.parent not in ids or entry.parent >= entry.id):
             yield f"The {snapshot} '{entry.name}' of {vm.name} depends on {entry.parent}, which is missing or newer."
-        yield from _disks(replace(vm, disks=entry.disks), volumes, luns, nodes)
+        yield from _disk_errors(replace(vm, disks=entry.disks), volumes, luns, nodes)
     if vm.current_snapshot and vm.current_snapshot not in ids:
         yield f"{vm.name} depends on its {snapshot} {vm.current_snapshot}, which is missing."
 
@@ -302,8 +302,12 @@ def _frozen(
 def _shared_files(vms: Iterable[VirtualMachine]) -> Iterator[str]:
     """Check that no two VMs use the same file on shared storage, unless it is a shared disk. Nodes may have files with
     the same path on their own disks."""
-    every = ((vm, disk) for vm in vms for disk in (*vm.disks, *(disk for held in vm.snapshots for disk in held.disks)))
-    paths = Counter((disk.local_node, disk.path.lower()) for _, disk in every if disk.path and not disk.shared)
+    disks: list[VirtualDisk] = []
+    for vm in vms:
+        disks += vm.disks
+        for snapshot in vm.snapshots:
+            disks += snapshot.disks
+    paths = Counter((disk.local_node, disk.path.lower()) for disk in disks if disk.path and not disk.shared)
     for (_, path), count in paths.items():
         if count > 1:
             yield f"{count} disks use the same file {path}."
@@ -315,20 +319,20 @@ def _shared_macs(vms: Iterable[VirtualMachine]) -> Iterator[str]:
             yield f"{count} network adapters have the same MAC address {mac}."
 
 
-def _node_memory(record: ClusterRecord) -> Iterator[str]:
+def _node_memory_errors(record: ClusterRecord) -> Iterator[str]:
     """Check that the memory in use and reserved doesn't exceed the node's memory for VMs."""
-    given: Counter[int] = Counter()
+    used_bytes: Counter[int] = Counter()
     for vm in record.vms:
-        given[vm.owner] += vm.assigned_bytes
+        used_bytes[vm.owner] += vm.assigned_bytes
     for task in record.tasks:
-        given[task.target] += task.reserved_bytes
+        used_bytes[task.target] += task.reserved_bytes
     for node in record.nodes:
-        if given[node.id] > node.memory_for_vms_bytes:
-            assigned, available = format_compared_bytes(given[node.id], node.memory_for_vms_bytes)
+        if used_bytes[node.id] > node.memory_for_vms_bytes:
+            assigned, available = format_compared_bytes(used_bytes[node.id], node.memory_for_vms_bytes)
             yield f"{node.name} has assigned {assigned} of memory, but has only {available} for virtual machines."
 
 
-def _tasks(record: ClusterRecord) -> Iterator[str]:
+def _task_errors(record: ClusterRecord) -> Iterator[str]:
     nodes = _ids(record.nodes)
     vms = _ids(record.vms)
     for task_id, count in Counter(task.id for task in record.tasks).items():
@@ -341,16 +345,16 @@ def _tasks(record: ClusterRecord) -> Iterator[str]:
             yield f"Task {task.id} has ended, but is still active."
 
 
-def _node_limits(node: Node, here: list[VirtualMachine], limits: Limits) -> Iterator[str]:
-    vcpus = sum(vm.vcpus for vm in here)
+def _node_limits(node: Node, vms: list[VirtualMachine], limits: Limits) -> Iterator[str]:
+    vcpus = sum(vm.vcpus for vm in vms)
     yield from _above(f"{node.name}: logical processors", node.processor.logical, limits.most_logical_processors)
     if node.memory_bytes > limits.host_memory_bytes:
         yield f"{node.name} has {format_bytes(node.memory_bytes)} of memory, which is more than the platform supports."
-    yield from _above(f"{node.name}: running VMs", len(here), limits.running_vms_per_node)
+    yield from _above(f"{node.name}: running VMs", len(vms), limits.running_vms_per_node)
     yield from _above(f"{node.name}: virtual processors", vcpus, limits.vcpus_per_node)
     if limits.vcpus_per_logical_processor:
-        most = limits.vcpus_per_logical_processor * limits.used_logical_processors(node.processor.logical)
-        yield from _above(f"{node.name}: virtual processors, given its logical processors", vcpus, most)
+        vcpu_limit = limits.vcpus_per_logical_processor * limits.used_logical_processors(node.processor.logical)
+        yield from _above(f"{node.name}: virtual processors, given its logical processors", vcpus, vcpu_limit)
 
 
 def vm_beyond_limits(vm: VirtualMachine, limits: Limits) -> Iterator[str]:
@@ -369,7 +373,7 @@ def vm_beyond_limits(vm: VirtualMachine, limits: Limits) -> Iterator[str]:
                 f"The size of {disk.name} of {vm.name} exceeds the maximum of {format_bytes(limits.vhd_bytes)} per "
                 "disk."
             )
-        if not _has_place(disk, limits):
+        if not _has_valid_slot(disk, limits):
             yield f"{disk.name} of {vm.name} uses a location that its controller doesn't have."
 
 
@@ -381,25 +385,27 @@ def _are_all_within(vms: Sequence[VirtualMachine], limits: Limits) -> bool:
     sizes = {(vm.generation, vm.vcpus, len(vm.adapters), vm.memory.settings): vm for vm in vms}
     if any(disk.size_bytes > limits.vhd_bytes for disk in disks):
         return False
-    is_placed = all(_has_place(disk, limits) for disk in places.values())
+    is_placed = all(_has_valid_slot(disk, limits) for disk in places.values())
     return is_placed and not any(any(vm_beyond_limits(vm, limits)) for vm in sizes.values())
 
 
-def _has_place(disk: VirtualDisk, limits: Limits) -> bool:
-    ide = disk.controller is Controller.IDE
-    controllers, places = (2, 2) if ide else (limits.scsi_controllers, limits.disks_per_scsi_controller)
-    return 0 <= disk.controller_number < controllers and 0 <= disk.controller_location < places
+def _has_valid_slot(disk: VirtualDisk, limits: Limits) -> bool:
+    controllers = limits.scsi_controllers
+    locations = limits.disks_per_scsi_controller
+    if disk.controller is Controller.IDE:
+        controllers = locations = 2
+    return 0 <= disk.controller_number < controllers and 0 <= disk.controller_location < locations
 
 
-def _above(what: str, count: int, limit: int) -> Iterator[str]:
+def _above(subject: str, count: int, limit: int) -> Iterator[str]:
     if count > limit:
-        yield f"{what}: {count:,} exceed the maximum of {limit:,}."
+        yield f"{subject}: {count:,} exceed the maximum of {limit:,}."
 
 
-def _missing(what: str, wanted: Iterable[int], there: Collection[int], kind: str = "node") -> Iterator[str]:
+def _missing(subject: str, wanted: Iterable[int], existing: Collection[int], kind: str = "node") -> Iterator[str]:
     for value in wanted:
-        if value not in there:
-            yield f"{what} {kind} {value}, which is missing."
+        if value not in existing:
+            yield f"{subject} {kind} {value}, which is missing."
 
 
 def _ids(records: Sequence[_WithId]) -> frozenset[int]:
@@ -408,9 +414,9 @@ def _ids(records: Sequence[_WithId]) -> frozenset[int]:
 
 def out_of_range(vm: VirtualMachine) -> str:
     """Return which values of a VM are invalid, as the beginning of a sentence. Empty: none."""
-    if not (0 <= vm.vcpus < MAX_VCPUS and _is_sensible_load(vm.load)):
+    if not (0 <= vm.vcpus < MAX_VCPUS and _is_valid_load(vm.load)):
         return f"the load of {vm.name}"
-    if not _has_sensible_claims(vm):
+    if not _has_valid_resources(vm):
         return f"the memory or the processors of {vm.name}"
     if vm.clients.video is not None and not is_valid_stream(vm.clients.video):
         return f"the video stream of {vm.name}"
@@ -429,12 +435,12 @@ def is_valid_region(region: MemoryRegion) -> bool:
     return all(0 <= figure < MAX_FIGURE for figure in figures) and 0 <= region.zero_share <= 1
 
 
-def _is_sensible_load(load: Load) -> bool:
+def _is_valid_load(load: Load) -> bool:
     curves = (load.cpu, load.memory, load.disk_iops, load.network_bytes_per_second, load.disk_growth_bytes_per_second)
-    return 0 <= load.disk_bytes_per_io < MAX_FIGURE and all(_is_sensible(curve) for curve in curves)
+    return 0 <= load.disk_bytes_per_io < MAX_FIGURE and all(_is_valid_curve(curve) for curve in curves)
 
 
-def _is_sensible(curve: LoadCurve) -> bool:
+def _is_valid_curve(curve: LoadCurve) -> bool:
     return (
         0 < curve.period_seconds < MAX_FIGURE
         and -MAX_FIGURE < curve.peak_seconds < MAX_FIGURE
@@ -446,15 +452,15 @@ def _is_sensible(curve: LoadCurve) -> bool:
     )
 
 
-def _has_sensible_claims(vm: VirtualMachine) -> bool:
+def _has_valid_resources(vm: VirtualMachine) -> bool:
     settings = vm.memory.settings
-    asked = vm.scheduling
+    scheduling = vm.scheduling
     sizes = (settings.startup_bytes, settings.least_bytes, settings.most_bytes, vm.assigned_bytes, vm.saved_bytes)
     return (
         all(0 <= size < MAX_FIGURE for size in sizes)
         and 0 <= settings.buffer_percent < MAX_FIGURE
         and 0 <= settings.weight < MAX_FIGURE
-        and 0 < asked.weight < MAX_FIGURE
-        and 0 <= asked.reserve_percent <= 100
-        and 0 < asked.limit_percent <= 100
+        and 0 < scheduling.weight < MAX_FIGURE
+        and 0 <= scheduling.reserve_percent <= 100
+        and 0 < scheduling.limit_percent <= 100
     )

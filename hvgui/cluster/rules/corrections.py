@@ -15,8 +15,11 @@ from hvgui.cluster.rules.sources import has_assumed_reserve
 def with_node_memory(node: Node, memory_bytes: int = 0, reserve_bytes: int = 0) -> Node:
     """Return a node with another size or reserve. 0: as it is. A reserve from the formula follows the size."""
     memory_bytes = memory_bytes or node.memory_bytes
-    usual = default_host_reserve_bytes(memory_bytes) if has_assumed_reserve(node) else node.root_reserve_bytes
-    return replace(node, memory_bytes=memory_bytes, root_reserve_bytes=reserve_bytes or usual)
+    if not reserve_bytes:
+        reserve_bytes = node.root_reserve_bytes
+        if has_assumed_reserve(node):
+            reserve_bytes = default_host_reserve_bytes(memory_bytes)
+    return replace(node, memory_bytes=memory_bytes, root_reserve_bytes=reserve_bytes)
 
 
 def with_vm_size(vm: VirtualMachine, memory_bytes: int = 0, vcpus: int = 0) -> VirtualMachine:
@@ -31,12 +34,15 @@ def with_vm_size(vm: VirtualMachine, memory_bytes: int = 0, vcpus: int = 0) -> V
         minimum_bytes=min(before.minimum_bytes, memory_bytes),
         maximum_bytes=before.maximum_bytes and max(before.maximum_bytes, memory_bytes),
     )
-    assigned = (
-        min(max(vm.assigned_bytes, settings.least_bytes), settings.most_bytes) if before.dynamic else memory_bytes
-    )
+    if not vm.assigned_bytes:
+        assigned_bytes = 0
+    elif before.dynamic:
+        assigned_bytes = min(max(vm.assigned_bytes, settings.least_bytes), settings.most_bytes)
+    else:
+        assigned_bytes = memory_bytes
     vm = replace(with_coded_doubt(vm), unread_memory=None)
-    saved = vm.saved_bytes and min(vm.saved_bytes, memory_bytes)
-    return resized(replace(vm, assigned_bytes=vm.assigned_bytes and assigned, saved_bytes=saved), settings)
+    saved_bytes = min(vm.saved_bytes, memory_bytes)
+    return resized(replace(vm, assigned_bytes=assigned_bytes, saved_bytes=saved_bytes), settings)
 
 
 def resized(vm: VirtualMachine, settings: MemorySettings) -> VirtualMachine:
@@ -45,11 +51,11 @@ def resized(vm: VirtualMachine, settings: MemorySettings) -> VirtualMachine:
     The guest's demand is unchanged, and regions that no longer fit are truncated.
     """
     before = vm.memory.settings.startup_bytes
-    left = max(settings.startup_bytes, vm.assigned_bytes)
+    left_bytes = max(settings.startup_bytes, vm.assigned_bytes)
     regions = []
     for region in vm.memory.regions:
-        size = min(region.size_bytes, left)
-        left -= size
+        size = min(region.size_bytes, left_bytes)
+        left_bytes -= size
         if size:
             regions.append(region if size == region.size_bytes else replace(region, size_bytes=size))
     load = with_demand(vm.load, before / settings.startup_bytes)
@@ -75,10 +81,11 @@ def with_memory_writes(vm: VirtualMachine, bytes_per_second: float) -> VirtualMa
     """Return a VM with other `memory_writes`. Its regions keep their shares, or else get them by their size."""
     regions = vm.memory.regions
     weights = [region.write_bytes_per_second for region in regions]
-    weights = weights if any(weights) else [float(region.size_bytes) for region in regions]
-    whole = sum(weights) or 1.0
+    if not any(weights):
+        weights = [float(region.size_bytes) for region in regions]
+    total_weight = sum(weights) or 1.0
     written = tuple(
-        replace(region, write_bytes_per_second=bytes_per_second * weight / whole)
+        replace(region, write_bytes_per_second=bytes_per_second * weight / total_weight)
         for region, weight in zip(regions, weights, strict=True)
     )
     return replace(vm, memory=replace(vm.memory, regions=written), load=replace(vm.load, cpu_at_write_rates=None))

@@ -81,10 +81,10 @@ def why_it_stands(cluster: Cluster, vm: VirtualMachine) -> str:
             f"Windows Server {cluster.profile.title} doesn't support Dynamic Memory, so {vm.name} keeps its startup "
             "memory."
         )
-    return _why_the_guest_stands(cluster, vm)
+    return _why_not_adjusted(cluster, vm)
 
 
-def _why_the_guest_stands(cluster: Cluster, vm: VirtualMachine) -> str:
+def _why_not_adjusted(cluster: Cluster, vm: VirtualMachine) -> str:
     if not vm.guest.integration_components:
         return f"Memory can't be adjusted because integration services aren't installed in the guest of {vm.name}."
     if vm.state is not VmState.RUNNING:

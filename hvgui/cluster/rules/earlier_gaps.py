@@ -40,8 +40,8 @@ _CHANGES_NO_VERDICT = re.compile(
 """The places of failed queries that say nothing about failures and drains."""
 
 
-class _Noted(NamedTuple):
-    """What a reading says. Objects are given by name."""
+class _ParsedNotes(NamedTuple):
+    """What the warnings of an old reading say. Objects are given by name."""
 
     unread: frozenset[str] = frozenset()
     unreported: frozenset[str] = frozenset()
@@ -53,9 +53,9 @@ class _Noted(NamedTuple):
 
 def earlier_gaps(cluster: Cluster) -> FactGaps:
     """Return the record that a lab without one would have. It is empty if the cluster wasn't imported."""
-    own = cluster.readings.own
-    noted = _Noted() if own is None else _noted(own)
-    faults = tuple(ReportedFault(BadState.GUEST_SILENT, vm=vm) for vm in _named(cluster, noted.silent))
+    reading = cluster.readings.own
+    noted = _ParsedNotes() if reading is None else _parse_notes(reading)
+    faults = tuple(ReportedFault(BadState.GUEST_SILENT, vm=vm) for vm in _vms_named(cluster, noted.silent))
     return FactGaps(tuple(_gaps(cluster, noted)), faults)
 
 
@@ -77,16 +77,16 @@ def without_noted_question(vm: VirtualMachine) -> VirtualMachine:
     return replace(vm, notes=vm.notes.replace(OPEN_QUESTION_NOTE, "").strip())
 
 
-def _gaps(cluster: Cluster, noted: _Noted) -> Iterator[FactGap]:
+def _gaps(cluster: Cluster, noted: _ParsedNotes) -> Iterator[FactGap]:
     unread = tuple(node.id for node in cluster.nodes.values() if node.name.casefold() in noted.unread)
     if unread:
-        yield FactGap(Topic.NODE, GapCause.MISSING, unread, _named(cluster, noted.unreported))
+        yield FactGap(Topic.NODE, GapCause.MISSING, unread, _vms_named(cluster, noted.unreported))
     if cluster.sources.origins:
         origins = {node.id: origin_of(cluster, Input.NODE_MEMORY, node) for node in cluster.nodes.values()}
         guessed = tuple(node for node, origin in origins.items() if origin and origin.source.is_guess)
         if nodes := tuple(node for node in guessed if node not in unread):
             yield FactGap(Topic.NODE_MEMORY, GapCause.MISSING, nodes)
-    if vms := _named(cluster, noted.with_unshared_disk):
+    if vms := _vms_named(cluster, noted.with_unshared_disk):
         yield FactGap(Topic.UNSHARED_DISKS, GapCause.MISSING, vms=vms)
     if cluster.collected or cluster.sources.origins:
         yield FactGap(Topic.QUORUM, GapCause.MISSING)
@@ -95,19 +95,19 @@ def _gaps(cluster: Cluster, noted: _Noted) -> Iterator[FactGap]:
             yield FactGap(topic, GapCause.FAILED, notes=notes[:MAX_NOTES], more_notes=max(0, len(notes) - MAX_NOTES))
 
 
-def _named(cluster: Cluster, names: frozenset[str]) -> tuple[VmId, ...]:
+def _vms_named(cluster: Cluster, names: frozenset[str]) -> tuple[VmId, ...]:
     if names:
         return tuple(vm.id for vm in cluster.vms.values() if vm.name in names)
     return ()
 
 
 @lru_cache(maxsize=4)
-def _noted(reading: Reading) -> _Noted:
-    """Unpacking a reading takes long, and every verdict asks."""
+def _parse_notes(reading: Reading) -> _ParsedNotes:
+    """Return what a reading's warnings say. It's cached, because unpacking takes long and every verdict asks."""
     try:
         details = reading.details()
     except ValueError as error:
-        return _Noted(others=(f"hvgui can't tell what the import had to assume, because {error}.",))
+        return _ParsedNotes(others=(f"hvgui can't tell what the import had to assume, because {error}.",))
     unread = frozenset(part.removeprefix("node ") for part in details.facts.unread if part.startswith("node "))
     unreported = set[str]()
     others = list[str]()
@@ -117,12 +117,15 @@ def _noted(reading: Reading) -> _Noted:
         if (match := _UNREPORTED.search(sentence)) and match[1].casefold() in unread:
             unreported.add(where)
         elif level >= Level.WARNING and not _NO_GAP.search(sentence) and node not in unread:
-            is_needed = sentence.startswith(_FAILED_QUERY) and not _CHANGES_NO_VERDICT.search(where)
-            (failed if is_needed else others).append(f"{where}: {sentence}" if where else sentence)
+            note = f"{where}: {sentence}" if where else sentence
+            if sentence.startswith(_FAILED_QUERY) and not _CHANGES_NO_VERDICT.search(where):
+                failed.append(note)
+            else:
+                others.append(note)
 
     def places(phrase: str) -> frozenset[str]:
         return frozenset(where for _, where, sentence in details.findings if phrase in sentence)
 
-    return _Noted(
+    return _ParsedNotes(
         unread, frozenset(unreported), places(_NO_CLUSTER_DISK), places(_GUEST_SILENT), tuple(others), tuple(failed)
     )

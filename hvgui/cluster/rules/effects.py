@@ -1,4 +1,4 @@
-"""What a request does, in the terms in which a finding of Health says what it endangers.
+"""The effects of requests, such as starting a VM or draining a node, which findings of Health can endanger.
 
 `health_checks.py` names the actions that each check endangers, and `Request.effects` those that a request takes.
 """

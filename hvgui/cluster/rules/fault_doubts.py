@@ -1,4 +1,4 @@
-"""The doubt that known faults cast on verdicts, because the simulation doesn't have them.
+"""Known faults that the simulation doesn't model, as gaps that make verdicts unknown.
 
 Which faults do that, and on which questions, is declared in `health_checks.py`.
 """
@@ -95,9 +95,9 @@ def with_other_system_drive(cluster: Cluster) -> set[NodeId]:
 
 
 def _has_unlocated_partition(cluster: Cluster) -> bool:
-    """An internal network may be partitioned while another one works. That of management adapters often is."""
+    """Return whether a reported partition matters. That of an internal network doesn't while another one works."""
     used = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
-    parted = [network for network in used if network.is_reported_partitioned and not network.partition]
-    if any(network.role is NetworkRole.CLUSTER_AND_CLIENT for network in parted):
+    partitioned = [network for network in used if network.is_reported_partitioned and not network.partition]
+    if any(network.role is NetworkRole.CLUSTER_AND_CLIENT for network in partitioned):
         return True
-    return bool(parted) and len(parted) == len(used)
+    return bool(partitioned) and len(partitioned) == len(used)

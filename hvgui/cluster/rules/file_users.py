@@ -81,7 +81,7 @@ def comparable_path(path: str) -> str:
 
 
 class _FileIndex(NamedTuple):
-    """It never changes, because copies of a cluster share it."""
+    """The VMs that need each path. An index is never changed, because copies of a cluster share it."""
 
     revision: int | None
     vms: dict[VmId, VirtualMachine]

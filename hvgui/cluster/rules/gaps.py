@@ -38,15 +38,15 @@ def _questions_needing(topic: Topic) -> tuple[Question, ...]:
 QUESTIONS = {topic: _questions_needing(topic) for topic in Topic}
 """The questions that depend on each kind of fact. The failure of a node asks several: failover, quorum and storage."""
 
-_STILL_OPEN_FOR: dict[Topic, Callable[[VirtualMachine], bool]] = {
+_IS_OPEN_FOR_VM: dict[Topic, Callable[[VirtualMachine], bool]] = {
     Topic.VM_FAULT: lambda vm: vm.highly_available and vm.state.holds_memory,
     Topic.VM_STATES: lambda vm: vm.state is VmState.OFF,
     Topic.POSSIBLE_OWNERS: lambda vm: vm.highly_available and vm.possible_owners is None,
     Topic.PREFERRED_OWNERS: lambda vm: vm.highly_available and not vm.preferred_owners,
     Topic.UNSHARED_DISKS: lambda vm: vm.highly_available and any(disk.kind is DiskKind.PHYSICAL for disk in vm.disks),
 }
-_OF_FREE_MEMORY = (Topic.NODE, Topic.NODE_MEMORY, Topic.VMS, Topic.VM_STATES, Topic.VM_MEMORY)
-_ALL_OF = {About.NODES: " of the nodes", About.VMS: " of the VMs", About.VOLUMES: " of the volumes"}
+_FREE_MEMORY_TOPICS = (Topic.NODE, Topic.NODE_MEMORY, Topic.VMS, Topic.VM_STATES, Topic.VM_MEMORY)
+_WHOLE_KIND_PHRASES = {About.NODES: " of the nodes", About.VMS: " of the VMs", About.VOLUMES: " of the volumes"}
 _READ_AGAIN = "Read the cluster again as an administrator of all nodes"
 _REMEDIES = {
     Topic.UNSHARED_DISKS: "Add the disk to the cluster and to the VM's role, or copy it to a virtual hard disk.",
@@ -79,8 +79,8 @@ def questions_of(gap: FactGap) -> tuple[Question, ...]:
 
 def doubts(cluster: Cluster, *questions: Question) -> tuple[FactGap, ...]:
     """Return the open gaps that could change the answer to one of these questions."""
-    asked = (gap for gap in _all_gaps(cluster) if gap.cause is not GapCause.NOT_ASKED)
-    gaps = _still_open(cluster, (gap for gap in asked if not set(questions).isdisjoint(questions_of(gap))))
+    gaps_asked_for = (gap for gap in _all_gaps(cluster) if gap.cause is not GapCause.NOT_ASKED)
+    gaps = _still_open(cluster, (gap for gap in gaps_asked_for if not set(questions).isdisjoint(questions_of(gap))))
     return tuple(gap for gap in gaps if not is_of_absent_nodes(cluster, gap))
 
 
@@ -124,17 +124,24 @@ def is_memory_unread(cluster: Cluster, node: NodeId) -> bool:
 
 def doubt_on_free_memory(cluster: Cluster, node: NodeId) -> FactGap | None:
     """Return a gap that leaves open how much memory a node has free: of the node itself, or of VMs on it."""
-    for gap in (*cluster.gaps.gaps, *(noted := _noted_gaps(cluster))):
-        if gap.topic not in _OF_FREE_MEMORY or gap.cause in (GapCause.NOT_ASKED, GapCause.UNANSWERED):
+    noted = _noted_gaps(cluster)
+    for gap in (*cluster.gaps.gaps, *noted):
+        if gap.topic not in _FREE_MEMORY_TOPICS or gap.cause in (GapCause.NOT_ASKED, GapCause.UNANSWERED):
             continue
         if TOPICS[gap.topic].about is About.NODES:
-            part = replace(gap, nodes=(node,)) if node in gap.nodes else None
+            if node not in gap.nodes:
+                continue
+            part = replace(gap, nodes=(node,))
         else:
-            there = (cluster.vms[vm] for vm in gap.vms if vm in cluster.vms and cluster.vms[vm].owner == node)
-            vms = tuple(vm.id for vm in there if vm.assigned_bytes or gap.topic is Topic.VM_STATES)
-            part = replace(gap, nodes=(), vms=vms) if vms else None
-        if part is not None and (left := part if gap in noted else open_part(cluster, part)):
-            return left
+            on_node = (cluster.vms[vm] for vm in gap.vms if vm in cluster.vms and cluster.vms[vm].owner == node)
+            vms = tuple(vm.id for vm in on_node if vm.assigned_bytes or gap.topic is Topic.VM_STATES)
+            if not vms:
+                continue
+            part = replace(gap, nodes=(), vms=vms)
+        if gap in noted:
+            return part
+        if still_open := open_part(cluster, part):
+            return still_open
     return None
 
 
@@ -159,15 +166,15 @@ def open_faults(cluster: Cluster) -> tuple[ReportedFault, ...]:
 def mark_entered(cluster: Cluster, topic: Topic, subject: int | None = None) -> None:
     """Close the gap on a topic, or only for one node or VM. The value that was entered may be the assumed one."""
     recorded = _recorded(cluster)
-    left = []
+    remaining = []
     for gap in recorded.gaps:
         if gap.topic is not topic or (subject is not None and subject not in (*gap.nodes, *gap.vms)):
-            left.append(gap)
+            remaining.append(gap)
         elif subject is not None and len(gap.nodes) + len(gap.vms) > 1:
             nodes = tuple(node for node in gap.nodes if node != subject)
-            left.append(replace(gap, nodes=nodes, vms=tuple(vm for vm in gap.vms if vm != subject)))
-    if tuple(left) != recorded.gaps:
-        cluster.put(replace(recorded, gaps=tuple(left), is_recorded=True))
+            remaining.append(replace(gap, nodes=nodes, vms=tuple(vm for vm in gap.vms if vm != subject)))
+    if tuple(remaining) != recorded.gaps:
+        cluster.put(replace(recorded, gaps=tuple(remaining), is_recorded=True))
 
 
 def _recorded(cluster: Cluster) -> FactGaps:
@@ -182,15 +189,15 @@ def _all_gaps(cluster: Cluster) -> Iterator[FactGap]:
     yield from _fault_gaps(cluster)
     if is_witness_on_any_node(cluster):
         yield FactGap(Topic.WITNESS_FAULT, GapCause.MISSING)
-    if of_numa := numa_gap(cluster):
-        yield of_numa
+    if numa := numa_gap(cluster):
+        yield numa
     is_doubted = cluster.pool_doubt or any(fault.kind.is_of_pool for fault in recorded.faults)
     if is_doubted and not any(gap.topic is Topic.POOL for gap in recorded.gaps):
         yield FactGap(Topic.POOL, GapCause.MISSING)
 
 
 def _fault_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
-    """Return the doubts that faults cast. All VMs are only searched again when that may find others."""
+    """Return the gaps that known faults cause. They are cached until a change may affect them."""
     gaps: tuple[FactGap, ...]
     recorded, revision, gaps = cluster.remembered.get(_fault_gaps, (None, None, ()))
     if recorded is not cluster.gaps or revision != cluster.doubt_changes:
@@ -216,8 +223,14 @@ def _noted_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
 
 def _still_open(cluster: Cluster, gaps: Iterable[FactGap]) -> tuple[FactGap, ...]:
     noted = _noted_gaps(cluster)
-    narrowed = (gap if any(gap is other for other in noted) else open_part(cluster, gap) for gap in gaps)
-    return tuple(gap for gap in narrowed if gap is not None)
+    parts = []
+    for gap in gaps:
+        # Noted gaps are derived from the VMs as they are now, so nothing has to be taken out.
+        if any(gap is other for other in noted):
+            parts.append(gap)
+        elif (part := open_part(cluster, gap)) is not None:
+            parts.append(part)
+    return tuple(parts)
 
 
 def open_part(cluster: Cluster, gap: FactGap) -> FactGap | None:
@@ -228,17 +241,17 @@ def open_part(cluster: Cluster, gap: FactGap) -> FactGap | None:
         return gap if is_pair_without_witness(cluster) else None
     if not (gap.nodes or gap.vms or gap.volumes):
         return gap
-    what = TOPICS[gap.topic].entered_as
-    is_open_for = _STILL_OPEN_FOR.get(gap.topic)
+    entered_input = TOPICS[gap.topic].entered_as
+    is_open_for = _IS_OPEN_FOR_VM.get(gap.topic)
     members = (cluster.nodes[node] for node in gap.nodes if node in cluster.nodes and cluster.nodes[node].is_member)
     nodes = tuple(node.id for node in members if not _is_entered_for(cluster, gap.topic, node))
     vms = [cluster.vms[vm] for vm in gap.vms if vm in cluster.vms]
     if is_open_for is not None:
         vms = list(filter(is_open_for, vms))
-    if what is not None:
-        vms = [vm for vm in vms if not _is_entered(cluster, what, vm)]
+    if entered_input is not None:
+        vms = [vm for vm in vms if not _is_entered(cluster, entered_input, vm)]
     present = (cluster.volumes[volume] for volume in gap.volumes if volume in cluster.volumes)
-    volumes = tuple(volume.id for volume in present if not _is_entered(cluster, what, volume))
+    volumes = tuple(volume.id for volume in present if not _is_entered(cluster, entered_input, volume))
     is_left = bool(nodes) if gap.nodes else bool(vms or volumes)
     if is_left:
         return replace(gap, nodes=nodes, vms=tuple(vm.id for vm in vms), volumes=volumes)
@@ -252,11 +265,11 @@ def _is_entered_for(cluster: Cluster, topic: Topic, node: Node) -> bool:
     return _is_entered(cluster, TOPICS[topic].entered_as, node)
 
 
-def _is_entered(cluster: Cluster, what: Input | None, subject: Subject) -> bool:
-    """Memory that is added to a node says nothing about how much it had."""
-    if what is None or origin_of(cluster, what, subject) != ENTERED:
+def _is_entered(cluster: Cluster, entered_input: Input | None, subject: Subject) -> bool:
+    """Return whether the user has entered a real value. A size that was only tried, like added memory, isn't one."""
+    if entered_input is None or origin_of(cluster, entered_input, subject) != ENTERED:
         return False
-    return what not in SIZES or not is_tried(cluster, what, subject)
+    return entered_input not in SIZES or not is_tried(cluster, entered_input, subject)
 
 
 def gap_clause(cluster: Cluster, gap: FactGap) -> str:
@@ -322,7 +335,7 @@ def gap_phrase(cluster: Cluster, gap: FactGap) -> str:
         return "the path of the witness share"
     if names:
         return f"{rules.fact} of {names}"
-    return rules.fact + _ALL_OF.get(rules.about, "")
+    return rules.fact + _WHOLE_KIND_PHRASES.get(rules.about, "")
 
 
 def _remedy_while_following(cluster: Cluster, gap: FactGap) -> str:

@@ -160,14 +160,14 @@ def guest_disks(vm: VirtualMachine) -> tuple[GuestDisk, ...]:
     """Return the attached disks as the guest sees them."""
     ordered = sorted(vm.disks, key=lambda disk: bus_order(disk.slot))
     used = set(letters_of(disk.contents for disk in ordered if disk.contents is not None)) | {DVD_LETTER}
-    seen: list[GuestDisk] = []
+    disks: list[GuestDisk] = []
     for number, disk in enumerate(ordered):
         contents = disk.contents
         if contents is None:
-            contents = _untouched(disk, number == 0, used)
+            contents = _assumed_contents(disk, number == 0, used)
             used.update(letters_of([contents]))
-        seen.append(GuestDisk(number, disk, contents))
-    return tuple(seen)
+        disks.append(GuestDisk(number, disk, contents))
+    return tuple(disks)
 
 
 def bus_order(slot: Slot) -> tuple[bool, int, int]:
@@ -194,7 +194,7 @@ def used_letters(vm: VirtualMachine) -> frozenset[str]:
 def free_letters(vm: VirtualMachine) -> tuple[str, ...]:
     """Return the free drive letters as Disk Management offers them: C to Z, then A and B."""
     used = used_letters(vm)
-    return tuple(letter for letter in _offered() if letter not in used)
+    return tuple(letter for letter in _letters_in_order() if letter not in used)
 
 
 def mount_points(vm: VirtualMachine) -> frozenset[str]:
@@ -209,8 +209,8 @@ def with_known_disks(vm: VirtualMachine) -> VirtualMachine:
     added or removed."""
     if all(disk.contents is not None for disk in vm.disks):
         return vm
-    seen = {disk.disk.slot: disk.contents for disk in guest_disks(vm)}
-    return replace(vm, disks=tuple(replace(disk, contents=seen[disk.slot]) for disk in vm.disks))
+    contents_by_slot = {disk.disk.slot: disk.contents for disk in guest_disks(vm)}
+    return replace(vm, disks=tuple(replace(disk, contents=contents_by_slot[disk.slot]) for disk in vm.disks))
 
 
 def arrived_disk(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
@@ -226,7 +226,7 @@ def arrived_disk(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
     for part in disk.contents.partitions:
         letter = part.letter
         if letter in taken:
-            letter = next((candidate for candidate in _offered() if candidate not in taken), "")
+            letter = next((candidate for candidate in _letters_in_order() if candidate not in taken), "")
         if letter:
             taken.add(letter)
         path = "" if part.mount_path.lower() in mounted else part.mount_path
@@ -258,11 +258,11 @@ def with_added_disks(vm: VirtualMachine, disks: Sequence[VirtualDisk], *, format
     return vm
 
 
-def _offered() -> str:
+def _letters_in_order() -> str:
     return LETTERS[2:] + LETTERS[:2]
 
 
-def _untouched(disk: VirtualDisk, starts_from_it: bool, used: set[str]) -> DiskContents:
+def _assumed_contents(disk: VirtualDisk, starts_from_it: bool, used: set[str]) -> DiskContents:
     """Return the assumed contents of a disk without a record."""
     empty = DiskContents(PartitionStyle.MBR if disk.size_bytes <= 2**41 else PartitionStyle.GPT)
     room = empty.most_bytes(disk.size_bytes)
@@ -275,6 +275,6 @@ def _untouched(disk: VirtualDisk, starts_from_it: bool, used: set[str]) -> DiskC
     rest = room - reserved.size_bytes
     if rest <= 0:
         return replace(empty, partitions=(replace(reserved, used_bytes=0),))
-    letter = "C" if "C" not in used else next((candidate for candidate in LETTERS[2:] if candidate not in used), "")
+    letter = next((candidate for candidate in LETTERS[2:] if candidate not in used), "")
     system = Partition(rest, "NTFS", "", letter, used_bytes=min(written, rest), boot=True)
     return replace(empty, partitions=(reserved, system))

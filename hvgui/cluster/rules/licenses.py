@@ -31,8 +31,10 @@ def core_licenses(cluster: Cluster) -> CoreLicenses:
         counts[vm.owner] += 1
     standard = 0
     for node in nodes:
-        most = counts[node.id] + max((counts[other.id] for other in nodes if other is not node), default=0)
-        standard += licensed_cores(node.processor) * max(1, math.ceil(most / _VMS_PER_STANDARD))
-    by_vm = sum(max(_LEAST_PER_VM, vm.vcpus) for vm in guests)
+        vm_count = counts[node.id] + max((counts[other.id] for other in nodes if other is not node), default=0)
+        standard += licensed_cores(node.processor) * max(1, math.ceil(vm_count / _VMS_PER_STANDARD))
+    by_vm = 0
+    if guests:
+        by_vm = max(_LEAST_PER_SERVER, sum(max(_LEAST_PER_VM, vm.vcpus) for vm in guests))
     datacenter = sum(licensed_cores(node.processor) for node in nodes)
-    return CoreLicenses(datacenter, None if cluster.has_pool else standard, by_vm and max(_LEAST_PER_SERVER, by_vm))
+    return CoreLicenses(datacenter, None if cluster.has_pool else standard, by_vm)

@@ -77,8 +77,8 @@ def has_smb_limit(cluster: Cluster) -> bool:
 
 def smb_limit_share(cluster: Cluster) -> float:
     """Return the share of a node's bandwidth that live migrations over SMB may use. 0: there is no limit."""
-    asked = cluster.migration.smb_limit_share
-    return cluster.profile.smb_limit_share if asked is None else asked
+    configured = cluster.migration.smb_limit_share
+    return cluster.profile.smb_limit_share if configured is None else configured
 
 
 @remembered
@@ -92,11 +92,11 @@ def cores_to_compress(cluster: Cluster, vm: VirtualMachine, idle: float, link_by
     0: it's sent uncompressed, because that is faster than compressing with the remaining processors.
     """
     timings = migration_timings(cluster, vm)
-    most = max_cores_to_compress(cluster, vm.owner)
+    max_cores = max_cores_to_compress(cluster, vm.owner)
     if _has_partition(vm):
-        return min(max(1.0, idle), most)
+        return min(max(1.0, idle), max_cores)
     plain = min(timings.stream_bytes_per_second or inf, link_bytes_per_second)
-    cores = min(idle, most)
+    cores = min(idle, max_cores)
     if cores * timings.compression_core_bytes_per_second >= plain:
         return cores
     return 0.0
@@ -113,8 +113,8 @@ def _has_partition(vm: VirtualMachine) -> bool:
 
 def move_type_threshold(cluster: Cluster) -> int:
     """Return the priority below which a drain quick-migrates; 0: it live-migrates all."""
-    asked = cluster.migration.move_type_threshold
-    return cluster.profile.move_type_threshold if asked is None else asked
+    configured = cluster.migration.move_type_threshold
+    return cluster.profile.move_type_threshold if configured is None else configured
 
 
 def live_migration_default(cluster: Cluster) -> int:
@@ -124,5 +124,7 @@ def live_migration_default(cluster: Cluster) -> int:
 
 def storage_migration_limit(cluster: Cluster) -> int:
     """Return the simultaneous storage migrations per node. 0: the platform has none."""
-    most = capabilities(cluster.profile).storage_migrations_per_node
-    return (cluster.migration.storage_simultaneous or most) if most else 0
+    default = capabilities(cluster.profile).storage_migrations_per_node
+    if not default:
+        return 0
+    return cluster.migration.storage_simultaneous or default

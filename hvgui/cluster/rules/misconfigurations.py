@@ -68,14 +68,14 @@ def lacks_domain(cluster: Cluster, node: Node) -> bool:
     return bool(domains) and node.domain.lower() not in domains
 
 
-_RIGHT: dict[Misconfiguration, dict[str, object]] = {
+_CORRECT_VALUES: dict[Misconfiguration, dict[str, object]] = {
     Misconfiguration.FIREWALL: {"firewall_open": True},
     Misconfiguration.CLUSTER_SERVICE: {"cluster_service_automatic": True},
     Misconfiguration.SERVICES: {"stopped_services": ()},
     Misconfiguration.DRIVER: {"unsigned_drivers": ()},
     Misconfiguration.MEMORY_DUMP: {"memory_dump": True},
 }
-_WRONG: dict[Misconfiguration, dict[str, object]] = {
+_WRONG_VALUES: dict[Misconfiguration, dict[str, object]] = {
     Misconfiguration.FIREWALL: {"firewall_open": False},
     Misconfiguration.CLUSTER_SERVICE: {"cluster_service_automatic": False},
     Misconfiguration.SERVICES: {"stopped_services": (STOPPED_SERVICE,)},
@@ -83,7 +83,7 @@ _WRONG: dict[Misconfiguration, dict[str, object]] = {
     Misconfiguration.MEMORY_DUMP: {"memory_dump": False},
 }
 """Installation values that are wrong in themselves."""
-_ALIKE = {
+_MATCHING_FIELDS = {
     Misconfiguration.UPDATE: "updates",
     Misconfiguration.RELEASE: "system",
     Misconfiguration.SERVICE_PACK: "service_pack",
@@ -104,10 +104,15 @@ def is_misconfigured(cluster: Cluster, node: Node, what: Misconfiguration) -> bo
     if what is Misconfiguration.RELEASE:
         return _has_other_release(cluster, node)
     if what is Misconfiguration.MIGRATION_NETWORK:
-        return node.migration_networks is not None and all(
-            cluster.networks[network].has_gateway for network in node.migration_networks if network in cluster.networks
-        )
-    return replace(node.installation, **_right(cluster, node, what)) != node.installation
+        return _accepts_only_gateway_networks(cluster, node)
+    return replace(node.installation, **_correct_values(cluster, node, what)) != node.installation
+
+
+def _accepts_only_gateway_networks(cluster: Cluster, node: Node) -> bool:
+    if node.migration_networks is None:
+        return False
+    accepted = (cluster.networks[network] for network in node.migration_networks if network in cluster.networks)
+    return all(network.has_gateway for network in accepted)
 
 
 def _has_other_release(cluster: Cluster, node: Node) -> bool:
@@ -132,7 +137,7 @@ def misconfigured(node: Node, what: Misconfiguration) -> Node:
     if what is Misconfiguration.MIGRATION_NETWORK:
         return replace(node, migration_networks=())
     blocks = node.blocks_cluster_traffic or what is Misconfiguration.FIREWALL
-    wrong = {**_WRONG, **_unlike(node.installation)}[what]
+    wrong = {**_WRONG_VALUES, **_mismatched_values(node.installation)}[what]
     return replace(node, installation=replace(node.installation, **wrong), blocks_cluster_traffic=blocks)
 
 
@@ -148,7 +153,7 @@ def corrected(cluster: Cluster, node: Node, what: Misconfiguration) -> Node:
     if what is Misconfiguration.MIGRATION_NETWORK:
         return replace(node, migration_networks=None)
     blocks = node.blocks_cluster_traffic and what is not Misconfiguration.FIREWALL
-    right = _right(cluster, node, what)
+    right = _correct_values(cluster, node, what)
     return replace(node, installation=replace(node.installation, **right), blocks_cluster_traffic=blocks)
 
 
@@ -157,23 +162,28 @@ def _drive_of(cluster: Cluster, node: Node) -> str:
     return pattern.system_drive if pattern is not None else "C:"
 
 
-def _right(cluster: Cluster, node: Node, what: Misconfiguration) -> dict[str, object]:
+def _correct_values(cluster: Cluster, node: Node, kind: Misconfiguration) -> dict[str, object]:
     """Return the corrected part of an installation."""
-    if what in _RIGHT:
-        return _RIGHT[what]
+    if kind in _CORRECT_VALUES:
+        return _CORRECT_VALUES[kind]
     pattern = pattern_of(cluster, node)
     like = pattern.installation if pattern is not None else Installation()
-    return {_ALIKE[what]: getattr(like, _ALIKE[what])}
+    return {_MATCHING_FIELDS[kind]: getattr(like, _MATCHING_FIELDS[kind])}
 
 
-def _unlike(there: Installation) -> dict[Misconfiguration, dict[str, object]]:
-    """Return the misconfigured part of an installation."""
-    full = there.option is InstallationOption.FULL
+def _mismatched_values(installation: Installation) -> dict[Misconfiguration, dict[str, object]]:
+    """Return, for each misconfiguration, values that differ from those of an installation."""
+    updates = installation.updates[:-1] if installation.updates else (UPDATE,)
+    system = next(release for release in OTHER_RELEASES if release != installation.system)
+    service_pack = "" if installation.service_pack else OTHER_PACK
+    option = InstallationOption.FULL
+    if installation.option is InstallationOption.FULL:
+        option = InstallationOption.CORE
     return {
-        Misconfiguration.UPDATE: {"updates": there.updates[:-1] if there.updates else (UPDATE,)},
-        Misconfiguration.RELEASE: {"system": next(release for release in OTHER_RELEASES if release != there.system)},
-        Misconfiguration.SERVICE_PACK: {"service_pack": "" if there.service_pack else OTHER_PACK},
-        Misconfiguration.OPTION: {"option": InstallationOption.CORE if full else InstallationOption.FULL},
+        Misconfiguration.UPDATE: {"updates": updates},
+        Misconfiguration.RELEASE: {"system": system},
+        Misconfiguration.SERVICE_PACK: {"service_pack": service_pack},
+        Misconfiguration.OPTION: {"option": option},
     }
 
 

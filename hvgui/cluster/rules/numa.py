@@ -37,12 +37,12 @@ def is_numa_spanning_known(cluster: Cluster, node: Node) -> bool:
 
 
 def exceeds_numa_memory(node: Node, memory_bytes: int) -> bool:
-    """Return whether the server has so much memory, but none of its NUMA nodes."""
+    """Return whether this much memory fits the server, but none of its NUMA nodes."""
     return largest_numa_node(node).memory_bytes < memory_bytes <= node.memory_bytes
 
 
 def exceeds_numa_processors(cluster: Cluster, node: Node, vcpus: int) -> bool:
-    """Return the same for processors. Earlier releases let them share those of one NUMA node."""
+    """Return whether the processors fit the server, but none of its NUMA nodes. Before 2025, they can share one."""
     if release_of(cluster, node.id).functional_level < _LIMITS_PROCESSORS_FROM:
         return False
     return largest_numa_node(node).logical_processors < vcpus <= node.processor.logical
@@ -86,7 +86,7 @@ def numa_gap(cluster: Cluster) -> FactGap | None:
 
 
 def _vms_larger_than(cluster: Cluster, startup_bytes: int, vcpus: int) -> list[VmId]:
-    """All VMs are only searched again when a node or the size of a VM has changed."""
+    """Return the VMs with more memory or processors. It's cached until a node or the size of a VM changes."""
     large: list[VmId]
     revision, large = cluster.remembered.get(_vms_larger_than, (None, []))
     if revision != cluster.size_changes:

@@ -17,11 +17,14 @@ from hvgui.cluster.rules.thin_volumes import room_bytes
 from hvgui.cluster.rules.trend import trend_of
 
 _DAY_SECONDS = 86_400
-_LEVEL_DAYS, _MIN_WEEKS = 14, 4
-_GAP_DAYS, _STALE_DAYS = 3, 30
-"""A reading so long after the end of the history continues it. Where none can, so old a history tells nothing."""
+_LEVEL_DAYS = 14
+_MIN_WEEKS = 4
+_GAP_DAYS = 3
+"""A reading this long after the end of the history continues it."""
+_STALE_DAYS = 30
+"""A history that readings can't continue is ignored if it ended this long before the last one."""
 _LEAST_SCALE = 0.9
-"""If the VMs have even less than the history says, some were turned off, and the step in the chart is real."""
+"""A history isn't scaled down further: then some VMs were turned off, and the step in the chart is real."""
 
 
 class PastUse(NamedTuple):
@@ -42,12 +45,14 @@ class PastUse(NamedTuple):
         return sum(last) / max(1, len(last))
 
 
-def _of_history(by_day: Mapping[date, float], source: str = "history") -> PastUse:
+def _use_from_history(by_day: Mapping[date, float], source: str = "history") -> PastUse:
     days = tuple(sorted(by_day.items()))
     return PastUse(days, trend_of([(day.toordinal(), value) for day, value in days], source))
 
 
-def _of_readings(readings: Readings, value: Callable[[Reading], float | None], source: str = "readings") -> PastUse:
+def _use_from_readings(
+    readings: Readings, value: Callable[[Reading], float | None], source: str = "readings"
+) -> PastUse:
     known = [(reading.date, amount) for reading in readings.by_date if reading.date and (amount := value(reading))]
     points = [(moment.timestamp() / _DAY_SECONDS, float(amount)) for moment, amount in known]
     return PastUse(tuple((moment.date(), float(amount)) for moment, amount in known), trend_of(points, source))
@@ -62,20 +67,22 @@ def _days_behind(by_day: Mapping[date, float], readings: Readings) -> int:
 def _continued(by_day: Mapping[date, float], readings: Readings, value: Callable[[Reading], float]) -> PastUse:
     """Return a history with the readings after its end, because its collection may have stopped long ago."""
     if _days_behind(by_day, readings) < _GAP_DAYS:
-        return _of_history(by_day)
+        return _use_from_history(by_day)
     end = max(by_day)
-    later = {day: used for day, used in _of_readings(readings, value).days if (day - end).days >= _GAP_DAYS}
-    return _of_history({**by_day, **later}, "history and readings" if later else "history")
+    later = {day: used for day, used in _use_from_readings(readings, value).days if (day - end).days >= _GAP_DAYS}
+    return _use_from_history({**by_day, **later}, "history and readings" if later else "history")
 
 
-def _better(history: PastUse, read: Callable[[], PastUse]) -> PastUse:
+def _history_or_readings(history: PastUse, read: Callable[[], PastUse]) -> PastUse:
     if history.trend is not None:
         return history
     other = read()
     return other if other.trend is not None or not history.days else history
 
 
-def _of_nodes(readings: Readings, name: str, weights: Mapping[str, float], usual: float = 1.0) -> dict[date, float]:
+def _sum_over_nodes(
+    readings: Readings, name: str, weights: Mapping[str, float], usual: float = 1.0
+) -> dict[date, float]:
     """Return the sum of a series over the nodes. The VMs of a node that has a gap were on the others."""
     total: dict[date, float] = defaultdict(float)
     for series in readings.history:
@@ -85,7 +92,7 @@ def _of_nodes(readings: Readings, name: str, weights: Mapping[str, float], usual
     return total
 
 
-def _is_whole(reading: Reading) -> bool:
+def _has_all_nodes(reading: Reading) -> bool:
     """Return whether all nodes answered. The VMs of one that didn't would look like a sudden drop."""
     try:
         return not any(part.startswith("node ") for part in reading.details().facts.unread)
@@ -97,16 +104,16 @@ def memory_history(readings: Readings) -> PastUse:
     """Return the memory of the running VMs."""
 
     def assigned_bytes(reading: Reading) -> float:
-        return reading.totals.assigned_bytes if _is_whole(reading) else 0.0
+        return reading.totals.assigned_bytes if _has_all_nodes(reading) else 0.0
 
-    by_day = _of_nodes(readings, "clusternode.memory.usage.guest", {})
-    own = readings.own
-    scale = _scale_to(own, by_day) if own is not None else 1.0
+    by_day = _sum_over_nodes(readings, "clusternode.memory.usage.guest", {})
+    own_reading = readings.own
+    scale = _scale_to(own_reading, by_day) if own_reading is not None else 1.0
     history = _continued({day: scale * used for day, used in by_day.items()}, readings, assigned_bytes)
     if history.trend is not None and scale != 1:
         source = f"{history.trend.source}, whose daily averages are scaled to the memory at the reading"
         history = history._replace(trend=replace(history.trend, source=source))
-    return _better(history, lambda: _of_readings(readings, assigned_bytes))
+    return _history_or_readings(history, lambda: _use_from_readings(readings, assigned_bytes))
 
 
 def _scale_to(reading: Reading, by_day: Mapping[date, float]) -> float:
@@ -125,7 +132,11 @@ def _scale_to(reading: Reading, by_day: Mapping[date, float]) -> float:
 
 def vcpu_history(readings: Readings) -> PastUse:
     """Return the virtual processors of all VMs."""
-    return _of_readings(readings, lambda read: _is_whole(read) * read.totals.vcpus, "virtual processors in readings")
+
+    def vcpus(reading: Reading) -> float:
+        return reading.totals.vcpus if _has_all_nodes(reading) else 0
+
+    return _use_from_readings(readings, vcpus, "virtual processors in readings")
 
 
 def cpu_history(cluster: Cluster, peak: float) -> PastUse:
@@ -134,9 +145,10 @@ def cpu_history(cluster: Cluster, peak: float) -> PastUse:
     The load in a reading may be that of one instant, so the number of virtual processors stands in for it.
     """
     logical = {node.name.lower(): float(node.processor.logical) for node in cluster.nodes.values()}
-    by_day = _of_nodes(cluster.readings, "clusternode.cpu.usage", logical, max(logical.values(), default=1.0))
-    by_day = by_day if _days_behind(by_day, cluster.readings) < _STALE_DAYS else {}
-    past = _better(_of_history(_by_week(by_day)), lambda: vcpu_history(cluster.readings))
+    by_day = _sum_over_nodes(cluster.readings, "clusternode.cpu.usage", logical, max(logical.values(), default=1.0))
+    if _days_behind(by_day, cluster.readings) >= _STALE_DAYS:
+        by_day = {}
+    past = _history_or_readings(_use_from_history(_by_week(by_day)), lambda: vcpu_history(cluster.readings))
     return past.times(peak / past.level) if past.level > 0 else PastUse()
 
 
@@ -146,8 +158,8 @@ def _by_week(by_day: Mapping[date, float]) -> Mapping[date, float]:
     last = max(by_day, default=date.min)
     for day, value in by_day.items():
         weeks[day + timedelta((last - day).days % 7)].append(value)
-    whole = {day: sum(values) / 7 for day, values in weeks.items() if len(values) == 7}
-    return whole if len(whole) >= _MIN_WEEKS else by_day
+    weekly_means = {day: sum(values) / 7 for day, values in weeks.items() if len(values) == 7}
+    return weekly_means if len(weekly_means) >= _MIN_WEEKS else by_day
 
 
 def _used_by_day(readings: Readings, volume: str) -> dict[date, float]:
@@ -182,14 +194,16 @@ def volume_history(readings: Readings, volumes: Collection[str]) -> PastUse:
     def used_bytes_with_history(reading: Reading) -> float:
         return sum(size.used_bytes for size in reading.volumes if _is_named(size.name, with_history))
 
-    if len(histories) < len(volumes) and (read := _of_readings(readings, used_bytes)).trend is not None:
+    if len(histories) < len(volumes) and (read := _use_from_readings(readings, used_bytes)).trend is not None:
         return read
-    return _better(_continued(total, readings, used_bytes_with_history), lambda: _of_readings(readings, used_bytes))
+    return _history_or_readings(
+        _continued(total, readings, used_bytes_with_history), lambda: _use_from_readings(readings, used_bytes)
+    )
 
 
 def allocation_history(readings: Readings) -> PastUse:
     """Return the raw space of the pool that its volumes take."""
-    return _of_history(readings.series("PhysicalDisk.Capacity.Size.Used"))
+    return _use_from_history(readings.series("PhysicalDisk.Capacity.Size.Used"))
 
 
 def volume_trend(readings: Readings, volume: str) -> UseTrend | None:
@@ -200,10 +214,10 @@ def volume_trend(readings: Readings, volume: str) -> UseTrend | None:
 def past_use_of(cluster: Cluster, volume: Volume) -> PastUse:
     """Return the history of a volume. It's kept until the next reading, because dialogs ask after each keystroke."""
     key = (past_use_of, volume.name)
-    kept: tuple[Readings, PastUse] | None = cluster.remembered.get(key)
-    if kept is None or kept[0] is not cluster.readings:
-        kept = cluster.remembered[key] = (cluster.readings, volume_history(cluster.readings, (volume.name,)))
-    return kept[1]
+    cached: tuple[Readings, PastUse] | None = cluster.remembered.get(key)
+    if cached is None or cached[0] is not cluster.readings:
+        cached = cluster.remembered[key] = (cluster.readings, volume_history(cluster.readings, (volume.name,)))
+    return cached[1]
 
 
 def days_until_full(cluster: Cluster, volume: Volume) -> float | None:

@@ -39,23 +39,24 @@ def install_time(profile: Profile, nights: Sequence[PastNight]) -> PatchTime:
     """Return the time to install, given the nights that are known, the oldest first."""
     seconds, why = _INSTALL_ESTIMATES.get(profile.functional_level, (USUAL_INSTALL_SECONDS, _DELL))
     estimate = PatchTime(seconds, "", f"an estimate for Windows Server {profile.name}: {why}")
-    return _measured(nights, NightStep.INSTALL, _ROUNDED_SECONDS) or estimate
+    return _measured_time(nights, NightStep.INSTALL, _ROUNDED_SECONDS) or estimate
 
 
 def restart_time(nights: Sequence[PastNight]) -> PatchTime:
     """Return the time to restart."""
     estimate = PatchTime(USUAL_RESTART_SECONDS, "", "an estimate")
-    return _measured(nights, NightStep.RESTART, MIN_RESTART_SECONDS) or estimate
+    return _measured_time(nights, NightStep.RESTART, MIN_RESTART_SECONDS) or estimate
 
 
-def _measured(nights: Sequence[PastNight], step: NightStep, least_seconds: float) -> PatchTime | None:
-    """The median, so that the node during whose turn somebody had dinner doesn't count."""
+def _measured_time(nights: Sequence[PastNight], step: NightStep, least_seconds: float) -> PatchTime | None:
+    """Return the time of a step on the last night that has it. The median ignores a turn with a long break in it."""
     for night in reversed(nights):
         usable = (turn for turn in night.turns if turn.is_typical or step is NightStep.RESTART)
-        if times := [seconds for turn in usable if step not in turn.unknown and (seconds := turn.seconds_of(step))]:
-            seconds = min(
-                max(least_seconds, round(median(times) / _ROUNDED_SECONDS) * _ROUNDED_SECONDS), MAX_STEP_SECONDS
-            )
-            of = "on one node" if len(times) == 1 else f"the median of {len(times):,} nodes"
-            return PatchTime(float(seconds), night.name, f"measured on {night.name}, {of}")
+        times = [seconds for turn in usable if step not in turn.unknown and (seconds := turn.seconds_of(step))]
+        if not times:
+            continue
+        rounded_seconds = round(median(times) / _ROUNDED_SECONDS) * _ROUNDED_SECONDS
+        seconds = min(max(least_seconds, rounded_seconds), MAX_STEP_SECONDS)
+        basis = "on one node" if len(times) == 1 else f"the median of {len(times):,} nodes"
+        return PatchTime(float(seconds), night.name, f"measured on {night.name}, {basis}")
     return None

@@ -232,7 +232,7 @@ def usable_bytes(
 ) -> int:
     """Return the size of the largest new volume. `with_reserve`: it may use up the reserve."""
     lost = [drive.key for drive in pool.drives if drive.state is not DriveState.OK]
-    unused = _room(pool, max(resiliency.min_nodes, _width(pool)), lost) - _footprint(pool)
+    unused = _max_footprint(pool, max(resiliency.min_nodes, _nodes_per_piece(pool)), lost) - _footprint(pool)
     free = unused if with_reserve else min(unused, capacity(pool).free_bytes)
     return max(0, math.floor(free * efficiency(pool, resiliency, mirror_share)))
 
@@ -240,7 +240,7 @@ def usable_bytes(
 def unallocated_bytes(pool: StoragePool) -> int:
     """Return how much more the volumes can take of the drives that work, including the reserve."""
     lost = [drive.key for drive in pool.drives if drive.state is not DriveState.OK]
-    return max(0, math.floor(_room(pool, _width(pool), lost)) - _footprint(pool))
+    return max(0, math.floor(_max_footprint(pool, _nodes_per_piece(pool), lost)) - _footprint(pool))
 
 
 def written_copies(cluster: Cluster) -> float:
@@ -297,24 +297,24 @@ def has_room_for_repair(pool: StoragePool, *, one_more: bool = False, without: I
         largest = {drive.node: drive.key for drive in sorted(left, key=lambda drive: drive.size_bytes)}
         cases.extend([*lost, key] for key in largest.values())
     footprint = _footprint(pool)
-    width = _width(pool)
-    return all(footprint <= _room(pool, width, case) for case in cases)
+    width = _nodes_per_piece(pool)
+    return all(footprint <= _max_footprint(pool, width, case) for case in cases)
 
 
 def _footprint(pool: StoragePool) -> int:
     return sum(volume.footprint_bytes for volume in pool.volumes)
 
 
-def _width(pool: StoragePool) -> int:
+def _nodes_per_piece(pool: StoragePool) -> int:
     return max((volume.resiliency.min_nodes for volume in pool.volumes), default=1)
 
 
-def _room(pool: StoragePool, width: int, lost: Iterable[DriveKey]) -> float:
+def _max_footprint(pool: StoragePool, width: int, lost: Iterable[DriveKey]) -> float:
     """Return the largest footprint that fits if each piece is on `width` different nodes."""
     by_node = Counter[NodeId]()
-    gone = set(lost)
+    lost_drives = set(lost)
     for drive in pool.drives:
-        if not drive.is_cache and drive.key not in gone:
+        if not drive.is_cache and drive.key not in lost_drives:
             by_node[drive.node] += drive.size_bytes
     sizes = sorted(by_node.values(), reverse=True)
     # However large the biggest nodes are, the others have to hold the remaining copies.
@@ -333,9 +333,9 @@ def as_san(cluster: Cluster, away: Iterable[NodeId] = ()) -> San:
     """Return the pool's record as a SAN, with the speed that its drives and networks give a typical mix of reads and
     writes. Without any drive it keeps its speed, because all its volumes are offline then."""
     pool = cluster.pool
-    gone = set(away)
+    away_nodes = set(away)
     san = cluster.sans[pool.san]
-    working = [drive for drive in pool.drives if drive.state is DriveState.OK and drive.node not in gone]
+    working = [drive for drive in pool.drives if drive.state is DriveState.OK and drive.node not in away_nodes]
     cached = {drive.node for drive in working if drive.is_cache}
     drives = [drive for drive in working if not drive.is_cache]
     if not drives:

@@ -109,15 +109,15 @@ def pool_quorum(cluster: Cluster, outage: PoolOutage | None = None, *, has_witne
     pool = cluster.pool
     outage = present_outage(cluster) if outage is None else outage
     has_witness = has_witness or model_of(cluster).has_witness
-    whole = _votes(pool, frozenset(pool.nodes), outage, has_witness=has_witness)
-    if whole.has_quorum or not has_witness:
-        return whole
+    pool_tally = _votes(pool, frozenset(pool.nodes), outage, has_witness=has_witness)
+    if pool_tally.has_quorum or not has_witness:
+        return pool_tally
     kinds = {volume.resiliency for volume in pool.volumes}
     halves = _racks(cluster) if pool.spans_racks else []
     if any(kind.is_nested for kind in kinds):
         halves = [frozenset((node,)) for node in pool.nodes]
     tallies = (_votes(pool, half, outage, has_witness=True) for half in halves if len(halves) == 2)
-    return next((tally for tally in tallies if tally.has_quorum), whole)
+    return next((tally for tally in tallies if tally.has_quorum), pool_tally)
 
 
 def _votes(pool: StoragePool, among: frozenset[NodeId], outage: PoolOutage, *, has_witness: bool) -> Tally:
@@ -157,9 +157,14 @@ def health(cluster: Cluster) -> dict[LunId, Health]:
     online = online_volumes(cluster, outage)
     states = {}
     for volume in cluster.pool.volumes:
-        state = Health.DEGRADED if outage or volume.repairs else Health.HEALTHY
-        state = Health.REPAIRING if volume.is_repairing else state
-        states[volume.lun] = state if volume.lun in online else Health.OFFLINE
+        if volume.lun not in online:
+            states[volume.lun] = Health.OFFLINE
+        elif volume.is_repairing:
+            states[volume.lun] = Health.REPAIRING
+        elif outage or volume.repairs:
+            states[volume.lun] = Health.DEGRADED
+        else:
+            states[volume.lun] = Health.HEALTHY
     return states
 
 
@@ -232,9 +237,9 @@ def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, PoolOutage | None]:
         if further.nodes not in runs:
             left = [node for node in up if node not in further.nodes]
             runs[further.nodes] = bool(quorum_status_among(voting, left).active)
-        then = outage.plus(further.nodes, further.drives)
-        has_quorum = runs[further.nodes] and pool_quorum(cluster, then).has_quorum
-        for key in [key for key, same in alike.items() if not (has_quorum and has_data(cluster, same[0], then))]:
+        combined = outage.plus(further.nodes, further.drives)
+        has_quorum = runs[further.nodes] and pool_quorum(cluster, combined).has_quorum
+        for key in [key for key, same in alike.items() if not (has_quorum and has_data(cluster, same[0], combined))]:
             outages.update((volume.lun, further) for volume in alike.pop(key))
     return outages
 
@@ -264,10 +269,10 @@ def _cases(cluster: Cluster, loss: Loss, outage: PoolOutage) -> Iterator[PoolOut
 def would_survive(cluster: Cluster, resiliency: Resiliency, loss: Loss) -> bool:
     """Return whether a new volume would stay online in every failure of this kind, with the nodes and drives that work
     now."""
-    then = cluster.fork()
+    with_volume = cluster.fork()
     lun = LunId(len(cluster.luns))
-    then.put(cluster.pool.with_volume(PoolVolume(lun, resiliency, 0)))
-    return outlook(then, loss)[lun] is None
+    with_volume.put(cluster.pool.with_volume(PoolVolume(lun, resiliency, 0)))
+    return outlook(with_volume, loss)[lun] is None
 
 
 # Repairs
@@ -290,17 +295,17 @@ def repair_progress(pool: StoragePool, now_ns: int | None = None, lun: LunId | N
     """
     passed = 0.0 if now_ns is None else max(0.0, in_seconds(now_ns - pool.counted_ns))
     running: dict[NodeId, list[tuple[float, float]]] = {}
-    asked: list[tuple[Repair, float]] = []
+    selected: list[tuple[Repair, float]] = []
     for volume in pool.volumes:
         for repair in volume.repairs:
             left = max(0.0, repair.left_bytes - repair.bytes_per_second * passed)
             if repair.bytes_per_second:
                 running.setdefault(repair.node, []).append((left, repair.bytes_per_second))
             if lun is None or lun == volume.lun:
-                asked.append((repair, left))
+                selected.append((repair, left))
     seconds = 0.0
     largest: dict[NodeId, float] = {}
-    for repair, left in asked:
+    for repair, left in selected:
         if repair.bytes_per_second:
             largest[repair.node] = max(left, largest.get(repair.node, 0.0))
         else:
@@ -309,9 +314,9 @@ def repair_progress(pool: StoragePool, now_ns: int | None = None, lun: LunId | N
         # The repairs of a node share its speed evenly, so each gets faster when a smaller one has finished.
         rate = sum(speed for _, speed in running[node])
         seconds = max(seconds, sum(min(left, other_left) for other_left, _ in running[node]) / rate)
-    total = sum(repair.total_bytes for repair, _ in asked)
-    rate = sum(repair.bytes_per_second for repair, _ in asked)
-    return RepairProgress(total - sum(left for _, left in asked), total, rate, seconds)
+    total = sum(repair.total_bytes for repair, _ in selected)
+    rate = sum(repair.bytes_per_second for repair, _ in selected)
+    return RepairProgress(total - sum(left for _, left in selected), total, rate, seconds)
 
 
 def rebalance_progress(pool: StoragePool, now_ns: int | None = None) -> RepairProgress | None:
@@ -370,13 +375,13 @@ def why_unhealthy(cluster: Cluster, lun: LunId) -> str:
     reasons.update((key, f"{drive_name(cluster, key)} has failed") for key in sorted(outage.drives))
     for repair in volume.repairs:
         key = (repair.node, repair.drive)
-        what = drive_name(cluster, key) if repair.drive else _node_name(cluster, repair.node)
+        name = drive_name(cluster, key) if repair.drive else _node_name(cluster, repair.node)
         if not repair.is_rebuild:
-            reasons.setdefault(key, f"{what} hasn't caught up yet")
+            reasons.setdefault(key, f"{name} hasn't caught up yet")
         elif repair.bytes_per_second or has_room_for_repair(cluster.pool):
-            reasons.setdefault(key, f"the data of {what} hasn't been rebuilt yet")
+            reasons.setdefault(key, f"the data of {name} hasn't been rebuilt yet")
         else:
-            reasons.setdefault(key, f"the pool has no room to rebuild the data of {what}")
+            reasons.setdefault(key, f"the pool has no room to rebuild the data of {name}")
     clauses = list(reasons.values())
     if len(clauses) > 3:
         clauses[2:] = [f"{len(clauses) - 2} more nodes or drives are missing"]

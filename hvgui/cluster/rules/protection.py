@@ -38,8 +38,12 @@ def age_text(seconds: int) -> str:
     """Return `40 seconds`, `5 minutes`, `7 hours` or `3 days`."""
     if seconds >= 2 * DAY_SECONDS:
         return span_text(seconds // DAY_SECONDS)
-    units = (("hour", HOUR_SECONDS), ("minute", MINUTE_SECONDS))
-    unit, count = next(((name, seconds // size) for name, size in units if seconds >= size), ("second", seconds))
+    if seconds >= HOUR_SECONDS:
+        unit, count = "hour", seconds // HOUR_SECONDS
+    elif seconds >= MINUTE_SECONDS:
+        unit, count = "minute", seconds // MINUTE_SECONDS
+    else:
+        unit, count = "second", seconds
     return f"{count} {plural(count, unit, f'{unit}s')}"
 
 

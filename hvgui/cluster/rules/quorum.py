@@ -73,7 +73,7 @@ def _lun_for_witness(cluster: Cluster) -> LunId | None:
 
 
 @remembered
-def _voting(cluster: Cluster) -> frozenset[NodeId]:
+def _voting_members(cluster: Cluster) -> frozenset[NodeId]:
     return frozenset(node for node in members(cluster) if cluster.nodes[node].has_vote)
 
 
@@ -128,8 +128,8 @@ def witness_vm(cluster: Cluster) -> VirtualMachine | None:
     named = cluster.vms_with_host_name(server) if server else ()
     if not named or witness_host(cluster) is not None:
         return None
-    able = [vm for vm in map(cluster.vms.__getitem__, named) if vm.can_run]
-    return max(able, key=lambda vm: vm.is_running, default=None)
+    runnable = [vm for vm in map(cluster.vms.__getitem__, named) if vm.can_run]
+    return max(runnable, key=lambda vm: vm.is_running, default=None)
 
 
 def witness_node(cluster: Cluster) -> Node | None:
@@ -187,8 +187,8 @@ def _reaches_share(cluster: Cluster, node: NodeId) -> bool:
         return True
     server = witness_node(cluster)
     for network in cluster.networks.values():
-        open_to_it = network.id == wanted if wanted is not None else network.role is NetworkRole.CLUSTER_AND_CLIENT
-        if not open_to_it or not _is_linked(cluster, node, network):
+        leads_to_share = network.id == wanted if wanted is not None else network.role is NetworkRole.CLUSTER_AND_CLIENT
+        if not leads_to_share or not _is_linked(cluster, node, network):
             continue
         if server is not None and not _is_linked(cluster, server.id, network):
             continue
@@ -215,16 +215,16 @@ def _group_of_share(cluster: Cluster, network: Network) -> int:
 def witness_side(cluster: Cluster, all_sides: Sequence[Side]) -> Side:
     """Return the nodes that keep the witness: those with its owner, or else the largest group that can access it; of
     groups of the same size, that with the preferred site. Empty: no node can access it, or there is none."""
-    able = [side for side in all_sides if any(reaches_witness(cluster, node) for node in side)]
-    if not able:
+    reaching = [side for side in all_sides if any(reaches_witness(cluster, node) for node in side)]
+    if not reaching:
         return ()
     lun = witness_lun(cluster) if model_of(cluster).needs_disk else None
     owner = cluster.luns[lun].owner if lun is not None else None
     if owner is not None:
-        for side in able:
+        for side in reaching:
             if owner in side and reaches_witness(cluster, owner):
                 return side
-    return min(able, key=lambda side: (-len(side), -_preferred_in(cluster, side), side))
+    return min(reaching, key=lambda side: (-len(side), -_count_in_preferred_site(cluster, side), side))
 
 
 def _continues_in_split(cluster: Cluster, all_sides: Sequence[Side], holder: Side) -> Side:
@@ -237,13 +237,13 @@ def _continues_in_split(cluster: Cluster, all_sides: Sequence[Side], holder: Sid
     if model_of(cluster) is QuorumModel.DISK_ONLY or not all(has_network(cluster, side[0]) for side in all_sides):
         return ()
     voting = [frozenset(node for node in side if cluster.nodes[node].has_vote) for side in all_sides]
-    everybody = sum(cluster.nodes[node].has_vote for node in members(cluster))
-    if not voting[0] or len(voting[0]) != len(voting[1]) or 2 * len(voting[0]) != everybody:
+    all_votes = sum(cluster.nodes[node].has_vote for node in members(cluster))
+    if not voting[0] or len(voting[0]) != len(voting[1]) or 2 * len(voting[0]) != all_votes:
         return ()
-    return min(all_sides, key=lambda side: (-_preferred_in(cluster, side), side))
+    return min(all_sides, key=lambda side: (-_count_in_preferred_site(cluster, side), side))
 
 
-def _preferred_in(cluster: Cluster, side: Side) -> int:
+def _count_in_preferred_site(cluster: Cluster, side: Side) -> int:
     """Return how many of these nodes are in the preferred site."""
     site = cluster.quorum.preferred_site
     return sum(bool(site) and cluster.nodes[node].site == site for node in side)
@@ -254,7 +254,7 @@ def tally_of(cluster: Cluster, side: Iterable[NodeId], *, with_witness: bool) ->
     model = model_of(cluster)
     if model is QuorumModel.DISK_ONLY:
         return Tally(int(with_witness), 1)
-    voting = _voting(cluster)
+    voting = _voting_members(cluster)
     witness = int(model.has_witness and cluster.quorum.witness_votes)
     return Tally(len(voting.intersection(side)) + witness * int(with_witness), len(voting) + witness)
 
@@ -333,19 +333,20 @@ def _votes_among(cluster: Cluster, among: Collection[NodeId]) -> tuple[frozenset
     failed has none until the cluster has tried it again."""
     holds = model_of(cluster).has_witness and any(reaches_witness(cluster, node) for node in among)
     voting = frozenset(node for node in members(cluster) if cluster.nodes[node].has_vote)
-    able = voters(cluster, among)
-    everybody = voters(cluster, members(cluster))
+    present_voters = voters(cluster, among)
+    all_voters = voters(cluster, members(cluster))
     has_witness = holds and cluster.quorum.witness_failed_ns is None
-    if not able and not has_witness:
+    if not present_voters and not has_witness:
         return voting, cluster.quorum.witness_votes  # No node is left that could get a vote.
-    if holds and cluster.profile.failures.dynamic_witness and len(able) == 1 and _is_last_pair(cluster, able, voting):
+    is_dynamic_witness = holds and cluster.profile.failures.dynamic_witness
+    if is_dynamic_witness and len(present_voters) == 1 and _is_last_pair(cluster, present_voters, voting):
         return voting, True
     site = cluster.quorum.preferred_site
     return dynamic_votes(
-        able,
+        present_voters,
         has_witness=has_witness,
-        others_down=cluster.profile.failures.dynamic_witness and len(able) < len(everybody),
-        preferred=[node for node in able if site and cluster.nodes[node].site == site],
+        others_down=cluster.profile.failures.dynamic_witness and len(present_voters) < len(all_voters),
+        preferred=[node for node in present_voters if site and cluster.nodes[node].site == site],
         yielding=cluster.quorum.yields_vote,
     )
 
@@ -375,17 +376,17 @@ def may_leave(cluster: Cluster, node: NodeId) -> bool:
     With dynamic quorum, nodes that leave in an orderly way lose their votes, so only the remaining nodes count. With
     the disk-only model, two nodes that can access the disk are required.
     """
-    now = quorum_status(cluster)
-    left = [member for member in now.active if member != node]
-    if node not in now.active or now.forced or len(left) < 2:
+    status = quorum_status(cluster)
+    left = [member for member in status.active if member != node]
+    if node not in status.active or status.forced or len(left) < 2:
         return False
-    if now.model is QuorumModel.DISK_ONLY:
+    if status.model is QuorumModel.DISK_ONLY:
         return sum(reaches_witness(cluster, member) for member in left) >= 2
     if cluster.profile.features.dynamic_quorum:
         voting, witness = _votes_among(cluster, left)
         votes = len(voting) + int(witness)
         return votes - 1 >= needed_of(votes)
-    return tally_of(cluster, left, with_witness=now.has_witness).spare >= 1
+    return tally_of(cluster, left, with_witness=status.has_witness).spare >= 1
 
 
 def quorum_status(cluster: Cluster) -> QuorumStatus:
@@ -395,14 +396,14 @@ def quorum_status(cluster: Cluster) -> QuorumStatus:
 
 def shown_quorum_status(cluster: Cluster) -> QuorumStatus:
     """Like `quorum_status`, but count the votes of the waiting nodes if all nodes stopped after losing quorum."""
-    now = quorum_status(cluster)
-    if now.active or any(is_alive(cluster, node) for node in cluster.nodes):
-        return now
+    status = quorum_status(cluster)
+    if status.active or any(is_alive(cluster, node) for node in cluster.nodes):
+        return status
     waiting = [node.id for node in cluster.nodes.values() if node.is_member and node.state is NodeState.ISOLATED]
     if not waiting:
-        return now
-    then = quorum_status_among(cluster, waiting)
-    return QuorumStatus(then.model, (), then.tally, then.has_witness)
+        return status
+    of_waiting = quorum_status_among(cluster, waiting)
+    return QuorumStatus(of_waiting.model, (), of_waiting.tally, of_waiting.has_witness)
 
 
 class FaultDomain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, order=True):

@@ -26,8 +26,13 @@ class SourceGroup(NamedTuple):
 
 def source_table(record: ClusterRecord) -> dict[Input, tuple[SourceGroup, ...]]:
     """Return the groups of each input that some object has, in the order of `Source`. Empty: it wasn't imported."""
-    table = {what: tuple(source_groups(record, what)) for what in Input} if record.sources.origins else {}
-    return {what: groups for what, groups in table.items() if groups}
+    if not record.sources.origins:
+        return {}
+    table = {}
+    for what in Input:
+        if groups := tuple(source_groups(record, what)):
+            table[what] = groups
+    return table
 
 
 def source_counts(record: ClusterRecord) -> dict[str, dict[str, int]]:

@@ -36,7 +36,7 @@ class _Figure(NamedTuple):
     value: Callable[[Any], float]
 
 
-def _height(curve: LoadCurve) -> float:
+def _usual_plus_busiest(curve: LoadCurve) -> float:
     return curve.usual + curve.busiest
 
 
@@ -50,10 +50,12 @@ _FIGURES = {
     Input.VM_MEMORY: _Figure(VirtualMachine, lambda vm: vm.memory.settings.startup_bytes),
     Input.VM_PROCESSORS: _Figure(VirtualMachine, lambda vm: vm.vcpus),
     Input.DISK_SIZES: _Figure(VirtualMachine, lambda vm: sum(disk.size_bytes for disk in vm.disks)),
-    Input.CPU_LOAD: _Figure(VirtualMachine, lambda vm: _height(vm.load.cpu)),
-    Input.MEMORY_DEMAND: _Figure(VirtualMachine, lambda vm: _height(vm.load.memory) * vm.memory.settings.startup_bytes),
-    Input.DISK_LOAD: _Figure(VirtualMachine, lambda vm: _height(vm.load.disk_iops)),
-    Input.NETWORK_LOAD: _Figure(VirtualMachine, lambda vm: _height(vm.load.network_bytes_per_second)),
+    Input.CPU_LOAD: _Figure(VirtualMachine, lambda vm: _usual_plus_busiest(vm.load.cpu)),
+    Input.MEMORY_DEMAND: _Figure(
+        VirtualMachine, lambda vm: _usual_plus_busiest(vm.load.memory) * vm.memory.settings.startup_bytes
+    ),
+    Input.DISK_LOAD: _Figure(VirtualMachine, lambda vm: _usual_plus_busiest(vm.load.disk_iops)),
+    Input.NETWORK_LOAD: _Figure(VirtualMachine, lambda vm: _usual_plus_busiest(vm.load.network_bytes_per_second)),
     Input.MEMORY_WRITES: _Figure(
         VirtualMachine, lambda vm: sum(region.write_bytes_per_second for region in vm.memory.regions)
     ),
@@ -87,7 +89,7 @@ def subject_of(subject: Subject) -> int:
 
 def origin_of(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -> Origin | None:
     """Return where an object's input comes from. None: the cluster wasn't imported, so its values are simply given."""
-    origin, imported = _as_imported(cluster, what, subject)
+    origin, imported = _imported_origin_and_value(cluster, what, subject)
     if origin is not None and abs(_FIGURES[what].value(subject) - imported) <= _ROUNDING * abs(imported):
         if what is Input.MIGRATION_SPEED:
             return _on_this_release(cluster, origin)
@@ -102,7 +104,7 @@ def origin_of(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -
 
 def has_unread_disks(cluster: Cluster, vm: VirtualMachine) -> bool:
     """Return whether a VM was imported without disks, whatever the lab has added since."""
-    origin, size_bytes = _as_imported(cluster, Input.DISK_SIZES, vm)
+    origin, size_bytes = _imported_origin_and_value(cluster, Input.DISK_SIZES, vm)
     return origin not in (None, ENTERED) and not size_bytes
 
 
@@ -110,7 +112,7 @@ def is_tried(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) ->
     """Return whether an input was changed only to try something, so that it says nothing about the real cluster."""
     if origin_of(cluster, what, subject) != ENTERED:
         return False
-    origin, value = _as_imported(cluster, what, subject)
+    origin, value = _imported_origin_and_value(cluster, what, subject)
     if what in SIZES:
         return origin != ENTERED or value != _FIGURES[what].value(subject)
     return origin is None or origin.source is Source.READ
@@ -121,20 +123,20 @@ def note_correction(cluster: Cluster, what: Input, subject: Subject) -> None:
     if origin_of(cluster, what, subject) != ENTERED:
         return
     number = subject_of(subject)
-    kept = []
+    origins = []
     entered = {number: float(_FIGURES[what].value(subject))}
     for shared in cluster.sources.origins:
         if shared.input is not what:
-            kept.append(shared)
+            origins.append(shared)
             continue
         others = {other: value for other, value in zip(shared.subjects, shared.values, strict=True) if other != number}
         if shared.origin == ENTERED:
             entered |= others
         elif others:
-            kept.append(SharedOrigin(what, shared.origin, tuple(others), tuple(others.values())))
+            origins.append(SharedOrigin(what, shared.origin, tuple(others), tuple(others.values())))
     subjects = tuple(sorted(entered))
     values = tuple(entered[subject_number] for subject_number in subjects)
-    cluster.put(InputSources((*kept, SharedOrigin(what, ENTERED, subjects, values))))
+    cluster.put(InputSources((*origins, SharedOrigin(what, ENTERED, subjects, values))))
 
 
 def note_new_assumption(cluster: Cluster, what: Input, subject: Subject) -> None:
@@ -149,7 +151,9 @@ def note_new_assumption(cluster: Cluster, what: Input, subject: Subject) -> None
     cluster.put(InputSources(tuple(origins)))
 
 
-def _as_imported(cluster: Cluster | ClusterRecord, what: Input, subject: Subject) -> tuple[Origin | None, float]:
+def _imported_origin_and_value(
+    cluster: Cluster | ClusterRecord, what: Input, subject: Subject
+) -> tuple[Origin | None, float]:
     number = subject_of(subject)
     for shared in cluster.sources.origins:
         if shared.input is not what:
@@ -189,7 +193,7 @@ def subjects_with(record: ClusterRecord, what: Input) -> Sequence[Subject]:
 
 def sources_of(record: ClusterRecord, known: Callable[[Input, Subject], Origin]) -> InputSources:
     """Return the record of a cluster's sources, with the present values and the origin that `known` gives for each."""
-    return InputSources(tuple(shared for what in Input for shared in _shared(record, what, known)))
+    return InputSources(tuple(shared for what in Input for shared in _shared_origins(record, what, known)))
 
 
 def sources_with(record: ClusterRecord, changed: Mapping[tuple[Input, int], Origin]) -> InputSources:
@@ -200,7 +204,9 @@ def sources_with(record: ClusterRecord, changed: Mapping[tuple[Input, int], Orig
     )
 
 
-def _shared(record: ClusterRecord, what: Input, known: Callable[[Input, Subject], Origin]) -> Iterator[SharedOrigin]:
+def _shared_origins(
+    record: ClusterRecord, what: Input, known: Callable[[Input, Subject], Origin]
+) -> Iterator[SharedOrigin]:
     values: dict[Origin, dict[int, float]] = {}
     for subject in sorted(subjects_with(record, what), key=subject_of):
         values.setdefault(known(what, subject), {})[subject_of(subject)] = float(_FIGURES[what].value(subject))

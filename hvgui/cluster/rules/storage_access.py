@@ -196,20 +196,22 @@ def volume_access(cluster: Cluster, node: NodeId, volume: Volume) -> Access:
         return Access.NONE
     lun = cluster.luns[volume.lun]
     coordinator = volume.coordinator
-    by_itself = reaches_lun(cluster, node, lun)
-    through = is_working(cluster, coordinator) and reaches_lun(cluster, coordinator, lun)
-    if volume.moving_to is not None or (by_itself and not through and node != coordinator):
+    has_own_path = reaches_lun(cluster, node, lun)
+    coordinator_has_path = is_working(cluster, coordinator) and reaches_lun(cluster, coordinator, lun)
+    if volume.moving_to is not None or (has_own_path and not coordinator_has_path and node != coordinator):
         # Without a coordinator, no node maintains the file system's metadata. All wait until another node has taken
         # over.
-        heir = volume.moving_to
-        inherits = heir is not None and is_working(cluster, heir) and reaches_lun(cluster, heir, lun)
-        return Access.WAITING if by_itself or through or inherits else Access.NONE
+        successor = volume.moving_to
+        successor_has_path = (
+            successor is not None and is_working(cluster, successor) and reaches_lun(cluster, successor, lun)
+        )
+        return Access.WAITING if has_own_path or coordinator_has_path or successor_has_path else Access.NONE
     if node == coordinator:
-        return Access.DIRECT if by_itself else Access.NONE
-    if by_itself and volume.state is VolumeState.DIRECT:
+        return Access.DIRECT if has_own_path else Access.NONE
+    if has_own_path and volume.state is VolumeState.DIRECT:
         return Access.DIRECT
-    joined = through and redirection_network(cluster, node, coordinator) is not None
-    return Access.REDIRECTED if joined else Access.NONE
+    can_redirect = coordinator_has_path and redirection_network(cluster, node, coordinator) is not None
+    return Access.REDIRECTED if can_redirect else Access.NONE
 
 
 def lun_access(cluster: Cluster, node: NodeId, lun: Lun) -> Access:
@@ -329,14 +331,14 @@ def others_with(cluster: Cluster, disk: VirtualDisk, vm: VmId | None) -> tuple[V
     """Return the other VMs that have this shared disk attached."""
     if not disk.shared or disk.volume is None:
         return ()
-    there = (cluster.vms[other] for other in cluster.vms_on_volume(disk.volume) if other != vm)
-    return tuple(other for other in there if any(held.key == disk.key for held in other.disks))
+    neighbors = (cluster.vms[other] for other in cluster.vms_on_volume(disk.volume) if other != vm)
+    return tuple(other for other in neighbors if any(held.key == disk.key for held in other.disks))
 
 
 def shared_disk(cluster: Cluster, key: DiskKey) -> VirtualDisk | None:
     """Return the disk with this file that one or several VMs share. None: no VM does."""
-    every = (disk for vm in cluster.vms.values() for disk in vm.disks)
-    return next((disk for disk in every if disk.shared and disk.key == key), None)
+    disks = (disk for vm in cluster.vms.values() for disk in vm.disks)
+    return next((disk for disk in disks if disk.shared and disk.key == key), None)
 
 
 def needed_disks(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:

@@ -21,9 +21,9 @@ from hvgui.cluster.rules.connectivity import can_communicate
 from hvgui.cluster.rules.versions import protects_networks
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 
-_SENDS = (VmState.RUNNING, VmState.STOPPING)
+_SENDING_STATES = (VmState.RUNNING, VmState.STOPPING)
 
-_HYPER_V = 0x00155D << 24
+_HYPER_V_MAC_PREFIX = 0x00155D << 24
 
 
 def every_switch(cluster: Cluster) -> tuple[VirtualSwitch, ...]:
@@ -61,10 +61,9 @@ def switch_named(cluster: Cluster, name: str) -> VirtualSwitch | None:
 def switch_kind_on(cluster: Cluster, switch: VirtualSwitch, node: NodeId) -> SwitchKind:
     """Return the kind that a switch has on one node. A real one can have lost its uplink there."""
     for fault in cluster.gaps.faults:
-        if fault.kind is BadState.SWITCH_NOT_EXTERNAL and (fault.name, fault.part) == (
-            cluster.nodes[node].name,
-            switch.name,
-        ):
+        if fault.kind is not BadState.SWITCH_NOT_EXTERNAL:
+            continue
+        if fault.name == cluster.nodes[node].name and fault.part == switch.name:
             if fault.state == SwitchKind.INTERNAL.value:
                 return SwitchKind.INTERNAL
             return SwitchKind.PRIVATE
@@ -140,9 +139,8 @@ def inner_switches(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualSwitch,
     switches = [switch_named(cluster, adapter.switch) for adapter in vm.adapters if adapter.switch]
     if not switches:
         return ()
-    return tuple(
-        {switch.name: switch for switch in switches if switch and switch.kind is not SwitchKind.EXTERNAL}.values()
-    )
+    by_name = {switch.name: switch for switch in switches if switch and switch.kind is not SwitchKind.EXTERNAL}
+    return tuple(by_name.values())
 
 
 def protected_inner_adapters(cluster: Cluster, vm: VirtualMachine) -> list[int]:
@@ -158,11 +156,11 @@ def protected_inner_adapters(cluster: Cluster, vm: VirtualMachine) -> list[int]:
 
 def vms_on_switch(cluster: Cluster, name: str) -> tuple[VmId, ...]:
     """Return the VMs with an adapter that is connected to the switch of that name."""
-    own = {network.id for network in cluster.networks.values() if network.name == name}
+    network_ids = {network.id for network in cluster.networks.values() if network.name == name}
     users = []
     for vm in cluster.vms.values():  # There are thousands of them.
         for adapter in vm.adapters:
-            if adapter.switch == name if adapter.switch else adapter.network in own:
+            if adapter.switch == name if adapter.switch else adapter.network in network_ids:
                 users.append(vm.id)
                 break
     return tuple(users)
@@ -197,14 +195,14 @@ class NetworkOutages:
 
     def network(self, vm: VirtualMachine, node: NodeId) -> str:
         """Return the name of a network that the VM doesn't have on a node. Empty: it has all of them."""
-        lost = self._first(vm, node)
+        lost = self._first_lost_network(vm, node)
         if lost is None:
             return self._unbound_switch(vm, node)
         return self._cluster.networks[lost].name
 
     def cause(self, vm: VirtualMachine, node: NodeId) -> str:
         """Return why, as a clause such as `Client is down on NODE1`. Empty: the VM has all its networks there."""
-        lost = self._first(vm, node)
+        lost = self._first_lost_network(vm, node)
         if lost is None:
             switch = self._unbound_switch(vm, node)
             return switch and f"{switch} isn't external on {self._cluster.nodes[node].name}"
@@ -221,7 +219,7 @@ class NetworkOutages:
         names = (switch_name(self._cluster, adapter) for adapter in vm.adapters)
         return next((name for name in names if (node, name) in self._unbound), "")
 
-    def _first(self, vm: VirtualMachine, node: NodeId) -> NetworkId | None:
+    def _first_lost_network(self, vm: VirtualMachine, node: NodeId) -> NetworkId | None:
         return next((adapter.network for adapter in vm.adapters if (node, adapter.network) in self._lost), None)
 
 
@@ -259,9 +257,9 @@ def lost_networks(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[N
 
 def loses_networks(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[NetworkId, ...]:
     """Return the protected networks that a VM would lose by moving to another node."""
-    there = lost_networks(cluster, vm, to)
-    if there:
-        return tuple(network for network in there if network not in lost_networks(cluster, vm, vm.owner))
+    lost_on_target = lost_networks(cluster, vm, to)
+    if lost_on_target:
+        return tuple(network for network in lost_on_target if network not in lost_networks(cluster, vm, vm.owner))
     return ()
 
 
@@ -289,7 +287,7 @@ def switch_table(cluster: Cluster) -> tuple[SwitchRow, ...]:
     if not cluster.surroundings.switch:
         return ()
     plugged = ports(cluster)
-    sending = ((vm, known_at(cluster, vm)) for vm in cluster.vms.values() if vm.state in _SENDS)
+    sending = ((vm, known_at(cluster, vm)) for vm in cluster.vms.values() if vm.state in _SENDING_STATES)
     return tuple(
         SwitchRow(adapter.mac, vm.id, plugged[(node, adapter.network)], node)
         for vm, node in sending
@@ -317,7 +315,7 @@ def first_of_pool(host_address: str) -> int:
     octets = [int(octet) for octet in host_address.split(".")]
     if len(octets) != 4 or not all(0 <= octet <= 255 for octet in octets):
         raise ValueError(f"'{host_address[:40]}' isn't a valid IP address")
-    return _HYPER_V | (octets[2] << 16) | (octets[3] << 8)
+    return _HYPER_V_MAC_PREFIX | (octets[2] << 16) | (octets[3] << 8)
 
 
 def pool_of(cluster: Cluster, node: NodeId) -> range:
@@ -332,16 +330,16 @@ def _first_mac(cluster: Cluster, node: NodeId) -> int:
         if link is not None and link.address:
             with suppress(ValueError):
                 return first_of_pool(link.address)
-    return _HYPER_V | ((node >> 8 & 0xFF) << 16) | ((node & 0xFF) << 8)
+    return _HYPER_V_MAC_PREFIX | ((node >> 8 & 0xFF) << 16) | ((node & 0xFF) << 8)
 
 
 def macs_left(cluster: Cluster) -> dict[NodeId, int]:
     """Return how many MAC addresses of each node are free."""
-    taken = {_number(adapter.mac) for vm in cluster.vms.values() for adapter in vm.adapters if adapter.mac}
+    taken = {_mac_number(adapter.mac) for vm in cluster.vms.values() for adapter in vm.adapters if adapter.mac}
     return {node: sum(address not in taken for address in pool_of(cluster, node)) for node in cluster.nodes}
 
 
-def _number(mac: str) -> int:
+def _mac_number(mac: str) -> int:
     """Return a MAC address as a number. -1: it's invalid."""
     try:
         return int(mac.replace("-", "").replace(":", ""), 16)
@@ -353,15 +351,15 @@ def free_macs(cluster: Cluster, node: NodeId, wanted: int) -> tuple[str, ...]:
     """Return the next free MAC addresses of a node, fewer than requested if it doesn't have enough."""
     if not wanted:
         return ()
-    return tuple(islice(cluster.unused_macs(_texts(pool_of(cluster, node))), wanted))
+    return tuple(islice(cluster.unused_macs(_mac_texts(pool_of(cluster, node))), wanted))
 
 
 @lru_cache(maxsize=128)
-def _texts(pool: range) -> tuple[str, ...]:
+def _mac_texts(pool: range) -> tuple[str, ...]:
     """Return the addresses of a pool. They're cached, because every VM that fails over needs one."""
     return tuple(mac_text(number) for number in pool)
 
 
 def is_in_pool(cluster: Cluster, node: NodeId, mac: str) -> bool:
     """Return whether an address is in a node's pool."""
-    return _number(mac) in pool_of(cluster, node)
+    return _mac_number(mac) in pool_of(cluster, node)

@@ -272,7 +272,7 @@ def _widest(works: Sequence[StorageWork]) -> StorageWork:
 
 
 def _storage_part(tasks: Sequence[Task], works: Sequence[StorageWork]) -> _Part | None:
-    """Jobs that run at once share the storage, so their times add up."""
+    """Return the part of a job that works on storage. Tasks that run at once share it, so their times add up."""
     if not works:
         return None
     seconds = busy_seconds([task for task in tasks if task.storage_work])

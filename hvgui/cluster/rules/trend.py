@@ -48,7 +48,8 @@ _RANGE_OF_RISE = 0.2
 _RANGE_OF_STEPS = 1.5
 _STEPS_AT_ONCE = 1.75
 _LEAST_STEP_SHARE = 1.5
-_UNSEEN_STEPS, _UNEVEN_WAITS = 2.0, 0.4
+_UNSEEN_STEPS = 2.0
+_UNEVEN_WAITS = 0.4
 """Steps come at random unless the waits between them deviate by less than this share of their mean."""
 _ERRORS_OF_LUMPS = 3.5
 _TAKEN_BACK = 0.1
@@ -74,32 +75,31 @@ def trend_of(points: Sequence[tuple[float, float]], source: str = "history") -> 
     if teeth is not None and teeth.is_overdue and rising is None:
         first = int(teeth.peaks[-1]) + 1
         per_day = slope_of(days[first:], used[first:]) if first < len(days) - 1 else 0.0
-        rising = (
-            OpenRise(UseRise(per_day, float(-days[first]), True), first, 0.0) if per_day > teeth.per_day / 2 else None
-        )
-    trend = _line(days, used) if teeth is None or teeth.is_overdue else _line_of_peaks(days, used, teeth)
+        if per_day > teeth.per_day / 2:
+            rising = OpenRise(UseRise(per_day, float(-days[first]), True), first, 0.0)
+    trend = _linear_trend(days, used) if teeth is None or teeth.is_overdue else _line_of_peaks(days, used, teeth)
     # Each tooth is a rise, but one that the next cleanup ends.
     if rising is not None and (trend.teeth is None or rising.rise.per_day > 2 * trend.teeth.per_day):
         trend = _with_rise(trend, days, used, rising)
     return replace(trend, span_days=float(-days[0]), source=source)
 
 
-def _line(all_days: Values, all_used: Values) -> UseTrend:
+def _linear_trend(all_days: Values, all_used: Values) -> UseTrend:
     """Return the straight line, with a range that covers more jumps and growth that speeds up."""
     span_days = float(all_days[-1] - all_days[0])
     # Weekly means have no weekly rhythm, and less noise.
-    days, used, scatter = _means(all_days - all_days[-1], all_used, 7 if span_days >= _WEEKLY_FROM_DAYS else 1)
+    days, used, scatter = _period_means(all_days - all_days[-1], all_used, 7 if span_days >= _WEEKLY_FROM_DAYS else 1)
     if len(days) < 2:
         days, used = all_days, all_used
     jumps, steps = _jumps(days, used)
     steady = used - np.concatenate(([0.0], np.cumsum(sum(jumps, np.zeros(len(days) - 1)))))
     per_day = slope_of(days, steady)
-    error = _error(days, steady)
+    error = _slope_error(days, steady)
     slopes = [per_day]
     recent = days > -_RECENT_DAYS
     if span_days >= 2 * _RECENT_DAYS and min(recent.sum(), (~recent).sum()) >= _MIN_POINTS_FOR_JUMPS:
         lately = slope_of(days[recent], steady[recent])
-        lately_error = _error(days[recent], steady[recent])
+        lately_error = _slope_error(days[recent], steady[recent])
         if abs(lately - per_day) > lately_error + _LEAST_RANGE * abs(per_day):
             per_day, error = lately, lately_error
         slopes.append(lately)
@@ -113,7 +113,8 @@ def _line(all_days: Values, all_used: Values) -> UseTrend:
         left_out = sum(max(0.0, float(jump.sum())) for jump in jumps)
         slopes.append(max(slopes[0], per_day) + (left_out + _missed_by_chance(steps)) / span_days)
     noise = float(np.std(np.diff(steady) - per_day * np.diff(days)))
-    if unseen := 0.0 if jumps else _unseen_step(all_days, all_used):
+    unseen = 0.0 if jumps else _unseen_step(all_days, all_used)
+    if unseen:
         slopes.append(per_day + _RANGE_ERRORS * error + unseen / span_days)
     elif _changes_stay(days, steady):
         # What looked like a jump may only have been the largest of many lumps.
@@ -178,7 +179,8 @@ def _line_of_peaks(days: Values, used: Values, teeth: Sawtooth) -> UseTrend:
     peaks = used[teeth.peaks]
     # Peaks are higher after a long wait, so the values after the cleanups tell the pace better.
     per_day = (slope_of(peak_days, peaks) + slope_of(days, used)) / 2
-    per_day = 0.0 if abs(per_day * days[0]) <= _ROUNDING_SHARE * abs(used[-1]) else min(per_day, teeth.per_day)
+    is_flat = abs(per_day * days[0]) <= _ROUNDING_SHARE * abs(used[-1])
+    per_day = 0.0 if is_flat else min(per_day, teeth.per_day)
     peaks_today = peaks - per_day * peak_days
     scatter = float(np.std(peaks_today))
     spread = max(_RANGE_ERRORS * scatter / float(peak_days[-1] - peak_days[0]), _LEAST_RANGE * abs(per_day))
@@ -199,14 +201,14 @@ def _with_rise(trend: UseTrend, days: Values, used: Values, rising: OpenRise) ->
         fastest = max(fastest, (1 + _RANGE_OF_RISE) * float((used[-1] - used[-2]) / last_days))
     if not rise.is_pace:
         return replace(trend, fastest_per_day=max(fastest, trend.fastest_per_day), rise=rise)
-    earlier = _line(days[before], used[before])
+    earlier = _linear_trend(days[before], used[before])
     slowest = min(earlier.slowest_per_day, (1 - _RANGE_OF_RISE) * rise.per_day)
     # A steep curve looks like a rise at its end.
     curve = trend.curve if rise.days > LONGEST_JUMP_DAYS else None
     return UseTrend(rise.per_day, slowest, fastest, earlier.margin, 0.0, curve=curve, rise=rise)
 
 
-def _between(days: Values, known_days: Values, known: Values) -> Values:
+def _interpolate(days: Values, known_days: Values, known: Values) -> Values:
     """Interpolate linearly. The last bit of numpy's own function depends on the system."""
     if len(known) == 1:
         return np.full(len(days), known[0])
@@ -216,20 +218,20 @@ def _between(days: Values, known_days: Values, known: Values) -> Values:
     return values
 
 
-def _means(days: Values, used: Values, width_days: int) -> tuple[Values, Values, float]:
+def _period_means(days: Values, used: Values, width_days: int) -> tuple[Values, Values, float]:
     """Return the mean day and use of each period, counted back from the last day, and the scatter within periods."""
     if width_days > 1 and len(days) > -days[0] / 2:
         # A part of a week would bring the rhythm back.
-        whole = days > -width_days * ((1 - days[0]) // width_days)
-        days, used = days[whole], used[whole]
+        in_whole_periods = days > -width_days * ((1 - days[0]) // width_days)
+        days, used = days[in_whole_periods], used[in_whole_periods]
     _, period, counts = np.unique(np.ceil(days / width_days), return_inverse=True, return_counts=True)
     mean_days = np.bincount(period, days) / counts
     mean_used = np.bincount(period, used) / counts
-    scatter = deviation_of(used - _between(days, mean_days, mean_used))
+    scatter = deviation_of(used - _interpolate(days, mean_days, mean_used))
     return mean_days, mean_used, scatter
 
 
-def _error(days: Values, used: Values) -> float:
+def _slope_error(days: Values, used: Values) -> float:
     """Return the standard error of the slope if changes stay, as new VMs and files do. Mere noise errs less."""
     steps = np.diff(days)
     span_days = days[-1] - days[0]

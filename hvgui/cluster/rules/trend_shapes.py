@@ -178,16 +178,13 @@ def steepest_curve(days: Values, used: Values) -> UseCurve | None:
     share_per_day = per_day / float(used.mean())
     if len(days) > RECURRING:
         speedup, error = _speedup(days, used)
-        is_telling = len(days) >= _MIN_POINTS_FOR_CURVE
-        if (
-            is_telling
-            and speedup + _CURVE_ERRORS * error < share_per_day * per_day
-            and speedup <= _CURVE_ERRORS * error
-        ):
+        has_enough_points = len(days) >= _MIN_POINTS_FOR_CURVE
+        uncertainty = _CURVE_ERRORS * error
+        if has_enough_points and speedup + uncertainty < share_per_day * per_day and speedup <= uncertainty:
             return None
         # It may be only a part of the use that grows by a percentage, and so by a higher one.
-        most = math.inf if is_telling and speedup > _CURVE_ERRORS * error else share_per_day / _GROWING_SHARE
-        share_per_day = max(share_per_day, min(most, (speedup + error) / per_day))
+        highest_share = math.inf if has_enough_points and speedup > uncertainty else share_per_day / _GROWING_SHARE
+        share_per_day = max(share_per_day, min(highest_share, (speedup + error) / per_day))
     exponent = min(_STEEPEST_CURVE, share_per_day * span_days)
     # The line has the mean pace of the whole time, and the curve goes on from its end.
     return UseCurve(_CURVE_SAFETY * per_day * exponent / -expm1(-exponent), exponent / span_days)

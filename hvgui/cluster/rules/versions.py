@@ -54,21 +54,21 @@ def system_of(cluster: Cluster, node: Node) -> str:
 
 def oldest_release(cluster: Cluster) -> Profile:
     """Return the oldest release of any node. The functional level stays below it until somebody updates that."""
-    own = (release_of(cluster, node.id) for node in cluster.nodes.values() if node.is_member)
-    return min(own, key=lambda profile: profile.functional_level, default=cluster.profile)
+    releases = (release_of(cluster, node.id) for node in cluster.nodes.values() if node.is_member)
+    return min(releases, key=lambda profile: profile.functional_level, default=cluster.profile)
 
 
 def releases_title(cluster: Cluster) -> str:
     """Return the nodes' own releases, as they follow `Windows Server`: `2022`, or `2019 and 2022`."""
-    own = {release_of(cluster, node.id).title for node in cluster.nodes.values() if node.is_member}
-    return list_names(sorted(own)) or cluster.profile.title
+    titles = {release_of(cluster, node.id).title for node in cluster.nodes.values() if node.is_member}
+    return list_names(sorted(titles)) or cluster.profile.title
 
 
 def platform_title(cluster: Cluster) -> str:
-    """Return the same with the functional level, if that differs: `2019 and 2022 (functional level of 2019)`."""
-    own = releases_title(cluster)
+    """Return the nodes' releases and, if it differs, the level: `2019 and 2022 (functional level of 2019)`."""
+    releases = releases_title(cluster)
     level = cluster.profile.title
-    return own if own == level else f"{own} (functional level of {level})"
+    return releases if releases == level else f"{releases} (functional level of {level})"
 
 
 def is_in_upgrade(cluster: Cluster) -> bool:
@@ -152,20 +152,20 @@ def on_release(record: ClusterRecord, profile: Profile) -> ClusterRecord:
     is_usual = record.heartbeat == usual_heartbeat(record.profile)
     heartbeat = usual_heartbeat(profile) if is_usual else record.heartbeat
     if profile.name != record.profile.name:
-        record = _with_what_it_has(record, profile)
+        record = _without_unsupported(record, profile)
     vms = tuple(vm if runs_version(profile, vm.version) else replace(vm, version=0.0) for vm in record.vms)
     record = replace(record, profile=profile, heartbeat=heartbeat, vms=vms)
     return record if profile.failures.file_shares else _without_shares(record)
 
 
-def _with_what_it_has(record: ClusterRecord, profile: Profile) -> ClusterRecord:
+def _without_unsupported(record: ClusterRecord, profile: Profile) -> ClusterRecord:
     features = capabilities(profile).features
     if not profile.failures.preferred_site:
         record = replace(record, quorum=replace(record.quorum, witness_site=""))
     return replace(
         record,
         nodes=tuple(_installed_anew(node) for node in record.nodes),
-        vms=tuple(_on(vm, profile) for vm in record.vms),
+        vms=tuple(_vm_on_release(vm, profile) for vm in record.vms),
         affinity=record.affinity if features.affinity_rules else replace(record.affinity, rules=()),
         group_sets=record.group_sets if features.group_sets else GroupSets(),
         quorum=record.quorum if profile.failures.cloud_witness else _without_cloud(record.quorum),
@@ -179,18 +179,18 @@ def _installed_anew(node: Node) -> Node:
     return replace(node, installation=replace(node.installation, system="", service_pack=""))
 
 
-def _on(vm: VirtualMachine, profile: Profile) -> VirtualMachine:
+def _vm_on_release(vm: VirtualMachine, profile: Profile) -> VirtualMachine:
     known = capabilities(profile)
     if vm.move_type is not MoveType.LIVE and not known.features.drain:
         vm = replace(vm, move_type=MoveType.LIVE)
-    able = (
+    supported_devices = (
         device
         for device in vm.devices
         if known.functional_level >= first_level_of(device.kind, is_clustered=vm.highly_available)
     )
     checkpoints = vm.checkpoints if known.features.production_checkpoints else None
     if vm.devices or vm.checkpoints:
-        return replace(vm, devices=tuple(able), checkpoints=checkpoints)
+        return replace(vm, devices=tuple(supported_devices), checkpoints=checkpoints)
     return vm
 
 

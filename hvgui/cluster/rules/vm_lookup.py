@@ -56,7 +56,7 @@ def namesake_labels(vms: Collection[VirtualMachine]) -> dict[VmId, str]:
             by_name.setdefault(vm.name, []).append(vm)
     labels = {}
     for namesakes in by_name.values():
-        for vm, mark in zip(namesakes, _marks(namesakes), strict=True):
+        for vm, mark in zip(namesakes, _distinguishing_marks(namesakes), strict=True):
             labels[vm.id] = f"{vm.name} ({mark})"
     return labels
 
@@ -77,7 +77,7 @@ def vm_label(cluster: Cluster, vm: VirtualMachine) -> str:
     return namesakes_in(cluster).get(vm.id, vm.name)
 
 
-def _marks(namesakes: Sequence[VirtualMachine]) -> list[str]:
+def _distinguishing_marks(namesakes: Sequence[VirtualMachine]) -> list[str]:
     """Return the beginnings of their IDs, or else the ends. If neither tells them apart, they are numbered."""
     for part in (slice(_SHORT_ID_LENGTH), slice(-_SHORT_ID_LENGTH, None)):
         short_ids = [vm.guid[part] for vm in namesakes]

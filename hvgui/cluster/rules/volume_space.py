@@ -32,7 +32,7 @@ def rating_of_share(used_share: float) -> Rating:
 
 
 def rating_of_space(used_share: float, days_left: float | None) -> Rating:
-    """Return the same for a volume that is full in so many days. None: it isn't known to grow."""
+    """Return the rating of a volume by its share in use, and the days until it is full. None: no growth is known."""
     by_share = rating_of_share(used_share)
     if days_left is None or days_left > WARNING_DAYS or by_share is Rating.BAD:
         return by_share
@@ -171,7 +171,7 @@ def _growth_bytes(disk: VirtualDisk) -> int:
 
 
 def _disk_and_checkpoint_bytes(vm: VirtualMachine, place: StoragePlace) -> tuple[int, int]:
-    """The first file of each chain is the disk. Those that build on it only exist because of checkpoints."""
+    """Return the bytes of the disks, which are the first file of each chain, and those of the checkpoints."""
     disk_bytes = checkpoint_bytes = 0
     files_by_path = files(vm.snapshots, vm.disks)
     for file in filter(place.holds, files_by_path.values()):

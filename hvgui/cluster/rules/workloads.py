@@ -75,7 +75,7 @@ class Workload(msgspec.Struct, frozen=True):
         """Return its load with shifted peaks and scaled processor use, for variety."""
         return Load(
             cpu=_shifted(self.cpu, shift_seconds, factor),
-            memory=_calm(_shifted(self.memory, shift_seconds, 1.0)),
+            memory=_smoothed(_shifted(self.memory, shift_seconds, 1.0)),
             disk_iops=_shifted(self.disk_iops, shift_seconds, factor),
             network_bytes_per_second=_shifted(self.network_bytes_per_second, shift_seconds, factor),
             disk_growth_bytes_per_second=_shifted(self.disk_growth, shift_seconds, factor),
@@ -111,7 +111,7 @@ def _shifted(curve: LoadCurve, seconds: float, factor: float) -> LoadCurve:
     )
 
 
-def _calm(curve: LoadCurve) -> LoadCurve:
+def _smoothed(curve: LoadCurve) -> LoadCurve:
     """Smooth a curve, because memory use doesn't fluctuate like processor use."""
     return msgspec.structs.replace(curve, noise=min(curve.noise, _MEMORY_NOISE))
 

@@ -121,7 +121,8 @@ class Calendar(msgspec.Struct, frozen=True, gc=False):
 
     def date_and_time(self, time_ns: int) -> str:
         """Return `Sat 28 Nov, 22:00`, or `Sat 22:00` if there are no dates."""
-        return f"{self.day(time_ns)}{'' if self.first_day is None else ','} {format_time_of_day(time_ns)}"
+        separator = "" if self.first_day is None else ","
+        return f"{self.day(time_ns)}{separator} {format_time_of_day(time_ns)}"
 
     def night_time(self, time_ns: int, start_ns: int) -> str:
         """Format a moment of a night, with its weekday if it's 12 hours or more after the start."""
@@ -141,9 +142,13 @@ class Calendar(msgspec.Struct, frozen=True, gc=False):
         match = _MOMENT.fullmatch(text.strip().lower())
         named = (match and match["weekday"]) or ""
         days = [day for day in range(len(WEEKDAYS)) if self.weekday(day * DAY_NS).lower().startswith(named)]
-        if match is None or not days or int(match["hour"]) > 23 or int(match["minute"] or 0) > 59:
+        if match is None or not days:
             raise self._not_a_moment(text, earliest_ns)
-        wanted_ns = (60 * int(match["hour"]) + int(match["minute"] or 0)) * MINUTE_NS
+        hour = int(match["hour"])
+        minute = int(match["minute"] or 0)
+        if hour > 23 or minute > 59:
+            raise self._not_a_moment(text, earliest_ns)
+        wanted_ns = (60 * hour + minute) * MINUTE_NS
         if not (match["iso"] or match["day"]):
             return earliest_ns + min((day * DAY_NS + wanted_ns - earliest_ns) % WEEK_NS for day in days)
         if self.first_day is None:

@@ -40,7 +40,7 @@ class WordedState(enum.Enum):
 
 def every_kind(of: type[R]) -> dict[str, type[R]]:
     """Return all subclasses that have been imported, by tag. Classes without a tag are only bases."""
-    tags = {subclass: subclass.__struct_config__.tag for subclass in _below(of)}
+    tags = {subclass: subclass.__struct_config__.tag for subclass in _all_subclasses(of)}
     return {
         str(tag): subclass
         for subclass, tag in sorted(tags.items(), key=lambda pair: str(pair[1]))
@@ -53,7 +53,7 @@ def any_of(kinds: dict[str, type[R]]) -> Any:
     return reduce(or_, kinds.values())
 
 
-def _below(kind: type[R]) -> Iterator[type[R]]:
+def _all_subclasses(kind: type[R]) -> Iterator[type[R]]:
     for subclass in kind.__subclasses__():
         yield subclass
-        yield from _below(subclass)
+        yield from _all_subclasses(subclass)

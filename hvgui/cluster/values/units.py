@@ -45,12 +45,12 @@ def in_seconds(span_nanoseconds: int) -> float:
 def parse_bytes(text: str | float) -> int:
     """Parse bytes from `4 GiB`, `512 MB`, `2040GB` or a plain number of bytes. Raises ValueError."""
     if not isinstance(text, str):
-        return _whole(float(text), f"{text}")
+        return _checked_bytes(float(text), f"{text}")
     number, unit = _split(text, "a size such as '4 GB' or '512 MB'")
     match = re.fullmatch(r"([kmgtp]?)(?:i?b)?", unit.lower())
     if match is None:
         raise ValueError(f"'{text}' isn't a size such as '4 GiB' or '512 MB'")
-    return _whole(number * _SIZE[match[1]], text)
+    return _checked_bytes(number * _SIZE[match[1]], text)
 
 
 def parse_drive_bytes(text: str) -> int:
@@ -59,14 +59,11 @@ def parse_drive_bytes(text: str) -> int:
     match = re.fullmatch(r"([kmgt])b?", unit.lower())
     if match is None:
         return parse_bytes(text)
-    return _whole(number * _RATE[match[1]], text)
+    return _checked_bytes(number * _RATE[match[1]], text)
 
 
 def parse_rate(text: str | float) -> float:
-    """Parse bytes per second from `1 Gbit/s`, `125 MB/s`, `64 MiB/s` or a plain number. Raises ValueError.
-
-    Raises ValueError.
-    """
+    """Parse bytes per second from `1 Gbit/s`, `125 MB/s`, `64 MiB/s` or a plain number. Raises ValueError."""
     if not isinstance(text, str):
         return _not_negative(float(text), f"{text}")
     number, unit = _split(text, "a rate such as '1 Gbit/s' or '125 MB/s'")
@@ -162,17 +159,17 @@ def format_seconds(duration_seconds: float) -> str:
         return f"{sign}{_three_figures(value * 1000)} ms" if value >= 0.00005 else "0 s"
     if value < 9.95:
         return f"{sign}{value:.1f} s"
-    whole = round(value)
-    if whole < 60:
-        return f"{sign}{whole} s"
-    if whole < 3600:
-        return sign + _in_two(whole // 60, "min", whole % 60, "s")
-    if whole < 86400:
-        return sign + _in_two(whole // 3600, "h", whole % 3600 // 60, "min")
-    return sign + _in_two(whole // 86400, "d", whole % 86400 // 3600, "h")
+    seconds = round(value)
+    if seconds < 60:
+        return f"{sign}{seconds} s"
+    if seconds < 3600:
+        return sign + _in_two_units(seconds // 60, "min", seconds % 60, "s")
+    if seconds < 86400:
+        return sign + _in_two_units(seconds // 3600, "h", seconds % 3600 // 60, "min")
+    return sign + _in_two_units(seconds // 86400, "d", seconds % 86400 // 3600, "h")
 
 
-def _in_two(large: int, unit: str, small: int, small_unit: str) -> str:
+def _in_two_units(large: int, unit: str, small: int, small_unit: str) -> str:
     if small:
         return f"{large} {unit} {small:02d} {small_unit}"
     return f"{large} {unit}"
@@ -189,7 +186,7 @@ def format_clock(moment_nanoseconds: int) -> str:
 
 
 def _three_figures(value: float) -> str:
-    """At most three significant figures, no trailing zeros: 1.46, 14.6, 146."""
+    """Format at most three significant figures, without trailing zeros: 1.46, 14.6, 146."""
     size = abs(value)
     if size >= 99.5:
         return f"{value:.0f}"
@@ -205,7 +202,7 @@ def _split(text: str, expected: str) -> tuple[float, str]:
     return float(match[1]), (match[2] or "").strip()
 
 
-def _whole(value: float, text: str) -> int:
+def _checked_bytes(value: float, text: str) -> int:
     if not 0 <= value < 2**63:
         raise ValueError(f"'{text}' is out of range for a size")
     return round(value)
