@@ -65,7 +65,7 @@ def eject_local_discs(cluster: Cluster, nodes: Iterable[NodeId]) -> Fix | None:
     """Eject the discs that tie clustered VMs to these nodes."""
     vms = [vm for node in nodes for vm in still_there(cluster, node)]
     ejections = [SetDvdDrive(vm.id) for vm in vms if vm.dvd is not None and vm.dvd.node is not None]
-    return _offered(cluster, "Eject the ISO" if len(ejections) == 1 else "Eject the ISOs", *ejections)
+    return _fix_unless_refused(cluster, "Eject the ISO" if len(ejections) == 1 else "Eject the ISOs", *ejections)
 
 
 def allow_target(cluster: Cluster, request: Migration, problem: Problem) -> Fix | None:
