@@ -183,13 +183,13 @@ class Assessment(msgspec.Struct, frozen=True):
         }
 
 
-def statement_for_programs(statement: Statement) -> dict[str, str]:
+def statement_for_programs(one: Statement) -> dict[str, str]:
     """Return a statement as it appears in JSON."""
     return {
-        "aspect": statement.aspect.value,
-        "rating": statement.rating.name.lower(),
-        "subject": statement.subject,
-        "text": statement.sentence,
+        "aspect": one.aspect.value,
+        "rating": one.rating.name.lower(),
+        "subject": one.subject,
+        "text": one.sentence,
     }
 
 

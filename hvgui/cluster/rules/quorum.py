@@ -212,10 +212,10 @@ def _group_of_share(cluster: Cluster, network: Network) -> int:
     return -1 if set(cluster.nodes) - grouped else 0
 
 
-def witness_side(cluster: Cluster, all_sides: Sequence[Side]) -> Side:
+def witness_side(cluster: Cluster, found: Sequence[Side]) -> Side:
     """Return the nodes that keep the witness: those with its owner, or else the largest group that can access it; of
     groups of the same size, that with the preferred site. Empty: no node can access it, or there is none."""
-    reaching = [side for side in all_sides if any(reaches_witness(cluster, node) for node in side)]
+    reaching = [side for side in found if any(reaches_witness(cluster, node) for node in side)]
     if not reaching:
         return ()
     lun = witness_lun(cluster) if model_of(cluster).needs_disk else None

@@ -243,9 +243,9 @@ def affinity_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple
     return (Problem("anti-affinity-conflict", text, "Select another node, or stop enforcing anti-affinity."),)
 
 
-def without_affinity_rules(problems: tuple[Problem, ...]) -> tuple[Problem, ...]:
+def without_affinity_rules(found: tuple[Problem, ...]) -> tuple[Problem, ...]:
     """Return the problems of a migration except those of affinity rules."""
-    return tuple(problem for problem in problems if problem.code != "affinity")
+    return tuple(problem for problem in found if problem.code != "affinity")
 
 
 def ignored_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:

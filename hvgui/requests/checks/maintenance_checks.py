@@ -115,12 +115,12 @@ def _interruption(cluster: Cluster, vm: VirtualMachine, *, restarts: bool) -> St
     return None
 
 
-def interruption_text(cluster: Cluster, interrupted: Mapping[VmId, Stay]) -> str:
+def interruption_text(cluster: Cluster, found: Mapping[VmId, Stay]) -> str:
     """Return sentences that say why VMs that must not be interrupted would be, and what to do."""
     sentences = list[str]()
     previous_stay = None
-    for vm in (cluster.vms[vm_id] for vm_id in by_priority(cluster, interrupted)[:MAX_NAMED]):
-        stay = interrupted[vm.id]
+    for vm in (cluster.vms[vm_id] for vm_id in by_priority(cluster, found)[:MAX_NAMED]):
+        stay = found[vm.id]
         node = node_name(cluster, vm.owner)
         if stay == previous_stay:
             sentences.append(f"The same applies to {vm.name} on {node}.")
@@ -128,7 +128,7 @@ def interruption_text(cluster: Cluster, interrupted: Mapping[VmId, Stay]) -> str
             text = f"{vm.name} must not be interrupted, but can't leave {node} while it runs because {stay.reason}."
             sentences.append(f"{text} {stay.remedy}".rstrip())
         previous_stay = stay
-    if (more := len(interrupted) - MAX_NAMED) > 0:
+    if (more := len(found) - MAX_NAMED) > 0:
         sentences.append(f"{more} more would be interrupted.")
     return " ".join(sentences)
 

@@ -372,14 +372,14 @@ class RemoveGroupSet(Request, frozen=True, tag="remove-group-set"):
         return f"Get-ClusterGroupSet | {where_name_is(self.name)} | Remove-ClusterGroupSet"
 
 
-def with_set(sets: GroupSets, group_set: GroupSet) -> GroupSets:
+def with_set(sets: GroupSets, one: GroupSet) -> GroupSets:
     """Return all sets with this one added or replaced. Its VMs leave the other sets, because a VM is in one set
     only."""
     others = {
-        other.name.casefold(): replace(other, vms=tuple(vm for vm in other.vms if vm not in group_set.vms))
+        other.name.casefold(): replace(other, vms=tuple(vm for vm in other.vms if vm not in one.vms))
         for other in sets.sets
     }
-    return GroupSets(tuple((others | {group_set.name.casefold(): group_set}).values()))
+    return GroupSets(tuple((others | {one.name.casefold(): one}).values()))
 
 
 def _has_cycle(sets: GroupSets, name: str) -> bool:

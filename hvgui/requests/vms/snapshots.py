@@ -333,11 +333,11 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         return self.in_powershell(cluster, "Restore-VMSnapshot -Confirm:$false", by_hand, first)
 
 
-def rest_after(snapshot: Snapshot) -> str:
+def rest_after(one: Snapshot) -> str:
     """Return the VM's state after a snapshot has been applied, as a sentence fragment. Hyper-V doesn't start the VM by
     itself on any release (`ApplyVirtualSystemSnapshot`).
     """
-    if snapshot.memory_bytes:
+    if one.memory_bytes:
         return "will be saved. Start it to continue."
     return "will be off. Start it to continue."
 
