@@ -54,8 +54,8 @@ def _readers(*names: str) -> dict[str, Callable[..., Any]]:
 
 def _field(name: str, table: Any, record: Any, vm: Any) -> Any:
     kinds = now("requests.catalogue:REQUEST_TYPES")
-    fields = (one for tag in ("set-owners", "set-failover-policy", "dismiss-tip") for one in _fields(kinds[tag]))
-    kind = next(one.type for one in fields if one.name == name)
+    fields = (field for tag in ("set-owners", "set-failover-policy", "dismiss-tip") for field in _fields(kinds[tag]))
+    kind = next(field.type for field in fields if field.name == name)
     value = now("lab.scenarios.fields:read_field")(table, name, kind, record)
     return getattr(vm, name, None) if value is None else value
 
@@ -172,7 +172,8 @@ def _inventory_machines(
 ) -> None:
     profiles, platform = now("cluster.releases.profiles:PROFILES").values(), now("exchange.building.generated:Platform")
     profile = next(
-        (one for one in profiles if platform.of(one).server == system), now("cluster.releases.profiles:DEFAULT_PROFILE")
+        (profile for profile in profiles if platform.of(profile).server == system),
+        now("cluster.releases.profiles:DEFAULT_PROFILE"),
     )
     type(self).__init__(self, nodes, roles, devices, migration_order, profile, findings)
 
@@ -190,7 +191,7 @@ def _sans(self: Any) -> Any:
 
 
 def _sample_definition(*values: Any, heartbeats_missed: Any = None, **named: Any) -> Any:
-    if heartbeats_missed is not None or any(one is not None for one in values[12:13]):
+    if heartbeats_missed is not None or any(value is not None for value in values[12:13]):
         raise TypeError("A sample can't set 'heartbeats_missed' anymore. It has the heartbeats of its release.")
     fields = "title description order cluster domain profile generate node network san volume witness vm"
     return _reordered("exchange.building.samples:SampleDefinition", fields)(*values[:12], *values[13:], **named)
@@ -243,7 +244,7 @@ def _place_statements(kind: str, results: Any, doubt: str = "") -> Any:
 
 def _attention_items(cluster: Any, cpu_shares: Any = None) -> tuple[str, ...]:
     statements = now("requests.verdicts.assessment:assess")(cluster, cpu_shares).statements
-    return tuple(one.sentence for one in statements if one.rating.value != "good")
+    return tuple(statement.sentence for statement in statements if statement.rating.value != "good")
 
 
 def _cluster_html(
@@ -252,10 +253,10 @@ def _cluster_html(
     """Return the Health report, followed by what the caller brought along."""
     clock = now("cluster.values.units:format_clock")
     report = now("lab.health.check:check_health")(now("engine.new_world:new_world")(cluster.record(), 1))
-    told = _attention_items(cluster, cpu_shares) if forecast is None else (forecast.conclusion, *forecast.warnings)
-    serious = [(clock(one.time_ns), one.message) for one in events if one.level.name != "INFORMATION"]
+    sentences = _attention_items(cluster, cpu_shares) if forecast is None else (forecast.conclusion, *forecast.warnings)
+    serious = [(clock(event.time_ns), event.message) for event in events if event.level.name != "INFORMATION"]
     tables = (
-        ("Needs attention", ("Statement",), [(sentence,) for sentence in told]),
+        ("Needs attention", ("Statement",), [(sentence,) for sentence in sentences]),
         ("Virtual machines", ("Name", "State"), sorted((vm.name, vm.state.value) for vm in cluster.vms.values())),
         ("Tasks", ("Name", "Task", "Status"), list(tasks)[:50]),
         ("Warnings and errors", ("Time", "Event"), serious[:100]),
@@ -268,8 +269,8 @@ def _no_dates() -> Any:
 
 
 def _best_vm_table(tables: Any) -> Any:
-    found = (tables.table(name, now("exchange.tables.headings:known_headings")()) for name in tables.names)
-    return now("exchange.tables.any_table:best_of")(tables.title, [table for table in found if table is not None])
+    candidates = (tables.table(name, now("exchange.tables.headings:known_headings")()) for name in tables.names)
+    return now("exchange.tables.any_table:best_of")(tables.title, [table for table in candidates if table is not None])
 
 
 def _read_any_table(title: str, table: Any, columns: Any, answers: Any = None, limit: Any = None) -> Any:

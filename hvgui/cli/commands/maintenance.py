@@ -235,8 +235,8 @@ def run_maintenance(options: argparse.Namespace) -> int:
 def _compare_only(options: argparse.Namespace) -> int:
     defaults = argparse.ArgumentParser()
     add_maintenance_arguments(defaults)
-    of_plans = (*MaintenanceOptions.__annotations__, "transcript", "html", "runbook")
-    if any(getattr(options, key) != defaults.get_default(key) for key in of_plans):
+    plan_options = (*MaintenanceOptions.__annotations__, "transcript", "html", "runbook")
+    if any(getattr(options, key) != defaults.get_default(key) for key in plan_options):
         raise BadInputError("--last-night makes no plan, so it takes no choices and saves no files. Leave out either.")
     try:
         comparison = Lab.load(options.named).compare_last_night()

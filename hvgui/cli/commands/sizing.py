@@ -382,11 +382,11 @@ def _columns(columns: Sequence[ColumnUse]) -> Iterator[str]:
     sheets = list(dict.fromkeys(column.sheet for column in columns if column.heading))
     for sheet in sheets:
         sheet_columns = [column for column in columns if column.sheet == sheet]
-        of_sheet = f" of {sheet}" if len(sheets) > 1 else ""
+        sheet_suffix = f" of {sheet}" if len(sheets) > 1 else ""
         used = [_column_text(column) for column in sheet_columns if column.used_as]
-        yield f"Columns{of_sheet} used: {', '.join(used) or 'none'}."
+        yield f"Columns{sheet_suffix} used: {', '.join(used) or 'none'}."
         if unused := [column.heading for column in sheet_columns if not column.used_as]:
-            yield f"Columns{of_sheet} not used: {_name_list(unused, _MAX_UNUSED)}."
+            yield f"Columns{sheet_suffix} not used: {_name_list(unused, _MAX_UNUSED)}."
     if unread := [column.sheet for column in columns if not column.heading]:
         yield f"Sheets not used: {_name_list(unread, _MAX_UNUSED)}."
     uses = {column.used_as for column in columns}

@@ -139,8 +139,8 @@ def _loss_rates(cluster: Cluster, nodes: tuple[NodeId, ...]) -> dict[NodeId, flo
         rate = connectivity.miss_share(cluster, first, second)
         if rate > 0.0:
             # Both miss each other's heartbeats, but the one with the worse links is removed.
-            worse = first if own_loss[first] > own_loss[second] else second
-            rates[worse] = max(rate, rates.get(worse, 0.0))
+            lossier_node = first if own_loss[first] > own_loss[second] else second
+            rates[lossier_node] = max(rate, rates.get(lossier_node, 0.0))
     return rates
 
 

@@ -279,9 +279,11 @@ def stop_vm(world: World, vm: VirtualMachine, state: VmState) -> None:
         # Files of deleted snapshots may be merged now, even if that was postponed.
         world.pending.vm_changed(vm.id)
         vm = replace(vm, snapshots=taken_up_again(vm.snapshots))
-    seen: tuple[str, ...] = vm.seen_features if state is VmState.SAVED else ()
-    saved = vm.memory_bytes if state is VmState.SAVED else 0
-    stopped = replace(attached_again(vm), state=state, assigned_bytes=0, saved_bytes=saved, seen_features=seen)
+    seen_features: tuple[str, ...] = vm.seen_features if state is VmState.SAVED else ()
+    saved_bytes = vm.memory_bytes if state is VmState.SAVED else 0
+    stopped = replace(
+        attached_again(vm), state=state, assigned_bytes=0, saved_bytes=saved_bytes, seen_features=seen_features
+    )
     keep_vm(world, replace(stopped, pending="", is_failed=False, starts_again=False))
 
 
@@ -297,9 +299,9 @@ def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine
         vm = replace(vm, state=state, assigned_bytes=vm.memory_bytes, saved_bytes=0)
     else:
         guest = vm.guest
-        seen = processor.features
+        seen_features = processor.features
         if vm.processor_compatibility:
-            seen = compatible_features(world.cluster, vm, vm.owner)
+            seen_features = compatible_features(world.cluster, vm, vm.owner)
         if guest.components_at_restart:
             guest = replace(guest, integration_components=True, components_at_restart=False)
         vm = replace(
@@ -307,7 +309,7 @@ def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine
             state=state,
             assigned_bytes=vm.memory.settings.startup_bytes,
             saved_bytes=0,
-            seen_features=seen,
+            seen_features=seen_features,
             booted_vendor=processor.vendor,
             guest=guest,
             adapters=_with_new_macs(world, vm),
@@ -326,11 +328,11 @@ def _with_new_macs(world: World, vm: VirtualMachine) -> tuple[NetworkAdapter, ..
         return vm.adapters
     foreign = [adapter for adapter in vm.adapters if adapter.mac and not adapter.static_mac]
     foreign = [adapter for adapter in foreign if not is_in_pool(world.cluster, vm.owner, adapter.mac)]
-    new = dict(zip(foreign, free_macs(world.cluster, vm.owner, len(foreign)), strict=False))
-    for adapter, mac in new.items():
+    new_macs = dict(zip(foreign, free_macs(world.cluster, vm.owner, len(foreign)), strict=False))
+    for adapter, mac in new_macs.items():
         text = f"The dynamic MAC address of {vm.name} changed from {adapter.mac} to {mac} when it started on"
         world.log_event("mac-changed", f"{text} {world.cluster.nodes[vm.owner].name}", vm=vm.id, node=vm.owner)
-    return tuple(replace(adapter, mac=new[adapter]) if adapter in new else adapter for adapter in vm.adapters)
+    return tuple(replace(adapter, mac=new_macs[adapter]) if adapter in new_macs else adapter for adapter in vm.adapters)
 
 
 # Tasks
@@ -483,10 +485,10 @@ def begin_boot(world: World, task: TaskId, vm: VirtualMachine) -> float:
     world.boots[task] = (vm.owner, san)
     on_node = world.boots_on[vm.owner] = world.boots_on.get(vm.owner, 0) + 1
     from_san = world.boots_from[san] = world.boots_from.get(san, 0) + 1
-    wanted = on_node * rules.boot_processors / processor_capacity(cluster.nodes[vm.owner].processor)
+    overload = on_node * rules.boot_processors / processor_capacity(cluster.nodes[vm.owner].processor)
     if san != _NO_SAN:
-        wanted = max(wanted, from_san * rules.boot_iops / cluster.sans[san].iops)
-    return alone_seconds * max(1.0, wanted)
+        overload = max(overload, from_san * rules.boot_iops / cluster.sans[san].iops)
+    return alone_seconds * max(1.0, overload)
 
 
 def shutdown_seconds(world: World, vm: VirtualMachine) -> float:
@@ -504,8 +506,8 @@ def end_boot(world: World, task: TaskId) -> None:
 
 def has_boot_slot(world: World, node: NodeId) -> bool:
     """Return whether the cluster may start another VM on a node by itself."""
-    most = world.cluster.profile.failures.starts_at_once
-    return not most or world.boots_on.get(node, 0) < most
+    max_starts = world.cluster.profile.failures.starts_at_once
+    return not max_starts or world.boots_on.get(node, 0) < max_starts
 
 
 def _luns_of(world: World, vm: VirtualMachine) -> list[LunId]:
@@ -563,13 +565,13 @@ def _book_on_volume(world: World, volume_id: VolumeId | None, more_bytes: int, *
     if volume is None or not more_bytes:
         return more_bytes
     used = book(world, volume, more_bytes)
-    before = volume.size_bytes - volume.used_bytes
-    after = volume.size_bytes - used
+    old_free_bytes = volume.size_bytes - volume.used_bytes
+    new_free_bytes = volume.size_bytes - used
     is_awaited = may_help and more_bytes < 0 and bool(world.without_host)
-    if is_awaited or (before < CRITICAL_FREE_BYTES) != (after < CRITICAL_FREE_BYTES):
+    if is_awaited or (old_free_bytes < CRITICAL_FREE_BYTES) != (new_free_bytes < CRITICAL_FREE_BYTES):
         world.pending.storage_changed(volume.lun)
-    warn_if_low(world, volume.name, volume.size_bytes, before, after, volume.lun)
-    return min(more_bytes, before - after)
+    warn_if_low(world, volume.name, volume.size_bytes, old_free_bytes, new_free_bytes, volume.lun)
+    return min(more_bytes, old_free_bytes - new_free_bytes)
 
 
 def _watch_lun(world: World, lun_id: LunId | None, more_bytes: int, *, may_help: bool) -> None:
@@ -577,20 +579,20 @@ def _watch_lun(world: World, lun_id: LunId | None, more_bytes: int, *, may_help:
     lun = None if lun_id is None else world.cluster.luns.get(lun_id)
     if lun is None:
         return
-    after = lun.size_bytes - world.cluster.lun_used_bytes(lun.id)
+    free_bytes = lun.size_bytes - world.cluster.lun_used_bytes(lun.id)
     is_awaited = may_help and more_bytes < 0 and bool(world.without_host)
-    if is_awaited or min(after, after + more_bytes) < CRITICAL_FREE_BYTES:
+    if is_awaited or min(free_bytes, free_bytes + more_bytes) < CRITICAL_FREE_BYTES:
         world.pending.storage_changed(lun.id)
-    if after > 0:  # On a full LUN the file hasn't grown by that much.
-        warn_if_low(world, lun.name, lun.size_bytes, after + more_bytes, after, lun.id)
+    if free_bytes > 0:  # On a full LUN the file hasn't grown by that much.
+        warn_if_low(world, lun.name, lun.size_bytes, free_bytes + more_bytes, free_bytes, lun.id)
 
 
 def warn_if_low(
     world: World, name: str, size_bytes: int, before_bytes: int, after_bytes: int, lun: LunId | None = None
 ) -> None:
     """Report once that a volume or LUN is almost full."""
-    low = LOW_SHARE * size_bytes
-    if before_bytes >= low > after_bytes:
+    low_bytes = LOW_SHARE * size_bytes
+    if before_bytes >= low_bytes > after_bytes:
         text = f"{name} is almost full: {format_bytes(max(0, after_bytes))} of {format_bytes(size_bytes)} is free."
         consequence = "A virtual machine is paused when its disk has to grow and finds no room."
         if world.cluster.profile.failures.full_volume_pauses_all:

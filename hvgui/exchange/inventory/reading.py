@@ -301,10 +301,10 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     roles = InventoryRoles(root, findings)
     # Up to 2008 R2 each VM has its own order of networks for live migration, later the cluster has one for all.
     order = networks.migration_order
-    of_each_vm = () if profile.functional_level else order
-    of_cluster = order if profile.functional_level else ()
+    vm_order = () if profile.functional_level else order
+    cluster_order = order if profile.functional_level else ()
     is_of_lab = root.text("collector") == WRITTEN_BY_HVGUI
-    machines = InventoryVms(nodes, roles, devices, of_each_vm, profile, findings, is_of_lab=is_of_lab)
+    machines = InventoryVms(nodes, roles, devices, vm_order, profile, findings, is_of_lab=is_of_lab)
     vms = machines.build(vm_objects)
     vms = list(with_vm_hardware(vms, machines.listed, root))
     vms = InventoryProtection(root, nodes).added_to(vms, machines.listed)
@@ -330,7 +330,7 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
         heartbeat=heartbeat_of(about, profile, findings),
         switches=switches.records,
         migration=msgspec.structs.replace(
-            migration_of(root, profile, findings), networks=of_cluster, excludes_all_networks=networks.excludes_all
+            migration_of(root, profile, findings), networks=cluster_order, excludes_all_networks=networks.excludes_all
         ),
         resiliency=resiliency_of(about),
         auto_balancer=balancer_of(about),

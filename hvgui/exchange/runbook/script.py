@@ -57,8 +57,8 @@ MARK = "\ufeff"
 
 def runbook_script(runbook: Runbook, name: str = "runbook.ps1") -> str:
     """Return the whole script. `name` is its file name."""
-    of_release = _SINCE_2012 if runbook.has_modules else ("2008-r2.ps1",)
-    files = ("functions.ps1", "progress.ps1", "preflight.ps1", *of_release)
+    release_files = _SINCE_2012 if runbook.has_modules else ("2008-r2.ps1",)
+    files = ("functions.ps1", "progress.ps1", "preflight.ps1", *release_files)
     parts = [
         "\n".join(_header(runbook, name)),
         "\n".join(_parameters(runbook)),

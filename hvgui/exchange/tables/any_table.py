@@ -294,8 +294,8 @@ class _VmListReader:
         """Return whether a row has this ID, host and cluster, as far as they are given."""
         hosts = self._texts[ColumnMeaning.HOST]
         clusters = self._texts[ColumnMeaning.CLUSTER]
-        of_row = (self._reader.ids[row.number].casefold(), hosts[row.number].casefold(), clusters[row.number])
-        return all(wanted in ("", actual) for actual, wanted in zip(of_row, identity, strict=True))
+        row_identity = (self._reader.ids[row.number].casefold(), hosts[row.number].casefold(), clusters[row.number])
+        return all(wanted in ("", actual) for actual, wanted in zip(row_identity, identity, strict=True))
 
     def _are_disks(self, group: Sequence[VmRow]) -> bool:
         """Return whether the table shows that these rows are one VM: by its ID, by gaps, or by naming each disk."""

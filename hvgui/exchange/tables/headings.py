@@ -145,9 +145,9 @@ def _candidates(field: ColumnMeaning, known: list[str], headings: Sequence[str])
             candidates = [heading for heading in known if heading_key(heading) not in ("disk", "storage")]
         candidates += filter(is_one_disk, headings)
     if field in _FORMS:
-        of_its_form = [heading for heading in headings if _FORMS[field].fullmatch(_key(heading))]
+        matching_headings = [heading for heading in headings if _FORMS[field].fullmatch(_key(heading))]
         # `Disks` and `Hard drives` count them, or list their names.
-        candidates += [heading for heading in of_its_form if not _is_count(heading, field)]
+        candidates += [heading for heading in matching_headings if not _is_count(heading, field)]
     candidates += [heading for heading in headings if _key(heading) == _LAST_RESORT.get(field)]
     if field is ColumnMeaning.VCPUS and any(_key(heading).endswith("persocket") for heading in headings):
         # `other_columns` then offers to multiply them.

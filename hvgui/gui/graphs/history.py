@@ -531,17 +531,17 @@ class OwnerHistory:
         first = times[0] if len(times) else np.inf
         moves = [move for move in self._moves if move.seconds > first]
         ever = self._owners == node
-        for one in moves:
-            ever[one.vms[one.left == node]] = True
+        for move in moves:
+            ever[move.vms[move.left == node]] = True
         vms = np.flatnonzero(ever)
         owned = np.empty((len(times), len(vms)), dtype=np.bool_)
         owners = self._owners.copy()
         end = len(times)
-        for one in reversed(moves):
-            start = int(np.searchsorted(times, one.seconds))
+        for move in reversed(moves):
+            start = int(np.searchsorted(times, move.seconds))
             owned[start:end] = owners[vms] == node
             end = start
-            owners[one.vms] = one.left
+            owners[move.vms] = move.left
         owned[:end] = owners[vms] == node
         return vms, owned
 

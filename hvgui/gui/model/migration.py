@@ -306,8 +306,8 @@ class SlowMotion(QObject):
     def _on_frame(self, frame: Frame) -> None:
         if self.is_on:
             task = self._task()
-            of_task = (progress for progress in frame.migrations if task is not None and progress.task == task.id)
-            self._progress = next(of_task, self._progress)
+            task_progress = (progress for progress in frame.migrations if task is not None and progress.task == task.id)
+            self._progress = next(task_progress, self._progress)
             self._follow()
 
     def _follow(self) -> None:

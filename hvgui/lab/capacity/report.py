@@ -272,8 +272,8 @@ def _with_growth_assumption(question: CapacityQuestion, sentence: str, runway: R
 
 def _soonest(resources: Sequence[CapacityResource], *kinds: str) -> CapacityResource | None:
     """Return what runs out first. A single volume only counts if it has a date before that of all together."""
-    of_kinds = [resource for resource in resources if resource.kind in kinds]
-    dated = (resource for resource in of_kinds if resource.kind != "volume" or resource.runway.until)
+    matching_resources = [resource for resource in resources if resource.kind in kinds]
+    dated = (resource for resource in matching_resources if resource.kind != "volume" or resource.runway.until)
     return min(
         dated, key=lambda resource: (resource.runway.days, resource.kind == "volume", -resource.share), default=None
     )

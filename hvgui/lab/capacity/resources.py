@@ -55,8 +55,8 @@ class ResourceFinder:
     def all_of(self, counter: RoomCounter) -> tuple[CapacityResource, ...]:
         """Return memory, processors, all storage together, and each volume."""
         has_all_vms = not any(gap.topic in (Topic.NODE, Topic.VMS) for gap in counter.gaps)
-        of_nodes = (replace(resource, is_use_known=has_all_vms) for resource in self.of_nodes(counter))
-        return (*of_nodes, *self.of_storage(counter.cluster), *self._volumes(counter.cluster))
+        node_resources = (replace(resource, is_use_known=has_all_vms) for resource in self.of_nodes(counter))
+        return (*node_resources, *self.of_storage(counter.cluster), *self._volumes(counter.cluster))
 
     def _resource(self, kind: ResourceKind, name: str, title: str, used: float, limit: float) -> CapacityResource:
         past = self._histories[kind, name]
@@ -113,10 +113,10 @@ class ResourceFinder:
 
     def of_storage(self, cluster: Cluster) -> Iterator[CapacityResource]:
         """Return the pool, and the other volumes together."""
-        of_pool = [volume for volume in cluster.volumes.values() if cluster.pool.volume(volume.lun) is not None]
+        pool_volumes = [volume for volume in cluster.volumes.values() if cluster.pool.volume(volume.lun) is not None]
         others = [volume for volume in cluster.volumes.values() if cluster.pool.volume(volume.lun) is None]
         kinds: tuple[ResourceKind, ...] = ("pool", "storage")
-        for kind, volumes in zip(kinds, (of_pool, others), strict=True):
+        for kind, volumes in zip(kinds, (pool_volumes, others), strict=True):
             if not volumes:
                 continue
             if (kind, "") not in self._histories:

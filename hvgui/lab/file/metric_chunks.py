@@ -274,14 +274,14 @@ def join_node_chunks(chunks: Iterable[NodeChunkValues]) -> FigureHistory:
         return _empty_history()
     moments, order = np.unique(np.concatenate([chunk.time_ns for chunk in filled]), return_index=True)
     by_node = _joined([chunk.nodes for chunk in filled])[:, order]
-    of_all = np.concatenate([chunk.vms for chunk in filled], axis=1)[:, order]
+    vm_values = np.concatenate([chunk.vms for chunk in filled], axis=1)[:, order]
     more: dict[str, Rows] = {}
     for index, names in enumerate(MORE_QUANTITIES):
         more.update(
             zip(names, _split_quantities(_joined([chunk.more[index] for chunk in filled])[:, order]), strict=True)
         )
     cpu, memory, sent, received = _split_quantities(by_node)
-    vms_cpu, vms_memory, vms_demand = _split_quantities(of_all)
+    vms_cpu, vms_memory, vms_demand = _split_quantities(vm_values)
     return FigureHistory(moments, cpu, memory, sent, received, vms_cpu, vms_memory, vms_demand, more)
 
 

@@ -34,8 +34,8 @@ def assess_world(world: World) -> Assessment:
 def consequences(before: Cluster, after: World, ended: Iterable[Task] = (), *, failures: bool = True) -> Assessment:
     """Return what is worse in a simulation that has run ahead. `ended`: tasks whose clients count. `failures`: the
     simulation has all VMs, and N-1 capacity is wanted."""
-    worse = worsened(before, after.cluster, node_cpu_shares(after), failures=failures)
-    return replace(with_statements(worse, lost_clients(before, ended)), assumed=(_NOTHING_ELSE, *worse.assumed))
+    worsening = worsened(before, after.cluster, node_cpu_shares(after), failures=failures)
+    return replace(with_statements(worsening, lost_clients(before, ended)), assumed=(_NOTHING_ELSE, *worsening.assumed))
 
 
 class MaintenanceWatch:
@@ -71,8 +71,10 @@ class MaintenanceWatch:
                 state = NodeState.PAUSED if node.id in batch else NodeState.UP
                 cluster.put(replace(node, state=state, drain=DrainState.NONE))
         # Once it's known to be lost, N-1 capacity needn't be checked for every further node.
-        worse = worsened(self._before, cluster, node_cpu_shares(world), failures=Aspect.N_MINUS_1 not in self._worst)
-        for trouble in worse.without(Aspect.POOL).troubles:
+        worsening = worsened(
+            self._before, cluster, node_cpu_shares(world), failures=Aspect.N_MINUS_1 not in self._worst
+        )
+        for trouble in worsening.without(Aspect.POOL).troubles:
             known = self._worst.get(trouble.aspect)
             if known is None or trouble.badness > known.badness:
                 they_are = f"{batch_names(cluster, batch)} {'is' if len(batch) == 1 else 'are'}"

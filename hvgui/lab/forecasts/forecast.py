@@ -248,13 +248,13 @@ def _with_consequences(
     """Add to a run what has become worse in it, and where the VMs are afterward."""
     # The forecast of a single task has its own text about clients.
     tasks_with_clients = result.ended if affects_whole_cluster(request) else ()
-    worse = consequences(before, after, tasks_with_clients, failures=is_whole)
+    worsening = consequences(before, after, tasks_with_clients, failures=is_whole)
     if isinstance(request, ShutDownCluster):
         # That everything else stops is its purpose.
-        worse = replace(worse, statements=worse.about(Aspect.POOL))
+        worsening = replace(worsening, statements=worsening.about(Aspect.POOL))
     if watch is not None:
-        worse = watch.added_to(worse)
-    result = replace(result, consequences=worse)
+        worsening = watch.added_to(worsening)
+    result = replace(result, consequences=worsening)
     if result.course is not None and result.course.result != "unfinished":
         result = replace(result, aftermath=aftermath_of(before, after))
     return result
@@ -572,10 +572,10 @@ def forecast_together(
     draft = _combined_forecast(
         world.cluster, tracker, len(requests), in_seconds(fork.now_ns - world.now_ns), world.now_ns
     )
-    worse = consequences(world.cluster, fork, tracker.ended, failures=is_whole)
-    draft = replace(draft, brief=forecast_brief(draft.message, draft, worse))
-    message = " ".join(filter(None, (draft.message, doubt_of(draft.time_range), worse.warning)))
-    draft = replace(draft, message=message, consequences=worse)
+    worsening = consequences(world.cluster, fork, tracker.ended, failures=is_whole)
+    draft = replace(draft, brief=forecast_brief(draft.message, draft, worsening))
+    message = " ".join(filter(None, (draft.message, doubt_of(draft.time_range), worsening.warning)))
+    draft = replace(draft, message=message, consequences=worsening)
     return replace(draft, problems=tuple(dict.fromkeys(problems)), seconds_of_work=clock() - began)
 
 

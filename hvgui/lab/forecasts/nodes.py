@@ -91,7 +91,7 @@ def forecast_drain(
     clock: Callable[[], float],
 ) -> Forecast:
     """Return the forecast of one drain, or of several that are requested at once. The simulation isn't changed."""
-    began = clock()
+    began_seconds = clock()
     recorder = Recorder()
     fork = world.fork()
     drains = drains_in(request)
@@ -101,7 +101,7 @@ def forecast_drain(
         if not outcome.accepted:
             return Forecast("refused", " ".join(str(problem) for problem in outcome.problems), outcome.problems)
         outcomes.append(outcome)
-    deadline = began + MAX_DRAIN_SECONDS
+    deadline = began_seconds + MAX_DRAIN_SECONDS
     nodes = {drain.node for drain in drains}
 
     def should_stop() -> bool:
@@ -114,35 +114,35 @@ def forecast_drain(
     seconds = in_seconds(fork.now_ns - world.now_ns)
     results = [_operation_result(fork, outcome.operation) for outcome in outcomes]
     result = next((drain_result for drain_result in results if drain_result != "succeeded"), "succeeded")
-    worse = consequences(world.cluster, fork, ended)
+    worsening = consequences(world.cluster, fork, ended)
     left_behind = [text for drain in drains for text in _left_behind(fork, drain, recorder.events)]
     time_range = None
     if result != "unfinished":
         time_range = time_range_of(world.cluster, ended, seconds)
     text = _result_text(result, seconds, ended, time_range)
-    stays = [Remark(Rating.WARNING, sentence) for sentence in left_behind]
+    stay_remarks = [Remark(Rating.WARNING, sentence) for sentence in left_behind]
     drives = _drives_text(world.cluster, fork.cluster)
     notes = [Remark(Rating.IN_PROGRESS, drives)] if drives else []
     gaps = doubts(world.cluster, Question.DRAIN)
     unread = [f"This forecast isn't certain, because {gap_clause(world.cluster, gap)}." for gap in gaps[:1]]
     notes += (Remark(Rating.UNKNOWN, sentence) for sentence in unread)
-    basis = rests_on(worse)
+    basis = rests_on(worsening)
     if estimate := unmeasured_speed_text(world.cluster, ended):
         basis = Detail(basis.link, (estimate, *basis.lines))
     rating = RATINGS.get(result, Rating.BAD)
-    if result == "failed" and stays:
+    if result == "failed" and stay_remarks:
         # The VM that stays leads the answer, and the time of the others goes below it.
-        stays[0] = Remark(Rating.BAD, stays[0].text, _code_of_first_stay(fork, drains))
+        stay_remarks[0] = Remark(Rating.BAD, stay_remarks[0].text, _code_of_first_stay(fork, drains))
         rating = Rating.GOOD
-    brief = brief_of(text, rating, (*stays, *forecast_remarks(worse), *notes), (basis,))
+    brief = brief_of(text, rating, (*stay_remarks, *forecast_remarks(worsening), *notes), (basis,))
     draft = Forecast(
         result,
-        " ".join(filter(None, (text, doubt_of(time_range), *unread, *left_behind, worse.warning, drives))),
+        " ".join(filter(None, (text, doubt_of(time_range), *unread, *left_behind, worsening.warning, drives))),
         tuple(dict.fromkeys(problem for outcome in outcomes for problem in outcome.problems)),
         duration_seconds=Span(seconds, seconds * (1.0 - SHARE), seconds * (1.0 + SHARE)),
         tasks=ended,
-        seconds_of_work=clock() - began,
-        consequences=worse,
+        seconds_of_work=clock() - began_seconds,
+        consequences=worsening,
         is_of_cluster=True,
         brief=with_warnings(brief, critical_warnings(world.cluster, drains)),
         aftermath=aftermath_of(world.cluster, fork),
@@ -261,9 +261,11 @@ def _failure_forecast(
     restarts = _restarts_of(world, request, ended, since_ns, seconds)
     text = _failure_text(world.cluster, restarts, offline)
     if isinstance(request, CrashClusterService) and world.cluster.nodes[request.node].is_up:
-        back = f"{world.cluster.nodes[request.node].name} will be back in the cluster after {format_seconds(seconds)}."
-        text = f"{back} {text}"
-        restarts = msgspec.structs.replace(restarts, note=back)
+        rejoin_text = (
+            f"{world.cluster.nodes[request.node].name} will be back in the cluster after {format_seconds(seconds)}."
+        )
+        text = f"{rejoin_text} {text}"
+        restarts = msgspec.structs.replace(restarts, note=rejoin_text)
     return ClusterForecast("succeeded", text, seconds, len(offline), restarts)
 
 
@@ -409,7 +411,7 @@ def milestones(world: World, on_progress: Callable[[float], None] = lambda _: No
     """Return when what is in progress will end if no further request is made. The simulation isn't changed."""
     fork = world.fork()
     recorder = _MilestoneRecorder()
-    began = time.process_time()
+    began_seconds = time.process_time()
     draining = {node.id for node in fork.cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS}
     is_restarting = has_restarts(fork)
     recovered_ns = None
@@ -417,7 +419,7 @@ def milestones(world: World, on_progress: Callable[[float], None] = lambda _: No
     down = _vms_that_are_down(fork.cluster)
     all_run_ns = None
     while fork.now_ns < end_ns:
-        used_seconds = time.process_time() - began
+        used_seconds = time.process_time() - began_seconds
         is_waiting = draining or is_restarting or fork.returns or nodes_wait(fork)
         # The failover may be minutes away. In a large cluster, the nearer milestones mustn't wait for it.
         looks_further = down and used_seconds < _MAX_FAILOVER_SECONDS and _has_failover_ahead(fork)

@@ -220,10 +220,10 @@ def preview(
     duration_seconds = None
     if trial.is_complete():
         duration_seconds = in_seconds(fork.now_ns - trial.asked_ns)
-    worse = Assessment() if before is None else consequences(before, fork)
+    worsening = Assessment() if before is None else consequences(before, fork)
     if duration_seconds is not None:
         trial.record_until(max(question.min_seconds, duration_seconds + question.seconds_after))
-    return msgspec.structs.replace(trial.result(duration_seconds, worse), snapshots=snapshots)
+    return msgspec.structs.replace(trial.result(duration_seconds, worsening), snapshots=snapshots)
 
 
 def _empties_nodes(requests: tuple[Request, ...]) -> bool:

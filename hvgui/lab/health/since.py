@@ -78,8 +78,8 @@ def _findings_line(new: Mapping[str, tuple[str, str]], gone_count: int) -> Since
 
 def _change_lines(changes: Sequence[InventoryChange]) -> Iterator[SinceLine]:
     counted = (ChangeKind.ADDED, ChangeKind.REMOVED, ChangeKind.MOVED)
-    of_vms = Counter(change.kind for change in changes if change.what == "VM" and change.kind in counted)
-    added, removed, moved = (of_vms[kind] for kind in counted)
+    vm_change_counts = Counter(change.kind for change in changes if change.what == "VM" and change.kind in counted)
+    added, removed, moved = (vm_change_counts[kind] for kind in counted)
     if added and removed:
         yield SinceLine("vms", f"{count_of(added, 'VM')} added, {removed:,} removed")
     elif added:

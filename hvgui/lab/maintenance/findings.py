@@ -136,14 +136,14 @@ def new_troubles(before: Iterable[NightFinding], after: Iterable[NightFinding]) 
     """Return the warnings of `after` that are new or more serious, or that interrupt other VMs."""
     earlier = [finding for finding in before if finding.rating.is_trouble]
     ranks = {(finding.kind, finding.subject): finding.rating.rank for finding in earlier}
-    of_vms = (FindingKind.DOWNTIME, FindingKind.CLIENTS)
-    vms = {(finding.kind, vm) for finding in earlier if finding.kind in of_vms for vm in finding.vms}
+    vm_kinds = (FindingKind.DOWNTIME, FindingKind.CLIENTS)
+    vms = {(finding.kind, vm) for finding in earlier if finding.kind in vm_kinds for vm in finding.vms}
 
     def is_new(finding: NightFinding) -> bool:
         if finding.kind is FindingKind.LONG_BLACKOUT:
             # It's what remains of an interruption that a way out removes.
             return False
-        if finding.kind in of_vms:
+        if finding.kind in vm_kinds:
             return any((finding.kind, vm) not in vms for vm in finding.vms)
         return finding.rating.rank > ranks.get((finding.kind, finding.subject), -1)
 

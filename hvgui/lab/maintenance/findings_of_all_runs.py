@@ -185,9 +185,9 @@ def _pauses(
 def _in_other_runs(
     cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
-    of_all = f"of {1 + len(others)} runs"
+    runs_suffix = f"of {1 + len(others)} runs"
     if stopped := [run for run in others if run.stopped]:
-        text = f"Maintenance stops in {len(stopped)} {of_all}, which have other loads. {stopped[0].stopped}"
+        text = f"Maintenance stops in {len(stopped)} {runs_suffix}, which have other loads. {stopped[0].stopped}"
         yield NightFinding(FindingKind.OTHER_RUNS, Rating.WARNING, text, subject="stops")
     in_own_night = {vm_night.vm for vm_night in night.vms if vm_night.is_interrupted}
     more = {vm for run in others for vm in run.interrupted} - in_own_night
@@ -198,7 +198,7 @@ def _in_other_runs(
         if vms:
             count = sum(not vms.isdisjoint(run.interrupted) for run in others)
             names = vm_names(cluster, list(vms))
-            text = f"In {count} {of_all}, clients of {names} are interrupted"
+            text = f"In {count} {runs_suffix}, clients of {names} are interrupted"
             if vms is protected:
                 these_vms = plural(len(vms), "This VM", "These VMs")
                 text += f". {these_vms} must not be interrupted."

@@ -105,14 +105,14 @@ def with_shortcuts(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Ma
     yield from judge.simulate(ideas)
     helpful: list[_Idea] = []
     for lever in _Lever:
-        of_lever = [idea for idea in ideas if lever in idea.levers]
-        if not of_lever:
+        lever_ideas = [idea for idea in ideas if lever in idea.levers]
+        if not lever_ideas:
             continue
-        best = judge.best_of(of_lever)
+        best = judge.best_of(lever_ideas)
         if best is not None:
             helpful.append(best)
         else:
-            in_vain.append(judge.why_not(max(of_lever, key=judge.saved)))
+            in_vain.append(judge.why_not(max(lever_ideas, key=judge.saved)))
     lucky = yield from judge.lucky(helpful)
     for idea in lucky:
         helpful.remove(idea)
@@ -177,8 +177,8 @@ def _matters(night: Night, *steps: NightStep) -> bool:
 
 def _not_worth_trying(night: Night) -> Iterator[str]:
     """Return sentences on the steps that are too short for any setting to matter."""
-    of_steps = {"Moving VMs": (NightStep.DRAIN, NightStep.MOVE_BACK), "Storage repair": (NightStep.REPAIR,)}
-    for subject, steps in of_steps.items():
+    steps_by_title = {"Moving VMs": (NightStep.DRAIN, NightStep.MOVE_BACK), "Storage repair": (NightStep.REPAIR,)}
+    for subject, steps in steps_by_title.items():
         if (seconds := _seconds_of(night, *steps)) and not _matters(night, *steps):
             yield f"{subject} takes only {format_minutes(seconds)} in all, so there is little to save."
 
@@ -237,8 +237,8 @@ def _combinations(choices: MaintenanceChoices, helpful: Sequence[_Idea]) -> list
     `helpful`: the one that saves most first.
     """
     # Several migrations at once fill the network, and then another transport may only limit them.
-    of_migrations = [idea for idea in helpful if idea.levers & {_Lever.SIMULTANEOUS, _Lever.TRANSPORT}]
-    helpful = [idea for idea in helpful if _Lever.TRANSPORT not in idea.levers or idea is of_migrations[0]]
+    migration_ideas = [idea for idea in helpful if idea.levers & {_Lever.SIMULTANEOUS, _Lever.TRANSPORT}]
+    helpful = [idea for idea in helpful if _Lever.TRANSPORT not in idea.levers or idea is migration_ideas[0]]
     staying = any(_Lever.STAY in idea.levers for idea in helpful)
     mild = [idea for idea in helpful if not idea.levers & _DRASTIC and idea.choices.transport is choices.transport]
     every = [idea for idea in helpful if not (staying and _Lever.REPAIR_MEANWHILE in idea.levers)]

@@ -116,8 +116,8 @@ def _helps(finding: NightFinding, tried: Tried, forecast: MaintenanceForecast) -
 
 
 def _prevents_plan(tried: Tried, forecast: MaintenanceForecast) -> bool:
-    worse = new_troubles(forecast.findings, tried.findings)
-    return any(trouble.rating is Rating.BAD and trouble.kind is not FindingKind.TOO_LONG for trouble in worse)
+    added_troubles = new_troubles(forecast.findings, tried.findings)
+    return any(trouble.rating is Rating.BAD and trouble.kind is not FindingKind.TOO_LONG for trouble in added_troubles)
 
 
 def _with_effect(way: WayOut, tried: Tried, forecast: MaintenanceForecast) -> WayOut:

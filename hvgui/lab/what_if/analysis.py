@@ -363,16 +363,16 @@ def with_trials(cluster: Cluster, present: Assessment, outcomes: Sequence[WhatIf
     verdicts = FailureVerdicts(cluster)
     judged = [with_verdict(verdicts, outcome) for outcome in outcomes]
     simulated = _by_failure(judged)
-    if of_nodes := _of_simulated_nodes(verdicts, judged):
+    if node_verdicts := _of_simulated_nodes(verdicts, judged):
         present = replace(
             present, not_checked=tuple(text for text in present.not_checked if text != FURTHER_LOW_MEMORY)
         )
     else:
-        of_nodes = [simulated.get(verdict.failure, verdict) for verdict in verdicts.of_each_node]
+        node_verdicts = [simulated.get(verdict.failure, verdict) for verdict in verdicts.of_each_node]
     kinds = {failure.place_kind for failure in simulated if failure.place}
     places = [simulated.get(lost) or verdicts.of(lost) for lost in place_failures(cluster) if lost.place_kind in kinds]
     by_kind = ([verdict for verdict in places if verdict.failure.place_kind == kind] for kind in sorted(kinds))
-    return with_verdicts(cluster, present, of_nodes, filter(None, by_kind))
+    return with_verdicts(cluster, present, node_verdicts, filter(None, by_kind))
 
 
 def _by_failure(outcomes: Sequence[WhatIfOutcome]) -> dict[Failure, FailureVerdict]:

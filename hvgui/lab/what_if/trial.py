@@ -118,12 +118,12 @@ def requests_of(case: WhatIfCase, cluster: Cluster) -> tuple[Request, ...]:
 def _with_assessment(outcome: WhatIfOutcome, before: Cluster, after: World) -> WhatIfOutcome:
     """Return an outcome with the state that it leaves. Its fates already cover VMs, clients and quorum."""
     now = assess(after.cluster, node_cpu_shares(after), failures=False)
-    worse = only_worse(now, before, after.cluster, failures=False)
+    worsening = only_worse(now, before, after.cluster, failures=False)
     overloads = now.about(Aspect.MEMORY, Aspect.PROCESSORS)
     return replace(
         outcome,
         overloaded=tuple(sorted({overload.node for overload in overloads if overload.node is not None})),
-        troubles=worse.about(Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES, Aspect.NETWORK, Aspect.SPACE),
+        troubles=worsening.about(Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES, Aspect.NETWORK, Aspect.SPACE),
     )
 
 

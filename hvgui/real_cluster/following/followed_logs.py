@@ -64,11 +64,11 @@ class FollowedLogs:
         return excerpt.until_ms - self._known[excerpt.key][-1].until_ms >= QUIET_RECORD_MS
 
     def _keep(self, excerpt: LogExcerpt) -> None:
-        of_log = self._known.setdefault(excerpt.key, [])
-        of_log[-1:] = _continued(of_log[-1:], excerpt)
+        log_excerpts = self._known.setdefault(excerpt.key, [])
+        log_excerpts[-1:] = _continued(log_excerpts[-1:], excerpt)
         if excerpt.events:
-            of_log[-1] = without_floods(of_log[-1])
-        del of_log[:-_MAX_EXCERPTS_OF_A_LOG]
+            log_excerpts[-1] = without_floods(log_excerpts[-1])
+        del log_excerpts[:-_MAX_EXCERPTS_OF_A_LOG]
 
 
 def _continued(earlier: Iterable[LogExcerpt], excerpt: LogExcerpt) -> tuple[LogExcerpt, ...]:

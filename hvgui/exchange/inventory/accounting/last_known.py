@@ -26,12 +26,12 @@ def with_last_known(gaps: FactGaps, cluster: Cluster, parts: ImportedParts, find
     old_parts = (*_last_known_nodes(parts), *_last_known_vms(parts), *_last_known_queries(cluster, parts))
     for part in old_parts:
         findings.note("last known", last_known_sentence(cluster, part))
-    unread = {node for part in old_parts if part.topic is Topic.NODE for node in part.nodes}
-    unread.difference_update(node for gap in gaps.gaps if gap.topic is Topic.NODE for node in gap.nodes)
-    silent = tuple(node for node in sorted(unread) if cluster.nodes[node].state is not NodeState.DOWN)
-    if silent:
-        reasons = (parts.quiet_hosts[node].text(WHY_NOT_READ) for node in silent)
-        gap = FactGap(Topic.NODE, GapCause.UNANSWERED, silent, notes=tuple(filter(None, reasons)))
+    unread_nodes = {node for part in old_parts if part.topic is Topic.NODE for node in part.nodes}
+    unread_nodes.difference_update(node for gap in gaps.gaps if gap.topic is Topic.NODE for node in gap.nodes)
+    silent_nodes = tuple(node for node in sorted(unread_nodes) if cluster.nodes[node].state is not NodeState.DOWN)
+    if silent_nodes:
+        reasons = (parts.quiet_hosts[node].text(WHY_NOT_READ) for node in silent_nodes)
+        gap = FactGap(Topic.NODE, GapCause.UNANSWERED, silent_nodes, notes=tuple(filter(None, reasons)))
         gaps = replace(gaps, gaps=(gap, *gaps.gaps))
     return replace(gaps, last_known=old_parts)
 
@@ -40,7 +40,9 @@ def last_known_marks(gaps: FactGaps, topic: Topic) -> Mapping[int, dict[str, Val
     """Return the properties that mark the last known nodes, or VMs, by their IDs."""
     parts = (part for part in gaps.last_known if part.topic is topic)
     return {
-        number: {IS_LAST_KNOWN: True, LAST_READ: part.read_at} for part in parts for number in part.nodes or part.vms
+        object_id: {IS_LAST_KNOWN: True, LAST_READ: part.read_at}
+        for part in parts
+        for object_id in part.nodes or part.vms
     }
 
 
@@ -74,11 +76,11 @@ def _last_known_queries(cluster: Cluster, parts: ImportedParts) -> Iterator[Last
     problems = [problem for problem in parts.root.quiet_objects("problems") if problem.has(LAST_READ)]
     if not problems:
         return
-    by_name: dict[str, list[VmId]] = {}
+    vms_by_name: dict[str, list[VmId]] = {}
     for vm in cluster.vms.values():
         for name in (vm.name, vm.role_name, *(disk.path for disk in vm.disks)):
-            by_name.setdefault(name.casefold(), []).append(vm.id)
-    objects: dict[tuple[Topic, str], tuple[set[NodeId], set[VmId]]] = {}
+            vms_by_name.setdefault(name.casefold(), []).append(vm.id)
+    ids_by_topic_and_time: dict[tuple[Topic, str], tuple[set[NodeId], set[VmId]]] = {}
     for problem in problems:
         queries = failed_queries(problem.text("where", longest=LONGEST_NOTE))
         query = next((query for query in queries if not query.is_only_names), None)
@@ -86,11 +88,11 @@ def _last_known_queries(cluster: Cluster, parts: ImportedParts) -> Iterator[Last
             continue
         names = dict(query.names)
         node = parts.nodes.find(names.pop("node", ""))
-        named_vms = [vm for name in names.values() for vm in by_name.get(name.casefold(), ())]
+        named_vms = [vm for name in names.values() for vm in vms_by_name.get(name.casefold(), ())]
         for topic in query.topics:
-            nodes, vms = objects.setdefault((topic, _read_at(problem, parts)), (set(), set()))
+            nodes, vms = ids_by_topic_and_time.setdefault((topic, _read_at(problem, parts)), (set(), set()))
             vms.update(named_vms)
             if node is not None and not named_vms:
                 nodes.add(node)
-    for (topic, read_at), (nodes, vms) in objects.items():
+    for (topic, read_at), (nodes, vms) in ids_by_topic_and_time.items():
         yield LastKnown(topic, read_at, tuple(sorted(nodes)), tuple(sorted(vms)))

@@ -137,8 +137,8 @@ def gaps_of(cluster: Cluster, root: PsObject, vm_objects: list[PsObject]) -> Gap
     problems = {problem.text("where").casefold() for problem in root.objects("problems")}
     for vm in cluster.vms.values():
         role = vm.role_name.lower()
-        of_role = _lacking(groups.get(role), GROUP_SETTINGS) | _lacking(resources.get(role), RESOURCE_SETTINGS)
-        missing["VM", vm.guid.lower()] = _gaps_of_vm(cluster, vm, listed.get(vm.guid), problems) | of_role
+        role_lacks = _lacking(groups.get(role), GROUP_SETTINGS) | _lacking(resources.get(role), RESOURCE_SETTINGS)
+        missing["VM", vm.guid.lower()] = _gaps_of_vm(cluster, vm, listed.get(vm.guid), problems) | role_lacks
     witness = {"witness"} if cluster.quorum.model is None else set()
     missing["cluster", ""] = _lacking(root.child("cluster"), _CLUSTER_PROPERTIES) | witness | _gaps_of_hosts(hosts)
     for section, (kind, facts) in _NEEDS_SECTION.items():

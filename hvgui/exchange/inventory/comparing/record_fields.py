@@ -139,8 +139,8 @@ def lab_objects(cluster: Cluster) -> Iterator[LabObject]:
     yield from (named("affinity rule", rule.name, rule) for rule in cluster.affinity.rules)
     yield from (named("group set", group_set.name, group_set) for group_set in cluster.group_sets.sets)
     for task in cluster.tasks.values():
-        of_vm = f" of {cluster.vms[task.vm].name}" if task.vm in cluster.vms else ""
-        yield LabObject("task", str(task.id), f"{task.kind.value}{of_vm}", task)
+        vm_suffix = f" of {cluster.vms[task.vm].name}" if task.vm in cluster.vms else ""
+        yield LabObject("task", str(task.id), f"{task.kind.value}{vm_suffix}", task)
     yield from (LabObject("VM", vm.guid.lower(), vm.name, vm) for vm in cluster.vms.values())
 
 

@@ -272,10 +272,10 @@ class InventoryNodes:
         model = " ".join(_TRADE_MARKS.sub("", first.text("Name")).split())
         vendor = processor_vendor(first.text("Manufacturer"), model)
         cores = first.count("NumberOfCores", most=10_000) or 1
-        of_socket = first.count("NumberOfLogicalProcessors", most=100_000) or (logical or 0) // len(sockets)
-        if not of_socket:
+        logical_per_socket = first.count("NumberOfLogicalProcessors", most=100_000) or (logical or 0) // len(sockets)
+        if not logical_per_socket:
             self._findings.came_from(Input.NODE_PROCESSORS, self._ids[short_name(name)], _WITHOUT_THREADS)
-        threads = max(1, of_socket // cores)
+        threads = max(1, logical_per_socket // cores)
         self._compare_counts(name, sockets, len(sockets) * cores * threads, logical)
         self._findings.assumed(
             "Windows doesn't list processor features. They were inferred from the processor name.",

@@ -455,8 +455,8 @@ class CommandPalette(QFrame):
         entry = self._model.entry(self._list.currentIndex().row())
         text = ""
         if isinstance(entry, Entry):
-            of_choice = entry.choice.explanation if entry.choice is not None else ""
-            text = entry.reason or of_choice or tr(entry.command.explanation)
+            choice_explanation = entry.choice.explanation if entry.choice is not None else ""
+            text = entry.reason or choice_explanation or tr(entry.command.explanation)
         self._about.setText(text)
 
     def _show_message(self, text: str) -> None:

@@ -372,10 +372,10 @@ class RunbookReplay:
         if running.vm is not None:
             return (running.vm,)
         later = takewhile(lambda replayed: replayed is not running.replayed, reversed(self._replayed))
-        of_others = {getattr(replayed.request, "vm", None) for replayed in later} | {
+        other_vms = {getattr(replayed.request, "vm", None) for replayed in later} | {
             other.vm for other in self._running
         }
-        return (vm.id for vm in running.before.vms.values() if vm.id not in of_others and vm.task is None)
+        return (vm.id for vm in running.before.vms.values() if vm.id not in other_vms and vm.task is None)
 
     def _note_stops(self, running: _RunningRequest) -> None:
         if running.replayed.steps[0].stops_vms:
@@ -511,9 +511,9 @@ class RunbookReplay:
         vm = getattr(replayed.request, "vm", None)
         if replayed.task is None:
             # Its tasks are those of its time, unless they are another VM's or another request's.
-            of_others = {other.task for other in self._replayed}
+            other_tasks = {other.task for other in self._replayed}
             meanwhile = (task for task in self._sink.tasks if is_within(task, began_ns, ended_ns))
-            return [task for task in meanwhile if vm in (None, task.vm) and task.id not in of_others]
+            return [task for task in meanwhile if vm in (None, task.vm) and task.id not in other_tasks]
         return [task for task in self._sink.tasks if task.id == replayed.task]
 
 

@@ -325,11 +325,11 @@ def _find_old_checkpoints(evidence: HealthEvidence, vm: VirtualMachine) -> _OldC
         return age >= limit_days
 
     # The younger checkpoints of a backup that keeps failing are leftovers too, except the one that it is using.
-    of_backups = [checkpoint for checkpoint in checkpoints if _is_of_backup(checkpoint)]
+    backup_checkpoints = [checkpoint for checkpoint in checkpoints if _is_of_backup(checkpoint)]
     chain: set[int] = set()
-    if any(map(is_old, of_backups)):
-        chain = {checkpoint.id for checkpoint in of_backups}
-    in_use = of_backups[-1].id if of_backups and vm.protection.is_backing_up else None
+    if any(map(is_old, backup_checkpoints)):
+        chain = {checkpoint.id for checkpoint in backup_checkpoints}
+    in_use = backup_checkpoints[-1].id if backup_checkpoints and vm.protection.is_backing_up else None
     old = tuple(
         checkpoint
         for checkpoint in checkpoints

@@ -64,26 +64,26 @@ def what_logs_tell(excerpts: Iterable[LogExcerpt], *, zero_ms: int, cluster: Clu
 def _gathered_failures(
     logs: JoinedLogs, vms: LoggedVms, cluster: Cluster | None
 ) -> list[tuple[IncidentKind, list[LoggedFailure]]]:
-    nodes = node_failures(logs, _heartbeat_limit_ms(cluster))
-    mark_cluster_stops(logs, nodes, _absent_nodes(cluster))
-    absences = FailureIndex(nodes)
-    volumes = shared_failures.volume_failures(logs, absences)
-    witnesses = shared_failures.witness_failures(logs)
-    tracer = VmTracer(logs, vms, nodes, volumes)
-    of_vms = tracer.trace()
+    failed_nodes = node_failures(logs, _heartbeat_limit_ms(cluster))
+    mark_cluster_stops(logs, failed_nodes, _absent_nodes(cluster))
+    absences = FailureIndex(failed_nodes)
+    failed_volumes = shared_failures.volume_failures(logs, absences)
+    failed_witnesses = shared_failures.witness_failures(logs)
+    tracer = VmTracer(logs, vms, failed_nodes, failed_volumes)
+    vm_failures = tracer.trace()
     operations = problems.failed_operations(logs, vms)
-    of_roles = RoleTracer(logs, vms, absences, FailureIndex(witnesses)).trace()
-    for node in nodes:
+    role_failures = RoleTracer(logs, vms, absences, FailureIndex(failed_witnesses)).trace()
+    for node in failed_nodes:
         node.end_isolation_at_failover()
-    for volume in volumes:
+    for volume in failed_volumes:
         volume.cause = shared_failures.volume_cause(volume, absences)
-    shared = [*volumes, *witnesses, *shared_failures.network_failures(logs)]
+    shared = [*failed_volumes, *failed_witnesses, *shared_failures.network_failures(logs)]
     independent = [
         part for part in shared if part.interruptions or not shared_failures.accompanies_node(part, absences)
     ]
-    outages = [*nodes, *independent, *of_vms, *of_roles]
-    problems.add_errors_of_vms([*of_vms, *operations], _loose_errors(logs, outages), vms)
-    redirections = problems.redirections(logs, absences, FailureIndex(volumes))
+    outages = [*failed_nodes, *independent, *vm_failures, *role_failures]
+    problems.add_errors_of_vms([*vm_failures, *operations], _loose_errors(logs, outages), vms)
+    redirections = problems.redirections(logs, absences, FailureIndex(failed_volumes))
     stops = tracer.stops.unexplained()
     return [*gather(outages), *gather_problems([*operations, *redirections]), *gather_stops(stops)]
 

@@ -19,20 +19,22 @@ def last_known_ms(kind: IncidentKind, failures: list[LoggedFailure], hits: list[
         elif failure.kind in OF_ROLES or kind is IncidentKind.PROBLEM:
             moments_ms.append(failure.ended_ms or 0)
         moments_ms += [role.ended_ms or 0 for role in failure.roles]
-    moments_ms += [hit.ended_ms or hit.states[-1][0] for hit in hits]
-    if kind is IncidentKind.MAINTENANCE or not hits or any(hit.ended_ms is None for hit in hits):
+    moments_ms += [interruption.ended_ms or interruption.states[-1][0] for interruption in hits]
+    if kind is IncidentKind.MAINTENANCE or not hits or any(interruption.ended_ms is None for interruption in hits):
         moments_ms += [failure.ended_ms or failure.states[-1][0] for failure in failures if failure.states]
     return max(moments_ms)
 
 
 def _has_ended(failure: LoggedFailure) -> bool:
     """Return whether an event shows the end: that all its VMs ran again, or without any, that the part was back."""
-    hits = [*failure.interruptions, *failure.roles]
-    if hits and all(hit.ended_ms is not None for hit in hits):
+    interruptions = [*failure.interruptions, *failure.roles]
+    if interruptions and all(interruption.ended_ms is not None for interruption in interruptions):
         return True
-    for hit in hits:
-        has_stopped = hit.recovery is VmRecovery.LEFT_OFF or hit.states[-1][1] is not SpanState.UNKNOWN
-        if hit.ended_ms is None and has_stopped:
+    for interruption in interruptions:
+        has_stopped = (
+            interruption.recovery is VmRecovery.LEFT_OFF or interruption.states[-1][1] is not SpanState.UNKNOWN
+        )
+        if interruption.ended_ms is None and has_stopped:
             return False
     if failure.kind in (IncidentPartKind.VOLUME, IncidentPartKind.WITNESS) and failure.symptom is None:
         return False  # These only end with their last error.
@@ -42,8 +44,8 @@ def _has_ended(failure: LoggedFailure) -> bool:
 def is_end_known(failures: list[LoggedFailure]) -> bool:
     """An outage is over when its VMs are back, even if a volume or a node isn't known to be."""
     deciding = [failure for failure in failures if failure.interruptions or failure.roles] or failures
-    of_roles = [failure for failure in failures if failure.kind in OF_ROLES]
-    return all(map(_has_ended, [*deciding, *of_roles]))
+    role_failures = [failure for failure in failures if failure.kind in OF_ROLES]
+    return all(map(_has_ended, [*deciding, *role_failures]))
 
 
 def is_given_up(failure: LoggedFailure) -> bool:

@@ -77,11 +77,11 @@ def _is_paused(volumes: FailureIndex, redirection: LoggedFailure) -> bool:
 
 def add_errors_of_vms(failures: Iterable[LoggedFailure], errors: Iterable[LogEntry], vms: LoggedVms) -> None:
     """Let other errors that name a VM be evidence of its failure at that time. They often have the error code."""
-    of_vms = FailureIndex(failure for failure in failures if failure.vm is not None)
+    vm_failures = FailureIndex(failure for failure in failures if failure.vm is not None)
     additions = defaultdict(list)
     for entry in errors:
         for vm in vms.named_by(entry):
-            failure = of_vms.latest(vm.name, entry.time_ms + MINUTE_MS)
+            failure = vm_failures.latest(vm.name, entry.time_ms + MINUTE_MS)
             if failure is not None and entry.time_ms <= failure.last_sign_ms + MINUTE_MS:
                 additions[failure].append(entry)
     # They are only added now, so that one error doesn't draw in the next.

@@ -117,9 +117,11 @@ class LogAccountWriter:
     def _account(self, kind: IncidentKind, failures: list[LoggedFailure]) -> IncidentAccount:
         if failures[0].is_of_guest and _is_plain_restart(failures[0]):
             return self._guest_restart(failures[0])
-        hits = sorted([hit for failure in failures for hit in failure.interruptions], key=BY_BEGINNING)
-        began_ms = min([failure.began_ms for failure in failures] + [hit.began_ms for hit in hits])
-        last_ms = ends.last_known_ms(kind, failures, hits)
+        interruptions = sorted(
+            [interruption for failure in failures for interruption in failure.interruptions], key=BY_BEGINNING
+        )
+        began_ms = min([failure.began_ms for failure in failures] + [hit.began_ms for hit in interruptions])
+        last_ms = ends.last_known_ms(kind, failures, interruptions)
         cut_off = {failure.name for failure in failures if failure.cause is IncidentCause.CUT_OFF}
         account = IncidentAccount(
             key=self._key(failures[0]),
@@ -135,15 +137,15 @@ class LogAccountWriter:
         has_all_vms = all(self._has_all_vms(failure, last_ms) for failure in failures)
         account = replace(
             account,
-            vms=self._vms(hits, last_ms),
+            vms=self._vms(interruptions, last_ms),
             roles=self._vms([role for failure in failures for role in failure.roles], last_ms),
-            has_all_vms=has_all_vms or self._names_every_vm(hits, began_ms, last_ms),
+            has_all_vms=has_all_vms or self._names_every_vm(interruptions, began_ms, last_ms),
             lost_quorum=any(failure.lost_quorum for failure in failures),
             stopped_seconds=ends.stopped_seconds(failures),
             blind_spots=self._blind_spots_between(began_ms, last_ms),
             began_earlier=not failures[0].has_known_beginning and began_ms == failures[0].noticed_ms,
         )
-        if self._may_go_on(failures, hits, last_ms):
+        if self._may_go_on(failures, interruptions, last_ms):
             return replace(account, ended_ns=None)
         if kind is IncidentKind.MAINTENANCE:
             return replace(account, ending=ends.maintenance_ending(failures))

@@ -48,18 +48,18 @@ def matched(
         if account.kind in (IncidentKind.PROBLEM, IncidentKind.CHANGES):
             unseen.append(account)  # The readings have no such outage or drain.
             continue
-        of_parts = [index.match_of(part, account) for part in account.parts]
-        of_vms = [index.match_of(vm, account) for vm in account.vms]
-        outside_drains = [match for match in of_vms if match and match.read.kind is not IncidentKind.DRAIN]
-        main = next(filter(None, (*of_parts, *outside_drains)), None) or _simultaneous(matches, account)
+        part_matches = [index.match_of(part, account) for part in account.parts]
+        vm_matches = [index.match_of(vm, account) for vm in account.vms]
+        outside_drains = [match for match in vm_matches if match and match.read.kind is not IncidentKind.DRAIN]
+        main = next(filter(None, (*part_matches, *outside_drains)), None) or _simultaneous(matches, account)
         if main is None:
             unseen.append(account)
             continue
-        for match in {main, *filter(None, of_parts)}:
+        for match in {main, *filter(None, part_matches)}:
             match.logged.append(account)
-        for part, match_of_part in zip(account.parts, of_parts, strict=True):
+        for part, match_of_part in zip(account.parts, part_matches, strict=True):
             (match_of_part or main).parts.append(part)
-        for vm, match_of_vm in zip(account.vms, of_vms, strict=True):
+        for vm, match_of_vm in zip(account.vms, vm_matches, strict=True):
             (match_of_vm or main).vms.append(vm)
     return matches, unseen
 

@@ -121,6 +121,6 @@ def _against_forecast(job: MaintenanceJob, forecast: MaintenanceForecast, end_ns
         return duration
     if not count:
         return f"{duration} {tr('Every VM ended where the plan said.')}"
-    one = "{count} VM ended on another node than planned."
-    many = "{count} VMs ended on other nodes than planned."
-    return f"{duration} {counted(count, one, many)}"
+    singular = "{count} VM ended on another node than planned."
+    plural = "{count} VMs ended on other nodes than planned."
+    return f"{duration} {counted(count, singular, plural)}"

@@ -50,9 +50,9 @@ class MaintenanceDraft(Draft):
         del cluster
         if self.forecast is None:
             return Detail("", ())
-        one = "The night was simulated once on a copy of the lab."
-        many = "The night was simulated {count} times on a copy of the lab."
-        lines = (counted(self.forecast.runs, one, many), self.forecast.not_known)
+        singular = "The night was simulated once on a copy of the lab."
+        plural = "The night was simulated {count} times on a copy of the lab."
+        lines = (counted(self.forecast.runs, singular, plural), self.forecast.not_known)
         return Detail("What was checked", tuple(filter(None, lines)))
 
 
