@@ -8,7 +8,7 @@ _PACKAGE = Path(__file__).resolve().parent
 
 
 def shipped_folder() -> Path:
-    """The folder of shipped files: `hvgui/resources` in an installed wheel, `resources` in a checkout."""
+    """Return the folder of shipped files: `hvgui/resources` in an installed wheel, `resources` in a checkout."""
     installed = _PACKAGE / "resources"
     return installed if installed.is_dir() else _PACKAGE.parent / "resources"
 

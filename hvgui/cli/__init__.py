@@ -56,8 +56,10 @@ def main(argv: Sequence[str] | None = None) -> int:
 
 
 def _choose_encoding() -> None:
-    """Write UTF-8 to files and pipes on every system, because JSON requires it. A terminal keeps its encoding, and
-    characters that it lacks are escaped."""
+    """Write UTF-8 to files and pipes on every system, because JSON requires it.
+
+    A terminal keeps its encoding, and characters that it lacks are escaped.
+    """
     for stream in (sys.stdout, sys.stderr):
         if isinstance(stream, io.TextIOWrapper):
             encoding = stream.encoding if stream.isatty() else "utf-8"

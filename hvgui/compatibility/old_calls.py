@@ -162,7 +162,7 @@ def _read_setting_up(table: Any, node: Any) -> Any:
 
 
 def _outcome_of(asked: Any) -> Any:
-    """Without the cluster, the network of a migration has no name."""
+    # Without the cluster, the network of a migration has no name.
     cluster = now("cluster.cluster:Cluster")(now("cluster.records.changes:ClusterRecord")())
     return now("lab.batch.request_outcome:outcome_of")(asked, cluster)
 

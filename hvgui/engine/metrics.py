@@ -405,8 +405,10 @@ def _blackout_progress(
 
 
 def _quick_migration_progress(world: World, migration: QuickMigration) -> MigrationProgress:
-    """Return the progress of a quick migration. Saved memory counts as sent, and the rest has to be read on the
-    target."""
+    """Return the progress of a quick migration.
+
+    Saved memory counts as sent, and the rest has to be read on the target.
+    """
     state_bytes = migration.saved_bytes
     if not state_bytes:
         state_bytes = transfers.saved_state_plan(world.cluster, world.cluster.vms[migration.vm]).state_bytes

@@ -562,12 +562,12 @@ class Lab(Verbs, Questions):
         return year_series(self.world.cluster.readings, series, subject)
 
     def vms_on(self, node: str | Node) -> Records[LabVm]:
-        """The VMs of one node."""
+        """Return the VMs of one node."""
         owner = node.id if isinstance(node, Node) else self.nodes[node].id
         return self._vm_records(vm for vm in self.world.cluster.vms.values() if vm.owner == owner)
 
     def node_of(self, vm: str | VirtualMachine) -> LabNode:
-        """The node that a VM runs on, or would run on."""
+        """Return the node that a VM runs on, or would run on."""
         return self.vms[vm].node
 
     @property

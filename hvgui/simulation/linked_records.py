@@ -55,8 +55,10 @@ class LabNode(Node, frozen=True):
 
 
 class NodeNumber(int):
-    """The ID of a node that is the node too. It prints, sorts and goes into JSON as a number, and has `name`, `state`
-    and everything else of the node."""
+    """The ID of a node that is the node too.
+
+    It prints, sorts and goes into JSON as a number, and has `name`, `state` and everything else of the node.
+    """
 
     record: LabNode
 

@@ -170,7 +170,7 @@ def choices_of(cluster: Cluster, now_ns: int, options: MaintenanceOptions) -> Ma
 
 
 def _plain_value(key: str, given: object) -> int | bool:
-    """The range of a count is checked with the whole plan."""
+    # The range of a count is checked with the whole plan.
     if key in _COUNTS:
         return as_whole(key, given, -_LARGEST_COUNT, _LARGEST_COUNT)
     return as_flag(key, given)

@@ -255,7 +255,7 @@ def _fixed_disk(row: PublishedRow) -> float:
 
 
 def _merge(row: PublishedRow) -> float:
-    """The guest writes the stated amount after a checkpoint, which is then deleted."""
+    # The guest writes the stated amount after a checkpoint, which is then deleted.
     _need(row, "disk_gb")
     lab = _lab(row, disk=_size(40 + 4 * row.disk_gb))
     _seconds(lab, "take-snapshot", vm=_VM, name="Before")

@@ -37,8 +37,10 @@ class _PrintedColumn:
 
 
 class Records(Sequence[T], Generic[T]):
-    """Records at the time when they were requested. Get one by its position or name: `lab.vms[0]`,
-    `lab.vms["SQL01"]`. A VM is also found by its unique ID."""
+    """Records at the time when they were requested.
+
+    Get one by its position or name: `lab.vms[0]`, `lab.vms["SQL01"]`. A VM is also found by its unique ID.
+    """
 
     def __init__(
         self,

@@ -70,8 +70,10 @@ def add_ask_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def run_ask(options: argparse.Namespace) -> int:
-    """Run the request and wait for it to end. Returns 1 unless everything succeeded. Raises BadInputError before
-    anything has changed."""
+    """Run the request and wait for it to end.
+
+    Returns 1 unless everything succeeded. Raises BadInputError before anything has changed.
+    """
     if options.request not in REQUEST_TYPES:
         name = one_line(options.request)[:60]
         raise BadInputError(f"There's no request '{name}'; {suggestion_text(options.request, REQUEST_TYPES)}")

@@ -105,8 +105,10 @@ def _parse_count(text: str) -> int:
 
 
 def run_balance(options: argparse.Namespace) -> int:
-    """Print the plan, and run it with `--apply`. Returns 1 unless all migrations succeeded. Raises
-    BadInputError."""
+    """Print the plan, and run it with `--apply`.
+
+    Returns 1 unless all migrations succeeded. Raises BadInputError.
+    """
     try:
         cluster, plan = _make_plan(options)
         outcomes = _apply_plan(options, plan) if options.apply else ()

@@ -110,7 +110,7 @@ def _check_connection(options: argparse.Namespace) -> int:
 
 
 def _check_recording(path: Path) -> None:
-    """The first reading can take minutes, so the most common mistakes are found before it."""
+    # The first reading can take minutes, so the most common mistakes are found before it.
     from hvgui.cli.files import check_output
 
     if path.suffix.lower() != RECORDING_SUFFIX:
@@ -184,7 +184,7 @@ class _Following:
             pass
 
     def _records_first_settings(self) -> bool:
-        """A recording without the settings would be of little use, so it's never cut short of them."""
+        # A recording without the settings would be of little use, so it's never cut short of them.
         status = self._session.following
         return status.recording is not None and status.is_connected and bool(status.progress_text)
 

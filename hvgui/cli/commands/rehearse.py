@@ -247,8 +247,10 @@ def _text_lines(rehearsal: Rehearsal) -> list[str]:
 
 
 def _collapse_similar(events: Iterable[Event]) -> list[str]:
-    """Return a line for each event. If many events at the same moment say the same about different objects, only the
-    first ones are included."""
+    """Return a line for each event.
+
+    If many events at the same moment say the same about different objects, only the first ones are included.
+    """
     lines: list[str] = []
     for (time_ns, _), similar in groupby(events, key=lambda event: (event.time_ns, event.code)):
         messages = [event.message for event in similar]

@@ -80,7 +80,7 @@ class ClusterRecord(msgspec.Struct, frozen=True):
     tips: Tips = Tips()
     power: PowerCourse = PowerCourse()
     last_node_id: int = -1
-    """The same for nodes."""
+    """Like `last_volume_id`, for nodes."""
     operations: Operations = Operations()
     switches: tuple[VirtualSwitch, ...] = ()
     surroundings: LabSurroundings = LabSurroundings()

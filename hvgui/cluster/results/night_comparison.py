@@ -26,7 +26,7 @@ class ComparedNode(msgspec.Struct, frozen=True):
 
 
 class NightComparison(msgspec.Struct, frozen=True):
-    """Without a night in the logs, it only has a sentence that says why."""
+    """A real night beside its forecast. Without a night in the logs, it only has a sentence that says why."""
 
     brief: Brief
     began: str = ""

@@ -17,7 +17,7 @@ class ComingCourse(msgspec.Struct, frozen=True):
 
 
 class RecoveryForecast(msgspec.Struct, frozen=True):
-    """It omits the VMs whose fate is open when the forecast ends, and the nodes that stay up."""
+    """How an incident continues. It omits VMs whose fate is open at its end, and nodes that stay up."""
 
     vms: dict[VmId, ComingCourse] = {}
     nodes: dict[NodeId, ComingCourse] = {}

@@ -100,8 +100,10 @@ def plan(
     on_progress: ProgressCallback = _ignore_progress,
     present: Loads | None = None,
 ) -> BalancePlan:
-    """Return the plan for a cluster with these loads. The cluster isn't changed. `present`: the loads while the
-    migrations run, if they differ."""
+    """Return the plan for a cluster with these loads.
+
+    The cluster isn't changed. `present`: the loads while the migrations run, if they differ.
+    """
     wish = wish or Wish()
     on_progress(0.0)
     tables = population(cluster, loads, wish.emptied, wish.stay)
@@ -348,8 +350,11 @@ class Timing:
     def of_steps(
         self, steps: list[BalancingMove], sharing: Column, busy: Column | None = None
     ) -> tuple[Column, Column]:
-        """Return the durations and blackouts of moves. `sharing`: how many migrations share the links of each one.
-        `busy`: the processor load of each one's source, which decides how fast it can compress."""
+        """Return the durations and blackouts of moves.
+
+        `sharing`: how many migrations share the links of each one. `busy`: the processor load of each one's source,
+        which decides how fast it can compress.
+        """
         tables = self._tables
         timings = self._timings
         rows = np.array([step.vm for step in steps], dtype=np.int64)

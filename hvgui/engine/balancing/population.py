@@ -434,8 +434,10 @@ class Reach:
         return tuple(node for node in avoided if loses_networks(self._cluster, vm, node)), avoided, offline
 
     def _nodes_within_rules(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
-        """Return the nodes on which the VM breaks no rule about fault domains or volumes. None: there is no such rule
-        for it."""
+        """Return the nodes on which the VM breaks no rule about fault domains or volumes.
+
+        None: there is no such rule for it.
+        """
         if not any(rule.kind.is_by_domain or rule.volumes for rule in self._cluster.affinity.naming(vm.id)):
             return None
         nodes = (node.id for node in self._nodes)
@@ -451,8 +453,10 @@ class Reach:
         return switches
 
     def _balancing_targets(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
-        """Return the nodes to which load balancing may move the VM. None: any. A VM with failback only moves to a
-        preferred owner, and one in the site of its storage stays there."""
+        """Return the nodes to which load balancing may move the VM.
+
+        None: any. A VM with failback only moves to a preferred owner, and one in the site of its storage stays there.
+        """
         if vm.owner in self._emptied or not self._cluster.nodes[vm.owner].takes_vms:
             return None
         order = vm.preferred_owners

@@ -102,8 +102,10 @@ class Sharing:
         self.is_settled = not any(unsettled)
 
     def renumber(self, places: list[int | None], capacities: list[float]) -> None:
-        """Change the links when servers are added or removed. `places[i]` is the new number of link i, or None.
-        `capacities` are those of the new links."""
+        """Change the links when servers are added or removed.
+
+        `places[i]` is the new number of link i, or None. `capacities` are those of the new links.
+        """
         nowhere = len(self.capacities)
         size = len(capacities)
         before = self.capacities

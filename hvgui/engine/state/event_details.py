@@ -103,7 +103,7 @@ def about_paused_vm(cluster: Cluster, vm: VirtualMachine, least_free_bytes: int)
 
 @cache
 def _about_volume(volume: VolumeId, lun: LunId, san: SanId) -> EventDetails:
-    """When a volume fails, thousands of events share these details."""
+    # When a volume fails, thousands of events share these details.
     return EventDetails((volume,), (lun,), (san,))
 
 

@@ -1,10 +1,4 @@
-"""Changes the records of VMs and tasks, and keeps owners, starts, volume space, tables and streams up to date.
-
-A VM that boots alone takes the platform's `boot_seconds`. With other VMs, that time is multiplied by the factor by
-which the booting VMs' demand exceeds their node's processors or their SAN's operations per second. The factor is
-calculated when the boot begins, so the first VM of a boot storm is back soon, and the last one when the work of all is
-done.
-"""
+"""Changes the records of VMs and tasks, and keeps owners, starts, volume space, tables and streams up to date."""
 
 from __future__ import annotations
 
@@ -288,8 +282,10 @@ def stop_vm(world: World, vm: VirtualMachine, state: VmState) -> None:
 
 
 def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine:
-    """Give a VM its memory and the processor features of its node, and return its new record. New integration services
-    become active."""
+    """Give a VM its memory and the processor features of its node, and return its new record.
+
+    New integration services become active.
+    """
     if world.cluster.gaps.gaps and is_assumed_off(world.cluster, vm):
         # From now on, its state is what the lab makes it.
         mark_entered(world.cluster, Topic.VM_STATES, vm.id)
@@ -435,8 +431,10 @@ def timings_for(cluster: Cluster, vm: VirtualMachine) -> MigrationTimings:
 
 
 def with_temporary_owner(vm: VirtualMachine, node: NodeId) -> VirtualMachine:
-    """Return the VM with another owner after a failure or a drain. It remembers the preferred owner that it came
-    from."""
+    """Return the VM with another owner after a failure or a drain.
+
+    It remembers the preferred owner that it came from.
+    """
     order = vm.preferred_owners
     home = vm.fails_back_to
     if vm.owner == node or vm.owner not in order:
@@ -475,7 +473,13 @@ def home_of(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume | None, Lun] |
 
 
 def begin_boot(world: World, task: TaskId, vm: VirtualMachine) -> float:
-    """Begin to start a VM. Returns how long it will take, in seconds."""
+    """Begin to start a VM. Returns how long it will take, in seconds.
+
+    A VM that boots alone takes the platform's `boot_seconds`. With other VMs, that time is multiplied by the factor by
+    which the booting VMs' demand exceeds their node's processors or their SAN's operations per second. The factor is
+    calculated when the boot begins, so the first VM of a boot storm is back soon, and the last one when the work of all
+    is done.
+    """
     cluster = world.cluster
     alone_seconds = cluster.profile.timings.boot_seconds * guest_slowdown(cluster, vm.disks)
     rules = cluster.profile.failures

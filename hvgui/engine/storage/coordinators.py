@@ -246,8 +246,10 @@ def lun_due(world: World, entry: LunDue) -> None:
 
 
 def finish_leaving(world: World) -> None:
-    """Turn on maintenance mode or take volumes offline as soon as their VMs are saved. If one can't be saved, the
-    volume stays online."""
+    """Turn on maintenance mode or take volumes offline as soon as their VMs are saved.
+
+    If one can't be saved, the volume stays online.
+    """
     for volume in [other for other in world.cluster.volumes.values() if other.going is not None]:
         users = [world.cluster.vms[vm] for vm in users_of(world.cluster, volume.id)]
         if any(vm.task is not None for vm in users):

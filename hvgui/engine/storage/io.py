@@ -444,8 +444,10 @@ def san_rows(world: World, node: NodeId, san: SanId, *, reads: bool = False) -> 
 
 
 def network_rows(world: World, node: NodeId, coordinator: NodeId) -> tuple[int, int] | None:
-    """Return the links from a node to the coordinator on the first network that connects them. None: no network
-    does."""
+    """Return the links from a node to the coordinator on the first network that connects them.
+
+    None: no network does.
+    """
     network = redirection_network(world.cluster, node, coordinator)
     if network is None:
         return None

@@ -333,8 +333,10 @@ def repair_bytes_per_second(pool: StoragePool, node: NodeId, repaired: set[int])
 
 
 def set_rates(world: World, running: set[RepairKey]) -> None:
-    """Share the speed of each node's transfers evenly among its repairs. A new transfer counts with its maximum until
-    its speed is known, which is at the same instant."""
+    """Share the speed of each node's transfers evenly among its repairs.
+
+    A new transfer counts with its maximum until its speed is known, which is at the same instant.
+    """
     pool = world.cluster.pool
     sharing = world.flows.sharing
     if not (running or pool.is_repairing or pool.rebalance):

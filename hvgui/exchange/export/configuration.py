@@ -244,7 +244,7 @@ class ExportedVm(msgspec.Struct, frozen=True, omit_defaults=True):
     files: tuple[ExportedFile, ...] = ()
     configuration_only: bool = False
     held_networks: tuple[tuple[str, ...], ...] = ()
-    """The same for the adapters of each snapshot."""
+    """Like `networks`, for the adapters of each snapshot."""
 
 
 def file_key(disk: VirtualDisk) -> str:

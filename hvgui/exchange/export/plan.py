@@ -148,7 +148,7 @@ def _apparent_bytes(disk: VirtualDisk) -> int:
 
 
 def _written_bytes(disk: VirtualDisk) -> int:
-    """Each piece touches two pages of the file system: its own, and that of the bitmap before it."""
+    # Each piece touches two pages of the file system: its own, and that of the bitmap before it.
     return used_blocks(disk) * 2 * PIECE_BYTES + 2 * PIECE_BYTES + 4 * (disk.size_bytes // BLOCK_BYTES)
 
 

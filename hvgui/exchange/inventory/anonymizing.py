@@ -491,14 +491,14 @@ _WORDS = frozenset(
 
 
 def _guest_system(_names: ReplacedNames, text: str) -> str | None:
-    """A guest can report any text, so only its family or its release of Windows is kept."""
+    # A guest can report any text, so only its family or its release of Windows is kept.
     if release := _WINDOWS_GUEST.match(text):
         return release[0]
     return system_of(Guest(text)).name or None
 
 
 def _guest_address(names: ReplacedNames, text: str) -> str | None:
-    """A guest can report any text in place of an address."""
+    # A guest can report any text in place of an address.
     return next(map(names.address, guest_addresses([text])), None)
 
 

@@ -169,8 +169,10 @@ OnCollectorStep = Callable[[CollectorStep], None]
 
 
 def find_powershell(variables: Mapping[str, str] = os.environ, system: str = sys.platform) -> str | None:
-    """Return the path of Windows PowerShell, or None on a computer without it. PowerShell 7 can't load the old
-    modules."""
+    """Return the path of Windows PowerShell, or None on a computer without it.
+
+    PowerShell 7 can't load the old modules.
+    """
     if system != "win32":
         return shutil.which("powershell")
     # A search would begin in the current folder, where anyone may have put a powershell.exe.
@@ -180,8 +182,10 @@ def find_powershell(variables: Mapping[str, str] = os.environ, system: str = sys
 
 
 def collector_command_line(cluster: str, options: CollectorOptions = USUAL_OPTIONS) -> str:
-    """Return the command that runs the collector by hand in its own folder. Raises InventoryError for an invalid
-    name."""
+    """Return the command that runs the collector by hand in its own folder.
+
+    Raises InventoryError for an invalid name.
+    """
     about = ["-Cluster", checked_name(cluster)] if cluster else []
     return " ".join(["powershell -ExecutionPolicy Bypass -File", SCRIPT_NAME, *about, *options.arguments()])
 

@@ -30,7 +30,7 @@ def _can_have_the_sizes(
 
 
 def _sizes_stay_in_order(vm: VirtualMachine, new: MemorySettings) -> Iterator[str]:
-    """Only changed sizes are sent, and the real VM's others may not be the lab's anymore."""
+    # Only changed sizes are sent, and the real VM's others may not be the lab's anymore.
     old = vm.memory.settings
     if not (old.dynamic and new.dynamic):
         return
@@ -50,7 +50,7 @@ def _size_afterward(name: str, old_bytes: int, new_bytes: int) -> str:
 
 
 def _node_has_the_rest(cluster: Cluster, vm: VirtualMachine, new: MemorySettings) -> Iterator[str]:
-    """A running VM isn't shut down for a size that it couldn't start with."""
+    # A running VM isn't shut down for a size that it couldn't start with.
     if new.startup_bytes <= vm.memory.settings.startup_bytes:
         return
     if new.startup_bytes > vm.assigned_bytes + cluster.free_bytes_on(vm.owner):

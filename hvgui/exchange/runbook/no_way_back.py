@@ -80,7 +80,7 @@ def _vm_of(request: Request, cluster: Cluster) -> VirtualMachine | None:
 
 
 def _vm_state(request: Request, cluster: Cluster) -> Iterator[str]:
-    """A role doesn't tell a saved VM from one that is off, and not every VM has a role."""
+    # A role doesn't tell a saved VM from one that is off, and not every VM has a role.
     if vm := _vm_of(request, cluster):
         yield from state_is(cluster, vm.name, vm.state)
 
@@ -92,7 +92,7 @@ def _volumes_online(request: Request, cluster: Cluster) -> Iterator[str]:
 
 
 def _whole_chains(request: Request, cluster: Cluster) -> Iterator[str]:
-    """A VM isn't stopped while a parent disk is missing. Get-Chain throws at the first file that it can't open."""
+    # A VM isn't stopped while a parent disk is missing. Get-Chain throws at the first file that it can't open.
     for disk in _disks_without_parent(request, cluster):
         yield f"$null = Get-Chain $vm ({get_drive('$vm', disk.slot)} | Confirm-One)"
 
@@ -106,7 +106,7 @@ def _disks_without_parent(request: Request, cluster: Cluster) -> list[VirtualDis
 
 
 def _memory_to_boot(request: ResetVm | ResizeVm | RestartWithMemory, cluster: Cluster) -> Iterator[str]:
-    """A VM isn't stopped if it couldn't start again. Dynamic Memory may have given its startup memory to others."""
+    # A VM isn't stopped if it couldn't start again. Dynamic Memory may have given its startup memory to others.
     vm = cluster.vms[request.vm]
     startup_bytes = _startup_bytes(request, vm)
     if startup_bytes > vm.assigned_bytes + cluster.free_bytes_on(vm.owner):
@@ -138,7 +138,7 @@ def _no_new_checkpoint(request: RemoveDisk, cluster: Cluster) -> Iterator[str]:
 
 
 def _checkpoints_without_memory(request: UpdateVmVersion, cluster: Cluster) -> Iterator[str]:
-    """An update loses the memory in checkpoints."""
+    # An update loses the memory in checkpoints.
     saved = "Get-VMSnapshot -VM $vm | Where-Object { $_.State -eq 'Saved' -or $_.State -eq 'Running' }"
     yield checks.count_is(f"checkpoints of {cluster.vms[request.vm].name} with memory", saved, 0)
 
@@ -153,13 +153,13 @@ class _SpaceNeed(NamedTuple):
 
 
 def _free_space(request: Request, cluster: Cluster) -> Iterator[str]:
-    """A volume that runs full pauses the other VMs on it."""
+    # A volume that runs full pauses the other VMs on it.
     for need in _space_needs(request, cluster):
         yield f"Assert-VolumeSpace {quoted(need.volume.path)} {need.size_bytes} -For {quoted(need.purpose)}"
 
 
 def _space_needs(request: Request, cluster: Cluster) -> Iterator[_SpaceNeed]:
-    """Only Cluster Shared Volumes count, because the cluster doesn't know the free space of anything else."""
+    # Only Cluster Shared Volumes count, because the cluster doesn't know the free space of anything else.
     for volume_id, size_bytes, purpose in _written_by(request, cluster):
         if volume_id is not None and size_bytes > 0 and not cluster.volumes[volume_id].share:
             yield _SpaceNeed(cluster.volumes[volume_id], size_bytes, purpose)

@@ -37,7 +37,10 @@ _OTHER_OBJECT = re.compile(r"host|node|cluster|parent|owner|pool|hypervisor|snap
 
 
 class JsonTable:
-    """Each object is a row, and each of its fields a column. An object that wraps lists has a table for each."""
+    """Tables read from JSON.
+
+    Each object is a row, and each of its fields a column. An object that wraps lists has a table for each.
+    """
 
     def __init__(self, path: Path) -> None:
         self.title = path.name

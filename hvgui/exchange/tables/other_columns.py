@@ -151,7 +151,7 @@ class OtherColumns:
         self._examine_columns_of_ones()
 
     def _examine_columns_of_ones(self) -> None:
-        """A 1 under `Test` makes the VMs more if the row also has a number under `Prod`."""
+        # A 1 under `Test` makes the VMs more if the row also has a number under `Prod`.
         columns = {place: self._cells.numbers(place) for place in (*self._counts, *self._ones)}
         sums = [sum(filter(None, numbers)) for numbers in zip(*columns.values(), strict=True)]
         for place in self._ones:

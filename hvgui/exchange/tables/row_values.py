@@ -172,7 +172,7 @@ class RowReader:
         return True
 
     def _check_totals(self, rows: Sequence[VmRow]) -> None:
-        """A total above the sum of the rows shows that some are missing, or were misread."""
+        # A total above the sum of the rows shows that some are missing, or were misread.
         place = self._places.get(ColumnMeaning.MEMORY)
         listed = sum(row.memory_bytes * row.count for row in rows)
         total = max((self.cells.bytes_in(row, place) for row in self._totals), default=0)
@@ -185,7 +185,7 @@ class RowReader:
                 raise TableError(f"{self._title} doesn't list all VMs. Export it again without a filter.")
 
     def _fill_merged_clusters(self) -> None:
-        """A cell that spans several rows is stored in its first one. Selecting the cluster must select them all."""
+        # A cell that spans several rows is stored in its first one. Selecting the cluster must select them all.
         clusters = self.texts[ColumnMeaning.CLUSTER]
         named = list(filter(None, clusters))
         if clusters[0] and len(set(named)) == len(named) < len(clusters):
@@ -388,7 +388,7 @@ class RowReader:
                     row.are_disks_complete = False
 
     def _ask_about_surplus_cells(self, rows: Sequence[VmRow]) -> None:
-        """A separator inside a value, as in an unquoted 1,024, moves all further values to the right."""
+        # A separator inside a value, as in an unquoted 1,024, moves all further values to the right.
         width = len(self._table.headings)
         longer = [row for row in rows if any(str(cell).strip() for cell in self.rows[row.number][width:])]
         if not longer:

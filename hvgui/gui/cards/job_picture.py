@@ -54,7 +54,10 @@ class Outlook:
 
 
 class JobPicture(PictureArea):
-    """Its owner calls `show_outlook` whenever it draws. The cards scroll if there are too many."""
+    """The cluster's cards, with what a job will change.
+
+    Its owner calls `show_outlook` whenever it draws. The cards scroll if there are too many.
+    """
 
     node_clicked = Signal(object)
     """Emitted with the ID of a node whose card was clicked, or chosen with Space or Enter."""

@@ -163,8 +163,11 @@ def lay_out(
     before: CardsLayout | None = None,
     name_width: NameWidth | None = None,
 ) -> CardsLayout:
-    """Lay out a picture. `line` is the height of a line of text. Tiles keep the positions that they had `before`.
-    With `name_width`, tiles grow to show their names."""
+    """Lay out a picture.
+
+    `line` is the height of a line of text. Tiles keep the positions that they had `before`. With `name_width`, tiles
+    grow to show their names.
+    """
     cards = picture.cards
     width = max(size.width(), _LARGE_WIDTH * line)
     if not cards:

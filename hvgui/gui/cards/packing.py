@@ -39,8 +39,11 @@ _TILE_HEIGHT = 6.0
 
 
 class RowPacker:
-    """Packs tiles into rows. `areas` has the area of each VM in square pixels, and `names` the width of each tile that
-    should show its name. Rows are at least `row_height` high where there is room."""
+    """Packs tiles into rows.
+
+    `areas` has the area of each VM in square pixels, and `names` the width of each tile that should show its name. Rows
+    are at least `row_height` high where there is room.
+    """
 
     def __init__(
         self, areas: Mapping[int, float], width: float, row_height: float, names: Mapping[int, float] | None = None
@@ -67,8 +70,11 @@ class RowPacker:
         return len(rows) * (self._row_height - _TIGHTER) <= height
 
     def rows(self, before: Rows, late: frozenset[int] = frozenset()) -> Rows:
-        """Return the rows. VMs stay in the rows they were in, and new ones follow, the largest first. New VMs in `late`
-        come last, so that a forecast that is withdrawn leaves no gaps."""
+        """Return the rows.
+
+        VMs stay in the rows they were in, and new ones follow, the largest first. New VMs in `late` come last, so that
+        a forecast that is withdrawn leaves no gaps.
+        """
         rows: list[list[int]] = []
         has_left = False
         for old in before:
@@ -145,8 +151,10 @@ class RowPacker:
 
 
 def slots_for(vms: Sequence[int], before: Slots, most: int) -> Slots:
-    """Return the squares of a small card. VMs keep theirs and new ones fill the gaps, unless that takes more than
-    `most` squares."""
+    """Return the squares of a small card.
+
+    VMs keep theirs and new ones fill the gaps, unless that takes more than `most` squares.
+    """
     if not before or before == tuple(vms):
         return tuple(vms)
     here = set(vms)

@@ -40,8 +40,10 @@ class Route(msgspec.Struct, frozen=True):
 def routes_of(
     layout: CardsLayout, inks: CardStyle, before: CardsLayout | None = None, known: tuple[Route, ...] = ()
 ) -> tuple[Route, ...]:
-    """Return the routes of the migrations that touch a card. Those `known` from the layout `before` are reused if
-    nothing has moved on their cards."""
+    """Return the routes of the migrations that touch a card.
+
+    Those `known` from the layout `before` are reused if nothing has moved on their cards.
+    """
     old = {} if before is None or before.size != layout.size else before.cards
     still = {
         node

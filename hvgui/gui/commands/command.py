@@ -209,8 +209,10 @@ class CommandPlan(msgspec.Struct, frozen=True):
 
 
 def verdict(command: Command, context: CommandContext) -> Availability:
-    """Return whether the command is available, with the reason as a sentence if not. This can take long; the window
-    uses `AvailabilityChecker`, which works in slices."""
+    """Return whether the command is available, with the reason as a sentence if not.
+
+    This can take long; the window uses `AvailabilityChecker`, which works in slices.
+    """
     known = first_verdict(command, context)
     if known is not None:
         return known

@@ -311,8 +311,11 @@ class TileWidget(QFrame):
 
 
 class TileRow(QWidget):
-    """Tiles side by side. A narrow row hides the last ones to leave room for the names in the tree. The Summary tab
-    shows their values as well."""
+    """Tiles side by side.
+
+    A narrow row hides the last ones to leave room for the names in the tree. The Summary tab shows their values as
+    well.
+    """
 
     source_chosen = Signal(object)
     """Forwards `chosen` of the tiles' tags."""

@@ -298,8 +298,10 @@ class GraphHistory(QObject):
         return self.seen(StoredMetrics.VMS, vm, since_seconds)
 
     def memory_by_vm(self, node: NodeId, since_seconds: float) -> MemoryByVm:
-        """Return the memory that each VM had on a node, whichever node it's on now. VMs that had none since
-        `since_seconds` are left out."""
+        """Return the memory that each VM had on a node, whichever node it's on now.
+
+        VMs that had none since `since_seconds` are left out.
+        """
         (times,) = self.vms.series(0, (), since_seconds)
         vms, owned = self.rings.owners.on_node(node, times)
         assigned = self.vms.table(vms, StoredMetrics.VMS.value.index("vm_memory_bytes"), since_seconds) * owned
@@ -429,7 +431,7 @@ def history_of(bridge: Bridge) -> GraphHistory:
 
 
 def last_migration(bridge: Bridge, vm: VmId) -> Task | None:
-    """The last live or quick migration of a VM that succeeded while the window was open."""
+    """Return the last live or quick migration of a VM that succeeded while the window was open."""
     kinds = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION)
     ended = history_of(bridge).migrations.ended_of(vm)
     for task in reversed(ended):
@@ -591,8 +593,10 @@ class PastMetrics(QObject):
             self.ask()
 
     def preceding(self, names: tuple[str, ...], row: int, recent: Columns) -> Columns:
-        """Return an object's recorded measurements, preceded by those from the file. `names` are the columns of a
-        sample. For a VM, the first call starts reading them."""
+        """Return an object's recorded measurements, preceded by those from the file.
+
+        `names` are the columns of a sample. For a VM, the first call starts reading them.
+        """
         is_of_vm = names[0].startswith("vm_")
         older = self._of_vm(VmId(row), names) if is_of_vm else self._of_other(row, names)
         if older is None:

@@ -25,7 +25,10 @@ _MIN_WIDTH = 280
 
 
 class IncidentChartView(PaintedChart):
-    """Its height follows from its rows, and it's hidden without any. Opening a row emits its VM or node."""
+    """The chart of an incident.
+
+    Its height follows from its rows, and it's hidden without any. Opening a row emits its VM or node.
+    """
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__("incident chart", tr("Course of the incident"), parent)

@@ -187,8 +187,10 @@ class SummaryGraphs(MetricsPanel):
         whole_bytes: int,
         memory_name: str = "Used",
     ) -> None:
-        """`series`: returns times, processor shares and memory in bytes since a moment. `whole_bytes`: the memory
-        that the axis reaches at least, so that a node or VM that is half full looks it."""
+        """`series`: returns times, processor shares and memory in bytes since a moment.
+
+        `whole_bytes`: the memory that the axis reaches at least, so that a node or VM that is half full looks it.
+        """
         super().__init__(bridge, tr("Processor and memory"))
         self._series = series
         for control in (self.status, self.choice, self.export_button):

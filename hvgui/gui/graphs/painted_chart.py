@@ -121,7 +121,7 @@ class PaintedChart(QWidget):
         return self._numbered_spot(item).ref if self.spots() else item
 
     def _numbered_spot(self, number: int) -> PictureSpot:
-        """The selected spot may have gone since."""
+        # The selected spot may have gone since.
         spots = self.spots()
         if number >= len(spots):
             return PictureSpot(QRectF(), "")

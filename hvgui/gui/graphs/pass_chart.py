@@ -244,7 +244,7 @@ class PassChart(QWidget):
             painter.drawText(QRectF(0, top - 20, area.left() - _GAP, 40), _BESIDE, format_bytes(line))
 
     def _paint_threshold(self, painter: QPainter, area: QRectF, scale: _Decades) -> None:
-        """It follows the speed of the migration, so each pass has its own."""
+        # It follows the speed of the migration, so each pass has its own.
         slot = area.width() / len(self.bars)
         edge = [
             QPointF(area.left() + end * slot, scale.y_of(bar.threshold_bytes))

@@ -191,8 +191,10 @@ class MigrationRecordings:
             self._recordings.pop(task.id, None)
 
     def begin_at(self, ended: tuple[EndedTask, ...], events: tuple[Event, ...], until_ns: int) -> None:
-        """Use the tasks that had ended by another moment. Data up to `until_ns` stays valid. Recorded data is kept,
-        because an undo can be redone."""
+        """Use the tasks that had ended by another moment.
+
+        Data up to `until_ns` stays valid. Recorded data is kept, because an undo can be redone.
+        """
         first = min((entry.task.id for entry in ended), default=None)
         older = [
             task

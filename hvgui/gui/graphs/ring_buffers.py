@@ -76,7 +76,9 @@ class ThinningRing(RowRing):
 
 class BlockRing:
     """The last rows of several quantities of many objects, with a block (quantities x objects) of floats per row.
-    Missing objects contain `absent`."""
+
+    Missing objects contain `absent`.
+    """
 
     __slots__ = ("_absent", "_blocks", "_next", "_times", "count", "has_lost_rows")
 

@@ -32,7 +32,7 @@ class CheckedRequest(NamedTuple):
 
 @dataclass(frozen=True, kw_only=True)
 class Draft:
-    """Each kind of job adds what its answer and its graphs need, with defaults."""
+    """What a form asks for. Each kind of job adds what its answer and its graphs need, with defaults."""
 
     requests: tuple[Request, ...] = ()
     """What the main button sends, in this order."""

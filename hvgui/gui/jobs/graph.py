@@ -29,7 +29,7 @@ _NO_TITLE = QSize(1, 1)
 
 
 class JobGraph(QWidget):
-    """It shows the first view, in which the job makes the most visible difference, until the user selects another."""
+    """The graph of a job. It shows the first view, where the job is most visible, until the user selects another."""
 
     view_selected = Signal()
 

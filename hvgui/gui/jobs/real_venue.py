@@ -49,7 +49,7 @@ _ENDS_OF_STEPS = {
 
 
 class RealVenue(Venue):
-    """Each part of a real job is a step of its own. Only a migration can have several."""
+    """Runs a job on a real cluster. Each part is a step of its own, and only a migration can have several."""
 
     is_simulated = False
 

@@ -276,7 +276,7 @@ class ClusterView(QObject):
         return 0
 
     def _on_steps_changed(self) -> None:
-        """The buttons of all views depend on whether a followed cluster takes changes."""
+        # The buttons of all views depend on whether a followed cluster takes changes.
         self._new.things = True
         self._timer.wake()
 

@@ -45,9 +45,9 @@ def _compares(value: FactValue, sign: str, number: float, unit: float) -> bool:
 
 
 def fact_found_by(vm: VirtualMachine, text: str) -> str:
-    """Return the field of the fact that words without a field match, or nothing.
+    """Return the fact that plain search text matches: "ip", "vlan", "os", or "" for none.
 
-    They mostly are part of a name, and "01" or "server" must not find every VM by its address or its system.
+    Such text is usually part of a VM's name, so "01" or "server" must not match every address or system.
     """
     is_address = "." in text or ":" in text
     if is_address and vm.is_running and any(text in address for address in vm.reported.addresses or ()):

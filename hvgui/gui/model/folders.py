@@ -140,8 +140,10 @@ class Folders(QObject):
             number = self.folders[number].above
 
     def why_not(self, name: str, ref: Ref, above: int = 0) -> str:
-        """Return why a folder or search can't have this name, or an empty text if it can. `ref` is the folder or
-        search; number 0 is a new one."""
+        """Return why a folder or search can't have this name, or an empty text if it can.
+
+        `ref` is the folder or search; number 0 is a new one.
+        """
         if not name:
             return tr("Enter a name.")
         siblings: Iterable[TreeFolder | SavedSearch] = self.searches.values()

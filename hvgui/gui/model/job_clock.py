@@ -89,6 +89,6 @@ class JobClock(QObject):
         self.changed.emit()
 
     def _on_other_moment(self) -> None:
-        """The same IDs may belong to other tasks now."""
+        # The same IDs may belong to other tasks now.
         self._forecast = JobEnds({}, 0)
         self._answered_about = set()

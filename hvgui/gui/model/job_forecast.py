@@ -101,7 +101,7 @@ class JobForecast(QObject):
         return self.preview.seconds + start_seconds, self.preview.values[metric]
 
     def _on_outdated(self) -> None:
-        """The same question has another answer after a change to the lab, even while its clock is paused."""
+        # The same question has another answer after a change to the lab, even while its clock is paused.
         if self._question is not None and self._held_seconds is None:
             self._is_current = False
             self.changed.emit()

@@ -55,8 +55,11 @@ class LiveQuery(QObject):
         debounce_ms: int = DEBOUNCE_MS,
         depends_on: Callable[[], object] = tuple,
     ) -> None:
-        """`bridge`: None for a question that isn't about an open lab. `send` can also be given to `ask`. `debounce_ms`:
-        the wait for further changes, or 0 for none. `depends_on`: returns what `look_for_change` compares."""
+        """`bridge`: None for a question that isn't about an open lab.
+
+        `send` can also be given to `ask`. `debounce_ms`: the wait for further changes, or 0 for none. `depends_on`:
+        returns what `look_for_change` compares.
+        """
         super().__init__(parent)
         self.is_current = False
         """Whether there is an answer, and no change has been noticed since it was asked for."""
@@ -195,7 +198,7 @@ class LiveQuery(QObject):
         self.began.emit()
 
     def _poll(self) -> None:
-        """Without a lab, there is no bridge that brings the answer to the main thread."""
+        # Without a lab, there is no bridge that brings the answer to the main thread.
         if self._pending is None:
             return
         if self._pending.done():

@@ -131,9 +131,12 @@ def plan(choices: MigrationChoices, cluster: Cluster, shares: dict[NodeId, float
 def planning(
     choices: MigrationChoices, cluster: Cluster, shares: dict[NodeId, float], earlier: Iterable[PlannedMigration] = ()
 ) -> Iterator[PlannedMigration | None]:
-    """Plan with one check per step. Yields a VM's plan, or None after a node that can't host it. The cluster of the
-    first step is used throughout. A VM keeps its target of an `earlier` plan while that can host it, so that a varying
-    load doesn't start the forecast again and again."""
+    """Plan with one check per step.
+
+    Yields a VM's plan, or None after a node that can't host it. The cluster of the first step is used throughout. A VM
+    keeps its target of an `earlier` plan while that can host it, so that a varying load doesn't start the forecast
+    again and again.
+    """
     earlier_targets = {plan.vm: plan.request.to for plan in earlier if plan.request is not None}
     several = len(choices.vms) > 1
     world = cluster.fork() if several else cluster

@@ -18,7 +18,10 @@ _DEBOUNCE_MS = 100
 
 
 class RecoveryQuery(QObject):
-    """Only a lab has such a forecast, because a simulation doesn't know how far a real failover has got."""
+    """Keeps the forecast of an outage or a drain in progress.
+
+    Only a lab has such a forecast, because a simulation doesn't know how far a real failover has got.
+    """
 
     changed = Signal()
 

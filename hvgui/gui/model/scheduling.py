@@ -35,8 +35,10 @@ class Pacing:
 
 
 class DeferredCall(QTimer):
-    """Calls `work` once after `start`. If the main thread has been busy since, it waits for a quieter turn of the
-    event loop, so that the two don't add up."""
+    """Calls `work` once after `start`.
+
+    If the main thread has been busy since, it waits for a quieter turn of the event loop, so that the two don't add up.
+    """
 
     _due = Signal()
 
@@ -97,8 +99,10 @@ class Slices(QObject):
         return self._steps is not None
 
     def begin(self, steps: Iterator[object], *, at_once: bool = True) -> None:
-        """Start a job in place of the previous one. The first slice runs immediately, so that short jobs are done when
-        this returns, or later if requested."""
+        """Start a job in place of the previous one.
+
+        The first slice runs immediately, so that short jobs are done when this returns, or later if requested.
+        """
         self._steps = steps
         if at_once:
             self._run(_MAX_SECONDS if Pacing.is_on else _FIRST_SECONDS)

@@ -275,8 +275,10 @@ def worst_tint(tints: Iterable[str]) -> str:
 
 
 def branch_text(cluster_view: ClusterView, kind: Kind) -> str:
-    """Return how many VMs there are, how many nodes are up, or how many volumes are offline. Empty if the number of
-    rows says enough."""
+    """Return how many VMs there are, how many nodes are up, or how many volumes are offline.
+
+    Empty if the number of rows says enough.
+    """
     cluster = cluster_view.cluster
     if kind is Kind.NODES and is_unanswered(cluster):
         return tr("No answer")

@@ -132,7 +132,7 @@ def _uptime(view: ClusterView, vm: VirtualMachine) -> FactValue:
 
 
 def _time_in_lab(seconds: float) -> FactValue:
-    """The uptime of a made-up VM whose start the window hasn't seen."""
+    """Return the uptime of a made-up VM whose start the window hasn't seen."""
     if seconds <= 0:
         return FactValue("–")
     return FactValue(tr("more than {span}", span=format_seconds(seconds)), seconds, is_at_least=True)
@@ -146,7 +146,7 @@ def _checkpoints(view: ClusterView, vm: VirtualMachine) -> FactValue:
 
 
 def _has_disk_load(view: ClusterView, vm: VirtualMachine) -> bool:
-    """A lab simulates no disk load for an imported VM whose load wasn't measured."""
+    # A lab simulates no disk load for an imported VM whose load wasn't measured.
     if view.bridge.following is not None:
         return True
     origin = origin_of(view.cluster, Input.DISK_LOAD, vm)

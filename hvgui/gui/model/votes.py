@@ -99,7 +99,7 @@ def count_votes(cluster: Cluster, status: QuorumStatus) -> VoteCount:
 
 
 def _as_unread(ballot: Ballot) -> Ballot:
-    """Only the cluster knows its members and their votes, whatever a node answers for itself."""
+    # Only the cluster knows its members and their votes, whatever a node answers for itself.
     vote_text = tr("{vote} (last known)", vote=ballot.vote_text)
     return replace(
         ballot, state=tr("Unknown"), in_short="", vote_text=vote_text, drawing=("help", "muted"), is_known=False
@@ -256,7 +256,7 @@ def survivals(cluster: Cluster) -> tuple[Survival, ...]:
 
 
 def _with_witness_state(cluster: Cluster, row: Survival) -> Survival:
-    """The row of the model in use must not promise what a witness that is down or only assumed would give."""
+    # The row of the model in use must not promise what a witness that is down or only assumed would give.
     if row.model is not model_of(cluster) or not row.model.has_witness:
         return row
     if _is_witness_assumed(cluster):

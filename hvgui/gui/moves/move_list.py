@@ -49,7 +49,7 @@ _ROWS_AT_ONCE = 200
 
 
 class MoveList(QListView):
-    """Only the rows in view are worded, so thousands of others cost nothing."""
+    """The list of migrations. Only the rows in view are worded, so thousands of others cost nothing."""
 
     vm_chosen = Signal(object)
     """Emitted with the VM of the current row."""

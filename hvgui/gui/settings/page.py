@@ -100,8 +100,11 @@ class SettingsPage(FormPage, Generic[R]):
         is_collected: bool = True,
         **texts: Any,
     ) -> Setting[T]:
-        """Declare a value. `topic`: one that only this value depends on. `is_collected`: whether hvgui reads it
-        from real clusters at all. `texts`: see `Setting`."""
+        """Declare a value.
+
+        `topic`: one that only this value depends on. `is_collected`: whether hvgui reads it from real clusters at all.
+        `texts`: see `Setting`.
+        """
         setting = Setting(field, called, read, **texts)
         if not is_collected:
             setting.is_unread = lambda: self.subject.context.is_following

@@ -249,7 +249,7 @@ class SettingsWindow(SecondaryWindow):
                 page.refresh()
 
     def _has_changed_vm(self, refresh: Refresh) -> bool:
-        """The checks of other objects may depend on any VM."""
+        # The checks of other objects may depend on any VM.
         if self.subject.refs[0].kind is not Kind.VM:
             return bool(refresh.vms)
         return bool(refresh.vms) and any(vm.id in refresh.vms for vm in self.subject.records)

@@ -286,8 +286,10 @@ class Application(QObject):
         self.window.services.open_path(path)
 
     def open_first(self, argument: str | None) -> None:
-        """Open what the command line names after the window was painted. Otherwise show the start page, or the last
-        lab if the user prefers that."""
+        """Open what the command line names after the window was painted.
+
+        Otherwise show the start page, or the last lab if the user prefers that.
+        """
         recent = recent_files()
         if argument is None and (remembered_flag(SHOWN_AT_START, True) or not recent):
             self.window.show_welcome()

@@ -43,8 +43,10 @@ _root_log = logging.getLogger("hvgui")
 
 
 class GarbageCollector(QObject):
-    """Replaces Python's garbage collector, which might delete widgets on a worker thread, with a timer. The timer
-    only runs while objects are created."""
+    """Replaces Python's garbage collector, which might delete widgets on a worker thread, with a timer.
+
+    The timer only runs while objects are created.
+    """
 
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)

@@ -46,8 +46,10 @@ def keep_space(*widgets: QWidget) -> None:
 
 
 class SingleTabStop(QObject):
-    """Makes a row of buttons a single tab stop. The arrow keys move between them. A click doesn't move
-    the focus, so that Space still runs the clock afterward."""
+    """Makes a row of buttons a single tab stop.
+
+    The arrow keys move between them. A click doesn't move the focus, so that Space still runs the clock afterward.
+    """
 
     def __init__(self, parent: QObject) -> None:
         super().__init__(parent)

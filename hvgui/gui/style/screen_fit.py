@@ -100,8 +100,10 @@ class ScrolledWindow(QScrollArea):
 
 
 class ScreenFit(QObject):
-    """Fits one window when it opens, when it grows by itself, and when its screen changes. The user may still drag it
-    to any size or place."""
+    """Fits one window when it opens, when it grows by itself, and when its screen changes.
+
+    The user may still drag it to any size or place.
+    """
 
     def __init__(self, window: QWidget) -> None:
         super().__init__(window)

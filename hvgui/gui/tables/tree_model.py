@@ -373,8 +373,11 @@ class TreeModel(QStandardItemModel):
 
     @contextmanager
     def _changing_layout(self) -> Iterator[Callable[[], None]]:
-        """Let the shape be changed. Call the yielded function while both the old and the new rows exist: it moves the
-        selection and the expanded rows."""
+        """Let the shape be changed.
+
+        Call the yielded function while both the old and the new rows exist: it moves the selection and the expanded
+        rows.
+        """
         self.layoutAboutToBeChanged.emit()
         before = self.persistentIndexList()
         cells = [(self._key_or_none(index), index.column()) for index in before]

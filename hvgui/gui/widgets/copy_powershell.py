@@ -20,7 +20,10 @@ _NOTHING = "There are no commands yet."
 
 @dataclass(frozen=True)
 class LazyCommands:
-    """Only writes the commands that are read. A tooltip shows three, and those of 8,000 VMs take half a second."""
+    """PowerShell commands that are written on demand.
+
+    Only writes the commands that are read. A tooltip shows three, and those of 8,000 VMs take half a second.
+    """
 
     cluster: Cluster
     requests: tuple[Request, ...]
@@ -37,7 +40,7 @@ class LazyCommands:
 
 
 class CopyPowerShellButton(QPushButton):
-    """Its tooltip shows the commands."""
+    """Copies a dialog's PowerShell commands. Its tooltip shows the commands."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(tr("Copy &PowerShell"), parent)

@@ -33,8 +33,10 @@ Fields = Mapping[str, Callable[[Any, Any], str]]
 def ask_new_file(
     parent: QWidget, title: str, kinds: Sequence[str], use: Use, *, name: str = "save file", proposed: str = ""
 ) -> None:
-    """Ask for a file to write. `kinds` is like `Table (*.csv)`. A name without an extension gets that of the selected
-    kind."""
+    """Ask for a file to write.
+
+    `kinds` is like `Table (*.csv)`. A name without an extension gets that of the selected kind.
+    """
     dialog = _dialog(parent, title, name)
     dialog.setAcceptMode(QFileDialog.AcceptMode.AcceptSave)
     dialog.setNameFilters(list(kinds))

@@ -161,8 +161,10 @@ class FindingRow(QWidget):
 
 
 class FindingList(QWidget):
-    """Rows, with lines between them if they have a heading. While the pointer is on the list, rows keep their places
-    and new ones are added at the end."""
+    """Rows, with lines between them if they have a heading.
+
+    While the pointer is on the list, rows keep their places and new ones are added at the end.
+    """
 
     way_chosen = Signal(object)
     rearranged = Signal()

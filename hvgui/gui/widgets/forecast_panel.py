@@ -61,8 +61,11 @@ class ForecastPanel(AnswerView):
         self.show_sentence("")
 
     def ask(self, request: Asked, known: Sequence[Remark] = (), advice: Sequence[str] = ()) -> None:
-        """Forecast a request. `known`: what can be said without the forecast, until it arrives.
-        `advice`: the request's own warnings, which stay behind a link."""
+        """Forecast a request.
+
+        `known`: what can be said without the forecast, until it arrives. `advice`: the request's own warnings, which
+        stay behind a link.
+        """
         if request == self._asked or self._context.bridge is None:
             return
         self._asked = request
@@ -80,7 +83,7 @@ class ForecastPanel(AnswerView):
         self.show_sentence("")
 
     def _ask_again_if_narrowed(self) -> None:
-        """The link below a range changes the lab while this panel stays open."""
+        # The link below a range changes the lab while this panel stays open.
         if self._asked is not None and self.guess.time_range is not None and self.isVisible():
             self._query.ask_once()
 

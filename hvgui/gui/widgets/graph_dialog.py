@@ -117,7 +117,7 @@ class GraphDialog(SecondaryWindow):
         return round(self._form_width * text_scale(self))
 
     def _keep_form_width(self, *_: object) -> None:
-        """A scroll bar takes its room from the margin, so that the fields keep their width."""
+        # A scroll bar takes its room from the margin, so that the fields keep their width.
         scroll_bar = self.form_area.verticalScrollBar()
         right_margin = _FORM_MARGIN
         if scroll_bar.maximum():

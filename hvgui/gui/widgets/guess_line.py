@@ -26,7 +26,7 @@ _LEARNED_BY_FOLLOWING = (Guess.STORAGE_SPEED, Guess.MIGRATION_SPEED)
 
 
 class GuessLine(QWidget):
-    """It's hidden while there is no range."""
+    """The line that says why a time is a range. It's hidden while there is no range."""
 
     def __init__(self, context: CommandContext, parent: QWidget) -> None:
         super().__init__(parent)

@@ -59,8 +59,10 @@ class MessageBanner(QFrame):
 
     def show_message(self, words: str, tone: str = "muted", basis: str = "", *, is_answer: bool = False) -> None:
         """Set the text and its tone: `good`, `warning`, `bad`, `accent` (a plain fact) or `muted` (not known).
+
         `basis`: what a verdict assumed and didn't check, for the tooltip. `is_answer`: a muted text isn't one that
-        waits for a result."""
+        waits for a result.
+        """
         self.setToolTip(basis)
         is_unknown = is_answer and tone == "muted"
         if is_unknown != bool(self.property("unknown")):

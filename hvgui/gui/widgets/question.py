@@ -45,8 +45,10 @@ class QuestionDialog(SecondaryWindow):
         field: Field[Any] | None = None,
         answer: AnswerView | None = None,
     ) -> None:
-        """`verb`: the main button, and the title if there is none. `note`: a gray line below the sentence.
-        `answer`: one that has a forecast or a picture."""
+        """`verb`: the main button, and the title if there is none.
+
+        `note`: a gray line below the sentence. `answer`: one that has a forecast or a picture.
+        """
         super().__init__(parent, name)
         self.setWindowTitle(title or without_mnemonic(verb))
         self.field = field

@@ -35,8 +35,10 @@ class RequestForm(GraphDialog):
         form_width: int = FORM_WIDTH,
         size: QSize = SIZE,
     ) -> None:
-        """`summary`: says what will happen, if there is nothing to warn about. `picture` may contain fields, such as
-        a long list, and explanations."""
+        """`summary`: says what will happen, if there is nothing to warn about.
+
+        `picture` may contain fields, such as a long list, and explanations.
+        """
         self._size = size
         self.requests = requests
         forecast = ForecastPanel(context, None, picture) if has_forecast else None

@@ -119,7 +119,7 @@ class RunbookPage(FilePage):
         return "".join(warnings)
 
     def _unfinished_steps(self) -> str:
-        """Without them, the script could shut down a VM and never start it."""
+        # Without them, the script could shut down a VM and never start it.
         if self._runbook is None or not self._runbook.unfinished:
             return ""
         template = "Still in progress, and left out: {steps}. Let the clock run, and then open this dialog again."

@@ -68,7 +68,7 @@ def _duration(seconds: float | None) -> str:
 
 
 class StepList(QWidget):
-    """Each step takes two lines, or one if `is_compact`. The current one is highlighted."""
+    """A numbered list of steps. Each step takes two lines, or one if `is_compact`. The current one is highlighted."""
 
     def __init__(self, parent: QWidget | None = None, *, is_compact: bool = False) -> None:
         super().__init__(parent)

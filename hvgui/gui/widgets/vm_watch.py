@@ -13,8 +13,10 @@ from hvgui.lab.messages.frames import Opening
 
 
 class VmWatch(QObject):
-    """Belongs to a dialog. It checks whenever the cluster has changed, so that the dialog's VMs always exist when a
-    button is pressed."""
+    """Belongs to a dialog.
+
+    It checks whenever the cluster has changed, so that the dialog's VMs always exist when a button is pressed.
+    """
 
     def __init__(self, dialog: QDialog, context: CommandContext, vms: tuple[VmId, ...]) -> None:
         super().__init__(dialog)

@@ -132,7 +132,7 @@ class BackgroundWork(QObject):
 
 
 class FileWork(BackgroundWork):
-    """If canceled, the unfinished file is deleted."""
+    """Background work that writes a file. If canceled, the unfinished file is deleted."""
 
     progressed = Signal(float)
     """0..1."""

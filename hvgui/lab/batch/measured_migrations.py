@@ -326,8 +326,10 @@ class ModelRun(msgspec.Struct, frozen=True):
 
 
 def model_runs(measured: MeasuredRun, phases: int = PHASES) -> tuple[ModelRun, ...]:
-    """Simulate the migration several times, with the guest at different positions in its memory. Once is enough if that
-    doesn't matter."""
+    """Simulate the migration several times, with the guest at different positions in its memory.
+
+    Once is enough if that doesn't matter.
+    """
     world = new_world(_rig_cluster(measured), seed=1)
     return tuple(_simulate_migration(fork, measured) for fork in _at_phases(world, measured, phases))
 

@@ -159,8 +159,10 @@ class _BranchReplay:
         self._older_states = 0
 
     def run(self) -> BranchVerified:
-        """Replay the branch. Raises _DifferenceError at the first difference, LabError if a request can't be
-        repeated."""
+        """Replay the branch.
+
+        Raises _DifferenceError at the first difference, LabError if a request can't be repeated.
+        """
         commands = commands_of(self._connection, (self._segment,), self._last_command_before, self._world.now_ns)
         waiting: LoggedRequest | None = next(commands, None)
         for number, time_ns, command, size_bytes, packed in self._saved_states():

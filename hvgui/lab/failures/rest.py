@@ -106,10 +106,10 @@ def _awaits_event(world: World) -> bool:
 
 
 def _disk_timeouts_matter(world: World) -> bool:
-    """Return whether any VM stops or starts when those without their disks give up, which takes up to half an hour.
+    """Return whether it's worth waiting, for up to half an hour, until the VMs that lost their disks time out.
 
-    One may then start on a node that reaches its disks, or with their memory. Thousands whose SAN has failed only go
-    from paused to failed, which isn't worth the wait.
+    It is if a VM would then stop, or could start: on a node that reaches its disks, or in the memory that is freed.
+    VMs whose SAN has failed only go from paused to failed.
     """
     cluster = world.cluster
     nodes = [node.id for node in cluster.nodes.values() if node.is_up]

@@ -72,8 +72,10 @@ def connect_read_only(path: Path) -> Iterator[sqlite3.Connection]:
 
 
 def has_foreign_log(path: Path) -> bool:
-    """Return whether the log beside a lab file belongs to another file. Raises sqlite3.Error, UnicodeError and
-    OSError."""
+    """Return whether the log beside a lab file belongs to another file.
+
+    Raises sqlite3.Error, UnicodeError and OSError.
+    """
     path = real_path(path)
     if not _has_log(path):
         return False

@@ -163,7 +163,9 @@ class LabFile:
         self, time_ns: int, world: bytes, *, command: int | None = None, work_seconds: float = 0.0
     ) -> None:
         """Save a state of the simulation after a request, and delete old ones that aren't needed anymore.
-        `work_seconds`: how long calculating it took."""
+
+        `work_seconds`: how long calculating it took.
+        """
         self._begin()
         command = self.last_command if command is None else command
         self.connection.execute(

@@ -139,8 +139,10 @@ def spacing_seconds(age_ns: int) -> int:
 
 
 def thin_metrics(connection: sqlite3.Connection, begin: Callable[[], None], branch: int, now_ns: int) -> Iterator[bool]:
-    """Reduce the old data of a branch step by step. Each step yields True. `begin` starts a transaction, and the caller
-    commits it."""
+    """Reduce the old data of a branch step by step.
+
+    Each step yields True. `begin` starts a transaction, and the caller commits it.
+    """
     for level in LEVELS:
         for table in ("sample", "vm_sample"):
             while starts := _chunks_to_thin(connection, table, branch, level, now_ns):

@@ -70,8 +70,11 @@ def failure_brief(
     worse: Assessment,
     failure: Failure | None = None,
 ) -> Brief:
-    """Return what a failure does. `worse`: the problems that it causes. `failure`: what fails, if it's nodes or a
-    place. The answer then has the color of their verdict."""
+    """Return what a failure does.
+
+    `worse`: the problems that it causes. `failure`: what fails, if it's nodes or a place. The answer then has the color
+    of their verdict.
+    """
     before = trial.before
     restarts = replace(restarts, down_seconds=max((fate.down_seconds or 0.0 for fate in trial.fates), default=0.0))
     verdict = None if failure is None else _verdict(trial, failure)

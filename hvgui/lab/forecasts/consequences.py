@@ -32,8 +32,10 @@ def assess_world(world: World) -> Assessment:
 
 
 def consequences(before: Cluster, after: World, ended: Iterable[Task] = (), *, failures: bool = True) -> Assessment:
-    """Return what is worse in a simulation that has run ahead. `ended`: tasks whose clients count. `failures`: the
-    simulation has all VMs, and N-1 capacity is wanted."""
+    """Return what is worse in a simulation that has run ahead.
+
+    `ended`: tasks whose clients count. `failures`: the simulation has all VMs, and N-1 capacity is wanted.
+    """
     worsening = worsened(before, after.cluster, node_cpu_shares(after), failures=failures)
     return replace(with_statements(worsening, lost_clients(before, ended)), assumed=(_NOTHING_ELSE, *worsening.assumed))
 

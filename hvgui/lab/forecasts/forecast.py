@@ -124,8 +124,10 @@ class ForecastRun(msgspec.Struct, frozen=True):
 
 
 def reduced_state(world: World, request: Asked, variant: Variant = Variant.AS_IT_IS, at: NodeId | None = None) -> bytes:
-    """Return the part of the simulation that matters for a request, as bytes. With `variant`, the VM's disks are
-    elsewhere in it. With `at`, the VM is on that node."""
+    """Return the part of the simulation that matters for a request, as bytes.
+
+    With `variant`, the VM's disks are elsewhere in it. With `at`, the VM is on that node.
+    """
     beside = world.cluster.vms_on(at) if at is not None else ()
     small = narrowed(world, _vms_that_matter(world.cluster, request) | frozenset(beside))
     vm = getattr(request, "vm", None)

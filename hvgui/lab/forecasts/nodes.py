@@ -361,8 +361,10 @@ def _vm_count_text(count: int) -> str:
 
 
 def forecast_destinations(world: World, on_progress: Callable[[float], None] = lambda _: None) -> dict[VmId, NodeId]:
-    """Return the next node of each VM that will leave its node if no further request is made. The simulation isn't
-    changed."""
+    """Return the next node of each VM that will leave its node if no further request is made.
+
+    The simulation isn't changed.
+    """
     fork = world.fork()
     sink = Silent()
     deadline = time.process_time() + MAX_DESTINATION_SECONDS

@@ -34,8 +34,10 @@ def variant_of(record: ClusterRecord, vm: VirtualMachine) -> Variant:
 
 
 def with_storage(record: ClusterRecord, vm_id: VmId, variant: Variant) -> ClusterRecord:
-    """Return the cluster with the VM's disks in the other type of storage. Disks on nodes and pass-through disks stay
-    where they are."""
+    """Return the cluster with the VM's disks in the other type of storage.
+
+    Disks on nodes and pass-through disks stay where they are.
+    """
     vm = next(candidate for candidate in record.vms if candidate.id == vm_id)
     if variant is Variant.AS_IT_IS or variant_of(record, vm) is variant or _san_of(record, vm) is None:
         return record

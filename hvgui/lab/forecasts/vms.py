@@ -85,8 +85,10 @@ def recorder_for(world: World, request: Request) -> MemoryRecorder:
 
 
 def memory_forecast_text(cluster: Cluster, course: MemoryCourse) -> tuple[tuple[VmId, int, float], ...]:
-    """Return which VMs get memory (above 0) or release it, how many bytes, and until when. The largest change comes
-    first."""
+    """Return which VMs get memory (above 0) or release it, how many bytes, and until when.
+
+    The largest change comes first.
+    """
     present_bytes = [cluster.vms[vm].assigned_bytes if vm in cluster.vms else 0 for vm in course.vms]
     rows = np.vstack((np.array([present_bytes], dtype=np.float64), course.assigned_bytes))
     changes = []

@@ -58,7 +58,7 @@ def _absent_nodes_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
 
 
 def _gap_fix(cluster: Cluster, gap: FactGap) -> HealthFix:
-    """The nodes of a cluster are often alike, so the memory that was assumed may only need confirming."""
+    # The nodes of a cluster are often alike, so the memory that was assumed may only need confirming.
     if gap.topic is Topic.TABLE_QUESTION:
         question = " ".join((*gap.notes, "Does the lab have all VMs at their full size?"))
         return offered(cluster, "Confirm", gap_remedy(cluster, gap), [ConfirmTable()], question)

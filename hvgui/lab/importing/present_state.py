@@ -231,7 +231,7 @@ def _with_witness(record: ClusterRecord, is_online: bool | None) -> ClusterRecor
 
 
 def _with_witness_vote(record: ClusterRecord) -> ClusterRecord:
-    """A light reading only has the votes of nodes. A dynamic witness has none beside an odd number of them."""
+    # A light reading only has the votes of nodes. A dynamic witness has none beside an odd number of them.
     is_dynamic = record.profile.features.dynamic_quorum and record.profile.failures.dynamic_witness
     node_votes = sum(node.is_member and node.has_vote for node in record.nodes)
     if is_dynamic and node_votes > 1 and node_votes % 2 == 1:

@@ -230,7 +230,7 @@ def _place_name(details: EventDetails) -> str:
 
 
 def _end_of(outage: Outage) -> int | None:
-    """An outage ends with the wait of its last VM. One that has stopped no VM lasts until everything is repaired."""
+    # An outage ends with the wait of its last VM. One that has stopped no VM lasts until everything is repaired.
     if outage.has_isolated_node or any(course.recovery is VmRecovery.WAITING for course in outage.vms.values()):
         return None
     ends_ns = [course.changed_ns for course in outage.vms.values()]

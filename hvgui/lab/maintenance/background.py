@@ -155,7 +155,7 @@ class PlanInProgress:
         return not self.is_called_off
 
     def _results(self, calculate: _Calculate, workers: int, state: bytes, jobs: Sequence[Job]) -> Results:
-        """Only as many jobs as there are workers are submitted, so that each can be canceled while it runs."""
+        # Only as many jobs as there are workers are submitted, so that each can be canceled while it runs.
         waiting = enumerate(jobs)
         running: dict[Future[Any], tuple[int, RemoteCalculation[object]]] = {}
         try:

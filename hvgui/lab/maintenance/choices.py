@@ -136,7 +136,7 @@ def _node_mistakes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[st
 
 
 def _vm_mistakes(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
-    """An unknown name must not silently protect nothing."""
+    # An unknown name must not silently protect nothing.
     for vm in choices.protected_vms:
         if vm not in cluster.vms:
             yield f"Virtual machine {vm} wasn't found in this cluster."

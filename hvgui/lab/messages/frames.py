@@ -344,8 +344,10 @@ class Span(msgspec.Struct, frozen=True):
 
 
 class MemoryCourse(msgspec.Struct, frozen=True, eq=False):
-    """The forecast memory of a node's VMs for each second of the next minute. Columns as `vms`, rows as
-    `times_seconds`."""
+    """The forecast memory of a node's VMs for each second of the next minute.
+
+    Columns as `vms`, rows as `times_seconds`.
+    """
 
     node: NodeId
     times_seconds: NDArray[np.float64]

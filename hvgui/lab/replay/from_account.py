@@ -149,7 +149,7 @@ def _stops_ns(account: IncidentAccount, part: IncidentPart) -> list[int]:
 
 
 def _partitions(cut_off: Sequence[tuple[NodeId, _Absence]]) -> Iterator[PlannedStep]:
-    """A network has one partition at a time, so each change names all nodes that are cut off then."""
+    # A network has one partition at a time, so each change names all nodes that are cut off then.
     changes = [(absence.began_ns, False, node) for node, absence in cut_off]
     for node, absence in cut_off:
         if absence.ended_ns is not None:
@@ -167,7 +167,7 @@ def _partitions(cut_off: Sequence[tuple[NodeId, _Absence]]) -> Iterator[PlannedS
 
 
 def _until_first_resume(account: IncidentAccount, part: IncidentPart) -> IncidentPart:
-    """No event tells when a volume is back, and a lost node can prolong its span. A VM that continues tells it."""
+    # No event tells when a volume is back, and a lost node can prolong its span. A VM that continues tells it.
     volumes = [failed for failed in account.parts if failed.kind is IncidentPartKind.VOLUME]
     if volumes != [part] or not account.nodes or [span.state for span in part.spans] != [SpanState.UNKNOWN]:
         return part

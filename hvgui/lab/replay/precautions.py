@@ -58,7 +58,7 @@ def _is_possible(cluster: Cluster, precaution: Precaution) -> bool:
 
 
 def _waits(cluster: Cluster, interrupted: Sequence[VirtualMachine]) -> Iterator[Precaution]:
-    """A shorter wait helps after a crash. The usual one can help where a short one has restarted VMs in vain."""
+    # A shorter wait helps after a crash. The usual one can help where a short one has restarted VMs in vain.
     present_seconds = cluster.resiliency.default_period_seconds
     usual_seconds = ResiliencySettings().default_period_seconds
     patient = [vm for vm in interrupted if vm.resiliency_seconds > _SHORT_WAIT_SECONDS]
@@ -101,7 +101,7 @@ def _priorities(cluster: Cluster, interrupted: Sequence[VirtualMachine], unchang
 
 
 def _separations(cluster: Cluster, interrupted: set[str]) -> Iterator[Precaution]:
-    """Only for VMs that Health would keep apart. Any VM gains from not being on the node that fails."""
+    # Only for VMs that Health would keep apart. Any VM gains from not being on the node that fails.
     groups = [(name, vms) for name, vms in groups_on_one_node(cluster) if all(vm.name in interrupted for vm in vms)]
     for name, vms in groups[:_MAX_ALTERNATIVES]:
         moves = moves_apart(cluster, vms)

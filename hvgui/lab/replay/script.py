@@ -129,7 +129,7 @@ def play(script: ReplayScript, precaution: Precaution | None, pause: Pause) -> R
 
 
 def _belongs(outage: IncidentAccount, script: ReplayScript) -> bool:
-    """With a precaution, one outage can fall into several. Random failures can add others before and after it."""
+    # With a precaution, one outage can fall into several. Random failures can add others before and after it.
     # To a lab, the restart of a node that somebody has asked for is a drain, even if it stops VMs.
     if outage.kind is not IncidentKind.OUTAGE and not (script.is_measured and outage.vms):
         return False

@@ -104,8 +104,11 @@ class ClusterSession(QuestionsOnCopies):
     def forecast(
         self, request: Asked, variant: Variant = Variant.AS_IT_IS, at: NodeId | None = None
     ) -> Future[Forecast]:
-        """Forecast what one or more requests would do now. It cancels an older forecast that hasn't begun. `variant`:
-        with the VM's disks elsewhere. `at`: with the VM on that node."""
+        """Forecast what one or more requests would do now.
+
+        It cancels an older forecast that hasn't begun. `variant`: with the VM's disks elsewhere. `at`: with the VM on
+        that node.
+        """
         from hvgui.lab.forecasts.start_forecast import start_forecast  # noqa: PLC0415  a lab opens without forecasts
 
         return start_forecast(self._ask_world, self._pool, request, variant, at)

@@ -96,8 +96,10 @@ class QuestionsOnCopies(ABC):
         """Return the stored data from which an outage can be replayed."""
 
     def plan(self, wish: Wish, loads: LoadBasis = LoadBasis.USUAL) -> Future[BalancePlan]:
-        """Return a plan that balances the cluster. A newer call cancels an older one. The future may have a
-        LabError."""
+        """Return a plan that balances the cluster.
+
+        A newer call cancels an older one. The future may have a LabError.
+        """
         return self._ask_in_process(self._plans, partial(plan_balance_from_state, wish=wish, loads=loads))
 
     @property
@@ -106,8 +108,10 @@ class QuestionsOnCopies(ABC):
         return self._plans.fraction
 
     def study(self, cases: Sequence[WhatIfCase], like: VmId | None = None) -> Study:
-        """Start a what-if analysis on copies of the simulation. It also finds out how many more VMs fit. A newer one
-        cancels an older one."""
+        """Start a what-if analysis on copies of the simulation.
+
+        It also finds out how many more VMs fit. A newer one cancels an older one.
+        """
         from hvgui.lab.what_if.background import StudyRunner  # noqa: PLC0415  a lab opens without it
 
         self._studies = self._studies or StudyRunner()
@@ -177,18 +181,24 @@ class QuestionsOnCopies(ABC):
         return self._ask_in_process(self._cases, partial(worker_calls.try_case, case=case))
 
     def room_left(self, like: VmId | None = None) -> Future[RoomLeft | None]:
-        """Return how many more VMs like the given one fit, by default of the most common size. None: there is no such
-        VM, or no node is up."""
+        """Return how many more VMs like the given one fit, by default of the most common size.
+
+        None: there is no such VM, or no node is up.
+        """
         return self._ask_in_process(self._rooms, partial(worker_calls.room_left, like=like))
 
     def landings(self) -> Future[dict[VmId, NodeId]]:
-        """Return the next node of each VM that will leave a draining, isolated or failed node. A newer call cancels an
-        older one."""
+        """Return the next node of each VM that will leave a draining, isolated or failed node.
+
+        A newer call cancels an older one.
+        """
         return self._ask_in_process(self._landings, worker_calls.destinations)
 
     def milestones(self) -> Future[Milestones]:
-        """Return when drains will end, nodes will join and failed VMs will run again. A newer call cancels an older
-        one."""
+        """Return when drains will end, nodes will join and failed VMs will run again.
+
+        A newer call cancels an older one.
+        """
         return self._ask_in_process(self._milestones, worker_calls.milestones)
 
     def job_ends(self) -> Future[JobEnds]:
@@ -211,8 +221,10 @@ class QuestionsOnCopies(ABC):
         return self._ask_in_process(self._pairs, partial(worker_calls.side_by_side, question=question))
 
     def preview(self, question: PreviewQuestion) -> Future[Preview]:
-        """Return the performance data that requests would lead to. Each open dialog has its own preview, so the caller
-        cancels the one that it no longer needs."""
+        """Return the performance data that requests would lead to.
+
+        Each open dialog has its own preview, so the caller cancels the one that it no longer needs.
+        """
         return self._ask_in_process(
             LongQuestions(self._pool, self._reader), partial(worker_calls.preview, question=question)
         )
@@ -223,8 +235,10 @@ class QuestionsOnCopies(ABC):
         return self._ask_in_process(LongQuestions(self._pool, self._reader), work)
 
     def on_each_release(self, question: MishapQuestion) -> Future[tuple[ReleaseCourse, ...]]:
-        """Return what a failure would do to the cluster on each release of Windows Server. A newer call cancels an
-        older one."""
+        """Return what a failure would do to the cluster on each release of Windows Server.
+
+        A newer call cancels an older one.
+        """
         return self._ask_in_process(self._releases, partial(worker_calls.releases, question=question))
 
     @property

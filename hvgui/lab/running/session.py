@@ -189,8 +189,10 @@ class Session(ClusterSession):
             self._pool.warm_up()
 
     def work(self) -> bool:
-        """Run the simulation on the caller's thread instead of `start`, one step at a time. Returns False if there is
-        nothing left to do."""
+        """Run the simulation on the caller's thread instead of `start`, one step at a time.
+
+        Returns False if there is nothing left to do.
+        """
         if self._thread is not None or self._is_closed:
             raise RuntimeError("can't step a session manually if it is closed or has its own thread")
         if not self._is_stepped_manually:
@@ -228,8 +230,10 @@ class Session(ClusterSession):
         self._post(self._loop.pause_with_whole_graphs)
 
     def set_speed(self, speed: float) -> None:
-        """Set how many simulated seconds pass per second, or AS_FAST_AS_POSSIBLE. Raises ValueError unless it's above
-        0."""
+        """Set how many simulated seconds pass per second, or AS_FAST_AS_POSSIBLE.
+
+        Raises ValueError unless it's above 0.
+        """
         if math.isnan(speed) or speed <= 0.0:
             raise ValueError(f"The speed must be above 0, not {speed}.")
         self._post(partial(self._loop.set_speed, speed))
@@ -286,8 +290,10 @@ class Session(ClusterSession):
         return answer
 
     def keep_arrangement(self, text: str) -> None:
-        """Save the folders and saved searches of the window. For a read-only lab, they are saved when you save it
-        elsewhere."""
+        """Save the folders and saved searches of the window.
+
+        For a read-only lab, they are saved when you save it elsewhere.
+        """
         self._arrangement = text
         self._is_arrangement_kept = False
         self._post(self._write_arrangement)
@@ -367,8 +373,10 @@ class Session(ClusterSession):
         return self._post_to_history(partial(self._loop.past.rename_branch, branch, name))
 
     def delete_branch(self, branch: int) -> Future[Receipt]:
-        """Delete a branch permanently. Refused if it is the current one or shown (`branch-in-use`), or others begin
-        from it (`has-branches`)."""
+        """Delete a branch permanently.
+
+        Refused if it is the current one or shown (`branch-in-use`), or others begin from it (`has-branches`).
+        """
         return self._post_to_history(partial(self._loop.past.delete_branch, branch))
 
     def compare(

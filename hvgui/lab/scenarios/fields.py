@@ -163,8 +163,10 @@ def read_field(table: Table, name: str, kind: Any, cluster: ClusterRecord, key: 
 
 
 def with_given_fields(table: Table, before: R, *names: str, cluster: ClusterRecord | None = None, **keys: str) -> R:
-    """Return the record with the fields that are given. `keys`: those whose key isn't their name. Raises
-    ScenarioError."""
+    """Return the record with the fields that are given.
+
+    `keys`: those whose key isn't their name. Raises ScenarioError.
+    """
     kinds = {field.name: field.type for field in msgspec.structs.fields(before)}
     wanted = dict.fromkeys(names, "") | keys
     values = {

@@ -295,8 +295,10 @@ def _assigned_bytes(vm: VirtualMachine, memory: GuestMemory) -> int:
 
 
 def read_memory(table: Table, before: GuestMemory | None) -> GuestMemory:
-    """Return the memory from `memory`, `regions` and `zero_share` of a `[[vm]]`. Values that aren't given stay as they
-    are."""
+    """Return the memory from `memory`, `regions` and `zero_share` of a `[[vm]]`.
+
+    Values that aren't given stay as they are.
+    """
     settings = _read_vm_memory(table, None if before is None else before.settings)
     zero_share = table.number("zero_share", 0.0, 1.0)
     written = table.tables("regions")
@@ -311,8 +313,10 @@ def read_memory(table: Table, before: GuestMemory | None) -> GuestMemory:
 
 
 def read_load(table: Table, before: Load) -> Load:
-    """Return the load from a `load` table: `cpu` and `memory` as shares, `disk_iops`, and `network` as a rate. Each is
-    a number or a curve."""
+    """Return the load from a `load` table: `cpu` and `memory` as shares, `disk_iops`, and `network` as a rate.
+
+    Each is a number or a curve.
+    """
     inner = table.table("load")
     if inner is None:
         return before

@@ -28,7 +28,7 @@ def _has_no_domain(_: Cluster, node: Node) -> bool:
 
 
 def _has_no_updates(cluster: Cluster, node: Node) -> bool:
-    """A lab without a record of its gaps can't tell an empty list from one that wasn't read."""
+    # A lab without a record of its gaps can't tell an empty list from one that wasn't read.
     return not node.installation.updates and not cluster.gaps.is_recorded
 
 

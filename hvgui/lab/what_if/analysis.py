@@ -69,8 +69,10 @@ Watcher = Callable[[int, int], bool]
 def cases_of(
     cluster: Cluster, most_nodes: int = 1, *, drains: bool = True, load: bool = True
 ) -> tuple[WhatIfCase, ...]:
-    """Return the usual cases: each node fails, or is drained, or the load is 10% higher. `most_nodes`: how many fail
-    together at most. Sites, racks, chassis and the drives of a pool are included."""
+    """Return the usual cases: each node fails, or is drained, or the load is 10% higher.
+
+    `most_nodes`: how many fail together at most. Sites, racks, chassis and the drives of a pool are included.
+    """
     up = up_nodes(cluster)
     cases = [case for count in range(1, most_nodes + 1) for case in crashes_of(up, count)]
     cases += (*fault_domain_cases(cluster), *drive_cases(cluster, with_nodes=most_nodes > 1))
@@ -97,8 +99,10 @@ def fault_domain_cases(cluster: Cluster) -> tuple[WhatIfCase, ...]:
 
 
 def drive_cases(cluster: Cluster, *, with_nodes: bool) -> tuple[WhatIfCase, ...]:
-    """Return the failure of the most important drive of each node. `with_nodes`: also that of each node together with
-    the most important drive of the others."""
+    """Return the failure of the most important drive of each node.
+
+    `with_nodes`: also that of each node together with the most important drive of the others.
+    """
     up = up_nodes(cluster)
     outage = present_outage(cluster)
     repairing = {(repair.node, repair.drive) for volume in cluster.pool.volumes for repair in volume.repairs}
@@ -194,8 +198,11 @@ def report_of(
     *,
     cpu_shares: CpuShares | None = None,
 ) -> WhatIfReport:
-    """Return the report of several cases. `whole`: how many there should have been. `present`: the assessment
-    of the cluster, if the caller has one. Otherwise it's made with `cpu_shares`."""
+    """Return the report of several cases.
+
+    `whole`: how many there should have been. `present`: the assessment of the cluster, if the caller has one. Otherwise
+    it's made with `cpu_shares`.
+    """
     verdicts = FailureVerdicts(cluster)
     outcomes = [with_verdict(verdicts, outcome) for outcome in outcomes]
     if present is None:
@@ -351,8 +358,10 @@ def _power_saving_text(cluster: Cluster) -> str:
 
 
 def failure_matrix(report: WhatIfReport, nodes: Sequence[NodeId]) -> list[list[int | None]]:
-    """Return for each pair of nodes how many VMs stay offline if both fail, and for each node if it fails alone. None:
-    not tried."""
+    """Return for each pair of nodes how many VMs stay offline if both fail, and for each node if it fails alone.
+
+    None: not tried.
+    """
     crashes = (outcome for outcome in report.outcomes if outcome.case.kind is WhatIfKind.CRASH)
     offline_counts = {outcome.case.nodes: len(outcome.stays_down) for outcome in crashes}
     return [[offline_counts.get(tuple(sorted({first, second}))) for second in nodes] for first in nodes]
@@ -395,8 +404,10 @@ def present_warnings(present: Assessment) -> Iterator[str]:
 
 
 def tolerated_failures(outcomes: Sequence[WhatIfOutcome], up: int) -> int:
-    """Return how many nodes may fail at the same time, in any combination, as far as it was tried. `up`: the number of
-    running nodes."""
+    """Return how many nodes may fail at the same time, in any combination, as far as it was tried.
+
+    `up`: the number of running nodes.
+    """
     survives = 0
     for count in range(1, up + 1):
         losses = _crashes_of_size(outcomes, count)

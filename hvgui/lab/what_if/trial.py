@@ -260,8 +260,10 @@ def _scaled_curve(curve: LoadCurve, factor: float) -> LoadCurve:
 
 
 def remaining_capacity(cluster: Cluster, like: VmId | None = None) -> RoomLeft | None:
-    """Return how many more VMs like this one fit, by default of the most common size. None: there is no such VM, or no
-    node is up."""
+    """Return how many more VMs like this one fit, by default of the most common size.
+
+    None: there is no such VM, or no node is up.
+    """
     like = most_common_vm(cluster) if like is None else like
     if like is None or like not in cluster.vms or not any(node.is_up for node in cluster.nodes.values()):
         return None

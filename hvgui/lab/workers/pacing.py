@@ -133,8 +133,10 @@ class DutyCycle:
 
 
 class ProcessorShare:
-    """Decides when the simulation may continue after a pause. `others` returns the processor time of the window's
-    thread, or None if it's unknown."""
+    """Decides when the simulation may continue after a pause.
+
+    `others` returns the processor time of the window's thread, or None if it's unknown.
+    """
 
     def __init__(self, others: Callable[[], float] | None) -> None:
         self._others = others
@@ -176,8 +178,10 @@ class ProcessorShare:
 
 
 def main_thread_clock() -> Callable[[], float] | None:
-    """Return a function that returns the processor time of the main thread. None: the system has none (macOS,
-    Windows)."""
+    """Return a function that returns the processor time of the main thread.
+
+    None: the system has none (macOS, Windows).
+    """
     clock_of = getattr(time, "pthread_getcpuclockid", None)
     ident = threading.main_thread().ident
     read = getattr(time, "clock_gettime", None)

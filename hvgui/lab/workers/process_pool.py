@@ -93,8 +93,11 @@ class WorkerPool(Executor):
         is_low_priority: bool = False,
         closed_error: Callable[[], Exception] | None = None,
     ) -> None:
-        """`executor` is used instead of processes, and its owner shuts it down. `load` is called once in each worker
-        and creates its `worker_data`. `closed_error` creates the exception that ends work after `shutdown`."""
+        """`executor` is used instead of processes, and its owner shuts it down.
+
+        `load` is called once in each worker and creates its `worker_data`. `closed_error` creates the exception that
+        ends work after `shutdown`.
+        """
         self._size = pool_size(size)
         self._is_low_priority = is_low_priority
         self._executor = self._borrowed = executor

@@ -137,7 +137,7 @@ class RecordingClock:
         return max(possible_ms, default=now_ms)
 
     def _follow_daylight_saving(self, time_ms: int) -> None:
-        """A cluster with this computer's offset changes it at the same moment, unless a full reading says otherwise."""
+        # A cluster with this computer's offset changes it at the same moment, unless a full reading says otherwise.
         latest = self.history.latest
         before_minutes = self._computer_offset_minutes
         self._computer_offset_minutes = computer_offset_minutes(time_ms + latest.ahead_ms)

@@ -103,8 +103,11 @@ class FollowedSession(ClusterSession):
         *,
         listener: Callable[[Update], object] | None = None,
     ) -> None:
-        """Without a source, the recording is only shown. Connecting fails if a `recording` that is given as a path
-        can't be written. `listener` gets each update on the session's thread, instead of frames for a window."""
+        """Without a source, the recording is only shown.
+
+        Connecting fails if a `recording` that is given as a path can't be written. `listener` gets each update on the
+        session's thread, instead of frames for a window.
+        """
         name = source.origin.cluster if source is not None else ""
         path = recording if isinstance(recording, Path) else Path(name)
         super().__init__(path, name, is_read_only=True)
@@ -459,7 +462,7 @@ class FollowedSession(ClusterSession):
         return path
 
     def _check_identity(self, full: FullReading) -> None:
-        """A name can lead to another cluster, such as after a change of the VPN."""
+        # A name can lead to another cluster, such as after a change of the VPN.
         if self._recorder is None or self._identity is None:
             return
         if difference := ClusterIdentity.of(full).difference_from(self._identity):

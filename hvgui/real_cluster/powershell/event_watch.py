@@ -22,7 +22,10 @@ _SLOWDOWN = 5
 
 
 class EventWatch:
-    """Each reading opens a remote shell, so a node is only read often while something happens to it."""
+    """Tracks how far each node's event logs have been read.
+
+    Each reading opens a remote shell, so a node is only read often while something happens to it.
+    """
 
     def __init__(self) -> None:
         self.has_begun = False
@@ -53,7 +56,7 @@ class EventWatch:
         return last.asked_ms < self._changed_ms.get(last.computer, 0) + AFTER_CHANGE_MS
 
     def notice_changes(self, reading: LightReading) -> None:
-        """Note the nodes whose VMs have changed their states. All log a change of a node or a volume."""
+        """Note which nodes have new events: a VM's change affects its own node, and any other change all nodes."""
         nodes = {(node.name, node.state, node.silence) for node in reading.nodes}
         volumes = {(volume.name, volume.state) for volume in reading.volumes}
         vms: dict[str, list[object]] = {node.name: [] for node in reading.nodes}
@@ -89,7 +92,10 @@ class EventWatch:
         self._marks[excerpt.key] = f"{excerpt.log.value},{excerpt.last_record_id},{excerpt.until_ms}"
 
     def _clock_ahead_ms(self, heard: Heard, node_ms: int) -> int:
-        """The quick query of the clock is more exact, unless the clock has been set since."""
+        """Return how far a node's clock is ahead of the reader's.
+
+        The quick query of the clock is more exact, unless the clock has been set since.
+        """
         ahead_ms = 0
         if clock := self._clocks.get(heard.computer):
             for row in clock.rows.clocks or ():
@@ -98,5 +104,8 @@ class EventWatch:
 
 
 def _nearest_possible_ms(ahead_ms: int, node_ms: int, heard: Heard) -> int:
-    """A node has looked at its clock between the question and the answer."""
+    """Return the clock offset nearest to `ahead_ms` that the answer allows.
+
+    A node has looked at its clock between the question and the answer.
+    """
     return min(max(ahead_ms, node_ms - heard.answered_ms), node_ms - heard.asked_ms)

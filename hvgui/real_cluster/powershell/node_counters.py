@@ -134,7 +134,7 @@ def _vm_cpu_shares(before: tuple[ProcessorRow, ...] | None, after: tuple[Process
 
 
 def _vm_and_processor(row: ProcessorRow) -> tuple[str, str]:
-    """An instance is called `SQL01:Hv VP 0`. That of a second VM of this name may end with `#1`."""
+    # An instance is called `SQL01:Hv VP 0`. That of a second VM of this name may end with `#1`.
     vm, _, processor = row.name.rpartition(":")
     return instance_key(vm), processor.partition("#")[0]
 

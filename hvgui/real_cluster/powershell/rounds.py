@@ -150,7 +150,7 @@ class Rounds:
                 self._ask_events(node, now_ms)
 
     def _ask_events(self, node: str, now_ms: int) -> None:
-        """No round waits for this answer. The node's clock is read with it, because a restart may have changed that."""
+        # No round waits for this answer. The node's clock is read with it, because a restart may have changed that.
         if self.questions.is_late(node, Part.STATES, now_ms):
             return
         is_urgent = self.events.is_urgent(self.questions.last(node, Part.EVENTS), now_ms)
@@ -174,7 +174,7 @@ class Rounds:
             self._ask(self.host, Part.STORAGE, now_ms)
 
     def _rank(self, host: str, now_ms: int) -> tuple[int, bool]:
-        """The longer ago a computer has failed to answer for the cluster, the better. So each gets its turn."""
+        # The longer ago a computer has failed to answer for the cluster, the better. So each gets its turn.
         last = self.questions.last(host, Part.CLUSTER)
         failed_ms = last.answered_ms if last is not None and last.failure is not None else 0
         is_late = self.questions.is_late(host, Part.STATES, now_ms)

@@ -15,7 +15,10 @@ _MAX_NEW_VMS = 20
 
 
 class VmReadingPlan:
-    """Each node reads what is wanted of it in one run. Whatever that doesn't settle is left to a full reading."""
+    """Decides when single VMs are read.
+
+    Each node reads what is wanted of it in one run. Whatever that doesn't settle is left to a full reading.
+    """
 
     def __init__(self, full_plan: FullReadingPlan) -> None:
         self._full_plan = full_plan

@@ -247,7 +247,7 @@ class SimulatedCluster:
         return self._vm_readings[vm.id]
 
     def _with_guest(self, reading: VmReading, vm: VirtualMachine) -> VmReading:
-        """The simulation has no addresses and no past, so they are made up."""
+        # The simulation has no addresses and no past, so they are made up.
         made_up_ms = self.now_ms - (3 + vm.id % 20) * 86_400_000
         self._started_ms[vm.id] = self._started_ms.get(vm.id, made_up_ms) or self.now_ms
         reading = replace(reading, started_ms=self._started_ms[vm.id])
@@ -256,7 +256,7 @@ class SimulatedCluster:
         return replace(reading, heartbeat=GuestHeartbeat.OK, addresses=(f"10.20.{vm.id // 200}.{10 + vm.id % 200}",))
 
     def _role_state(self, vm: VirtualMachine, node: Node) -> VmState | None:
-        """A role is online, offline or failed. That of an isolated node is unmonitored."""
+        # A role is online, offline or failed. That of an isolated node is unmonitored.
         if node.state is NodeState.ISOLATED:
             return None
         if vm.state.holds_memory or self._seems_online(vm):

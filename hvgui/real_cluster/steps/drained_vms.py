@@ -10,7 +10,7 @@ _MAX_GAP_MS = 60_000
 
 
 class DrainedVms:
-    """Only knows of pauses that it has watched from their beginning."""
+    """The VMs that each node had when it was paused. It only knows of pauses that it has watched from the start."""
 
     def __init__(self) -> None:
         self.by_node: dict[NodeId, frozenset[VmId]] = {}

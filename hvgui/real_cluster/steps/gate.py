@@ -64,8 +64,11 @@ class _ProposalQuery(NamedTuple):
 
 
 class ChangeGate:
-    """Create it before its session starts. Public methods may be called from any thread, and their futures may hold a
-    LabError with the reason. Only the window creates one, so that commands and programs can't change a cluster."""
+    """Create it before its session starts.
+
+    Public methods may be called from any thread, and their futures may hold a LabError with the reason. Only the window
+    creates one, so that commands and programs can't change a cluster.
+    """
 
     def __init__(self, session: FollowedSession, sender: StepSender) -> None:
         self.user = signed_in_user()
@@ -168,7 +171,7 @@ class ChangeGate:
         return last, cluster
 
     def _require_read(self, request: Request, cluster: Cluster) -> None:
-        """The window opens before the settings are read. Until then, they are assumed or those of a recording."""
+        # The window opens before the settings are read. Until then, they are assumed or those of a recording.
         kind = kind_for(request)
         if not kind.is_forecast:
             return

@@ -67,7 +67,7 @@ class StepJournal:
         return self._session.record_step(record)
 
     def _next_time_ms(self, step_id: str) -> int:
-        """A step's records are read in the order of their times, and the clock can be set back."""
+        # A step's records are read in the order of their times, and the clock can be set back.
         step = self._by_id[step_id]
         return max(self._session.now_ms(), (step.end or step.sent).time_ms)
 
@@ -147,7 +147,7 @@ class StepJournal:
         self._session.read_vm(self._present_node(goal), goal.vm, goal.name.strip())
 
     def _present_node(self, goal: StepGoal) -> str:
-        """The VM may have moved since its step was sent."""
+        # The VM may have moved since its step was sent.
         last = self._session.follower.last
         if last is None:
             return goal.node

@@ -81,7 +81,7 @@ class OpenStep:
         self.answered_ms = read_ms
 
     def _cause_while_script_runs(self, evidence: StepEvidence, read_ms: int) -> StepCause | None:
-        """It isn't documented whether a command that waits for its work returns when that is stopped."""
+        # It isn't documented whether a command that waits for its work returns when that is stopped.
         can_send_until_ms = self.sent.time_ms + SEND_WITHIN_MS
         is_quiet = read_ms > max(can_send_until_ms, self.quiet_from_ms) + ANSWER_AGE_MS
         if self.is_canceled and is_quiet and evidence is StepEvidence.NOT_REACHED and not self.has_vm_failed:

@@ -35,7 +35,7 @@ else:
     import fcntl
 
     def _hold(output: IO[bytes]) -> None:
-        """A process that inherits the file keeps this lock until it ends."""
+        # A process that inherits the file keeps this lock until it ends.
         fcntl.flock(output, fcntl.LOCK_EX)
 
     def _probe_lock(path: Path) -> None:

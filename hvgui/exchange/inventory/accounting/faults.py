@@ -68,7 +68,7 @@ def _node_state_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[Repor
 
 
 def _role_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
-    """The role of a VM that is off is offline, and any other role may have been stopped on purpose."""
+    # The role of a VM that is off is offline, and any other role may have been stopped on purpose.
     for section in ("resources", "groups"):
         for number, entry in parts.of_roles[section].items():
             vm = cluster.vms[number]

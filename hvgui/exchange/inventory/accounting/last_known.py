@@ -22,7 +22,10 @@ WHY_NOT_READ = "WhyNotRead"
 
 
 def with_last_known(gaps: FactGaps, cluster: Cluster, parts: ImportedParts, findings: Findings) -> FactGaps:
-    """Return the gaps with the parts that are old, and with a gap for each of their nodes that may be running."""
+    """Return `gaps` with a list of what was kept from an earlier inventory, and note each entry in `findings`.
+
+    A kept node that isn't down may still be running, so it's also reported as unanswered, unless it has a gap already.
+    """
     old_parts = (*_last_known_nodes(parts), *_last_known_vms(parts), *_last_known_queries(cluster, parts))
     for part in old_parts:
         findings.note("last known", last_known_sentence(cluster, part))
@@ -73,6 +76,7 @@ def _last_known_vms(parts: ImportedParts) -> Iterator[LastKnown]:
 
 
 def _last_known_queries(cluster: Cluster, parts: ImportedParts) -> Iterator[LastKnown]:
+    """Yield the nodes and VMs that kept earlier values because a query failed, by topic and time of reading."""
     problems = [problem for problem in parts.root.quiet_objects("problems") if problem.has(LAST_READ)]
     if not problems:
         return

@@ -55,7 +55,7 @@ def node_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFaul
 
 
 def _may_use_iscsi(host: PsObject) -> bool:
-    """If its sessions weren't read, a running initiator is the only sign."""
+    # If its sessions weren't read, a running initiator is the only sign.
     if host.has("IscsiSessions"):
         return bool(host.raw("IscsiSessions"))
     services = host.quiet_objects("Services")
@@ -104,7 +104,7 @@ def _unbound_switches(cluster: Cluster, node: Node, host: PsObject) -> Iterator[
 
 
 def _lost_adapters(cluster: Cluster, node: Node, host: PsObject, used_switches: set[str]) -> Iterator[ReportedFault]:
-    """A switch that has lost all its adapters only counts if VMs use it, and its own cluster network is up."""
+    # A switch that has lost all its adapters only counts if VMs use it, and its own cluster network is up.
     states = {adapter.text("Name"): adapter.text("MediaConnectState") for adapter in host.quiet_objects("NetAdapters")}
     down = {name for name, state in states.items() if state.lower() not in ("", "1", "connected")}
     lost_links = {link.adapter.lower() for link in cluster.links.values() if link.node == node.id and not link.up}
@@ -120,7 +120,7 @@ def _lost_adapters(cluster: Cluster, node: Node, host: PsObject, used_switches: 
 
 
 def _clocks(hosts: Hosts) -> Iterator[ReportedFault]:
-    """The collector's own clock may be wrong too. It only decides between two nodes that disagree."""
+    # The collector's own clock may be wrong too. It only decides between two nodes that disagree.
     read_offsets = ((node.name, host.number("ClockOffsetSeconds")) for node, host in hosts)
     offsets = {
         name: seconds for name, seconds in read_offsets if seconds is not None and abs(seconds) < _LONGEST_SECONDS
@@ -174,7 +174,7 @@ def _migration_listeners(hosts: Hosts) -> Iterator[ReportedFault]:
 
 
 def _should_listen(node: Node, host: PsObject) -> bool:
-    """A stopped service or a setting that is off has its own finding."""
+    # A stopped service or a setting that is off has its own finding.
     if not host.has("MigrationPorts") or not node.is_up:
         return False
     if host.child("VMHost").flag("VirtualMachineMigrationEnabled") is False:

@@ -64,7 +64,7 @@ def _volume_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedF
 
 
 def _path_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
-    """A disk that only one of several nodes has is its own, such as the one that it starts from."""
+    # A disk that only one of several nodes has is its own, such as the one that it starts from.
     paths_of_hosts = (
         (cluster.nodes[NodeId(number)].name, paths_by_lun(host)) for number, host in parts.quiet_hosts.items()
     )
@@ -83,7 +83,7 @@ def _path_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFau
 
 
 def _missing_luns(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
-    """A LUN that most nodes have is meant for all. Sites can have their own, so there all other nodes must have it."""
+    # A LUN that most nodes have is meant for all. Sites can have their own, so there all other nodes must have it.
     by_node = {number: paths for number, host in parts.quiet_hosts.items() if (paths := paths_by_lun(host))}
     has_sites = sum(place.kind == "site" for place in places(cluster)) > 1
     fewest_nodes = max(2, len(by_node) - 1 if has_sites else len(by_node) // 2 + 1)

@@ -56,7 +56,7 @@ def _paths_beside_disks(vm: VirtualMachine, entry: PsObject) -> Iterator[str]:
 
 
 def _unknown_switches(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
-    """The lab connects such an adapter to the client network. A replica names the switches of another cluster."""
+    # The lab connects such an adapter to the client network. A replica names the switches of another cluster.
     by_node = {
         node: {switch.text("Name").lower() for switch in host.quiet_objects("Switches")}
         for node, host in parts.quiet_hosts.items()
@@ -72,7 +72,7 @@ def _unknown_switches(cluster: Cluster, parts: ImportedParts) -> Iterator[Report
 
 
 def _disks_used_twice(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
-    """The lab has the file's path only in the first VM."""
+    # The lab has the file's path only in the first VM.
     first_users = {(disk.local_node, disk.path.lower()): vm.id for vm in cluster.vms.values() for disk in vm.disks}
     for number, entry in parts.vms.listed.items():
         vm = cluster.vms[number]
@@ -90,14 +90,14 @@ def _disks_used_twice(cluster: Cluster, parts: ImportedParts) -> Iterator[Report
 
 
 def _demand_bytes(vm: VirtualMachine, parts: ImportedParts) -> int:
-    """The lab's own load won't do, because with static memory it ends at what the VM has."""
+    # The lab's own load won't do, because with static memory it ends at what the VM has.
     if (week := weekly_demand(vm, parts.measured)) is not None:
         return round(float(week.values.mean()))
     return parts.vms.listed[vm.id].quietly().memory("MemoryDemand") or 0
 
 
 def _duplicate_macs(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
-    """An address may repeat in another VLAN, or behind a switch that doesn't leave its node."""
+    # An address may repeat in another VLAN, or behind a switch that doesn't leave its node.
     inner_switches = {
         (node, switch.text("Name").lower())
         for node, host in parts.quiet_hosts.items()

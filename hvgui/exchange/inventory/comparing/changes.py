@@ -249,7 +249,7 @@ def _pairs(
 
 
 def _is_same_by_name(old: ObjectFacts, new: ObjectFacts) -> bool:
-    """A new drive in the place of one that is gone has replaced it. A VM that no node has listed may lack its ID."""
+    # A new drive in the place of one that is gone has replaced it. A VM that no node has listed may lack its ID.
     return new.what == "drive" or (new.what == "VM" and not ("name" in old.facts and "name" in new.facts))
 
 

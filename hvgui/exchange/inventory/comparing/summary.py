@@ -131,7 +131,7 @@ def _reading(cluster: Cluster, collected: str, gaps: Gaps, findings: Iterable[Fi
 
 
 def _total(sizes: Iterable[int]) -> int:
-    """A lab file holds numbers of up to 64 bits, which the sum of absurd sizes can exceed."""
+    # A lab file holds numbers of up to 64 bits, which the sum of absurd sizes can exceed.
     return min(sum(sizes), 2**63 - 1)
 
 
@@ -149,7 +149,7 @@ def _daily_history(history: Iterable[Series]) -> tuple[DailySeries, ...]:
 
 
 def _days(series: Series) -> Iterator[tuple[date, float]]:
-    """A value belongs to the day in the middle of its step, which doesn't depend on how its start is written."""
+    # A value belongs to the day in the middle of its step, which doesn't depend on how its start is written.
     start = series.start.astimezone(UTC)
     for step, value in enumerate(series.values.tolist()):
         if not isnan(value):

@@ -317,15 +317,15 @@ class PsObject:
         return self.raw(*names) is not None
 
     def text(self, *names: str, longest: int = LONGEST_NAME) -> str:
-        """A property as text; empty where it is missing."""
+        """Return a property as text; empty where it is missing."""
         return clean_text(self.raw(*names), longest)
 
     def number(self, *names: str) -> float | None:
-        """A property as a number."""
+        """Return a property as a number."""
         return self._read(as_number, "a number", names)
 
     def count(self, *names: str, most: int = 1_000_000) -> int | None:
-        """A property as a whole number of at least 0."""
+        """Return a property as a whole number of at least 0."""
         number = self.number(*names)
         if number is None:
             return None
@@ -335,7 +335,7 @@ class PsObject:
         return int(number)
 
     def size(self, *names: str) -> int | None:
-        """A property as bytes, below 2^60: a number, its text, or text with a unit."""
+        """Return a property as bytes, below 2^60: a number, its text, or text with a unit."""
         value = self.raw(*names)
         if value is None:
             return None
@@ -351,7 +351,7 @@ class PsObject:
         return round(number)
 
     def memory(self, *names: str) -> int | None:
-        """A property as bytes of memory. A value that is too small to be bytes is read as megabytes."""
+        """Return a property as bytes of memory. A value that is too small to be bytes is read as megabytes."""
         size = self.size(*names)
         if size is None or size >= MIB or size == 0:
             return size
@@ -365,7 +365,7 @@ class PsObject:
         return size
 
     def flag(self, *names: str) -> bool | None:
-        """A property as yes or no: true, 1, `True`."""
+        """Return a property as yes or no: true, 1, `True`."""
         value = as_scalar(self.raw(*names))
         if value is None or isinstance(value, bool):
             return value
@@ -376,11 +376,11 @@ class PsObject:
         return answer
 
     def span_seconds(self, *names: str) -> float | None:
-        """A property as a span of time."""
+        """Return a property as a span of time."""
         return self._read(as_span_seconds, "a duration", names)
 
     def moment(self, *names: str) -> datetime | None:
-        """A property as a date."""
+        """Return a property as a date."""
         return self._read(as_datetime, "a date", names)
 
     def one_of(self, meanings: Mapping[int | str, T], *names: str) -> T | None:
@@ -396,7 +396,7 @@ class PsObject:
         return meaning
 
     def objects(self, *names: str) -> Iterator[PsObject]:
-        """A property as a list of objects. Entries that aren't objects become findings."""
+        """Return a property as a list of objects. Entries that aren't objects become findings."""
         yield from objects_in(self.raw(*names), f"{self.where}.{names[0]}", self._findings)
 
     def quiet_objects(self, name: str) -> Iterator[PsObject]:
@@ -408,7 +408,7 @@ class PsObject:
         return PsObject(self._values, self.where, Findings())
 
     def child(self, *names: str) -> PsObject:
-        """A property as an object; an empty one where it is missing."""
+        """Return a property as an object; an empty one where it is missing."""
         value = self.raw(*names)
         if isinstance(value, list) and len(value) == 1:
             value = value[0]
@@ -422,7 +422,7 @@ class PsObject:
         return PsObject({**self._values, name: value}, self.where, self._findings)
 
     def names(self, *names: str, longest: int = LONGEST_NAME) -> tuple[str, ...]:
-        """A property as a list of names."""
+        """Return a property as a list of names."""
         texts = (clean_text(value, longest) for value in as_list(self.raw(*names)))
         return tuple(text for text in texts if text)
 

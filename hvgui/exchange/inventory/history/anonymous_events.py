@@ -130,7 +130,7 @@ def _role(text: str, names: EventNames) -> str:
 
 
 def _named_after_vm(text: str, names: EventNames) -> str:
-    """Only its name tells which VM a resource, or the role of a deleted VM, belongs to."""
+    # Only its name tells which VM a resource, or the role of a deleted VM, belongs to.
     match = _AROUND_VM_NAME.fullmatch(text)
     if match is None:
         return names.name(text)
@@ -141,7 +141,7 @@ def _named_after_vm(text: str, names: EventNames) -> str:
 
 
 def _unquoted(item: str, names: EventNames) -> str:
-    """A quotation mark may be around a name, or a part of it."""
+    # A quotation mark may be around a name, or a part of it.
     name = item.strip()
     for candidate in (name, name[1:-1]):
         if names.knows(candidate) and candidate.strip("'\"") == name.strip("'\""):

@@ -80,7 +80,7 @@ def incident_logs_of(root: PsObject, nodes: InventoryNodes) -> tuple[LogExcerpt,
 
 
 def _with_events(excerpt: LogExcerpt, events: list[WindowsEvent]) -> LogExcerpt:
-    """An inventory that hvgui has written or merged can have them in both sections."""
+    # An inventory that hvgui has written or merged can have them in both sections.
     listed = set(excerpt.events)
     all_events = [*excerpt.events, *(event for event in events if event not in listed)]
     all_events.sort(key=lambda event: event.time_ms)

@@ -110,7 +110,7 @@ class _EarlierValues:
 
 
 def _query_key(query: FailedQuery) -> tuple[str, ...]:
-    """The query of a VM or its file is still the same after the VM has moved."""
+    # The query of a VM or its file is still the same after the VM has moved.
     names = [name for kind, name in query.names.items() if kind != "node"]
     return (query.pattern, *(names or query.names.values()))
 

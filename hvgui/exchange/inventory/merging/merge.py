@@ -258,7 +258,7 @@ class _InventoryMerge:
         self._result["problems"] = [*self._problems]
 
     def _keep_written_doubts(self) -> None:
-        """The same for an inventory that was written from a lab, which has gaps and faults in place of problems."""
+        """Keep the gaps and faults that an inventory written from a lab has in place of problems."""
         if not self._is_whole:
             return
         gaps = list(filter(None, map(self._gap_of_kept_parts, entries_in(self._old, "gaps"))))

@@ -174,7 +174,7 @@ def vm_hardware_table(vm: VirtualMachine) -> dict[str, Value]:
 
 
 def _dvd_drives(vm: VirtualMachine) -> list[Value]:
-    """The lab doesn't know which disc is in which drive, so the first drives get them."""
+    # The lab doesn't know which disc is in which drive, so the first drives get them.
     if vm.dvd_slots is None and not vm.discs:
         return [{"Path": ""}]  # An empty list would say that it has no drive.
     drives: list[Value] = []

@@ -79,7 +79,7 @@ def _local_files(vm: VirtualMachine, entry: PsObject, storage: InventoryStorage)
 
 
 def _local_parents(drive: PsObject, storage: InventoryStorage) -> Iterator[str]:
-    """A local checkpoint file and the disk below it are one local disk, which the VM has already."""
+    # A local checkpoint file and the disk below it are one local disk, which the VM has already.
     child = drive.text("Path", longest=LONGEST_PATH)
     parents = drive.names("ParentPaths", longest=LONGEST_PATH) or drive.names("ParentPath", longest=LONGEST_PATH)
     for upper, parent in pairwise((child, *parents)):

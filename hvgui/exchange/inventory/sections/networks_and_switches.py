@@ -174,7 +174,7 @@ class InventoryNetworks:
         return Network(network, name, role, gateway, metric, address, is_reported_partitioned=is_parted)
 
     def _adapters_by_address(self) -> dict[tuple[NodeId, str], PsObject]:
-        """The hosts' adapters by node and address."""
+        """Return the hosts' adapters by node and address."""
         adapters: dict[tuple[NodeId, str], PsObject] = {}
         for key, host in self._nodes.hosts.items():
             node = self._nodes.find(key)
@@ -186,7 +186,7 @@ class InventoryNetworks:
         return adapters
 
     def _gateways(self, interfaces: list[PsObject]) -> set[str]:
-        """The networks on which some node has a default gateway."""
+        """Return the networks on which some node has a default gateway."""
         networks: set[str] = set()
         for interface in interfaces:
             node = self._nodes.find(interface.text("Node"))
@@ -334,7 +334,7 @@ class InventorySwitches:
                 self._findings.unsure(Topic.SWITCHES, self._node_names[node], text)
 
     def _compare_adapters(self, name: str, entries: list[tuple[NodeId, PsObject]]) -> None:
-        """If no node lists adapters for a switch, the file's source doesn't tell them."""
+        # If no node lists adapters for a switch, the file's source doesn't tell them.
         if not any(_lists_adapters(entry) for _, entry in entries):
             return
         for node, entry in entries:
@@ -344,7 +344,7 @@ class InventorySwitches:
                 self._findings.unsure(Topic.SWITCHES, self._node_names[node], text)
 
     def _assumed_kind(self, node: NodeId, switch: PsObject) -> SwitchKind:
-        """Only an external switch has physical adapters. Without them, it may as well be private."""
+        # Only an external switch has physical adapters. Without them, it may as well be private.
         if not _lists_adapters(switch):
             text = f"The type of the virtual switch {switch.text('Name')} isn't specified. External was assumed."
             self._findings.unsure(Topic.SWITCHES, self._node_names[node], text)

@@ -92,7 +92,7 @@ _VENDOR = re.compile(r"VEN_([0-9A-F]{4})", re.IGNORECASE)
 
 
 def short_name(name: str) -> str:
-    """A computer's name as a key: `NODE1.corp.example` and `node1` are the same."""
+    """Return a computer's name as a key: `NODE1.corp.example` and `node1` are the same."""
     return name.split(".", maxsplit=1)[0].strip().lower()
 
 
@@ -157,7 +157,7 @@ class InventoryNodes:
         return tuple(nodes)
 
     def versions(self) -> dict[str, str]:
-        """The version of Windows by node, where it is known."""
+        """Return the version of Windows by node, where it is known."""
         versions = {key: host.child("OperatingSystem").text("Version") for key, host in self.hosts.items()}
         return {key: version for key, version in versions.items() if version}
 
@@ -288,7 +288,7 @@ class InventoryNodes:
         return Processor(model or f"{vendor} processor", vendor, len(sockets), cores, threads, features, slat)
 
     def _compare_counts(self, name: str, sockets: list[PsObject], assumed: int, of_hyper_v: int | None) -> None:
-        """The lab takes every socket to be like the first, and Hyper-V to use them all."""
+        # The lab takes every socket to be like the first, and Hyper-V to use them all.
         by_socket = [socket.quietly().count("NumberOfLogicalProcessors") for socket in sockets]
         fewest = of_hyper_v or assumed
         if all(by_socket):

@@ -85,7 +85,7 @@ class InventoryProtection:
         return [replace(vm, protection=self._protection(vm, listed[vm.id])) if vm.id in listed else vm for vm in vms]
 
     def _age_seconds(self, moment: datetime | None) -> int | None:
-        """The nodes are asked after the reading has begun, so a moment can be a little later."""
+        # The nodes are asked after the reading has begun, so a moment can be a little later.
         if moment is None or self._collected is None or moment.year < _FIRST_YEAR:
             return None
         return max(0, round((self._collected - moment).total_seconds()))
@@ -120,7 +120,7 @@ class InventoryProtection:
         )
 
     def _failure_age_seconds(self, vm: VirtualMachine, chains: Sequence[DiskChain]) -> int | None:
-        """A failure is over if all files that the VM runs on were made after it."""
+        # A failure is over if all files that the VM runs on were made after it.
         failed = self._failures.get(vm.guid)
         if failed is None:
             return None

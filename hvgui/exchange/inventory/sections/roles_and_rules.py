@@ -94,7 +94,7 @@ class Role(msgspec.Struct):
 
 
 def guid_in(text: str) -> str:
-    """The GUID in a text, in lower case without braces; empty where there is none."""
+    """Return the GUID in a text, in lower case without braces; empty where there is none."""
     match = _GUID.fullmatch(text.strip())
     return match[1].lower() if match else ""
 
@@ -113,7 +113,7 @@ class InventoryRoles:
         self._by_guid = {role.vm_guid: role for role in self._roles.values() if role.vm_guid}
 
     def of(self, guid: str, name: str) -> Role | None:
-        """The role of a VM, marked as matched."""
+        """Return the role of a VM, marked as matched."""
         role = self._by_guid.get(guid)
         if role is None:
             by_name = self._roles.get(name.lower())
@@ -124,7 +124,7 @@ class InventoryRoles:
         return role
 
     def peek(self, guid: str) -> Role | None:
-        """The role with that VM id, without marking it."""
+        """Return the role with that VM id, without marking it."""
         return self._by_guid.get(guid)
 
     def unmatched(self) -> list[Role]:
@@ -291,7 +291,7 @@ def _volumes(record: ClusterRecord, root: PsObject) -> dict[str, tuple[VolumeId,
 
 
 def _named(root: PsObject, section: str, topic: Topic, findings: Findings) -> Iterator[tuple[str, PsObject]]:
-    """The objects of a section by their names, each name once."""
+    """Return the objects of a section by their names, each name once."""
     taken: set[str] = set()
     for entry in root.objects(section):
         name = entry.text("Name", longest=_LONGEST_NAME)
@@ -464,8 +464,10 @@ def migration_of(root: PsObject, profile: Profile, findings: Findings) -> Migrat
 
 
 def with_smb_limit(record: ClusterRecord, hosts: Mapping[str, PsObject]) -> MigrationSettings:
-    """Return the settings with the hosts' own limit for live migrations over SMB, if the cluster has none. Up to 2019
-    this is the only one."""
+    """Return the settings with the hosts' own limit for live migrations over SMB, if the cluster has none.
+
+    Up to 2019 this is the only one.
+    """
     cluster_share = record.migration.smb_limit_share
     if cluster_share is None:
         cluster_share = record.profile.smb_limit_share

@@ -68,8 +68,11 @@ class InventoryStorage:
             self._add_cluster_disk(entry)
 
     def placed(self, root: PsObject) -> tuple[tuple[San, ...], tuple[Lun, ...]]:
-        """Return the SANs and LUNs. All LUNs are on one SAN unless storage systems were added to the inventory, and no
-        inventory says how fast they are. `with_inventory_pool` later moves those of a pool."""
+        """Return the SANs and LUNs.
+
+        All LUNs are on one SAN unless storage systems were added to the inventory, and no inventory says how fast they
+        are. `with_inventory_pool` later moves those of a pool.
+        """
         if not self.luns:
             return (), ()
         rate = _SAN_RATE_PER_NODE * max(2, len(self._nodes.records))

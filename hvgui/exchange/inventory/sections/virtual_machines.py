@@ -264,7 +264,7 @@ class InventoryVms:
         return replace(vm, state=VmState.CRITICAL, is_failed=True, failed_ns=0, pending=why)
 
     def _is_replica(self, entry: PsObject, name: str, state: VmState) -> bool:
-        """A replica that isn't off has been failed over, and is what clients use."""
+        # A replica that isn't off has been failed over, and is what clients use.
         if not entry.has("ReplicationMode") or not entry.one_of(IS_REPLICA, "ReplicationMode"):
             return False
         if state is not VmState.OFF:
@@ -434,13 +434,13 @@ class InventoryVms:
         return count or 1
 
     def _has_components(self, entry: PsObject, state: VmState) -> bool:
-        """Only a lab knows that a guest has no integration components. A real one may just not send a heartbeat."""
+        # Only a lab knows that a guest has no integration components. A real one may just not send a heartbeat.
         if not self._is_of_lab or state is not VmState.RUNNING:
             return True
         return bool(entry.text("IntegrationServicesVersion")) or not NO_HEARTBEAT.get(_heartbeat(entry), False)
 
     def _possible_owners(self, role: Role | None, name: str) -> tuple[NodeId, ...] | None:
-        """Only the nodes count that both the VM's resource and that of its configuration allow."""
+        # Only the nodes count that both the VM's resource and that of its configuration allow.
         lists = () if role is None else (role.possible_owners, role.configuration_owners)
         limits = [nodes for names in lists if (nodes := self._nodes.find_all(names, name))]
         if len(limits) < sum(map(bool, lists)):
@@ -530,7 +530,7 @@ class InventoryDevices:
         return tuple(self._disk(drive, name, owner, clustered, taken) for drive in drives)
 
     def adapters(self, vm: PsObject, name: str) -> tuple[NetworkAdapter, ...]:
-        """The VM's network adapters."""
+        """Return the VM's network adapters."""
         return tuple(self._adapter(adapter, name) for adapter in vm.objects("NetworkAdapters"))
 
     def _adapter(self, adapter: PsObject, vm: str) -> NetworkAdapter:

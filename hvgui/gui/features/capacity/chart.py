@@ -32,7 +32,7 @@ _PIXELS_PER_DAY = 2
 
 
 class CapacityChart(PaintedChart):
-    """Its items are days, which the pointer and the arrow keys read."""
+    """The chart of one resource over months. Its items are days, which the pointer and the arrow keys read."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__("capacity chart", tr("Use over time"), parent)

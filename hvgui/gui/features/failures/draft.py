@@ -14,7 +14,7 @@ SIDE_LETTERS = "ABCD"
 
 @dataclass(frozen=True, kw_only=True)
 class FailureDraft(Draft):
-    """Its requests are the failures, and then their planned repairs."""
+    """What the failure form asks for: the failures, and then their planned repairs."""
 
     fault: Fault = POWER
     subject: Subject = ()

@@ -52,7 +52,7 @@ _MARKS = {
 
 
 class _ClockSinceFailure(IncidentClock):
-    """Its `local_ns` counts from the failure."""
+    """A clock whose `local_ns` counts from the failure."""
 
     def exact(self, time_ns: int) -> str:
         seconds = round(in_seconds(self.local_ns(time_ns)))
@@ -72,7 +72,7 @@ def _clock_since(failed_ns: int) -> IncidentClock:
 
 
 class _OutageChart(IncidentChartView):
-    """It can also show the account of a trial, which lies ahead."""
+    """The chart of the VMs' outages. It can also show the account of a trial, which lies ahead."""
 
     is_forecast = False
     _is_faded = False
@@ -98,7 +98,7 @@ class _OutageChart(IncidentChartView):
 
 
 class FailureGraphs(QWidget):
-    """Each part scrolls by itself."""
+    """The cluster's picture above the chart of outages. Each part scrolls by itself."""
 
     def __init__(self, job: FailureJob, view: ClusterView) -> None:
         super().__init__()

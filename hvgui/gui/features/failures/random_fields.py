@@ -21,7 +21,7 @@ _WEEK_MINUTES = 7 * 24 * 60.0
 
 
 class RandomFields:
-    """They begin with the lab's present settings."""
+    """The fields for random failures. They begin with the lab's present settings."""
 
     def __init__(self, cluster: Cluster, is_shown: Callable[[], bool]) -> None:
         chaos = cluster.chaos

@@ -16,7 +16,7 @@ from hvgui.gui.widgets.controls import hbox, push_button, spring
 
 
 class HealthPart(enum.Enum):
-    """Its value is the text of its button."""
+    """A part of the Health tab. Its value is the text of its button."""
 
     FINDINGS = "Fix first"
     WHAT_IF = "What if"

@@ -143,7 +143,7 @@ def lay_out(voter_count: int, width: float) -> Boxes:
 
 
 class VoteDiagram(PaintedChart):
-    """Its items are the numbers of the ballots."""
+    """The diagram of the quorum's votes. Its items are the numbers of the ballots."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__("votes", tr("Votes"), parent)

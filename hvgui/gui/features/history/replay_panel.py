@@ -47,7 +47,7 @@ class PrecautionRow(QFrame):
 
 
 class ReplayPanel(QWidget):
-    """Only shown for an outage, and only calculates while it's visible. Its owner finds a place for `replay_button`."""
+    """Shows what would have helped in an outage, calculated only while visible. Its owner places `replay_button`."""
 
     def __init__(self, context: CommandContext, bridge: Bridge, parent: QWidget) -> None:
         super().__init__(parent)

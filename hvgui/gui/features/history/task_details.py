@@ -66,7 +66,7 @@ def task_lines(view: ClusterView, row: TaskRow) -> tuple[tuple[str, str], ...]:
 
 
 class TaskDetails(AnswerPage):
-    """Keeps up with its task."""
+    """The page with a task's times, result and events, updated while the task runs."""
 
     opening_size = SMALL_SIZE
 

@@ -87,7 +87,7 @@ def _source_field() -> Field[ReadBy]:
 
 
 class ReadClusterPage(FilePage):
-    """With `lab`, it reads the cluster again and shows what has changed before creating a new lab."""
+    """Reads a real cluster. With `lab`, it reads it again and shows what has changed before creating a new lab."""
 
     was_read = Signal(object)
     """Emitted with a ClusterReading."""

@@ -24,7 +24,7 @@ _CHART_LINES = 22
 
 
 class LastNightComparison(AnswerPage):
-    """It rehearses the night on a copy of the lab. Leaving the page cancels that."""
+    """Compares the last night with its rehearsal on a copy of the lab. Leaving the page cancels the rehearsal."""
 
     def __init__(self, bridge: Bridge) -> None:
         picture = QWidget()

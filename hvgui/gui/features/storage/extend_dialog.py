@@ -48,7 +48,7 @@ def _unchanged(cluster: Cluster, ref: Ref) -> LunExtension:
 
 
 class ExtendJob(RequestJob):
-    """It takes no time."""
+    """Extends a volume or a LUN, which takes no time."""
 
     send_text = "E&xtend"
     again_text = "E&xtend again"
@@ -105,7 +105,7 @@ def _draw_sizes(bars: BarChart, job: ExtendJob) -> None:
 
 
 class ExtendForm(JobForm):
-    """It proposes the next round size, as far as a pool has room."""
+    """The form for the new size. It proposes the next round size, as far as a pool has room."""
 
     depends_on_vms = False
 

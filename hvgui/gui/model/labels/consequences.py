@@ -76,7 +76,7 @@ def _records(cluster: Cluster, request: Request) -> Iterator[Record]:
 
 
 def _records_after_leaving(cluster: Cluster, leaving: Node) -> Iterator[Record]:
-    """With dynamic quorum, a node that leaves gracefully gives up its vote."""
+    # With dynamic quorum, a node that leaves gracefully gives up its vote.
     active = quorum_status(cluster).active
     stay = [node for node in active if node != leaving.id] if leaving.id in active else ()
     for record in assigned_votes(cluster, stay):

@@ -140,7 +140,7 @@ def lun_path(cluster: Cluster, lun: Lun) -> str:
 
 
 def san_network_text(cluster: Cluster, san: San) -> str:
-    """The network that iSCSI uses."""
+    """Return the network that iSCSI uses."""
     if san.network is None:
         return tr("A dedicated network")
     return tr("{network}, shared with the cluster", network=cluster.networks[san.network].name)

@@ -75,7 +75,7 @@ def vm_status(cluster: Cluster, vm: VirtualMachine) -> str:
 
 
 def _is_assumed_failed(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """A real node that is down for the cluster may only be cut off, and still run its other VMs."""
+    # A real node that is down for the cluster may only be cut off, and still run its other VMs.
     if is_simulated() or vm.highly_available:
         return False
     return vm.state is VmState.CRITICAL and not cluster.nodes[vm.owner].has_power
@@ -132,8 +132,10 @@ def _unmonitored_icon(cluster: Cluster, vm: VirtualMachine) -> tuple[str, str]:
 
 
 def vm_activity(cluster_view: ClusterView, vm: VirtualMachine) -> str:
-    """Return what a VM is doing: `To NODE2: pass 3, 45 %`. For a waiting VM, return the reason; otherwise an empty
-    text."""
+    """Return what a VM is doing: `To NODE2: pass 3, 45 %`.
+
+    For a waiting VM, return the reason; otherwise an empty text.
+    """
     task = cluster_view.cluster.tasks.get(vm.task) if vm.task is not None else None
     if task is None:
         return vm.pending

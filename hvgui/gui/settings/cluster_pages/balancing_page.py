@@ -67,7 +67,7 @@ _BY_CLUSTER = "cluster"
 
 
 class BalancingPage(SettingsPage[Cluster]):
-    """Each change is evaluated against the current loads."""
+    """The settings of automatic balancing. Each change is evaluated against the current loads."""
 
     @staticmethod
     def summary(cluster: Cluster, _record: Cluster) -> str:

@@ -263,7 +263,7 @@ def _video(vm: VirtualMachine) -> VideoStream:
 
 
 class ClientsPage(VmPage):
-    """These settings belong to the simulation. A real cluster doesn't have them."""
+    """The settings of a VM's simulated clients. A real cluster doesn't have them."""
 
     @staticmethod
     def summary(cluster: Cluster, vm: VirtualMachine) -> str:

@@ -21,7 +21,10 @@ from hvgui.requests.failover.resiliency import SetVmResiliency, isolation_proble
 
 
 class VmResiliencyPage(VmPage):
-    """Only changed values are sent, so that a runbook doesn't write the others to the real VM."""
+    """The resiliency settings of a VM.
+
+    Only changed values are sent, so that a runbook doesn't write the others to the real VM.
+    """
 
     topics = (Topic.ROLES,)
 

@@ -315,8 +315,11 @@ class GuideWindow(QDialog):
         return self._parts[title]
 
     def read(self, topic: str, words: str = "", *, is_first: bool = False) -> None:
-        """Show `page` or `page#heading`, or keep the current page. Without a heading, `words` are looked for.
-        `is_first`: the window has just opened, so there is nothing to go back to."""
+        """Show `page` or `page#heading`, or keep the current page.
+
+        Without a heading, `words` are looked for. `is_first`: the window has just opened, so there is nothing to go
+        back to.
+        """
         name, _, heading = topic.partition("#")
         for page in self._pages:
             if page.name == name:

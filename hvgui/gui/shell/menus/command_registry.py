@@ -183,8 +183,10 @@ class CommandRegistry(QObject):
             action.update_state()
 
     def build_menu_bar(self, bar: QMenuBar) -> None:
-        """Create the menus of the menu bar, which are filled when they open. Shortcuts belong to the window, so that
-        they also work for commands that no menu shows."""
+        """Create the menus of the menu bar, which are filled when they open.
+
+        Shortcuts belong to the window, so that they also work for commands that no menu shows.
+        """
         bar.window().addActions(self.actions.with_shortcuts())
         for title, layout in MENU_BAR.items():
             menu = LaidOutMenu(tr(title), layout, self, bar)

@@ -90,8 +90,10 @@ class ObjectPage(QWidget):
             self._refresh()
 
     def _existing_refs(self) -> tuple[Ref, ...]:
-        """Return the objects that still exist. The same tuple is returned if all do, so that commands aren't checked
-        again."""
+        """Return the objects that still exist.
+
+        The same tuple is returned if all do, so that commands aren't checked again.
+        """
         existing = existing_refs(self._cluster_view.cluster, self.refs)
         if len(existing) == len(self.refs):
             return self.refs

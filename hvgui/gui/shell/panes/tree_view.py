@@ -146,8 +146,11 @@ class Tree(QTreeView):
         last: QModelIndex | QPersistentModelIndex,
         roles: Sequence[int] = (),
     ) -> None:
-        """Only repaint after a change of several rows. Qt would ask each of them whether it now has children, and
-        also the thousands of rows that may be expanded between them."""
+        """Only repaint after a change of several rows.
+
+        Qt would ask each of them whether it now has children, and also the thousands of rows that may be expanded
+        between them.
+        """
         if last.row() > first.row() and not QAccessible.isActive():
             self.viewport().update()
         else:

@@ -36,8 +36,10 @@ def path_field(
     kinds: Sequence[str] = (),
     **details: Unpack[FieldOptions],
 ) -> Field[Path | None]:
-    """Create a field whose value is the path as entered, or None if it's empty or can't be a path. It isn't checked
-    whether the path exists."""
+    """Create a field whose value is the path as entered, or None if it's empty or can't be a path.
+
+    It isn't checked whether the path exists.
+    """
     title = without_mnemonic(caption)
     holder, line = QWidget(), QLineEdit(value)
     line.setObjectName(f"{name} line")

@@ -195,8 +195,10 @@ def add_row(form: QFormLayout, row: QWidget) -> None:
 
 
 class _RowCaption(QLabel):
-    """It measures its field only when the form is laid out. That makes Qt style the field, which it would do again
-    after each change of a parent."""
+    """The caption of a row, which measures its field only when the form is laid out.
+
+    Measuring makes Qt style the field, which it would do again after each change of a parent.
+    """
 
     def __init__(self, field: Field[Any]) -> None:
         super().__init__(field.caption)

@@ -188,7 +188,7 @@ class QuantityField(QLineEdit):
             self._reword(text)
 
     def _reword(self, text: str) -> None:
-        """The quantity stays the same, so the form isn't told. It may be closing, which takes the focus away."""
+        # The quantity stays the same, so the form isn't told. It may be closing, which takes the focus away.
         with QSignalBlocker(self):
             self.setText(text)
 

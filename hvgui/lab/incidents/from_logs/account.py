@@ -1,4 +1,4 @@
-"""From excerpts of Windows' logs to what happened."""
+"""Reconstructs incidents from excerpts of the nodes' Windows event logs."""
 
 from __future__ import annotations
 
@@ -64,6 +64,10 @@ def what_logs_tell(excerpts: Iterable[LogExcerpt], *, zero_ms: int, cluster: Clu
 def _gathered_failures(
     logs: JoinedLogs, vms: LoggedVms, cluster: Cluster | None
 ) -> list[tuple[IncidentKind, list[LoggedFailure]]]:
+    """Find the failures in the logs, and group them into incidents.
+
+    The order matters: nodes, volumes and witnesses come first, because VMs and roles are traced against their failures.
+    """
     failed_nodes = node_failures(logs, _heartbeat_limit_ms(cluster))
     mark_cluster_stops(logs, failed_nodes, _absent_nodes(cluster))
     absences = FailureIndex(failed_nodes)

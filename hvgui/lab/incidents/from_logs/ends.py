@@ -42,7 +42,10 @@ def _has_ended(failure: LoggedFailure) -> bool:
 
 
 def is_end_known(failures: list[LoggedFailure]) -> bool:
-    """An outage is over when its VMs are back, even if a volume or a node isn't known to be."""
+    """Return whether events show the end of an incident.
+
+    An outage is over when its VMs are back, even if a volume or a node isn't known to be.
+    """
     deciding = [failure for failure in failures if failure.interruptions or failure.roles] or failures
     role_failures = [failure for failure in failures if failure.kind in OF_ROLES]
     return all(map(_has_ended, [*deciding, *role_failures]))

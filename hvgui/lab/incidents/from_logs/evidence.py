@@ -66,7 +66,7 @@ class EvidenceWriter:
         )
 
     def _sentence(self, entry: LogEntry, names: str | None, cut_off: Container[str]) -> str:
-        """Without `names`, it's about the entry's own first field."""
+        # Without `names`, it's about the entry's own first field.
         is_accusation = entry.node in cut_off and entry.sign is Sign.REMOVED
         key = (entry.content, names, is_accusation)
         sentence = self._sentences.get(key)

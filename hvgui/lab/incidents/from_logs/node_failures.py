@@ -217,7 +217,7 @@ class _NodeHistory:
             failure.states += sorted({(end.time_ms, absent) for end in ends if end is not None})[:1]
 
     def _find_quarantine(self, failure: LoggedFailure, next_ms: int) -> None:
-        """The node that has decided on it may not have been read. Each refusal to join also shows it."""
+        # The node that has decided on it may not have been read. Each refusal to join also shows it.
         until_ms = min(failure.ended_ms or NEVER_MS, next_ms)
         refusals = entries_between(self.about[Sign.KEPT_IN_QUARANTINE], failure.began_ms, until_ms)
         reports = [entry for entry in failure.evidence if entry.sign is Sign.QUARANTINED]

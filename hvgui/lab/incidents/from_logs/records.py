@@ -240,7 +240,7 @@ class LogAccountWriter:
         return all(coverage.covers(node, WindowsLog.WORKER, began_ms, last_ms) for node in self._logs.node_names)
 
     def _parts(self, failures: list[LoggedFailure], last_ms: int) -> tuple[IncidentPart, ...]:
-        """A part that fails repeatedly is listed once, with its first cause."""
+        # A part that fails repeatedly is listed once, with its first cause.
         parts: dict[tuple[IncidentPartKind, str, str], IncidentPart] = {}
         spans: dict[tuple[IncidentPartKind, str, str], list[StateSpan]] = defaultdict(list)
         for failure in failures:

@@ -43,7 +43,7 @@ class LoggedVms:
         self._prefer_logged_namesakes()
 
     def _prefer_logged_namesakes(self) -> None:
-        """A VM may have been replaced by one of its name since. The role of that time is the one with events."""
+        # A VM may have been replaced by one of its name since. The role of that time is the one with events.
         logged = set(self._by_fields.values())
         for vm in self._by_fields.values():
             if vm.record is None and self._by_name[vm.name.casefold()] not in logged:
@@ -121,7 +121,7 @@ class LoggedVms:
                 yield self._certain_vm(name)
 
     def _unquoted(self, item: str) -> str:
-        """A quotation mark may be around a name, or a part of it."""
+        # A quotation mark may be around a name, or a part of it.
         name = item.strip()
         if self.of_role(name) is None and len(name) > 2 and name[0] == name[-1] and name[0] in "'\"":
             return name[1:-1]

@@ -105,7 +105,7 @@ class _ReadSubjects:
 
 
 def _index_key(subject: _Subject, account: IncidentAccount) -> tuple[bool, _Name]:
-    """The drain of a node isn't the restart that follows it. But a VM's stop is the same in either."""
+    # The drain of a node isn't the restart that follows it. But a VM's stop is the same in either.
     is_drained_node = isinstance(subject, IncidentPart) and account.kind is IncidentKind.DRAIN
     return is_drained_node, name_of(subject)
 
@@ -121,7 +121,7 @@ def _time_of(spans: Sequence[StateSpan], account: IncidentAccount) -> tuple[int,
 
 
 def _simultaneous(matches: Sequence[MatchedAccount], logged: IncidentAccount) -> MatchedAccount | None:
-    """The logs may only name a volume or a network, and the readings only the VMs that it has stopped."""
+    # The logs may only name a volume or a network, and the readings only the VMs that it has stopped.
     if logged.kind is not IncidentKind.OUTAGE or logged.is_only_of_roles:
         return None
     for match in matches:

@@ -136,7 +136,7 @@ class ResumeStep(KindOfStep[ResumeNode]):
         )
 
     def _may_return(self, request: ResumeNode, trial: StepTrial) -> list[VirtualMachine]:
-        """No reading tells what the cluster will fail back. Unless the drain was seen, it may be any VM."""
+        # No reading tells what the cluster will fail back. Unless the drain was seen, it may be any VM.
         if not request.failback:
             return []
         drained = trial.drained_vms.get(request.node)

@@ -51,7 +51,7 @@ class KindOfSettingsStep(KindOfVmStep[R]):
 
 
 class MemoryStep(KindOfSettingsStep[SetMemory]):
-    """Only the values that it changes are sent and compared."""
+    """Changes the memory of a real VM. Only the values that it changes are sent and compared."""
 
     recorded_as = RealStepKind.MEMORY
     request_type = SetMemory

@@ -19,7 +19,7 @@ _ONLY_IN_LAB = "hvgui doesn't run a plan on a real cluster. Migrate its VMs your
 
 @dataclass(frozen=True, kw_only=True, eq=False)
 class BalanceDraft(Draft):
-    """It has a request for each of its moves."""
+    """What the Balance form asks for, with a request for each move."""
 
     moves: tuple[PlannedMove, ...] = ()
     plan: BalancePlan | None = None

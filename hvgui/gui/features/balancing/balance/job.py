@@ -38,7 +38,7 @@ _BALANCING_EVENTS = ("vm-balanced", "tip-carried-out")
 
 
 class BalanceJob(Job[BalanceDraft]):
-    """Each move is a part. Those of later rounds stay in the phase `SENT` until their turn."""
+    """Runs a balancing plan. Each move is a part, and those of later rounds stay `SENT` until their turn."""
 
     empty_draft = BalanceDraft(is_checking=True)
     send_text = "&Balance"

@@ -27,7 +27,7 @@ _DELAY_MS = 10
 
 @dataclass(frozen=True, kw_only=True)
 class MigrateDraft(Draft):
-    """Its requests are those of the VMs that can migrate. The others stay where they are."""
+    """What the Migrate form asks for: a request for each VM that can migrate. The others stay where they are."""
 
     requests: tuple[Migration, ...] = ()
     kind: TaskKind = TaskKind.LIVE_MIGRATION

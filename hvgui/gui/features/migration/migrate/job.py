@@ -39,7 +39,7 @@ _SECONDS_AFTER = 30.0
 
 
 class MigrateJob(Job[MigrateDraft]):
-    """It has two forecasts: one run of all VMs for the graphs, and several runs of the VM in view for the ranges."""
+    """Migrates VMs. It forecasts one run of all VMs for the graphs, and several of the VM in view for the ranges."""
 
     empty_draft = MigrateDraft(is_checking=True)
     task_kinds = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.MOVE)

@@ -22,7 +22,7 @@ _RENEW_MS = 5_000
 
 
 class RemedySearch(QObject):
-    """Its answer is discarded as soon as the requests or the lab change."""
+    """Searches for what would spare the clients. The answer is discarded when the requests or the lab change."""
 
     changed = Signal()
 

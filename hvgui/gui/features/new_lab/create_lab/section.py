@@ -22,7 +22,7 @@ _LONGEST_CAPTION = "Application servers"
 
 
 class PlanSection(FormPage):
-    """Its fields declare with `sets` which field of the plan they change."""
+    """A section of the Create lab form. Its fields declare with `sets` which field of the plan they change."""
 
     plan = FIRST_PLAN
     """The whole plan, on which it depends what the section offers. It may have mistakes."""

@@ -17,7 +17,7 @@ from hvgui.gui.widgets.forms.fields import Field, check_box, number
 
 
 class VmTypesSection(PlanSection):
-    """Each type has its own memory and workload."""
+    """The numbers of VMs by type. Each type has its own memory and workload."""
 
     def __init__(self) -> None:
         self.counts = {kind: _count_field(kind) for kind in WORKLOADS}

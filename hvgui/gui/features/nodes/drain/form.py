@@ -59,7 +59,7 @@ def title_of(job: DrainJob) -> str:
 
 
 class DrainForm(FormPage):
-    """Its fields make way for a heading once the job is sent."""
+    """The form of a drain. Its fields make way for a heading once the job is sent."""
 
     def __init__(self, job: DrainJob, cluster_view: ClusterView, nodes: tuple[NodeId, ...], goal: Goal) -> None:
         super().__init__("", "drain")

@@ -58,7 +58,7 @@ _VERBS = {
 
 @dataclass(frozen=True, kw_only=True)
 class DrainDraft(Draft):
-    """Its requests are those of the nodes that aren't refused."""
+    """What the Drain form asks for, with a request for each node that isn't refused."""
 
     goal: Goal = Goal.PAUSE
     nodes: tuple[NodeId, ...] = ()

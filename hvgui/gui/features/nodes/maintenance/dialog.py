@@ -110,7 +110,7 @@ def dialog_of_job(job: MaintenanceJob, context: CommandContext, nodes: tuple[Nod
 
 
 class MaintenanceDialog(JobDialog[MaintenanceJob]):
-    """Its right side is the plan, the transcript of a real night, or the maintenance as it runs."""
+    """Plans maintenance. Its right side is the plan, the transcript of a real night, or the running maintenance."""
 
     page: MaintenancePage
     remembers_size = True

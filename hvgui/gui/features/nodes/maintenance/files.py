@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 
 class PlanFiles(QObject):
-    """Only saves a forecast that still applies."""
+    """Saves and reads the files of a plan. It only saves a forecast that still applies."""
 
     changed = Signal()
     """Emitted when `message` or `is_saving` has changed."""

@@ -486,7 +486,7 @@ class MaintenanceForm(QWidget):
 
 
 class _Minutes(ExactNumber):
-    """Only shows a decimal if there is one, as in a measured time. Both a point and a comma begin it."""
+    """A field for minutes. It only shows a decimal if there is one, and takes a point or a comma before it."""
 
     def validate(self, text: str, position: int) -> tuple[QValidator.State, str, int]:
         point = self.locale().decimalPoint()

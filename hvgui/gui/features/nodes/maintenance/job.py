@@ -35,7 +35,7 @@ _PLAYING_SECONDS = 60.0
 
 @dataclass(frozen=True, kw_only=True, eq=False)
 class MaintenanceDraft(Draft):
-    """Its one request is the maintenance itself."""
+    """What the maintenance form asks for. Its one request is the maintenance itself."""
 
     forecast: MaintenanceForecast | None = None
     settings: tuple[Request, ...] = ()
@@ -71,7 +71,7 @@ def playing_speed(forecast: MaintenanceForecast) -> float:
 
 
 class MaintenanceJob(Job[MaintenanceDraft]):
-    """It is in the phase `SENT` while the lab runs to the start of the window."""
+    """Rehearses a night. It is in the phase `SENT` while the lab runs to the start of the window."""
 
     empty_draft = MaintenanceDraft(is_checking=True)
     operation_requests = PLAN_REQUESTS

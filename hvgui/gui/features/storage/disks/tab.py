@@ -19,7 +19,7 @@ _BUTTONS = ("vm.add-disk", "vm.expand-disk", "disk.remove", "vm.disk-management"
 
 
 class DisksTab(QWidget):
-    """Its buttons act on the VM that is shown, also while one of its disks is selected."""
+    """The Disks tab. Its buttons act on the VM that is shown, also while one of its disks is selected."""
 
     def __init__(self, table: TableView, parent: QWidget) -> None:
         super().__init__(parent)

@@ -47,7 +47,7 @@ _COPIES = {Resiliency.TWO_WAY: "Second copy", Resiliency.THREE_WAY: "Second and 
 
 
 class PoolTab(QScrollArea):
-    """Its owner calls `refresh` while it's visible."""
+    """The Overview tab of a pool. Its owner calls `refresh` while it's visible."""
 
     def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
         super().__init__(parent)

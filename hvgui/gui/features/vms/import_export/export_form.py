@@ -36,7 +36,7 @@ FOLDER_SETTING = "export/folder"
 
 @dataclass(frozen=True, kw_only=True)
 class ExportDraft(Draft):
-    """Its requests only record the exports, once their files are written."""
+    """What the Export form asks for. Its requests only record the exports, once their files are written."""
 
     exports: tuple[PlannedExport, ...] = ()
     """Those that aren't possible too."""

@@ -48,7 +48,7 @@ def dialog_of_job(job: NewVmJob, context: CommandContext) -> Steps:
 
 
 class NewVmJob(RequestJob):
-    """Only a fixed disk takes time to create. The VM's start follows as a task of its own."""
+    """Creates a VM, which only takes time with a fixed disk. The VM's start follows as a task of its own."""
 
     task_kinds = (TaskKind.CREATE,)
     creates_vms = True

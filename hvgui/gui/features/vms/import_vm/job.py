@@ -183,7 +183,7 @@ class ImportedVm:
 
 
 class ImportJob(Job[ImportDraft]):
-    """It has no `vms`, so it outlives both the original and the copies."""
+    """Imports VMs. It has no `vms`, so it outlives both the original and the copies."""
 
     empty_draft = ImportDraft()
     task_kinds = (TaskKind.IMPORT, TaskKind.CLONE)

@@ -36,7 +36,7 @@ class DraftedMemory:
 
 @dataclass(frozen=True, kw_only=True)
 class MemoryDraft(Draft):
-    """If one VM's change is refused, there are no requests at all, so that nothing is left half done."""
+    """What the Memory form asks for. If one VM's change is refused, it has no requests, so nothing is half done."""
 
     edits: MemoryEdits = field(default_factory=MemoryEdits)
     changes: dict[VmId, DraftedMemory] = field(default_factory=dict)

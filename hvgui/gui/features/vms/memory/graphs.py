@@ -40,7 +40,7 @@ _CLOSE_LIMITS_SHARE = 0.85
 
 
 class _NodeChart(LiveChart):
-    """Its legend only has sizes while the pointer is on a graph."""
+    """The graph of a node's memory. Its legend only has sizes while the pointer is on a graph."""
 
     def _figure_of(self, number: int, line: Line, moment: float | None) -> str | None:
         figure = super()._figure_of(number, line, moment)

@@ -53,7 +53,7 @@ class MemoryPath:
 
 
 class MemoryOutlook:
-    """Its owner passes `question` on to the forecast."""
+    """The memory of some VMs, now and as forecast. Its owner passes `question` on to the forecast."""
 
     def __init__(self, bridge: Bridge, forecast: JobForecast, vms: tuple[VmId, ...]) -> None:
         self.bridge = bridge

@@ -26,7 +26,7 @@ from hvgui.requests.storage.expand_disk import ExpandDisk, last_volume, why_not_
 
 
 class ExpandDiskForm(DiskJobForm):
-    """Without a `slot`, it begins with a disk that can be expanded while the VM runs."""
+    """The form that expands a disk. Without a `slot`, it begins with one that can be expanded while the VM runs."""
 
     def __init__(self, context: CommandContext, vm: VmId, slot: Slot | None) -> None:
         super().__init__(context, vm, tr("Expand disk of {vm}", vm=context.cluster.vms[vm].name), "expand disk")
