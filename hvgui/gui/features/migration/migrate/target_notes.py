@@ -42,11 +42,11 @@ def steady_order(ranked: tuple[Target, ...], shown: list[NodeId]) -> Sequence[Ta
 
 def notes_of(cluster: Cluster, targets: Sequence[Target], chosen: NodeId | None) -> dict[NodeId, str]:
     """Return the line below each node, for one VM. `targets` has the best first."""
-    told = {problem for target in targets if target.node == chosen for problem in target.problems}
+    chosen_problems = {problem for target in targets if target.node == chosen for problem in target.problems}
     notes = {}
     untroubled = []
     for target in targets:
-        trouble = _trouble(target, told, is_chosen=target.node == chosen)
+        trouble = _trouble(target, chosen_problems, is_chosen=target.node == chosen)
         if not trouble:
             untroubled.append(target)
         notes[target.node] = trouble or _what_is_left(target.lefts[0])
