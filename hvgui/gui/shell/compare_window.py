@@ -216,9 +216,13 @@ def _open_window(parent: QWidget) -> CompareWindow | None:
     return next((window for window in parent.findChildren(CompareWindow) if window.isVisible()), None)
 
 
-def compare_window(parent: QWidget, bridge: Bridge) -> CompareWindow:
-    """Show the window. There is only one, because two would cancel each other's simulations."""
+def show_migrations(
+    parent: QWidget, bridge: Bridge, vm: VmId, target: NodeId | None = None, ended: Task | None = None
+) -> CompareWindow:
+    """Compare a VM's migrations. There is only one window, because two would cancel each other's simulations."""
     window = _open_window(parent) or CompareWindow(parent, bridge)
+    # A list without a selection selects its first row when it gets the focus, which would compare another VM first.
+    window.compare("migration", vm, None, target, ended)
     window.show()
     window.raise_()
     window.activateWindow()

@@ -484,10 +484,10 @@ class WindowServices(QObject):
 
     def compare_migrations(self, vm: VmId, target: NodeId | None, recorded: Task | None) -> None:
         """Show live and quick migration side by side."""
-        from hvgui.gui.shell.compare_window import compare_window  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.shell.compare_window import show_migrations  # noqa: PLC0415  not before it is wanted
 
         if (bridge := self._window.context.bridge) is not None:
-            compare_window(self._window, bridge).compare("migration", vm, None, target, recorded)
+            show_migrations(self._window, bridge, vm, target, recorded)
 
     def open_job(self, task: Task | Operation, *, alone: bool = False) -> bool:
         """Open a task or an operation in the dialog of its job. Return False if it has none."""

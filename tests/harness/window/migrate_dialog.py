@@ -11,7 +11,7 @@ from hvgui.gui.commands.opens import built
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog, migrate_dialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.shell.compare_window import compare_window
+from hvgui.gui.shell.compare_window import show_migrations
 from hvgui.lab.running.session import Session
 
 
@@ -27,7 +27,7 @@ class BareWindow:
         self.messages.append(text)
 
     def compare_migrations(self, vm, target, recorded) -> None:
-        compare_window(self._parent, self._bridge).compare("migration", vm, None, target, recorded)
+        show_migrations(self._parent, self._bridge, vm, target, recorded)
 
 
 def open_migrate_dialog(

@@ -38,7 +38,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.shell.compare_window import compare_window
+from hvgui.gui.shell.compare_window import show_migrations
 from hvgui.gui.shell.panes.tree_view import Tree
 from hvgui.gui.style.theme import Theme
 from hvgui.gui.widgets.step_list import StepState
@@ -467,8 +467,7 @@ def test_live_and_quick_are_compared_as_forecast_and_as_they_happened(
     office: Callable[[ClusterRecord], Office],
 ) -> None:
     room = office(first_lab())
-    window = compare_window(room.window, room.bridge)
-    window.compare("migration", VmId(0), None)
+    window = show_migrations(room.window, room.bridge, VmId(0))
     dialog = window.page
     assert isinstance(dialog, MigrationComparison)
     live, quick = dialog.sides

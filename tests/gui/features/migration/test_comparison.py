@@ -27,7 +27,7 @@ from hvgui.gui.graphs.migration_series import series_of_ended
 from hvgui.gui.graphs.plot import value_at
 from hvgui.gui.graphs.recordings import StreamTrack
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.shell.compare_window import compare_window
+from hvgui.gui.shell.compare_window import show_migrations
 from hvgui.lab.messages.frames import Frame, Pace
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
@@ -97,8 +97,7 @@ def context(qtbot: QtBot) -> Iterator[tuple[ScriptedSession, Bridge, QWidget]]:
 
 def opened(context: tuple[ScriptedSession, Bridge, QWidget]) -> MigrationComparison:
     _, bridge, window = context
-    shown = compare_window(window, bridge)
-    shown.compare("migration", VmId(0), None)
+    shown = show_migrations(window, bridge, VmId(0))
     assert isinstance(shown.page, MigrationComparison)
     return shown.page
 
