@@ -298,5 +298,5 @@ def test_a_lab_that_is_read_only_can_be_planned_but_not_run(qtbot, furnished, mo
 def test_dialog_closes_with_its_lab(story_of):
     story = story_of(uneven())
     story.start()
-    story.app.window.drop_lab()
+    story.app.close_lab()
     story.until(lambda: not any(dialog.isVisible() for dialog in story.app.window.findChildren(BalanceDialog)))
