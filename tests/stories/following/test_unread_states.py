@@ -6,6 +6,8 @@ from msgspec.structs import replace
 from drawn_text import drawn_text
 from followed_failures import FailingCluster
 from hvgui.cluster.results.assessment import Aspect
+from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
+from hvgui.gui.features.balancing.balance.load_graphs import draw_spread
 from hvgui.gui.features.network.map_tab import NetworkMap
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
@@ -14,7 +16,7 @@ from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.verdicts.assessment import assess
 from pool_labs import pool_record
 from stepped_source import SteppedSource
-from user_actions import select_object, visible_widget
+from user_actions import run_command, select_object, visible_widget
 
 pytestmark = pytest.mark.thorough
 _CLUSTER = Ref(Kind.CLUSTER)
@@ -31,7 +33,7 @@ def _drawn(followed, ref, title):
     return drawn_text(tabs.currentWidget())
 
 
-def test_links_disks_and_load_of_a_silent_node_are_unknown(follow):
+def test_links_disks_and_load_of_a_silent_node_are_unknown(qtbot, follow):
     followed = follow(pool_record(vms=8))
     assert "?" not in _drawn(followed, Ref(Kind.NETWORKS), "Map")
     followed.simulated.silence("NODE3")
@@ -44,9 +46,16 @@ def test_links_disks_and_load_of_a_silent_node_are_unknown(follow):
     assert picture.text_of(node_ref(2)) == "NODE3: No answer"
     assert "NODE3|Not read|NODE4|Direct" in _drawn(followed, _VOLUME, "Properties")
     assert "|Unknown|" in _drawn(followed, vm_ref(min(followed.cluster.vms_on(2))), "Disks")
-    loads = _drawn(followed, _CLUSTER, "Balance")
-    assert "NODE4" in loads
-    assert "NODE3" not in loads
+    run_command(followed.app, "cluster.balance")
+    balance = visible_widget(followed.app, BalanceDialog)
+    qtbot.waitUntil(lambda: any(detail.link == "Loads" for detail in balance.brief().details))
+    (loads,) = (detail.lines for detail in balance.brief().details if detail.link == "Loads")
+    assert "NODE4" in " ".join(loads)
+    assert "NODE3" not in " ".join(loads)
+    draw_spread(balance.load_chart, followed.bridge)
+    busiest_and_idlest = [curve.name for curve in balance.load_chart.curves]
+    assert len(busiest_and_idlest) == 2
+    assert "NODE3" not in busiest_and_idlest
 
 
 def test_a_node_that_answers_without_quorum_doesnt_speak_for_the_cluster(follow):
@@ -62,10 +71,10 @@ def test_a_node_that_answers_without_quorum_doesnt_speak_for_the_cluster(follow)
     for kind in (Kind.VOLUME, Kind.LUN, Kind.NETWORK):
         assert state_text(view, Ref(kind, 0)) == "Unknown"
     followed.window.services.run_command("cluster.health", "votes")
-    assert _drawn(followed, _CLUSTER, "Health").count("Unknown|1 vote (last known)") == 5
-    properties = _drawn(followed, _CLUSTER, "Properties")
-    assert "Nodes up|Unknown" in properties
-    assert "The votes aren't known" in properties
+    votes = _drawn(followed, _CLUSTER, "Health")
+    assert votes.count("Unknown|1 vote (last known)") == 5
+    assert "The votes aren't known" in votes
+    assert "Nodes up|Unknown" in _drawn(followed, _CLUSTER, "Properties")
 
 
 def test_volume_is_unknown_while_its_query_fails(follow, monkeypatch):
