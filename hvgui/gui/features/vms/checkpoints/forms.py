@@ -60,7 +60,8 @@ class TakeForm(JobForm):
         reasons = [str(refusals[0]) for check in draft.checks if (refusals := blockers(check.problems))]
         skipped = counted(len(reasons), "{count} virtual machine is skipped.", "{count} virtual machines are skipped.")
         remarks = tuple(Remark(Rating.WARNING, reason) for reason in (skipped, *reasons[:_MAX_NAMED]))
-        return Draft(requests=tuple(check.request for check in possible), checks=possible, remarks=remarks)
+        requests = tuple(check.request for check in possible)
+        return Draft(requests=requests, checks=possible, remarks=remarks, confirmation_text=self._name.value)
 
     def propose_another(self) -> None:
         self._name.value = ""
