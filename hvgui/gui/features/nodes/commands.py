@@ -75,7 +75,7 @@ ADD_NODE_COMMANDS = (
         run=opens("features.nodes.add_node_dialog:add_node", place=OpenMode.BESIDE),
         reason=no_lab,
         changes=True,
-        explanation="Adds an existing server of the lab or a new one to the cluster.",
+        explanation="Adds an existing or a new server to the cluster.",
     ),
 )
 
