@@ -28,6 +28,7 @@ from hvgui.gui.commands import opens
 from hvgui.gui.model import scheduling
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.scheduling import DeferredCall, Pacing, SleepingTimer
+from hvgui.gui.shell import main_window
 from hvgui.gui.widgets.worker_thread import BackgroundWork
 from hvgui.lab.running import engine_loop, session
 from hvgui.lab.running.engine_loop import EngineLoop
@@ -43,6 +44,7 @@ _ENGINE_SECONDS, _MAX_REST_MS = 0.004, 15
 _MAX_EXCHANGES = 5
 """A window that keeps asking the engine has caught up after this many answers."""
 _MAX_TURNS = 1_000
+_HOUR_MS = 3_600_000
 
 _timers: weakref.WeakValueDictionary[int, QTimer] = weakref.WeakValueDictionary()
 _threads: weakref.WeakValueDictionary[int, BackgroundWork] = weakref.WeakValueDictionary()
@@ -63,6 +65,8 @@ def keep_in_step(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     # The progress of tasks is sent with every step, however long it takes to calculate.
     monkeypatch.setattr(Outbox, "wants_progress", True)
     monkeypatch.setattr(engine_loop, "PROGRESS_SHARE", math.inf)
+    # Nor does a notice go away before the story has read it.
+    monkeypatch.setattr(main_window, "_INFO_MS", _HOUR_MS)
     monkeypatch.setattr(session, "EngineLoop", SteppedLoop)
     _before(monkeypatch, QTimer, "start", lambda timer: _timers.setdefault(id(timer), timer))
     _before(monkeypatch, BackgroundWork, "begin_work", lambda work: _threads.setdefault(id(work), work))

@@ -218,6 +218,8 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     followed.window.services.show_tab(vm, "snapshots")
     tab = visible_widget(admin.app, SnapshotsTab)
     tab.buttons["take"].click()
+    taking = visible_widget(admin.app, RequestDialog)
+    admin.press_real(taking)
     overtaken = visible_widget(admin.app, ConfirmStep)._preparing
     confirmation = admin.confirmation()
     admin.qtbot.keyClicks(confirmation.line.control, "Before 'it'")
@@ -228,6 +230,9 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
     assert "Its commands have run. It waits until the VM's settings" in followed.window.notice.text
     assert admin.settle().state is RealStepState.DONE
     assert [snapshot.name for snapshot in followed.cluster.vms[vm.vm].snapshots] == ["Before 'it'"]
+    taking.redraw()
+    assert taking.job.phase is JobPhase.DONE
+    taking.close()
     assert tab.tree.topLevelItem(0).text(1) == "2026-11-02 09:00"
     assert tab.chain.files.topLevelItemCount() == len(followed.cluster.vms[vm.vm].disks)
     tab.tree.setCurrentItem(tab.tree.topLevelItem(0))

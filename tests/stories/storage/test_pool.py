@@ -12,7 +12,7 @@ from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QLabel, QMenu, QRadioButton
 from pytestqt.qtbot import QtBot
 
-from failure_dialog import simulate_failure
+from failure_dialog import open_failure, simulate_failure
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
@@ -40,6 +40,7 @@ from user_actions import (
     cluster_of,
     label_text,
     main_button,
+    open_settings,
     press,
     run_command,
     select_object,
@@ -274,8 +275,15 @@ def test_menus_only_offer_what_the_storage_has(furnished: Furnish, has_pool: boo
         select_object(app, ref)
         offered |= _entries(app.window.registry.context_menu(app.window))
     of_pool = {"New volume...", "Suspend drives"}
-    of_san = {"New LUN...", "Simulate LUN failure", "Storage paths..."}
+    of_san = {"New LUN..."}
     assert offered.keys() & (of_pool | of_san) == (of_pool if has_pool else of_san)
+    select_object(app, VOLUME)
+    failure = open_failure(app, "drive" if has_pool else "lun")
+    faults = {choice.value.id for choice in failure.form.how.control.choices}
+    assert faults == ({"drive"} if has_pool else {"lun", "san", "path"})
+    failure.reject()
+    paths = open_settings(app, "paths", node_ref(0))
+    assert paths.why_locked() == ("This cluster has no SAN." if has_pool else "")
     missing = verdict(BY_ID["lun.create" if has_pool else "pool.new-volume"], app.window.context)
     assert ("has no SAN" if has_pool else "doesn't use Storage Spaces Direct") in missing.reason
     assert _panes(app).details.pool is None, "its page is built when it's first shown"
