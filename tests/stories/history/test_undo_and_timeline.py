@@ -180,7 +180,7 @@ def test_one_undo_reverts_the_speed_of_all_links(story: Story) -> None:
     before = speeds()
     select_object(story.app, Ref(Kind.NETWORK, 0))
     story.give("network.settings")
-    page = visible_page(story.app, "network settings")
+    page = visible_page(story.app, "link settings")
     page["link speed"].value = 1.25e6
     main_button(page).click()
     story.until(lambda: story.action("edit.undo").text().endswith(" and 1 more"))
