@@ -127,11 +127,11 @@ def _broken_network_symptoms(cluster: Cluster, network: Network, troubles: Seque
 
 def _broken_network_finding(cluster: Cluster, network: Network, symptoms: Sequence[Statement]) -> HealthFinding:
     nodes = [cluster.nodes[symptom.node] for symptom in symptoms if symptom.node is not None and not symptom.vms]
-    vms = [vm for found in symptoms for vm in found.vms]
+    vms = [vm for symptom in symptoms for vm in symptom.vms]
     affected_names = some_vms(cluster, vms) if vms else list_names([node.name for node in nodes], 5)
     return HealthFinding(
         key_of("network", f"{network.name} is down"),
-        CRITICAL if any(found.rating is Rating.BAD for found in symptoms) else WARNING,
+        CRITICAL if any(symptom.rating is Rating.BAD for symptom in symptoms) else WARNING,
         f"The network {network.name} is down on {count_of(len(nodes), 'node')}",
         f"{affected_names} can't communicate over it.",
         (HealthObject("network", network.name, network.id), *map(of_node, nodes), *of_vms(cluster, vms)),
