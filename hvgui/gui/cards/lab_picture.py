@@ -148,7 +148,7 @@ class PictureMaker:
             state="" if is_well else self._state(node, own.records),
             tone="" if is_well else state_tone,
             count=counted(len(own.records), "{count} VM", "{count} VMs"),
-            footer="" if last_known else _footer(cluster, node, own.tiles, outlines),
+            footer="" if last_known else _footer(cluster, node, own.tiles, outlines, self.landings),
             cpu_percent=None if cpu < 0 else round(100 * cpu),
             offer=self.offers.get(node_ref(node.id)),
             last_known=last_known,
@@ -345,7 +345,9 @@ def _needs_memory(cluster: Cluster, vm: VirtualMachine) -> bool:
     return vm.state is VmState.CRITICAL or (task is not None and task.kind is TaskKind.QUICK_MIGRATION)
 
 
-def _footer(cluster: Cluster, node: Node, tiles: tuple[VmTile, ...], outlines: list[VmTile]) -> str:
+def _footer(
+    cluster: Cluster, node: Node, tiles: tuple[VmTile, ...], outlines: list[VmTile], landings: Mapping[VmId, NodeId]
+) -> str:
     if not node.is_up:
         waiting = [cluster.vms[VmId(tile.vm)] for tile in tiles if tile.tone in ("warning", "bad")]
         if stopped := sum(not vm.is_running for vm in waiting):  # The band counts them the same way.
@@ -356,6 +358,8 @@ def _footer(cluster: Cluster, node: Node, tiles: tuple[VmTile, ...], outlines: l
     reserved = {task.vm for task in cluster.tasks_on(node.id) if task.reserved_bytes} if outlines else set()
     coming = sum(tile.size_bytes for tile in outlines if tile.vm not in reserved)
     free_bytes = cluster.free_bytes_on(node.id) - coming
+    if coming:
+        free_bytes += sum(tile.size_bytes for tile in tiles if landings.get(VmId(tile.vm), node.id) != node.id)
     if free_bytes <= 0:
         return tr("Will be full" if coming else "Memory full")
     return tr("{size} will be free" if coming else "{size} free", size=format_bytes(free_bytes))

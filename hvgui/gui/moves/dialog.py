@@ -21,7 +21,7 @@ from hvgui.gui.widgets.dialogs import Page
 
 J = TypeVar("J", bound=Job[Any])
 
-_WIDTH = 1130
+_WIDTH = 1200
 """Four nodes fit side by side."""
 
 

@@ -16,6 +16,7 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import gap_clause
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import plural
 from hvgui.lab.maintenance.findings import SHORT_DOWNTIME_SECONDS, downtime_seconds
 from hvgui.lab.maintenance.findings_of_all_runs import PAUSES, REPAIR_ESTIMATE, SLOW_END
@@ -50,7 +51,7 @@ def _obstacles(forecast: MaintenanceForecast, cluster: Cluster, troubles: Sequen
         sentences.append(f"{vm_names(cluster, protected.vms)} must not be interrupted, but would be.")
     downtimes = [finding for finding in troubles if finding.kind is FindingKind.DOWNTIME]
     if sentences and downtimes and has_failure:
-        sentences.append(_in_short(downtimes, night))
+        sentences.append(_in_short(downtimes, night, cluster))
     return sentences
 
 
@@ -59,7 +60,7 @@ def _warnings(forecast: MaintenanceForecast, cluster: Cluster, troubles: Sequenc
     too_long = [finding for finding in forecast.findings if finding.kind is FindingKind.TOO_LONG]
     sentences = [finding.text for finding in too_long if finding.rating is Rating.WARNING]
     if troubles and troubles[0].kind in _SHORT:
-        sentences.append(_in_short(troubles, forecast.night))
+        sentences.append(_in_short(troubles, forecast.night, cluster))
     if gaps := [finding.gap for finding in forecast.findings if finding.gap]:
         sentences.append(f"That isn't certain, because {gap_clause(cluster, gaps[0])}.")
     for finding in troubles:
@@ -89,8 +90,9 @@ _SHORT = {
 }
 
 
-def _downtime_in_short(count: int, night: Night) -> str:
-    text = "One VM has downtime" if count == 1 else f"{count:,} VMs have downtime"
+def _downtime_in_short(vms: Sequence[VmId], night: Night, cluster: Cluster) -> str:
+    count = len(vms)
+    text = f"{vm_names(cluster, vms)} has downtime" if count == 1 else f"{count:,} VMs have downtime"
     longest = (max(map(downtime_seconds, vm_night.downtimes)) for vm_night in night.vms if vm_night.downtimes)
     if not (long := [seconds for seconds in longest if seconds >= SHORT_DOWNTIME_SECONDS]):
         return f"{text}."
@@ -100,13 +102,14 @@ def _downtime_in_short(count: int, night: Night) -> str:
     return f"{text} for {up_to}{format_minutes(max(long))}."
 
 
-def _in_short(troubles: Sequence[NightFinding], night: Night) -> str:
+def _in_short(troubles: Sequence[NightFinding], night: Night, cluster: Cluster) -> str:
     kind = troubles[0].kind
     alike = [finding for finding in troubles if finding.kind is kind]
-    count = len({vm for finding in alike for vm in finding.vms})
+    affected = sorted({vm for finding in alike for vm in finding.vms})
+    count = len(affected)
     if kind is FindingKind.DOWNTIME:
         is_for_good = troubles[0].rating is Rating.BAD
-        return "Not all VMs run again." if is_for_good else _downtime_in_short(count, night)
+        return "Not all VMs run again." if is_for_good else _downtime_in_short(affected, night, cluster)
     if kind is FindingKind.OVERLOAD:
         state = "low on memory" if alike[0].subject == Aspect.MEMORY.value else "overloaded"
         nodes_are = plural(len(alike[0].nodes), "A node is", "Nodes are")

@@ -7,6 +7,7 @@ from PySide6.QtCore import Qt
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.job_picture import JobPicture, NodeMark, Outlook
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import node_ref
@@ -44,3 +45,12 @@ def test_a_node_is_chosen_by_mouse_and_by_keyboard(qtbot: QtBot, picture: JobPic
     cards.go_to(node_ref(FIRST))
     qtbot.keyClick(cards, Qt.Key.Key_Space)
     assert chosen == [SECOND, FIRST]
+
+
+def test_memory_that_will_be_free_counts_the_vms_that_leave(picture: JobPicture, office_facts: ClusterView) -> None:
+    cluster = office_facts.cluster
+    coming = next(cluster.vms[vm] for vm in cluster.vms_on(FIRST) if cluster.vms[vm].is_running)
+    leaving = next(cluster.vms[vm] for vm in cluster.vms_on(SECOND) if cluster.vms[vm].is_running)
+    picture.show_outlook(Outlook(arrivals={coming.id: SECOND, leaving.id: FIRST}))
+    free_bytes = cluster.free_bytes_on(SECOND) - coming.memory_bytes + leaving.memory_bytes
+    assert picture.cards.placed.picture.cards[1].footer == f"{format_bytes(free_bytes)} will be free"

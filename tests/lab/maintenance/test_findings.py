@@ -311,7 +311,7 @@ def test_downtime_covers_the_restart_of_its_node() -> None:
     assert downtime.start_ns == first.steps[0].start_ns
     assert (downtime.end_ns or 0) > first.steps[2].end_ns
     assert [(one.vms_moved, one.vms_interrupted) for one in forecast.night.nodes] == [(0, 1), (2, 0)]
-    assert re.search(r"One VM has downtime for \d+ min\.$", forecast.verdict)
+    assert re.search(r"VM00 has downtime for \d+ min\.$", forecast.verdict)
     assert forecast.findings[-1].text.startswith("The other 2 VMs move without losing a connection.")
 
 

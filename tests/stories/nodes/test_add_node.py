@@ -31,6 +31,7 @@ from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.membership import AddNode, EvictNode
 from hvgui.requests.nodes.servers import NewServer, RemoveServer
+from hvgui.requests.vms.settings import SetDvdDrive
 from pool_labs import pool_record
 from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
 from user_actions import label_text, press, reveal, trigger, visible_widget
@@ -321,3 +322,13 @@ def test_every_page_works_after_the_first_node_is_removed(qtbot: QtBot, furnishe
     # The graphs' next sample comes a moment after the VM does.
     qtbot.waitUntil(lambda: history_of(bridge).node_series(NodeId(3), 0.0)[1][-1] > 0.0)
     _pause(qtbot, app)
+
+
+@pytest.mark.thorough
+def test_what_fails_without_the_server_too_is_only_a_note(qtbot: QtBot, furnished: Furnish) -> None:
+    app, cluster = _open_lab(furnished)
+    app.bridge.submit(SetDvdDrive(VmId(0), "C:\\ISO\\setup.iso"))
+    qtbot.waitUntil(lambda: cluster().vms[VmId(0)].dvd is not None)
+    dialog = _open(app)
+    qtbot.waitUntil(lambda: "Validation fails with or without this server." in dialog.answer.text)
+    assert dialog.buttons.main.text() == "&Add node"

@@ -142,5 +142,7 @@ def _draw_nodes(bars: BarChart, job: AddNodeJob) -> None:
         shown.append(ChartBar(label, used_bytes, text, full_bytes, used=used_bytes))
     if new is not None:
         text = tr("{size} more", size=format_bytes(new.memory_bytes))
-        shown.append(ChartBar(new.name, new.memory_bytes, text, full_bytes, "accent", is_bold=True))
+        shown.append(
+            ChartBar(new.name, new.memory_bytes - new.memory_for_vms_bytes, text, full_bytes, "accent", is_bold=True)
+        )
     bars.show_bars(shown)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import dataclasses
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from msgspec.structs import replace
 
@@ -12,7 +12,7 @@ from hvgui.cluster.records.network import GIGABIT
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.validation import ValidationReport, Verdict
+from hvgui.cluster.results.validation import ValidationFinding, ValidationReport, Verdict
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.cluster.values.units import format_rate
 from hvgui.gui.commands.context import CommandContext
@@ -198,6 +198,11 @@ class AddNodeForm(JobForm):
         self._work = ValidationWork(self)
         self._work.ended.connect(self._on_report)
         self._work.broke.connect(self._on_error)
+        self._failed_report: ValidationReport | None = None
+        self._old_failures: list[ValidationFinding] = []
+        self._work_without_server = ValidationWork(self)
+        self._work_without_server.ended.connect(self._on_report_without_server)
+        self._work_without_server.broke.connect(self._on_error)
         self.new_server.changed.connect(self.recheck)
         if context.bridge is not None:
             context.bridge.world_replaced.connect(self._validate_anew)
@@ -248,6 +253,8 @@ class AddNodeForm(JobForm):
     def _stop_validating(self) -> None:
         self._debounce.stop()
         self._work.close()
+        self._work_without_server.close()
+        self._old_failures = []
         self.report = None
         self._not_validated = ""
         self._validated_server = None
@@ -264,7 +271,18 @@ class AddNodeForm(JobForm):
         yield
 
     def _on_report(self, done: FinishedValidation) -> None:
-        self.report = done.report
+        if not _failures(done.report):
+            self.report = done.report
+            self.recheck()
+            return
+        # What fails without the server too is no reason against it.
+        self._failed_report = done.report
+        cluster = self.cluster.fork()
+        self._work_without_server.begin(lambda: cluster, ValidationPlan(lab_time_ns=done.report.lab_time_ns), None)
+
+    def _on_report_without_server(self, done: FinishedValidation) -> None:
+        self._old_failures = _failures(done.report)
+        self.report = self._failed_report
         self.recheck()
 
     def _on_error(self, sentence: str) -> None:
@@ -280,7 +298,11 @@ class AddNodeForm(JobForm):
             return (waiting,), ()
         failed = _first_findings(self.report, Verdict.FAILED)
         warned = _first_findings(self.report, Verdict.WARNING)
-        remarks = [Remark(Rating.BAD, tr("Validation failed. {finding}", finding=finding)) for finding in failed]
+        newly_failed = _first_findings(self.report, Verdict.FAILED, self._old_failures)
+        remarks = [Remark(Rating.BAD, tr("Validation failed. {finding}", finding=line)) for line in newly_failed]
+        if failed and not newly_failed:
+            words = tr("Validation fails with or without this server. {finding}", finding=failed[0])
+            remarks.append(Remark(Rating.IN_PROGRESS, words))
         if warned:
             forms = ("{count} validation test has a warning.", "{count} validation tests have warnings.")
             remarks.append(Remark(Rating.WARNING, counted(len(warned), *forms)))
@@ -294,11 +316,17 @@ class AddNodeForm(JobForm):
         return tuple(remarks or (passed,)), (f"{counted_verdicts(self.report.counts)}.", *failed, *warned)
 
 
-def _first_findings(report: ValidationReport, verdict: Verdict) -> list[str]:
-    """Return a line for each test that has a finding with this verdict."""
+def _failures(report: ValidationReport) -> list[ValidationFinding]:
+    return [finding for result in report.results for finding in result.findings if finding.verdict is Verdict.FAILED]
+
+
+def _first_findings(report: ValidationReport, verdict: Verdict, known: Iterable[ValidationFinding] = ()) -> list[str]:
+    """Return a line for each test that has a finding with this verdict, other than the known ones."""
+    ignored = set(known)
     lines = []
     for result in report.results:
-        finding = next((finding for finding in result.findings if finding.verdict is verdict), None)
+        findings = (finding for finding in result.findings if finding.verdict is verdict)
+        finding = next((finding for finding in findings if finding not in ignored), None)
         if finding is not None:
             lines.append(tr("{test}: {finding}", test=result.title, finding=finding))
     return lines

@@ -202,11 +202,16 @@ def what_was_interrupted(cluster: Cluster, moves: Sequence[Task]) -> Iterator[st
     stopped = {vm for turn in cluster.maintenance.turns for vm in turn.stopped}
     moves = [task for task in moves if task.vm in cluster.vms and task.vm not in stopped]
     paused = {task.vm for task in moves if task.kind is not TaskKind.LIVE_MIGRATION and cluster.vms[task.vm].is_running}
-    noticed = {task.vm for task in moves if task.kind is TaskKind.LIVE_MIGRATION and is_noticed(cluster, task)}
+    noticed = [task for task in moves if task.kind is TaskKind.LIVE_MIGRATION and is_noticed(cluster, task)]
+    stalled = {task.vm for task in noticed if task.result is not None and task.result.streams_stalled}
+    disconnected = {
+        task.vm for task in noticed if task.vm not in stalled or (task.result and task.result.connections_lost)
+    }
     for vms, template in (
         (stopped & cluster.vms.keys(), "{names} had to be stopped."),
         (paused, "{names} had downtime while moving."),
-        (noticed, "Clients of {names} noticed a migration."),
+        (disconnected, "Clients of {names} lost their connections in a migration."),
+        (stalled, "The video of {names} stalled in a migration."),
     ):
         if vms:
             yield tr(template, names=vm_names(cluster, list(vms)))

@@ -20,6 +20,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "vm.move-storage": ("Storage vMotion", "storage migration"),
     "vm.snapshot": ("checkpoint", "Selected snapshot"),
     "vm.revert": ("roll back", "rollback", "apply checkpoint"),
+    "file.connect": ("practice cluster",),
     "vm.connect": ("console", "vmconnect"),
     "vm.turn-off": ("power off",),
     "vm.reset": ("reboot", "restart"),

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QObject
 
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.model.job_clock import job_clock_of
 
 if TYPE_CHECKING:
     from hvgui.gui.features.balancing.balance.job import BalanceJob
@@ -28,6 +29,7 @@ class RoundSkipper(QObject):
         job.changed.connect(self._step)
         job.phase_changed.connect(self._on_phase_changed)
         job.bridge.frame_arrived.connect(self._step)
+        job_clock_of(job.bridge).changed.connect(self._step)
         job.bridge.world_replaced.connect(self._cancel)
         job.bridge.request_accepted.connect(self._on_request)
 
@@ -89,4 +91,7 @@ class RoundSkipper(QObject):
     def _is_round_running(self) -> bool:
         """A request that is still on its way would end the step."""
         tasks = [part.task for part in self._job.due_parts() if part.phase.is_active]
-        return bool(tasks) and all(task is not None and task.id in self._bridge.cluster.tasks for task in tasks)
+        running = [task.id for task in tasks if task is not None and task.id in self._bridge.cluster.tasks]
+        # The plan's own times are rough, and a step that is too long would delay the next round.
+        is_end_known = not any(map(job_clock_of(self._bridge).is_calculating, running))
+        return bool(tasks) and len(running) == len(tasks) and is_end_known

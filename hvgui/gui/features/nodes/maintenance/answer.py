@@ -30,7 +30,6 @@ _AS_FORECAST = {
     FindingKind.VOLUME_OFFLINE: "Volumes went offline.",
     FindingKind.RULE: "A rule was broken.",
     FindingKind.OVERLOAD: "A node was low on memory or overloaded for a time.",
-    FindingKind.LONG_BLACKOUT: "Clients noticed a blackout.",
 }
 
 
@@ -107,8 +106,11 @@ def _troubles_as_forecast(job: MaintenanceJob, forecast: MaintenanceForecast, en
     """A night that ends in the same nanosecond as its forecast has gone the same way."""
     if job.cluster.maintenance.state is not PlanState.COMPLETED or end_ns != forecast.night.end_ns:
         return []
-    kinds = {finding.kind for finding in forecast.findings if finding.rating.is_trouble}
-    return [Remark(Rating.WARNING, tr(words)) for kind, words in _AS_FORECAST.items() if kind in kinds]
+    troubles = {finding.kind: finding for finding in forecast.findings if finding.rating.is_trouble}
+    texts = [tr(words) for kind, words in _AS_FORECAST.items() if kind in troubles]
+    if blackouts := troubles.get(FindingKind.LONG_BLACKOUT):
+        texts.append(tr("As forecast: {finding}", finding=sentences_of(blackouts.text)[0]))
+    return [Remark(Rating.WARNING, text) for text in texts]
 
 
 def _against_forecast(job: MaintenanceJob, forecast: MaintenanceForecast, end_ns: int) -> str:
