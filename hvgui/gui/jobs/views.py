@@ -163,7 +163,7 @@ def _work_curves(job: Job[Any], size_bytes: float) -> list[Curve]:
         whole_bytes = max(forecast[1].max(initial=0.0), values.max(initial=0.0)) or size_bytes
         times = np.append([_work_span(job)[0], job.start_seconds], times)
         values = np.append([whole_bytes, whole_bytes], values)
-    curve = plain_curve((times, values), forecast)
+    curve = plain_curve((times, values), forecast, name="Left")
     if job.drawn_range is not None:
         curve = _with_band(curve, job.now_seconds, job.drawn_range)
     return [curve]

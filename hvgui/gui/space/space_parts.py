@@ -112,15 +112,16 @@ def space_picture(
     if not attached_bytes:
         growth_bytes += max(0, change.max_bytes - change.added_bytes)
 
+    # Memory files are only calculated. If the used space doesn't include them, they get what is left of it.
+    excess_bytes = min(-unexplained_bytes, memory_bytes)
     without_vm = list(_parts_without_vm(use, unexplained_bytes, whole_bytes))
     if focus is None:
-        parts = [*_largest_vms(cluster, use.vms, min_share * whole_bytes), *without_vm]
+        vms = _with_less_memory(use.vms, memory_bytes, excess_bytes)
+        parts = [*_largest_vms(cluster, vms, min_share * whole_bytes), *without_vm]
     else:
         others, own = _others_and_focus(cluster, use.vms, frozenset(focus), attached_bytes, change)
-        parts = [others, *without_vm, own]
-    # Memory files are only calculated. If the used space doesn't include them, the gathered VMs get what is left of it.
-    excess_bytes = min(-unexplained_bytes, memory_bytes)
-    parts = [_fitted(part, excess_bytes) for part in parts if part.size_bytes > 0]
+        parts = [_fitted(others, excess_bytes), *without_vm, own]
+    parts = [part for part in parts if part.size_bytes > 0]
     if change.added_bytes or change.max_bytes:
         parts.append(SpacePart(SpacePartKind.NEW, change.label, change.added_bytes, _growth_note(change)))
     if use.size is not None:
@@ -145,8 +146,15 @@ def _with_arriving_files(use: SpaceUse, drawn_apart: Collection[VmId]) -> SpaceU
     return use._replace(vms=list(spaces.values()))
 
 
+def _with_less_memory(vms: list[VmSpace], memory_bytes: int, excess_bytes: int) -> list[VmSpace]:
+    if excess_bytes <= 0:
+        return vms
+    kept_bytes = memory_bytes - excess_bytes
+    return [space._replace(memory_bytes=space.memory_bytes * kept_bytes // memory_bytes) for space in vms]
+
+
 def _fitted(part: SpacePart, excess_bytes: int) -> SpacePart:
-    if part.kind is not SpacePartKind.GATHERED or not 0 < excess_bytes < part.size_bytes:
+    if not 0 < excess_bytes < part.size_bytes:
         return part
     return replace(part, size_bytes=part.size_bytes - excess_bytes)
 

@@ -8,8 +8,8 @@ from collections.abc import Callable
 import numpy as np
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.snapshots import by_id, deleted, file_bytes
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.snapshots import Snapshot, by_id, deleted, file_bytes
+from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds, nanoseconds
 from hvgui.engine import run
@@ -120,22 +120,27 @@ def forecast_snapshot_request(
     takes_snapshot = isinstance(request, TakeSnapshot) or (isinstance(request, ApplySnapshot) and request.takes_first)
     written = memory_to_keep(vm, world.cluster) if takes_snapshot else 0
     freed = 0 if takes_snapshot else max(0, before - _used_bytes(fork.cluster.vms[vm.id]))
+    snapshot = _applied_snapshot(vm, request)
+    released_bytes = 0
+    if snapshot is not None:
+        # The VM stops, and only keeps a memory file if the snapshot has one.
+        released_bytes = memory_file_bytes(world.cluster.profile, vm) - snapshot.memory_bytes
     place = place_of(world.cluster, vm.disks[0]) if vm.disks else None
     return SnapshotForecast(
         written_bytes=written,
         freed_bytes=freed,
         place=place[0] if place is not None else "",
-        free_bytes=max(0, place[2] - written + freed) if place is not None else 0,
-        rests=_state_afterward_text(vm, request),
+        free_bytes=max(0, place[2] - written + freed + released_bytes) if place is not None else 0,
+        rests="" if snapshot is None else f"{vm.name} {rest_after(snapshot)}",
         interrupts="" if isinstance(request, TakeSnapshot) else _interruption_text(vm),
     )
 
 
-def _state_afterward_text(vm: VirtualMachine, request: Request) -> str:
+def _applied_snapshot(vm: VirtualMachine, request: Request) -> Snapshot | None:
     if not isinstance(request, ApplySnapshot | RevertVm):
-        return ""
+        return None
     snapshot = request.snapshot if isinstance(request, ApplySnapshot) else vm.current_snapshot
-    return f"{vm.name} {rest_after(by_id(vm.snapshots)[snapshot])}"
+    return by_id(vm.snapshots)[snapshot]
 
 
 def _interruption_text(vm: VirtualMachine) -> str:

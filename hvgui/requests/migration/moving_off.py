@@ -21,6 +21,8 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 
 ROOMY = NEARLY_FULL - 0.02
 """How full a proposal leaves a volume at most."""
+_TIGHT = NEARLY_FULL - 0.005
+"""The same if nothing else frees enough. Health has no finding yet."""
 
 
 class MoveProposal(NamedTuple):
@@ -30,18 +32,20 @@ class MoveProposal(NamedTuple):
     lacking_bytes: int
 
 
-def spare_bytes(cluster: Cluster, volume: Volume) -> int:
+def spare_bytes(cluster: Cluster, volume: Volume, max_share: float = ROOMY) -> int:
     """Return the bytes that a volume can take before Health reports it. If negative, that many should be moved off."""
-    kept_bytes = (1 - ROOMY) * volume.size_bytes
+    kept_bytes = (1 - max_share) * volume.size_bytes
     if trend := past_use_of(cluster, volume).trend:
         kept_bytes = max(kept_bytes, trend.gain(WARNING_DAYS + 1))
     return room_bytes(cluster, volume) - round(kept_bytes)
 
 
-def spare_bytes_by_volume(cluster: Cluster, besides: VolumeId | None = None) -> dict[VolumeId, int]:
+def spare_bytes_by_volume(
+    cluster: Cluster, besides: VolumeId | None = None, max_share: float = ROOMY
+) -> dict[VolumeId, int]:
     """Return `spare_bytes` of the volumes that work, and whose space is known."""
     return {
-        volume.id: spare_bytes(cluster, volume)
+        volume.id: spare_bytes(cluster, volume, max_share)
         for volume in cluster.volumes.values()
         if volume.id != besides and _takes_files(cluster, volume)
     }
@@ -83,6 +87,29 @@ def propose_moves(
 ) -> MoveProposal:
     """Return few and small moves that free `lacking_bytes` on a volume, as far as the others have space to spare."""
     spare = spare_bytes_by_volume(cluster, besides=volume)
+    return _moves_within(cluster, volume, lacking_bytes, max_moves, staying, spare)
+
+
+def propose_relief(cluster: Cluster, volume: VolumeId, lacking_bytes: int, max_moves: int) -> MoveProposal:
+    """Return the same, but leave the other volumes less of a margin if only that frees enough."""
+    proposal = propose_moves(cluster, volume, lacking_bytes, max_moves)
+    if not proposal.lacking_bytes or len(proposal.moves) == max_moves:
+        return proposal
+    spare = spare_bytes_by_volume(cluster, volume, _TIGHT)
+    tight = _moves_within(cluster, volume, lacking_bytes, max_moves, (), spare)
+    if tight.lacking_bytes:
+        return proposal
+    return tight
+
+
+def _moves_within(
+    cluster: Cluster,
+    volume: VolumeId,
+    lacking_bytes: int,
+    max_moves: int,
+    staying: Collection[VmId],
+    spare: dict[VolumeId, int],
+) -> MoveProposal:
     sizes = sizes_on(cluster, volume)
     candidates = [
         vm for vm in sizes if sizes[vm] and vm not in staying and not why_files_stay(cluster, cluster.vms[vm])

@@ -245,6 +245,7 @@ def test_palette_finds_commands_by_the_words_of_other_releases_and_of_their_part
         "snapshot": "vm.snapshot",
         "checkpoint": "vm.snapshot",
         "merge snapshots": "vm.merge-snapshots",
+        "delete checkpoint": "vm.merge-snapshots",
         "Heartbeat settings": "cluster.settings#heartbeats",
         "Replace processors": "node.settings#processors",
         "Change clients": "vm.settings#clients",

@@ -102,3 +102,11 @@ def test_files_that_are_being_written_belong_to_their_vm(request_, reserved_giga
     (own,) = (part for part in parts if part.vm == 1)
     assert own.size_bytes == pytest.approx(reserved_gigabytes * GIB, rel=0.01)
     assert "still being written" in own.tooltip
+
+
+@pytest.mark.parametrize("focus", [None, (0,)])
+def test_memory_files_never_make_the_parts_larger_than_the_used_space(focus):
+    cluster = cluster_with(guest_of(0, 100), guest_of(1, 300))
+    add_foreign_files(cluster, -3)
+    picture = _picture(cluster, SpaceChange(), focus)
+    assert sum(part.size_bytes for part in picture.parts) == picture.size.size_bytes

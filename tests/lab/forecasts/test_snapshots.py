@@ -9,10 +9,10 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving import saved_world
 from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
-from hvgui.requests.vms.lifecycle import SaveVm
+from hvgui.requests.vms.lifecycle import SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
 from snapshot_labs import R2, TODAY, VM, limit_free_space, machine, snapshot_lab, take_snapshot
-from storage_labs import busy_guest
+from storage_labs import VOLUME1, busy_guest
 
 
 def test_forecast_for_a_snapshot_of_a_running_vm() -> None:
@@ -82,3 +82,20 @@ def test_other_requests_have_no_snapshot_forecast() -> None:
     one = take_snapshot(lab)
     assert forecast(lab.world, RenameSnapshot(VM, one, "x")).snapshots is None
     assert forecast(lab.world, ApplySnapshot(VM, 77)).snapshots is None
+
+
+@pytest.mark.parametrize("profile", [R2, TODAY], ids=["2008 R2", "today"])
+@pytest.mark.parametrize("was_off", [False, True])
+def test_free_space_after_reverting_is_as_forecast(profile: object, was_off: bool) -> None:
+    lab = snapshot_lab(busy_guest(), profile, VmState.RUNNING)  # type: ignore[arg-type]
+    if was_off:
+        lab.ask(TurnOffVm(VM))
+    take_snapshot(lab)
+    if was_off:
+        lab.ask(StartVm(VM))
+        lab.until_quiet()
+    seen = forecast(lab.world, RevertVm(VM)).snapshots
+    assert seen is not None
+    lab.ask(RevertVm(VM))
+    volume = lab.world.cluster.volumes[VOLUME1]
+    assert seen.free_bytes == pytest.approx(volume.size_bytes - volume.used_bytes, abs=GIB / 100)

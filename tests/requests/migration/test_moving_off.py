@@ -7,7 +7,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
-from hvgui.requests.migration.moving_off import propose_moves, spread_moves
+from hvgui.requests.migration.moving_off import propose_moves, propose_relief, spread_moves
 from hvgui.requests.migration.storage_migration import MoveStorage
 from space_labs import cluster_with, guest_of
 from storage_labs import VOLUME1, VOLUME2
@@ -29,3 +29,9 @@ def test_vms_that_only_fit_one_at_a_time_are_refused_together():
     assert spread_moves(cluster, [1], [VOLUME2]) == [MoveStorage(1, VOLUME2)]
     with pytest.raises(ValueError, match="has 200 GB left for"):
         spread_moves(cluster, [0, 1], [VOLUME2])
+
+
+@pytest.mark.parametrize(("gigabytes", "proposed"), [(260, 0), (280, 1)], ids=["84 %", "86 %"])
+def test_relief_gives_up_the_margin_but_never_makes_a_volume_nearly_full(gigabytes, proposed):
+    cluster = cluster_with(guest_of(0, gigabytes), guest_of(1, 50), guest_of(2, 600, VOLUME2))
+    assert propose_relief(cluster, VOLUME1, 150 * GIB, 9).moves == [MoveStorage(proposed, VOLUME2)]

@@ -69,6 +69,7 @@ def test_full_volume_is_cured_with_defaults_only(user_of):
     fills_volume(user, VOLUME1)
     user.clicks("header volume.move-off")
     dialog = user.sees(RequestDialog)
+    assert "fit elsewhere, but Volume2 would be 97 % full" in dialog.answer.text
     assert "Add storage, or extend Volume1" in dialog.answer.text
     dialog.close()
 

@@ -215,7 +215,7 @@ def test_dialogs_say_once_what_is_kept_and_who_is_affected(qtbot: QtBot, furnish
     clients = "120 client connections will be lost, and its video stream will stop."
     qtbot.waitUntil(lambda: clients in _text(page))
     assert _text(page).count("Start it to continue") == 1
-    assert (main_button(page).text(), main_button(page).isDefault()) == ("&Revert", True)
+    assert (main_button(page).text(), main_button(page).isDefault()) == ("&Revert anyway", False)
     send_job(qtbot, app)
     assert app.window.panes is not None
     tasks = app.window.findChildren(TaskModel)[0]
@@ -358,3 +358,14 @@ def test_snapshots_of_several_vms_are_taken_at_once(qtbot: QtBot, furnished: Fur
     page["snapshot name"].value = "before the patch"
     send_job(qtbot, app)
     qtbot.waitUntil(lambda: all([one.name for one in vm.snapshots] == ["before the patch"] for vm in vms.values()))
+
+
+@pytest.mark.thorough
+def test_command_deletes_the_current_snapshot(qtbot: QtBot, furnished: Furnish) -> None:
+    lab = snapshot_lab()
+    lab.ask(TakeSnapshot(VM, "only"))
+    app = furnished(lab.world.cluster.record())
+    select_object(app, vm_ref(VM))
+    run_command(app, "vm.merge-snapshots")
+    send_job(qtbot, app)
+    qtbot.waitUntil(lambda: not shown(_bridge(app).cluster.vms[VM].snapshots))

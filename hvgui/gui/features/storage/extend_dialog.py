@@ -20,6 +20,7 @@ from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.jobs.views import GraphView, step_view, storage_views
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, push_button
@@ -97,10 +98,11 @@ def _draw_sizes(bars: BarChart, job: ExtendJob) -> None:
         labels = (tr("Before"), tr("Now"))
     rows = []
     for label, size_bytes in zip(labels, (extension.old_bytes, extension.new_bytes), strict=True):
-        text = format_bytes(size_bytes)
         if used_bytes:
-            text = tr("{used} of {size} used", used=format_bytes(used_bytes), size=text)
-        rows.append(ChartBar(label, size_bytes, text, extension.new_bytes, "accent", used=used_bytes))
+            text = tr("{amount} used", amount=part_of(used_bytes, size_bytes))
+            rows.append(ChartBar(label, used_bytes, text, size_bytes, "accent"))
+        else:
+            rows.append(ChartBar(label, size_bytes, format_bytes(size_bytes), extension.new_bytes, "accent"))
     bars.show_bars(rows)
 
 

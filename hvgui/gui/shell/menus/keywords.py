@@ -19,6 +19,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "file.import-vm": ("new ID", "clone", "duplicate", "copy VM", "import virtual machine", "OVF", "OVA"),
     "vm.move-storage": ("Storage vMotion", "storage migration"),
     "vm.snapshot": ("checkpoint", "Selected snapshot"),
+    "vm.merge-snapshots": ("Merge snapshots now", "delete checkpoint"),
     "vm.revert": ("roll back", "rollback", "apply checkpoint"),
     "file.connect": ("practice cluster",),
     "vm.connect": ("console", "vmconnect"),

@@ -20,11 +20,12 @@ from hvgui.gui.widgets.forms.fields import choice
 from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
 from hvgui.requests.checks.volume_choice import volume_options
 from hvgui.requests.migration.moving_off import (
-    propose_moves,
+    propose_relief,
     sizes_on,
     spare_bytes,
     spare_bytes_by_volume,
     spread_moves,
+    stored_bytes,
     why_files_stay,
 )
 from hvgui.requests.migration.storage_migration import MoveStorage
@@ -81,7 +82,7 @@ class MoveOffForm(JobForm):
         stored_here = set(cluster.vms_on_volume(volume.id))
         vms = [vm for vm in self._selection.value if vm in stored_here]
         if not vms and not self._proposal.vms:
-            raise ValueError(_why_nothing_moves(volume, self._proposal.rows))
+            raise ValueError(_why_nothing_moves(cluster, volume, self._proposal.rows))
         if not vms:
             raise ValueError(tr("select at least one virtual machine"))
         if self._target.value in cluster.volumes:
@@ -97,7 +98,7 @@ def _proposed_vms(cluster: Cluster, volume: Volume) -> tuple[tuple[VmId, ...], s
     else:
         wanted_bytes = sum(sizes_on(cluster, volume.id).values())
         about = tr("To empty {volume}, all VMs that fit elsewhere are selected.", volume=volume.name)
-    proposal = propose_moves(cluster, volume.id, wanted_bytes, MAX_PROPOSED)
+    proposal = propose_relief(cluster, volume.id, wanted_bytes, MAX_PROPOSED)
     sentences = [about, tr("VMs keep running while their files are copied.")]
     if proposal.lacking_bytes and len(proposal.moves) == MAX_PROPOSED:
         sentences.append(tr("Up to {count} are proposed at a time. Repeat this for the rest.", count=MAX_PROPOSED))
@@ -106,9 +107,15 @@ def _proposed_vms(cluster: Cluster, volume: Volume) -> tuple[tuple[VmId, ...], s
     return tuple(move.vm for move in proposal.moves), " ".join(sentences)
 
 
-def _why_nothing_moves(volume: Volume, rows: dict[VmId, ListedRow]) -> str:
-    if all(row.reason for row in rows.values()):
+def _why_nothing_moves(cluster: Cluster, volume: Volume, rows: dict[VmId, ListedRow]) -> str:
+    movable = [cluster.vms[vm] for vm, row in rows.items() if not row.reason and vm in cluster.vms]
+    if not movable:
         return tr("none of the VMs can move now. Extend {volume} instead", volume=volume.name)
+    smallest = movable[-1]
+    for option in volume_options(cluster, stored_bytes(cluster, smallest), smallest.owner):
+        if option.place.volume != volume.id and option.concern and not option.obstacle:
+            words = "the files of {vm} fit elsewhere, but {concern} Add storage, or extend {volume}"
+            return tr(words, vm=smallest.name, concern=option.concern, volume=volume.name)
     return tr("no other volume is known to have space to spare. Add storage, or extend {volume}", volume=volume.name)
 
 

@@ -1,4 +1,4 @@
-"""Commands for checkpoints in the VM menu. Commands for a single checkpoint are on the VM's tab."""
+"""Commands for checkpoints in the VM menu. The VM's tab has more of them."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, opens, the_vms
 from hvgui.gui.commands.request_commands import first_refusal, no_vm
 from hvgui.gui.style.translate import tr
-from hvgui.requests.vms.snapshots import MergeSnapshots, RevertVm, TakeSnapshot
+from hvgui.requests.vms.snapshots import RevertVm, TakeSnapshot
 
 
-def _why_not(kind: type[TakeSnapshot | RevertVm | MergeSnapshots], context: CommandContext) -> str:
+def _why_not(kind: type[TakeSnapshot | RevertVm], context: CommandContext) -> str:
     vm = context.one_vm
     if vm is None:
         return tr("Select one virtual machine.")
@@ -29,6 +29,15 @@ def _why_not_take(context: CommandContext) -> str:
     if context.one_vm is not None:
         return _why_not(TakeSnapshot, context)
     return no_vm(context)
+
+
+def _why_not_delete(context: CommandContext) -> str:
+    if context.one_vm is None:
+        return tr("Select one virtual machine.")
+    vm = context.cluster.vms[context.one_vm]
+    if not vm.snapshots:
+        return tr("{vm} has no snapshot to delete.", vm=vm.name)
+    return ""
 
 
 COMMANDS = (
@@ -54,12 +63,12 @@ COMMANDS = (
     ),
     Command(
         "vm.merge-snapshots",
-        "Merge snapshots now...",
+        "Delete snapshot...",
         VM_MENU,
         VM,
         "columns-3",
         run=partial(_open_dialog, "merge"),
-        reason=partial(_why_not, MergeSnapshots),
-        explanation="Merges the files of deleted snapshots after merging was canceled.",
+        reason=_why_not_delete,
+        explanation="Deletes a snapshot and merges its files, or resumes a merge that was canceled.",
     ),
 )

@@ -104,6 +104,8 @@ class DeleteForm(JobForm):
 
     def __init__(self, context: CommandContext, vm: VirtualMachine, checkpoint: int, *, with_subtree: bool) -> None:
         self._vm = vm
+        if checkpoint == _NONE and not deleted(vm.snapshots):
+            checkpoint = vm.current_snapshot
         self._checkpoint = choice("snapshot", tr("&Snapshot"), checkpoint, self._choices())
         self._subtree = check_box(
             "subtree",

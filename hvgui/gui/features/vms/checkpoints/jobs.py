@@ -7,10 +7,12 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.records.snapshots import by_id, taken_text
+from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Brief, Remark, sentences_of
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
@@ -80,6 +82,9 @@ class CheckpointJob(RequestJob):
     def _space_views(self) -> list[GraphView]:
         title = tr("Size of snapshots")
         note = ""
+        origin = origin_of(self.cluster, Input.DISK_LOAD, self.vm)
+        if origin is not None and origin.source is Source.ASSUMED:
+            note = tr("How much {vm} writes wasn't read, so its snapshots may grow much faster.", vm=self.vm.name)
         if len(self.vms) > _MAX_GRAPHED_VMS:
             note = tr("Only the first {count} VMs are counted.", count=_MAX_GRAPHED_VMS)
         views = [GraphView("checkpoints", title, Quantity.BYTES, self._space_curves, (self._space,), note=note)]
@@ -182,6 +187,12 @@ class ApplyCheckpointJob(CheckpointJob):
         if self.is_revert:
             return tr("&Revert")
         return super().verb
+
+    def remarks(self) -> Iterator[Remark]:
+        yield from super().remarks()
+        for problem in self.draft.problems:
+            if problem.code == "data-loss":
+                yield Remark(Rating.BAD, str(problem), problem.code)
 
     def views(self) -> list[GraphView]:
         takes_first = any(isinstance(request, ApplySnapshot) and request.takes_first for request in self.draft.wanted)

@@ -5,13 +5,13 @@ from __future__ import annotations
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskKind
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
-from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm, written_bytes
+from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm, reserved_bytes, written_bytes
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.jobs.draft import Draft
@@ -202,9 +202,14 @@ class NewVmPicture(QWidget):
     def _draw_space(self, vm: VirtualMachine, place: StoragePlace) -> None:
         job = self._job
         max_bytes = vm.disks[0].size_bytes
-        change = SpaceChange(written_bytes(vm), max_bytes)
+        memory_bytes = reserved_bytes(job.cluster, vm, will_start=job.request is not None and job.request.then_start)
+        change = SpaceChange(written_bytes(vm) + memory_bytes, max_bytes + memory_bytes)
         if job.created_vm is not None:
-            change = SpaceChange(written_bytes(vm), max_bytes, done_share=job.parts[0].done_share, is_booked=True)
+            memory_bytes = memory_file_bytes(job.cluster.profile, vm)
+            done_share = job.parts[0].done_share
+            change = SpaceChange(
+                written_bytes(vm) + memory_bytes, max_bytes + memory_bytes, done_share=done_share, is_booked=True
+            )
         elif job.phase.is_over:
             change = NO_CHANGE
         self._space_title.setText(tr("Space on {volume}", volume=place.name_in(job.cluster)))
