@@ -378,6 +378,13 @@ def memory_file_bytes(profile: Profile, vm: VirtualMachine) -> int:
     return 0
 
 
+def first_memory_file_bytes(profile: Profile, vm: VirtualMachine, *, will_start: bool) -> int:
+    """Return the size of the memory file that a new VM gets by its start."""
+    if will_start and reserves_memory_file(profile, vm) and not vm.saved_bytes:
+        return vm.memory.settings.startup_bytes
+    return 0
+
+
 def memory_file_volume(vm: VirtualMachine) -> VolumeId | None:
     """Return the volume with a VM's memory file and first virtual disk, or None if that disk isn't on a volume."""
     first = _first_virtual_disk(vm)

@@ -100,6 +100,9 @@ def real_copy_problems(cluster: Cluster, original: VirtualMachine) -> Iterator[P
     elif cluster.gaps.is_recorded and _has_unread_parent(original):
         text = f"{original.name} has a parent disk whose size wasn't read, so its copy takes more space and time."
         yield warning("files-not-read", text, "Check that the volume also has room for the parent.")
+    elif has_unread_file_size(cluster, original):
+        text = f"The size of a disk file of {original.name} wasn't read, so its copy can take more space and time."
+        yield warning("files-not-read", text, "Look that up first, or read the cluster again.")
 
 
 def real_space_problems(cluster: Cluster, volume: VolumeId | None) -> Iterator[Problem]:

@@ -17,6 +17,7 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import push_button
 from hvgui.gui.widgets.forms.lists import listing
+from hvgui.requests.checks.unread_facts import has_unread_file_size
 
 _FORM_WIDTH = 400
 _MAX_LISTED = 200
@@ -88,7 +89,10 @@ class ExportDialog(RequestDialog):
             return export.name, "–", "–", export.reason
         needed_bytes = export.plan.needed_bytes(has_holes=self._export.plan.has_holes)
         result = self._result(export) or tr("Ready")
-        return export.name, format_bytes(export.plan.shown_bytes), format_bytes(needed_bytes), result
+        size = format_bytes(export.plan.shown_bytes)
+        if export.plan.disks and has_unread_file_size(self._export.cluster, export.plan.vm):
+            size = tr("Not read")
+        return export.name, size, format_bytes(needed_bytes), result
 
     def _sign(self, export: PlannedExport) -> tuple[str, str]:
         if self._has_trouble(export):

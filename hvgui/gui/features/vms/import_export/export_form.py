@@ -27,6 +27,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.forms.fields import check_box
 from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
+from hvgui.requests.checks.unread_facts import has_unread_file_size
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.import_and_clone import RecordExport
@@ -149,6 +150,9 @@ class ExportForm(JobForm):
                 "{count} virtual machines can't be exported now.",
             )
             remarks.append(Remark(Rating.WARNING, counted(left_out, *templates)))
+        if any(plan.disks and has_unread_file_size(self.cluster, plan.vm) for plan in planned.plans):
+            unread = "The size of a disk file wasn't read, so an export of the real VM can be much larger."
+            remarks.append(Remark(Rating.WARNING, tr(unread)))
         requests = tuple(check.request for check in checks)
         return dataclasses.replace(planned, requests=requests, checks=checks, remarks=tuple(remarks))
 
@@ -171,12 +175,15 @@ class ExportForm(JobForm):
 
 
 def _size_text(draft: ExportDraft) -> str:
-    if not draft.has_holes:
+    shown_bytes = sum(plan.shown_bytes for plan in draft.plans)
+    if not draft.has_holes or shown_bytes <= draft.needed_bytes:
         takes = tr("The export takes about {needed}.", needed=format_bytes(draft.needed_bytes))
+        if draft.has_holes:
+            return takes
         return f"{takes} {_why_so_large(draft.plans)}".strip()
     return tr(
         "The export appears as {shown}, but uses only about {written}, because simulated disks are mostly empty.",
-        shown=format_bytes(sum(plan.shown_bytes for plan in draft.plans)),
+        shown=format_bytes(shown_bytes),
         written=format_bytes(sum(plan.written_bytes for plan in draft.plans)),
     )
 

@@ -229,7 +229,7 @@ class ExportJob(RequestJob):
         if self._seconds_left is not None:
             times = np.array([self._spent_seconds, self._spent_seconds + self._seconds_left])
             forecast = times, np.array([self._left.last_value, 0.0])
-        return [plain_curve(self._left.line(self._spent_seconds), forecast)]
+        return [plain_curve(self._left.line(self._spent_seconds), forecast, name="Left")]
 
     def _span(self) -> Span:
         seconds = max(_MIN_SECONDS, self._spent_seconds + (self._seconds_left or 0.0))

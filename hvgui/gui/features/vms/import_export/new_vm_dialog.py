@@ -5,13 +5,13 @@ from __future__ import annotations
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskKind
-from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes
+from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes, memory_file_bytes
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
-from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm, reserved_bytes, written_bytes
+from hvgui.gui.features.vms.import_export.new_vm_form import NewVmForm, written_bytes
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.jobs.draft import Draft
@@ -202,7 +202,8 @@ class NewVmPicture(QWidget):
     def _draw_space(self, vm: VirtualMachine, place: StoragePlace) -> None:
         job = self._job
         max_bytes = vm.disks[0].size_bytes
-        memory_bytes = reserved_bytes(job.cluster, vm, will_start=job.request is not None and job.request.then_start)
+        will_start = job.request is not None and job.request.then_start
+        memory_bytes = first_memory_file_bytes(job.cluster.profile, vm, will_start=will_start)
         change = SpaceChange(written_bytes(vm) + memory_bytes, max_bytes + memory_bytes)
         if job.created_vm is not None:
             memory_bytes = memory_file_bytes(job.cluster.profile, vm)

@@ -11,7 +11,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vm_settings import Guest
-from hvgui.cluster.records.vms import VirtualMachine, reserves_memory_file
+from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes
 from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.guests import starts_with_uefi
@@ -188,8 +188,8 @@ class NewVmForm(JobForm):
 
     def rate_choices(self) -> Iterator[None]:
         vm = new_machine(self.cluster, replace(self.request(), volume=None, lun=None))
-        needed_bytes = written_bytes(vm) + reserved_bytes(self.cluster, vm, will_start=self.then_start.value)
-        self.volumes.offer(_storage_options(self.cluster, needed_bytes, self._target))
+        memory_bytes = first_memory_file_bytes(self.cluster.profile, vm, will_start=self.then_start.value)
+        self.volumes.offer(_storage_options(self.cluster, written_bytes(vm) + memory_bytes, self._target))
         hardware = replace(self.request(), name="", node=NodeId(0))
         is_large = len(self.cluster.vms) > _MAX_VMS_FOR_LIVE_RATINGS
         if not is_large or hardware != self._rated_hardware or self._target not in self.cluster.nodes:
@@ -249,13 +249,6 @@ def _storage_options(cluster: Cluster, needed_bytes: int, node: NodeId | None) -
 def written_bytes(vm: VirtualMachine) -> int:
     """Return the size of a new VM's files."""
     return sum(disk.file_bytes for disk in vm.disks)
-
-
-def reserved_bytes(cluster: Cluster, vm: VirtualMachine, *, will_start: bool) -> int:
-    """Return the size of the memory file that a new VM gets when it starts."""
-    if will_start and reserves_memory_file(cluster.profile, vm):
-        return vm.memory.settings.startup_bytes
-    return 0
 
 
 def _load_text(vm: VirtualMachine) -> str:

@@ -109,7 +109,9 @@ def _reasons(plan: CopyPlan, preview: Preview) -> Iterator[Remark]:
         )
     elif failed_starts and "will-not-start" not in warned_codes:
         yield Remark(Rating.WARNING, tr("It won't start. {why}", why=failed_starts[0]))
-    yield from remarks_of(plan.warnings, consequences)
+    # The figures of all other warnings rest on the size of the files.
+    warnings = sorted(plan.warnings, key=lambda problem: problem.code != "files-not-read")
+    yield from remarks_of(warnings, consequences)
 
 
 def _failed_starts(preview: Preview) -> list[str]:

@@ -64,10 +64,12 @@ def _sentence_for(error: BaseException) -> str:
     return tr("Unexpected error: {why}.", why=str(error) or type(error).__name__)
 
 
-def vm_summary(vm: VirtualMachine) -> str:
+def vm_summary(vm: VirtualMachine, *, is_size_unread: bool = False) -> str:
     """Describe a VM's size in one line."""
     if not vm.disks:
         disks = tr("no disk")
+    elif is_size_unread:
+        disks = counted(len(vm.disks), "{count} disk of unknown size", "{count} disks of unknown size")
     elif not files_bytes(vm):
         disks = counted(len(vm.disks), "{count} empty disk", "{count} empty disks")
     else:

@@ -10,7 +10,7 @@ from typing import Any
 from PySide6.QtCore import QTimer
 from PySide6.QtWidgets import QAbstractButton, QWidget
 
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VirtualMachine, VmState, first_memory_file_bytes
 from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.switches import possible_switches
 from hvgui.cluster.values.ids import NetworkId, NodeId
@@ -346,7 +346,10 @@ class ImportForm(FormPage):
 
     def _offer_places(self, originals: Sequence[VirtualMachine]) -> None:
         disks = [disk for vm in originals for disk in vm.disks]
-        needed_bytes = self._copy_count * sum(map(files_bytes, originals))
+        profile = self._bridge.cluster.profile
+        will_start = self.then_start.value and not self._why_no_start()
+        memory_bytes = sum(first_memory_file_bytes(profile, vm, will_start=will_start) for vm in originals)
+        needed_bytes = self._copy_count * (sum(map(files_bytes, originals)) + memory_bytes)
         max_bytes = self._copy_count * sum(disk.size_bytes for disk in disks)
         # The copy of a VM can only get onto a local disk by staying where the original is.
         offers_local = self._has_export() or all(disk.local_node is not None for disk in disks)

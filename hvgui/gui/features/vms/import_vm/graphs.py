@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 from PySide6.QtWidgets import QSizePolicy, QStackedWidget, QTabBar, QWidget
 
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes, memory_file_volume
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.exchange.imports.found_vms import FoundVm, SourceFormat
@@ -153,6 +153,10 @@ def space_change(job: ImportJob, place: StoragePlace) -> SpaceChange:
         return NO_CHANGE
     home = (place.volume, place.lun)
     added_bytes = sum(needs_of(vm).get(home, 0) for vm in vms)
+    for vm in vms:
+        if place.volume is not None and memory_file_volume(vm) == place.volume:
+            will_start = vm.state.holds_memory or (not is_booked and job.draft.plan.choices.then_start)
+            added_bytes += first_memory_file_bytes(job.cluster.profile, vm, will_start=will_start)
     growth_bytes = sum(growth_of(vm, home) for vm in vms)
     return SpaceChange(added_bytes, added_bytes + growth_bytes, tr("New"), job.copied_share, is_booked)
 

@@ -27,6 +27,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, vbox, with_name
 from hvgui.gui.widgets.file_dialogs import ask_file, ask_folder
 from hvgui.gui.widgets.forms.lists import listing
+from hvgui.requests.checks.unread_facts import has_unread_file_size
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.import_and_clone import copy_problem, memory_warnings
 
@@ -333,7 +334,7 @@ class SourceField(QWidget):
             return ""
         if self.original is None:
             return f"{vms[0].name}: {vm_summary(vms[0])}"
-        lines = [vm_summary(vms[0])]
+        lines = [vm_summary(vms[0], is_size_unread=has_unread_file_size(self._bridge.cluster, vms[0]))]
         if copy_problem(self._bridge.cluster, vms[0]) is None:
             lines += map(str, memory_warnings(vms[0]))
         return "\n".join(lines)
