@@ -153,7 +153,7 @@ class SpaceBar(PaintedChart):
         if size is not None:
             whole.setWidth(self._x_of(size.size_bytes))
         box(painter, whole, 5, faded(inks.muted, 0.07), inks.border)
-        unlabeled = []
+        unlabeled: list[str] = []
         for part, rect in self._boxes():
             ink = self._paint_box(painter, part, rect.adjusted(0.75, 1, -0.75, -1))
             if self._label_width(part) <= rect.width():
