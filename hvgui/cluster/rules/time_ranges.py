@@ -213,7 +213,8 @@ def planned_range(cluster: Cluster, seconds: float) -> TimeRange | None:
     if ends is None or not seconds:
         return None
     low_seconds, high_seconds = ends
-    if all(_is_unread(cluster, link) for link in cluster.links.values()):
+    unread_networks = {network for (_, network), link in cluster.links.items() if _is_unread(cluster, link)}
+    if unread_networks >= cluster.networks.keys():
         return TimeRange(seconds, seconds / _UNREAD_LINK_FASTER, high_seconds, Guess.LINK_SPEED)
     return TimeRange(seconds, low_seconds, high_seconds, Guess.MIGRATION_SPEED)
 

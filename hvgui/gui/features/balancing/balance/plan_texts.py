@@ -58,7 +58,7 @@ def _remaining_problems(plan: BalancePlan) -> list[Remark]:
         return forecast_remarks(plan.assessment)
     remarks = forecast_remarks(plan.assessment.without(Aspect.N_MINUS_1))
     for statement in plan.assessment.about(Aspect.N_MINUS_1):
-        words = tr("With or without the plan, there is no N-1 capacity. {why}", why=statement.sentence)
+        words = tr("{why} It has none without the plan either.", why=statement.sentence)
         remarks.append(Remark(Rating.IN_PROGRESS, words))
     return remarks
 
