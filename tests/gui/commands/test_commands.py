@@ -373,6 +373,7 @@ def test_palette_finds_commands_by_common_synonyms(window: MainWindow, office_br
         "Hot-Add": {"vm.add-disk"},
         "dynamic memory": {"vm.memory"},
         "balloon": {"vm.memory"},
+        "practice cluster": {"file.connect"},
         "clone": {"file.import-vm"},
         "new ID": {"file.import-vm"},
         "crash": {"failure.simulate"},
@@ -382,6 +383,8 @@ def test_palette_finds_commands_by_common_synonyms(window: MainWindow, office_br
         "SLAT": {"cluster.compare"},
         "enlightenment": {"cluster.compare"},
     }
+    if has_vm:
+        wanted["change memory"] = {"vm.memory"}
     for typed, commands in wanted.items():
         model.search(typed)
         first = [model.entry(row) for row in range(len(commands))]

@@ -4,16 +4,20 @@ from __future__ import annotations
 
 from pytestqt.qtbot import QtBot
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
+from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.gui.details.properties import properties
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.settings.cluster_pages.rule_pages import AffinityRulesPage
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.shell.application import Application
 from hvgui.requests.migration.live_migration import LiveMigrate
 from lockstep import finish_deferred_work
+from small_cluster import small_record
 from user_actions import (
     cluster_of,
     main_button,
@@ -95,3 +99,10 @@ def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: A
     assert isinstance(request, LiveMigrate)
     assert (request.to, request.ignore_affinity_rules) == (target, True)
     dialog.close()
+
+
+def test_rules_that_were_not_read_are_not_called_none() -> None:
+    cluster = Cluster(small_record())
+    assert AffinityRulesPage.summary(cluster, cluster) == "None"
+    cluster.put(FactGaps((FactGap(Topic.AFFINITY_RULES, GapCause.NOT_ASKED),)))
+    assert AffinityRulesPage.summary(cluster, cluster) == "Not read"

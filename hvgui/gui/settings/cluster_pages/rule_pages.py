@@ -18,7 +18,7 @@ from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.settings.page import Card, SettingsPage
-from hvgui.gui.settings.setting import Setting
+from hvgui.gui.settings.setting import NOT_READ, Setting
 from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
@@ -88,16 +88,16 @@ class _RulesPage(SettingsPage[Any]):
         return [rule for rule in self.rules() if not selected or not selected.isdisjoint(rule.vms)]
 
     def _descriptions(self) -> str:
-        if self.subject.is_unread(self.topics):
-            return tr("The existing ones weren't read.")
         rules = self._own_rules()
+        if self.subject.is_unread(self.topics) or (not rules and _has_gap(self.cluster, self.topics)):
+            return tr("The existing ones weren't read.")
         lines = [f"{rule.name}: {self.describe(rule)}" for rule in rules[:_MAX_LISTED]]
         if len(rules) > _MAX_LISTED:
             lines.append(tr("and {count} more", count=len(rules) - _MAX_LISTED))
         return "\n".join(lines) or tr("There are none yet.")
 
     def _choices(self) -> dict[str | _Pick, str]:
-        choices: dict[str | _Pick, str] = {_Pick.NOTHING: tr("Select one to change it")}
+        choices: dict[str | _Pick, str] = {_Pick.NOTHING: tr("Select one, or create a new one")}
         choices |= {rule.name: rule.name for rule in self.rules()}
         choices[_Pick.NEW] = self._new_title
         return choices
@@ -211,7 +211,15 @@ class _RulesPage(SettingsPage[Any]):
 def _names_of(rules: Iterable[AffinityRule | GroupSet], record: Cluster | VirtualMachine) -> str:
     if isinstance(record, VirtualMachine):
         rules = (rule for rule in rules if record.id in rule.vms)
-    return first_names([rule.name for rule in rules]) or tr("None")
+    return first_names([rule.name for rule in rules])
+
+
+def _has_gap(cluster: Cluster, topics: Sequence[Topic]) -> bool:
+    return any(gap.topic in topics for gap in cluster.gaps.gaps)
+
+
+def _without_rules(cluster: Cluster, topic: Topic) -> str:
+    return tr(NOT_READ if _has_gap(cluster, (topic,)) else "None")
 
 
 class AffinityRulesPage(_RulesPage):
@@ -222,7 +230,7 @@ class AffinityRulesPage(_RulesPage):
     @staticmethod
     def summary(cluster: Cluster, record: Cluster | VirtualMachine) -> str:
         """Name the rules."""
-        return _names_of(cluster.affinity.rules, record)
+        return _names_of(cluster.affinity.rules, record) or _without_rules(cluster, Topic.AFFINITY_RULES)
 
     def __init__(self, subject: Subject) -> None:
         super().__init__(subject, "affinity rule", tr("&Rule"), tr("New rule"))
@@ -275,7 +283,7 @@ class StartOrderPage(_RulesPage):
     @staticmethod
     def summary(cluster: Cluster, record: Cluster | VirtualMachine) -> str:
         """Name the sets."""
-        return _names_of(cluster.group_sets.sets, record)
+        return _names_of(cluster.group_sets.sets, record) or _without_rules(cluster, Topic.GROUP_SETS)
 
     def __init__(self, subject: Subject) -> None:
         super().__init__(subject, "group set", tr("S&et"), tr("New set"))

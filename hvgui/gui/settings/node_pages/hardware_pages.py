@@ -66,7 +66,7 @@ class NodeMemoryPage(SettingsPage[Node]):
         )
         self.at_once = check_box(
             "at once",
-            tr("&Leave out the shutdown"),
+            tr("&Leave the server running (only possible in the lab)"),
             True,
             shown=lambda: not self.corrects.value and any(node.has_power for node in self.records),
             tip=tr("A server has to be shut down before it gets more memory. The lab can skip that step."),

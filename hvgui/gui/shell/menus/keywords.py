@@ -15,7 +15,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "vm.expand-disk": ("resize disk", "grow", "enlarge"),
     "volume.extend": ("extend volume", "extend LUN", "resize volume", "grow", "enlarge"),
     "pool.add-drives": ("scale up", "rebalance pool"),
-    "vm.memory": ("dynamic memory", "balloon", "ballooning", "RAM", "overcommit"),
+    "vm.memory": ("dynamic memory", "balloon", "ballooning", "RAM", "overcommit", "change memory"),
     "file.import-vm": ("new ID", "clone", "duplicate", "copy VM", "import virtual machine", "OVF", "OVA"),
     "vm.move-storage": ("Storage vMotion", "storage migration"),
     "vm.snapshot": ("checkpoint", "Selected snapshot"),
