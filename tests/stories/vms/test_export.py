@@ -124,6 +124,7 @@ def test_cancel_keeps_finished_exports_and_removes_the_rest(
 
     def waiting(plan, into, *, watch):  # type: ignore[no-untyped-def]  # stands in for export_vm
         if plan.vm.name == "VM01":
+            watch(0, 1)
             second.set()
             assert go_on.wait(PATIENCE_SECONDS)
         return write(plan, into, watch=watch)
@@ -132,7 +133,8 @@ def test_cancel_keeps_finished_exports_and_removes_the_rest(
     press(qtbot, page)
     qtbot.waitUntil(second.is_set)
     # Half of it is written, so the remaining time is known.
-    qtbot.waitUntil(lambda: "left" in page.brief().outcome)
+    qtbot.waitUntil(lambda: page.job.parts[0].phase.is_over and page.job.parts[1].done_share == 0)
+    assert "left" in page.brief().outcome
     # It goes on in the background, and its chip leads back to it.
     job = page.job
     press(qtbot, page, "cancel")

@@ -107,7 +107,7 @@ def test_runbook_names_unfinished_steps_and_quotes_its_own_name(qtbot, furnished
     qtbot.waitUntil(lambda: bool(app.bridge.cluster.tasks))
     run_command(app, "file.save-runbook")
     page = visible_widget(app, RunbookPage)
-    qtbot.waitUntil(lambda: "Still in progress, and left out: Start SPARE." in _words_in(page))
+    qtbot.waitUntil(lambda: "Still in progress, and left out: Start SPARE." in page.answer.text)
     page.file.value = tmp_path / "Runbook GROVE.ps1"
     press(qtbot, page.window())
     qtbot.waitUntil(lambda: "The runbook was saved as" in page.answer.text)

@@ -521,7 +521,7 @@ def test_space_bar_opens_the_menu_of_a_vm(qtbot, furnished, record, name):
     user = JobUser(qtbot, furnished(record), CASES[name])
     user.opens_form()
     neighbor = next(vm_ref(vm) for vm in user.app.bridge.cluster.vms if vm != user.vm)
-    user.dialog.graphs.graph.space.menu_wanted.emit(neighbor, QPoint(100, 100))
+    user.dialog.graphs.graph.space.menu_wanted.emit(QPoint(100, 100), neighbor)
     assert user.app.window.context.refs == (neighbor,)
     visible_widget(user.app, QMenu).close()
 

@@ -162,7 +162,7 @@ def _windows() -> list[QWidget]:
 def _pages(window: QWidget) -> Iterator[None]:
     """Yield once for each settings page and each wizard page that Next reaches, and once for any other window."""
     yield
-    for name in window.kinds if isinstance(window, SettingsWindow) else ():
+    for name in window.listed if isinstance(window, SettingsWindow) else ():
         window.show_page(name)
         _show()
         yield
