@@ -53,9 +53,6 @@ FOLLOWED_TEXTS = {
     "The option is tried on a copy, so the lab isn't changed. Capacity then lists it with the others.": (
         "The option is tried in a simulation, so the cluster isn't changed. Capacity then lists it with the others."
     ),
-    "Simulates the failure of this node on a copy of the lab, and shows what happens to each VM.": (
-        "Simulates the failure of this node, and shows what happens to each VM. The cluster isn't changed."
-    ),
     "Shows alternatives side by side, such as live and quick migration. The lab isn't changed.": (
         "Shows alternatives side by side, such as live and quick migration. The cluster isn't changed."
     ),
@@ -76,11 +73,8 @@ FOLLOWED_TEXTS = {
     "Applies the selected option to the lab. One Undo takes it back.": (
         "Opens a lab of this moment in its own window, and applies the selected option there."
     ),
-    "Lets this happen in the lab, and shows the overview. You can undo it.": (
+    "Lets this happen in the lab. You can undo it.": (
         "Opens a lab of this moment in its own window, and lets this happen there."
-    ),
-    "Runs the lab to the window, and plays the plan. Undo takes it back.": (
-        "Opens a lab of this moment in its own window, and plays the plan there."
     ),
     "{advice} This changes the lab, and the night is planned again.": (
         "{advice} This opens a lab with the fix, in which you can plan again."

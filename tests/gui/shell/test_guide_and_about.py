@@ -121,6 +121,7 @@ _BUTTONS = {
         "Save anonymized...",
         "Save report as...",
         "Automatic balancing...",
+        "Try in the lab...",
     ),
 }
 """Buttons of dialogs that have no command."""

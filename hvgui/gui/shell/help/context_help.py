@@ -27,6 +27,7 @@ _STEPS = "carry-out-a-step"
 
 TOPIC_OF_CODE = {
     "details.corrections": "measured-and-assumed#Correct a value",
+    "features.analysis": "check-health",
     "features.analysis.health_report_dialog": "cluster-commands#Check a cluster's health",
     "features.analysis.release_comparison": "differences",
     "features.balancing": "load-balancing",
