@@ -134,6 +134,7 @@ class GuideScene(Scene):
         window.registry.actions["cluster.balance"].trigger()
         plan = window.findChild(BalanceDialog)
         assert plan is not None  # noqa: S101
+        plan.resize(1130, 668)
         plan.form.toggle_emptied(max(bridge.cluster.nodes))
         self._wait(lambda: not plan.job.draft.is_checking)
         self._settle(600)

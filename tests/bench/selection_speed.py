@@ -343,9 +343,9 @@ def commands(hands: Hands) -> None:
     subjects = (
         vm_ref(next(iter(cluster.vms))),
         node_ref(next(iter(cluster.nodes))),
-        Ref(Kind.VOLUME, next(iter(cluster.volumes), 0)),
+        *(Ref(Kind.VOLUME, volume) for volume in cluster.volumes),
         Ref(Kind.NETWORK, next(iter(cluster.networks))),
-        Ref(Kind.LUN, next(iter(cluster.luns), 0)),
+        *(Ref(Kind.LUN, lun) for lun in cluster.luns),
     )
     all_vms = tuple(map(vm_ref, cluster.vms))
     for command in BY_ID.values():

@@ -52,6 +52,7 @@ class FailureScene(Scene):
 
     def _take_drain(self) -> None:
         dialog = self._open("node.drain", DrainDialog)
+        dialog.resize(1130, 668)  # The offscreen screen is smaller than a typical one.
         self._wait(lambda: dialog.job.forecast.is_current)
         self._settle(600)
         self._take("drain", dialog)

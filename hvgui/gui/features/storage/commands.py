@@ -12,7 +12,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, opens
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.model.labels.releases import is_of_2008
-from hvgui.gui.model.objects import Kind, Ref, record_of
+from hvgui.gui.model.objects import Kind, Ref, exists, record_of
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import DeleteDetachedDisk
@@ -49,7 +49,9 @@ def _file(cluster: Cluster, ref: Ref) -> Request | None:
 
 def _one_to_extend(context: CommandContext) -> Ref | None:
     refs = context.chosen(VOLUME | LUN)
-    return refs[0] if len(refs) == 1 else None
+    if len(refs) != 1 or not exists(context.cluster, refs[0]):
+        return None
+    return refs[0]
 
 
 def _one_volume(context: CommandContext) -> VolumeId | None:
