@@ -25,7 +25,7 @@ from shiboken6 import isValid
 
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.commands import opens
-from hvgui.gui.model import scheduling
+from hvgui.gui.model import health, scheduling
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.scheduling import DeferredCall, Pacing, SleepingTimer
 from hvgui.gui.shell import main_window
@@ -65,7 +65,9 @@ def keep_in_step(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     # The progress of tasks is sent with every step, however long it takes to calculate.
     monkeypatch.setattr(Outbox, "wants_progress", True)
     monkeypatch.setattr(engine_loop, "PROGRESS_SHARE", math.inf)
-    # Nor does a notice go away before the story has read it.
+    # Health rests in proportion to its last look, which on a busy machine is longer than a story waits.
+    monkeypatch.setattr(health, "_PAUSE_FACTOR", 0)
+    # A notice doesn't go away before the story has read it.
     monkeypatch.setattr(main_window, "_INFO_MS", _HOUR_MS)
     monkeypatch.setattr(session, "EngineLoop", SteppedLoop)
     _before(monkeypatch, QTimer, "start", lambda timer: _timers.setdefault(id(timer), timer))

@@ -191,6 +191,16 @@ class Tour:
                 with self._doing(command.id):
                     self._try(command, refs, opens=number % shares == share)
                     self._pause()  # A clock that a command has started would repaint everything behind the others.
+        self._try_failures(share, shares)
+
+    def _try_failures(self, share: int, shares: int) -> None:
+        """One command opens them all, each with its own form and forecast."""
+        command = BY_ID["failure.simulate"]
+        self.app.window.context.refs = (Ref(Kind.CLUSTER),)
+        for page in command.pages[share::shares]:
+            with self._doing(f"{command.id}#{page.id}"):
+                self.app.window.registry.give(command, page.id)
+                self._see_windows(command)
 
     def _try(self, command: Command, refs: list[Ref], *, opens: bool) -> None:
         context = self.app.window.context
