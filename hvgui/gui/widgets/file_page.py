@@ -14,7 +14,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.vhd.errors import StoppedError, VhdError
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox, with_name
+from hvgui.gui.widgets.controls import ElidedLabel, WrappedLabel, hbox, spring, vbox, with_name
 from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage
 from hvgui.gui.widgets.worker_thread import BackgroundWork, FileJob, error_sentence
 
@@ -43,7 +43,7 @@ class FileCard(QWidget):
         self._icon = QLabel(self)
         self._name = WrappedLabel(parent=self, role="strong", name="file name")
         self._contents = WrappedLabel(parent=self)
-        self._folder = WrappedLabel(parent=self, role="muted")
+        self._folder = ElidedLabel(self)
         texts = vbox(self._name, self._contents, self._folder, spacing=2)
         self.setLayout(hbox((self._icon, 0, Qt.AlignmentFlag.AlignTop), (texts, 1), margins=(10, 4, 0, 4), spacing=12))
 
@@ -55,7 +55,7 @@ class FileCard(QWidget):
             self._icon.setPixmap(pixmap("file-plus", "accent", _ICON_PIXELS))
         self._name.setText(file.path.name)
         self._contents.setText(file.contents)
-        self._folder.setText(tr("In {folder}", folder=file.path.parent))
+        self._folder.show_message(tr("In {folder}", folder=file.path.parent))
 
 
 class FilePage(AnswerPage):

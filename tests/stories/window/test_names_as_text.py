@@ -193,7 +193,8 @@ def test_dialogs_show_names_whole_and_as_written_and_no_field_raises_on_half_typ
                 focus, acts = window.focusWidget(), window.findChild(QPushButton, "apply")
                 assert focus is None or focus is not acts, f"{command.id}: a stray Space would act"
                 if acts is not None and acts.isVisible() and acts.text():
-                    assert acts.isDefault(), f"{command.id}: the verb isn't the main button"
+                    is_harmful = " anyway" in acts.text()
+                    assert acts.isDefault() != is_harmful, f"{command.id}: Enter presses the verb unless it's harmful"
                 # Several commands open the settings of a VM, each at another page. Its other pages are seen once.
                 is_repeat = has_seen_settings and isinstance(window, SettingsWindow)
                 has_seen_settings |= isinstance(window, SettingsWindow)

@@ -31,7 +31,7 @@ from hvgui.gui.widgets.controls import (
     push_button,
     vbox,
 )
-from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
+from hvgui.gui.widgets.form_dialog import SMALL_SIZE, WIDE_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, choice, options, quantity, text
 from hvgui.gui.widgets.forms.form_page import FormPage
@@ -69,6 +69,7 @@ class DiskManagement(FormDialog):
         title = tr("Disk Management in {vm}", vm=context.cluster.vms[vm].name)
         page = AnswerPage(title, "disk management", (), picture)
         page.form_width = 260
+        page.opening_size = WIDE_SIZE
         super().__init__(page, context.parent)
         self.setObjectName("disk management")
         self.vm = vm
@@ -78,6 +79,7 @@ class DiskManagement(FormDialog):
         names = (tr("Volume"), tr("Layout"), tr("File system"), tr("Status"), tr("Capacity"), tr("Free"), tr("% free"))
         self.volumes = listing("volumes", tr("Volumes"), names, self)
         self.volumes.header().setStretchLastSection(False)
+        self.volumes.header().setSectionResizeMode(QHeaderView.ResizeMode.ResizeToContents)
         self.volumes.header().setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
         for column in _NUMBER_COLUMNS:
             self.volumes.headerItem().setTextAlignment(column, _RIGHT)
