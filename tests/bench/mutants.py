@@ -82,7 +82,7 @@ SUBJECTS = {
     "kinds": Subject(
         tuple(
             f"real_cluster/steps/kinds/{name}.py"
-            for name in ("kind", "migration", "power", "nodes", "settings", "importing")
+            for name in ("kind", "migration", "power", "drain_and_resume", "vm_changes", "importing")
         ),
         tuple(
             f"tests/real_cluster/steps/test_{name}.py"
