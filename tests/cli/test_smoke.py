@@ -48,7 +48,7 @@ def test_smoke_test_migrates_a_vm_and_leaves_no_files(tmp_path: Path) -> None:
 
 NEVER_OPENS = (
     "from hvgui.gui.shell import smoke_test as smoke\nfrom hvgui.gui.shell.application import Application\n"
-    "Application.open_first = lambda *_: setattr(smoke, '_PATIENCE_SECONDS', 0.05)"
+    "Application.open_first = lambda *_: setattr(smoke, '_TIMEOUT_SECONDS', 0.05)"
 )
 LACKS_SAMPLES = (
     "from hvgui import shipped\nfrom pathlib import Path\n"

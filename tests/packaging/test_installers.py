@@ -104,7 +104,10 @@ def test_modules_imported_by_name_are_included() -> None:
     own = set(contents.own_modules())
     assert {"hvgui", "hvgui.cli.commands.rehearse", "hvgui.gui.shell.main_window"} <= own
     sources = [path.read_text(encoding="utf-8") for path in (ROOT / "hvgui" / "gui").rglob("*commands.py")]
-    named = {name for text in sources for name in re.findall(r'"([\w.]+):\w+"', text)}
+    named = set()
+    for text in sources:
+        for page_class, name in re.findall(r'(page_class=)?"([\w.]+):\w+"', text):
+            named.add(f"settings.{name}" if page_class else name)
     assert named
     assert {f"hvgui.gui.{name}" for name in named} <= own
 

@@ -546,8 +546,10 @@ def test_a_failback_names_the_vms_that_it_saves(connect, unread_seconds, saved, 
     carried.read(10, 30)
     carried.read(seconds=unread_seconds)
     proposal = carried.prepare(ResumeNode(2, failback=True))
-    assert (proposal.saved_vms, words in proposal.step.remarks[0]) == (saved, True)
-    assert carried.prepare(ResumeNode(2)).step.remarks == ()
+    foreign_drain, saving = proposal.step.remarks[:2]
+    assert "didn't see you drain" in foreign_drain
+    assert (proposal.saved_vms, words in saving) == (saved, True)
+    assert carried.prepare(ResumeNode(2)).step.remarks == (foreign_drain,)
 
 
 # Answers, and steps without an end
