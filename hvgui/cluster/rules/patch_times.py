@@ -10,11 +10,13 @@ from hvgui.cluster.records.past_nights import NightStep, PastNight
 from hvgui.cluster.releases.profiles import Profile
 
 USUAL_INSTALL_SECONDS = 600.0
+"""An estimate, for updates of Windows alone."""
 USUAL_RESTART_SECONDS = 480.0
-"""Estimates, for updates of Windows alone."""
+"""An estimate."""
 MIN_RESTART_SECONDS = 60.0
+"""The shortest restart that a plan accepts. Our own choice."""
 MAX_STEP_SECONDS = 86_400.0
-"""What a plan accepts. Our own choice."""
+"""The longest step that a plan accepts. Our own choice."""
 _DELL = "Dell measured 45 minutes for a node's whole turn with drivers and firmware"
 _INSTALL_ESTIMATES = {
     9: (2400.0, "administrators report 30 minutes and more (heise online, February 2019)"),

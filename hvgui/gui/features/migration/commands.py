@@ -1,4 +1,4 @@
-"""Commands for live migration, quick migration and storage migration."""
+"""Commands for live migration and quick migration."""
 
 from __future__ import annotations
 
@@ -9,17 +9,14 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
-from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.command import VM, VM_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, opens
-from hvgui.gui.model.objects import Ref, vm_ref
+from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.migration_checks import VM_PROBLEM_CODES
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
-from hvgui.requests.migration.storage_migration import MoveStorage
 
 _FIXED_IN_DIALOG = frozenset(
     {"local-dvd", "not-possible-owner", "local-disk", "no-switch", "local-file", "protected-inner-switch"}
@@ -45,17 +42,6 @@ def _to_any_node(kind: type[LiveMigrate | QuickMigrate | MoveVm], cluster: Clust
         yield str(blocking[0]) if blocking and not is_fixable else ""
         if blocking and blocking[0].code in VM_PROBLEM_CODES:
             return
-
-
-def _files_stay(cluster: Cluster, ref: Ref) -> Iterator[str]:
-    """Yield why a VM's files can't be moved. The new location is selected in the dialog."""
-    problems = blockers(MoveStorage(ref.vm).check(cluster))
-    yield next((str(problem) for problem in problems if problem.code != "no-home"), "")
-
-
-def _with_files_to_move(context: CommandContext) -> tuple[VmId, ...] | None:
-    """Return the selected VMs whose files can be moved."""
-    return tuple(vm for vm in context.vms() if not any(_files_stay(context.cluster, vm_ref(vm)))) or None
 
 
 COMMANDS = (
@@ -89,20 +75,5 @@ COMMANDS = (
         run=partial(_ask, TaskKind.MOVE),
         objections=partial(_to_any_node, MoveVm),
         explanation="Takes the VM offline and brings it online on another node.",
-    ),
-)
-
-
-STORAGE_COMMANDS = (
-    Command(
-        "vm.move-storage",
-        "Move storage...",
-        VM_MENU,
-        VM,
-        "database",
-        run=opens("features.storage.move_storage.dialog:move_storage", _with_files_to_move, place=OpenMode.BESIDE),
-        objections=_files_stay,
-        needs=lambda release: release.storage_migrations_per_node > 0,
-        explanation="Moves the files of the VM to another volume while it keeps running.",
     ),
 )

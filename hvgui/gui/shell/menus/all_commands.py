@@ -18,6 +18,7 @@ from hvgui.gui.features.nodes import commands as add_node_commands
 from hvgui.gui.features.storage import commands as storage_commands
 from hvgui.gui.features.storage import vhd_commands
 from hvgui.gui.features.storage.disks import commands as disk_commands
+from hvgui.gui.features.storage.move_storage import commands as move_storage_commands
 from hvgui.gui.features.storage.pool import commands as pool_commands
 from hvgui.gui.features.vms import commands as vm_commands
 from hvgui.gui.features.vms import folder_commands
@@ -42,7 +43,7 @@ COMMANDS: tuple[Command, ...] = (
     *settings_commands.COMMANDS,
     *disk_commands.COMMANDS,
     *vm_commands.DYNAMIC_MEMORY_COMMANDS,
-    *migrate_commands.STORAGE_COMMANDS,
+    *move_storage_commands.COMMANDS,
     *disk_commands.DISK_COMMANDS,
     *machine_commands.COMMANDS,
     *vm_commands.NAME_COMMANDS,
