@@ -12,6 +12,7 @@ import hvgui.requests.failover.failover_policy
 import hvgui.requests.failover.fault_domains
 import hvgui.requests.failover.high_availability
 import hvgui.requests.failover.quorum
+import hvgui.requests.failover.repairs
 import hvgui.requests.failover.resiliency
 import hvgui.requests.health.risks
 import hvgui.requests.migration.corrections
@@ -28,7 +29,6 @@ import hvgui.requests.nodes.maintenance
 import hvgui.requests.nodes.membership
 import hvgui.requests.nodes.pause_and_drain
 import hvgui.requests.nodes.random_failures
-import hvgui.requests.nodes.repairs
 import hvgui.requests.nodes.servers
 import hvgui.requests.nodes.servicing
 import hvgui.requests.nodes.shutdown

@@ -8,6 +8,7 @@ import hvgui.engine.procedures.failover.failover_policy
 import hvgui.engine.procedures.failover.fault_domains
 import hvgui.engine.procedures.failover.high_availability
 import hvgui.engine.procedures.failover.quorum
+import hvgui.engine.procedures.failover.repairs
 import hvgui.engine.procedures.failover.resiliency
 import hvgui.engine.procedures.health.risks
 import hvgui.engine.procedures.migration.corrections
@@ -25,7 +26,6 @@ import hvgui.engine.procedures.nodes.membership
 import hvgui.engine.procedures.nodes.pause_and_drain
 import hvgui.engine.procedures.nodes.planned_requests
 import hvgui.engine.procedures.nodes.random_failures
-import hvgui.engine.procedures.nodes.repairs
 import hvgui.engine.procedures.nodes.servers
 import hvgui.engine.procedures.nodes.servicing
 import hvgui.engine.procedures.nodes.shutdown

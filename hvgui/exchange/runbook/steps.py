@@ -57,6 +57,7 @@ from hvgui.requests.core.request import NodeRequest, Request, node_name
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType
 from hvgui.requests.failover.fault_domains import FailPlace, RestorePlace, SetSanFaultDomain
 from hvgui.requests.failover.quorum import FailWitnessShare, ForceQuorum, RestoreWitnessShare
+from hvgui.requests.failover.repairs import RestoreLater
 from hvgui.requests.failover.resiliency import ClearQuarantine
 from hvgui.requests.health.risks import AcceptRisk
 from hvgui.requests.migration.corrections import EnterMigrationTime
@@ -94,7 +95,6 @@ from hvgui.requests.nodes.pause_and_drain import (
     ResumeNode,
 )
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
-from hvgui.requests.nodes.repairs import RestoreLater
 from hvgui.requests.nodes.servicing import AddNodeMemory, InstallUpdates
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
 from hvgui.requests.storage.corrections import CorrectSanSpeed, CorrectVolumeSize, EnterCopyTime, SetFileSystem, SetOdx

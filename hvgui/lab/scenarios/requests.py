@@ -37,7 +37,7 @@ from hvgui.requests.checks.incoming_vm import ExportFacts
 from hvgui.requests.checks.new_vm_checks import next_id
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request, vm_name
-from hvgui.requests.nodes.repairs import Repair
+from hvgui.requests.failover.repairs import Repair
 from hvgui.requests.nodes.servers import NewServer, ServerLink, ServerPath
 from hvgui.requests.storage.pool import CreateVolume
 from hvgui.requests.storage.shared_volumes import CreateLun

@@ -30,10 +30,10 @@ from hvgui.requests.checks.storage_checks import storage_pause_seconds
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import FailPlace
+from hvgui.requests.failover.repairs import RestoreLater
 from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.random_failures import StartChaos
-from hvgui.requests.nodes.repairs import RestoreLater
 from hvgui.requests.storage.pool import FailDrive
 
 RANDOM_FAILURES_SECONDS = 1_800.0

@@ -23,13 +23,13 @@ from hvgui.requests.failover.quorum import (
     SetNodeVote,
     SetQuorum,
 )
+from hvgui.requests.failover.repairs import RestoreLater
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork, SetHeartbeatLoss
 from hvgui.requests.nodes.failures import CrashClusterService, HangClusterService
 from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes
 from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterService, StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
-from hvgui.requests.nodes.repairs import RestoreLater
 from hvgui.requests.nodes.servers import NewServer, RemoveServer, ServerLink, ServerPath
 from small_cluster import MIGRATION
 

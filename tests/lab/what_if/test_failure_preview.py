@@ -18,10 +18,10 @@ from hvgui.lab.failures.trial import outages_in
 from hvgui.lab.forecasts.recovery import forecast_recovery
 from hvgui.lab.what_if.failure_preview import preview_failure
 from hvgui.requests.failover.quorum import FailWitnessShare, RestoreWitnessShare
+from hvgui.requests.failover.repairs import RestoreLater, repair_of
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
-from hvgui.requests.nodes.repairs import RestoreLater, repair_of
 from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.storage.sans import FailLun, FailPath
 from pool_labs import pool_record

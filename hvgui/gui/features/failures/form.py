@@ -27,9 +27,9 @@ from hvgui.gui.widgets.controls import Explanation, Label, vbox, with_name
 from hvgui.gui.widgets.forms.fields import Field, choice, decimal, number, sentence
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.core.request import Request
+from hvgui.requests.failover.repairs import RestoreLater, repair_of
 from hvgui.requests.network.cluster_networks import PartitionNetwork, SetHeartbeatLoss
 from hvgui.requests.nodes.random_failures import StartChaos
-from hvgui.requests.nodes.repairs import RestoreLater, repair_of
 
 _RETURNS_SECONDS = (30.0, 120.0, 600.0, 3_600.0)
 _WITHOUT_RETURN = (faults.HANG, faults.SERVICE, faults.RANDOM)

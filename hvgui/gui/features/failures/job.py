@@ -24,9 +24,9 @@ from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.recovery_query import RecoveryQuery
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request
+from hvgui.requests.failover.repairs import repair_of
 from hvgui.requests.network.cluster_networks import SetHeartbeatLoss
 from hvgui.requests.nodes.random_failures import StopChaos
-from hvgui.requests.nodes.repairs import repair_of
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.procedures.nodes.random_failures import MendDue
 from hvgui.engine.state.agenda import Class, handles
-from hvgui.requests.nodes.repairs import RestoreLater
+from hvgui.requests.failover.repairs import RestoreLater
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
