@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from PySide6.QtCore import QPoint, Qt
-from PySide6.QtWidgets import QHeaderView, QMenu, QTreeWidgetItem, QWidget
+from PySide6.QtWidgets import QMenu, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.records.storage import MAX_MBR_BYTES, Partition, PartitionStyle, Slot
 from hvgui.cluster.records.vms import VirtualMachine
@@ -78,9 +78,7 @@ class DiskManagement(FormDialog):
         self._recognized = ""
         names = (tr("Volume"), tr("Layout"), tr("File system"), tr("Status"), tr("Capacity"), tr("Free"), tr("% free"))
         self.volumes = listing("volumes", tr("Volumes"), names, self)
-        self.volumes.header().setStretchLastSection(False)
-        self.volumes.header().setSectionResizeMode(QHeaderView.ResizeMode.ResizeToContents)
-        self.volumes.header().setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
+        self.volumes.header().setStretchLastSection(True)
         for column in _NUMBER_COLUMNS:
             self.volumes.headerItem().setTextAlignment(column, _RIGHT)
         self.bars = DiskBars(self)
@@ -149,6 +147,8 @@ class DiskManagement(FormDialog):
                 for number, part in enumerate(disk.contents.partitions, start=1):
                     self.volumes.addTopLevelItem(_volume_row(disk, number, part))
         self.volumes.blockSignals(False)
+        for column in range(self.volumes.columnCount()):
+            self.volumes.resizeColumnToContents(column)
 
     def _on_refresh(self, refresh: Refresh) -> None:
         if self.vm in refresh.vms or refresh.removed_vms or refresh.replaced:
