@@ -237,7 +237,9 @@ class World(PlainState, kw_only=True, eq=False):
     def awaits_room(self) -> bool:
         """Return whether anything is in progress that may continue when memory becomes free on a node."""
         plan = self.cluster.maintenance
-        if self.failed_vms or self.preempted or self.waiting_for_memory or plan.saved or plan.resting:
+        if self.failed_vms or self.preempted or self.waiting_for_memory:
+            return True
+        if plan.saved or plan.resting:
             return True
         if self.queued_migrations or self.disconnected_vms or self.shutdowns:
             return True

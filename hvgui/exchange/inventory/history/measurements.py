@@ -125,8 +125,11 @@ class Measurements:
         start = entry.moment("Start")
         step = entry.number("StepSeconds")
         values = _values(entry)
-        has_times = start is not None and start.year in _YEARS and step is not None and 1 <= step <= _MAX_STEP_SECONDS
-        if name and has_times and start is not None and step is not None and values is not None:
+        if start is not None and start.year not in _YEARS:
+            start = None
+        if step is not None and not 1 <= step <= _MAX_STEP_SECONDS:
+            step = None
+        if name and start is not None and step is not None and values is not None:
             subject = guid_in(entry.text("Id")) or entry.text("Name").lower()
             if name.startswith("clusternode."):
                 subject = short_name(subject)

@@ -54,7 +54,8 @@ def _remaining_problems(plan: BalancePlan) -> list[Remark]:
     """N-1 capacity that is missing anyway is no price of the plan, so it doesn't color the answer."""
     was_missing = not all(row.covered_before for row in plan.nodes)
     loses_cover = any(row.covered_before and not row.covered_after for row in plan.nodes)
-    if not plan.moves or plan.doubt or loses_cover or not was_missing or plan.assessment.n_minus_1 != "no":
+    is_missing_anyway = was_missing and not loses_cover and plan.assessment.n_minus_1 == "no"
+    if not plan.moves or plan.doubt or not is_missing_anyway:
         return forecast_remarks(plan.assessment)
     remarks = forecast_remarks(plan.assessment.without(Aspect.N_MINUS_1))
     for statement in plan.assessment.about(Aspect.N_MINUS_1):

@@ -319,7 +319,9 @@ def _paint_box(
     font = painter.font()
     ground, edge, quiet = look
     if is_selected:
-        ground, edge, quiet = scheme.selected, scheme.accent, scheme.on_selected
+        ground = scheme.selected
+        edge = scheme.accent
+        quiet = scheme.on_selected
     painter.setPen(QColor(edge))
     painter.setBrush(QColor(ground))
     painter.drawRoundedRect(QRectF(place).adjusted(0.5, 0.5, -0.5, -0.5), 5, 5)

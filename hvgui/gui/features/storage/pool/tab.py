@@ -348,7 +348,8 @@ class OutlookTable(QWidget):
             grid.addWidget(names, 2 * number, 0)
             grid.addWidget(_text(row.resiliency), 2 * number, 1)
             for column, (title, fate) in enumerate(zip(self.titles, row.fates, strict=True), start=2):
-                sign, label = QLabel(), _text(fate.text)
+                sign = QLabel()
+                label = _text(fate.text)
                 sign.setPixmap(pixmap(_SIGNS[fate.tone], fate.tone, 16))
                 label.setAccessibleName(f"{name}, {title}: {fate.text}. {fate.tip}".strip())
                 grid.addWidget(_cell(label, sign, tip=fate.tip), 2 * number, column)
