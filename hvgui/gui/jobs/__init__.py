@@ -2,7 +2,7 @@
 
     form --> Draft --> Job --> answer, graphs and buttons --> JobDialog
                         |   drafting > sent > running > done | failed | canceled | unknown
-                        +-- Venue: a lab, or a real cluster
+                        +-- Backend: a lab, or a real cluster
 
 Read `phase.py`, `draft.py` and `job.py` first. Most kinds of job are a `RequestJob` with a `JobForm` and a picture, in
 a `RequestDialog`. A larger one has a folder in `features` with `form`, `job`, `answer`, `graphs` and `dialog`.

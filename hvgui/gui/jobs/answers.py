@@ -79,7 +79,7 @@ def _time_left(job: Job[Any], task: Task | None, progress: MigrationProgress | N
     if progress is not None and (task is None or progress.phase is not task.phase):
         progress = None
     time = ""
-    if job.venue.is_simulated:
+    if job.backend.is_simulated:
         time = job.time_left_text()
     if not time and progress is not None and progress.seconds_left_high is not None:
         time = format_time_left(progress.seconds_left_high)

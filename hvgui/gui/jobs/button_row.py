@@ -6,8 +6,8 @@ from collections.abc import Iterable
 
 from PySide6.QtWidgets import QDialog, QPushButton, QWidget
 
-from hvgui.gui.jobs.offers import Offers
-from hvgui.gui.jobs.venue import Offer
+from hvgui.gui.jobs.backend import ButtonState
+from hvgui.gui.jobs.button_states import ButtonStates
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.dialogs import BottomRow
@@ -29,7 +29,7 @@ class JobButtons(BottomRow):
         self.real_step = self.add("", "carry out")
         self.cancel.setAutoDefault(False)
         self.reason.setIndent(_HINT_INDENT)
-        self._offers: Offers | None = None
+        self._states: ButtonStates | None = None
 
     def add_own(self, widget: QWidget) -> None:
         """Add a button or an option that only this kind of job has."""
@@ -43,41 +43,41 @@ class JobButtons(BottomRow):
             width = self.main.fontMetrics().horizontalAdvance(without_mnemonic(text)) + _BUTTON_PADDING
             self.main.setMinimumWidth(max(width, self.main.minimumWidth()))
 
-    def show_offers(self, offers: Offers) -> None:
+    def show_states(self, states: ButtonStates) -> None:
         """Show, name and enable the buttons."""
         # Each time, because Qt restores the default whenever another button loses the focus.
-        self._choose_default(offers)
-        if offers == self._offers:
+        self._choose_default(states)
+        if states == self._states:
             return
-        self._offers = offers
-        self.reserve_width([offers.main.text])
-        show_offer(self.main, offers.main)
-        show_offer(self.cancel, offers.close)
-        show_offer(self.real_step, offers.real_step)
-        show_offer(self.stop, offers.cancel)
-        show_offer(self.skip, offers.skip)
-        self.hint(offers.hint)
+        self._states = states
+        self.reserve_width([states.main.text])
+        show_button_state(self.main, states.main)
+        show_button_state(self.cancel, states.close)
+        show_button_state(self.real_step, states.real_step)
+        show_button_state(self.stop, states.cancel)
+        show_button_state(self.skip, states.skip)
+        self.hint(states.hint)
 
     @property
     def is_harmful(self) -> bool:
         """Whether Enter must not press the main button."""
-        return self._offers is not None and self._offers.is_harmful
+        return self._states is not None and self._states.is_harmful
 
-    def _choose_default(self, offers: Offers) -> None:
-        if offers == self._offers and not offers.is_harmful:
+    def _choose_default(self, states: ButtonStates) -> None:
+        if states == self._states and not states.is_harmful:
             return
         default = self.main
-        if offers.real_step is not None:
+        if states.real_step is not None:
             default = self.real_step
         for button in (self.main, self.real_step):
-            button.setAutoDefault(not offers.is_harmful)
-            button.setDefault(button is default and not offers.is_harmful)
+            button.setAutoDefault(not states.is_harmful)
+            button.setDefault(button is default and not states.is_harmful)
 
 
-def show_offer(button: QPushButton, offer: Offer | None) -> None:
-    """Let a button show an offer, or hide it."""
-    button.setVisible(offer is not None)
-    button.setEnabled(offer is not None and not offer.why_not)
-    if offer is not None:
-        button.setText(offer.text)
-        button.setToolTip(offer.why_not or offer.tip)
+def show_button_state(button: QPushButton, state: ButtonState | None) -> None:
+    """Apply a state to a button. None hides the button."""
+    button.setVisible(state is not None)
+    button.setEnabled(state is not None and not state.why_not)
+    if state is not None:
+        button.setText(state.text)
+        button.setToolTip(state.why_not or state.tip)

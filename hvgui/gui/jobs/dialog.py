@@ -15,10 +15,10 @@ from hvgui.cluster.results.brief import Brief, Detail
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.button_row import JobButtons
+from hvgui.gui.jobs.button_states import TRY_AGAIN, ButtonStates, button_states_of
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.keys import HistoryKeys
-from hvgui.gui.jobs.offers import TRY_AGAIN, Offers, offers_of
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.dialogs import Page, anyway
@@ -56,7 +56,7 @@ class JobDialog(GraphDialog, Generic[J]):
         self.buttons.reserve_width(tr(text) for text in (job.send_text, job.again_text, TRY_AGAIN))
         self.buttons.reserve_width([anyway(job.verb)])
         self.buttons.main.clicked.connect(self.accept)
-        self.buttons.real_step.clicked.connect(job.venue.ask_for_real_step)
+        self.buttons.real_step.clicked.connect(job.backend.ask_for_real_step)
         self.buttons.stop.clicked.connect(self.cancel_job)
         self.buttons.skip.clicked.connect(job.skip_ahead)
         self.lay_out(self.buttons)
@@ -79,9 +79,9 @@ class JobDialog(GraphDialog, Generic[J]):
         """Adapt the page to the job's phase. It's called at first, and after each change of the phase."""
         self.page.setEnabled(self.job.phase is JobPhase.DRAFTING)
 
-    def offers(self) -> Offers:
+    def button_states(self) -> ButtonStates:
         """Return the buttons of the bottom row."""
-        return offers_of(self.job, self._rating)
+        return button_states_of(self.job, self._rating)
 
     def reset_form(self, *, was_done: bool) -> None:
         """Prepare the form for another job. If the last one `was_done`, its names and places are taken."""
@@ -102,7 +102,7 @@ class JobDialog(GraphDialog, Generic[J]):
 
     # From the user to the job
 
-    def _take_draft(self) -> None:
+    def _on_draft_changed(self) -> None:
         if self._can_show_job and self.job.phase is JobPhase.DRAFTING:
             self.job.set_draft(self.read_draft())
 
@@ -146,7 +146,7 @@ class JobDialog(GraphDialog, Generic[J]):
         self.draw()
         self._show_answer()
 
-    def _take_change(self) -> None:
+    def _on_change(self) -> None:
         """The buttons follow at once, so that a click never meets an outdated one. The graphs can wait."""
         if self._can_show_job:
             self.show_buttons()
@@ -157,7 +157,7 @@ class JobDialog(GraphDialog, Generic[J]):
         is_drafting = self.job.phase is JobPhase.DRAFTING
         if is_drafting:
             self._rate_draft()
-        self.buttons.show_offers(self.offers())
+        self.buttons.show_states(self.button_states())
         if is_drafting and self.job.draft is not self._shown_draft:
             self._describe_draft(self.job.draft)
         has_sent_commands = self.job.phase.is_over and self.job.draft is self._shown_draft
@@ -171,12 +171,12 @@ class JobDialog(GraphDialog, Generic[J]):
             self._rating = self._current_brief().rating
 
     def _current_brief(self) -> Brief:
-        return self.job.status() or self.job.venue.with_cautions(self.brief())
+        return self.job.status() or self.job.backend.with_cautions(self.brief())
 
     def _describe_draft(self, draft: Draft) -> None:
         self._shown_draft = draft
         self._fixes.clear()
-        self.buttons.powershell.show_commands(draft.commands(self.job.cluster), self.job.venue.for_pasting())
+        self.buttons.powershell.show_commands(draft.commands(self.job.cluster), self.job.backend.for_pasting())
         if not draft.is_checking:  # Or the link would flicker with each key.
             self._what_was_checked = draft.what_was_checked(self.job.cluster)
 
@@ -198,7 +198,7 @@ class JobDialog(GraphDialog, Generic[J]):
         else:
             self.verdict.offer_remedy(fix.label, partial(self.apply_fix, fix))
 
-    def _take_phase(self) -> None:
+    def _on_phase_changed(self) -> None:
         self._close_if_vms_are_gone()
         if not self._can_show_job:
             return
@@ -209,7 +209,7 @@ class JobDialog(GraphDialog, Generic[J]):
     def _return_to_form(self, was_done: bool) -> None:
         if self._can_show_job:
             self.reset_form(was_done=was_done)
-            self._take_draft()
+            self._on_draft_changed()
             focused = cast("QWidget | None", self.focusWidget())
             if focused is None or not focused.isVisible() or not self.page.isAncestorOf(focused):
                 self._focus_for_phase()
@@ -225,12 +225,12 @@ class JobDialog(GraphDialog, Generic[J]):
 
     def prepare(self) -> None:
         self._is_open = True
-        self._take_draft()
+        self._on_draft_changed()
         self.job.watch()
         super().prepare()
-        self.page.changed.connect(self._take_draft)
-        self.job.changed.connect(self._take_change)
-        self.job.phase_changed.connect(self._take_phase)
+        self.page.changed.connect(self._on_draft_changed)
+        self.job.changed.connect(self._on_change)
+        self.job.phase_changed.connect(self._on_phase_changed)
         self.job.started_over.connect(self._return_to_form)
         self.bridge.cluster_changed.connect(self._close_if_vms_are_gone)
         self.bridge.world_replaced.connect(self._close_if_vms_are_gone)

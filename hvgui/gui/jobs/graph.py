@@ -70,7 +70,7 @@ class JobGraph(QWidget):
         if view is None:
             return
         self.note.setText(view.note)
-        self.chart.has_readings = view.is_measured and not job.venue.is_simulated
+        self.chart.has_readings = view.is_measured and not job.backend.is_simulated
         if view.quantity is not self.chart.style_of_chart.quantity:
             self.chart.restyle(replace(self.chart.style_of_chart, quantity=view.quantity))
         began_seconds: float | None = 0.0

@@ -15,13 +15,13 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
+from hvgui.gui.jobs.backend import Backend
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.finding import JOB_OBJECT_NAME, jobs_in
-from hvgui.gui.jobs.lab_venue import LabVenue
+from hvgui.gui.jobs.lab_backend import LabBackend
 from hvgui.gui.jobs.noted_line import NotedLine
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
-from hvgui.gui.jobs.venue import Venue
 from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.job_forecast import JobForecast
@@ -87,10 +87,10 @@ class Job(QObject, Generic[D]):
         """Whether a dialog shows it. Only then is anything forecast."""
         self._crash_message = ""
         self.forecast = JobForecast(bridge, self)
-        self.venue = self.new_venue()
+        self.backend = self.new_backend()
         self.forecast.changed.connect(self.changed)
         job_clock_of(bridge).changed.connect(self.changed)
-        bridge.frame_arrived.connect(self._take_frame)
+        bridge.frame_arrived.connect(self._on_frame)
 
     @classmethod
     def of_task(cls, bridge: Bridge, task: Task) -> Self:
@@ -114,13 +114,13 @@ class Job(QObject, Generic[D]):
         """Return what to forecast in the current phase. It isn't asked while the forecast that was sent is kept."""
         raise NotImplementedError
 
-    def new_venue(self) -> Venue:
+    def new_backend(self) -> Backend:
         """Return where it runs."""
         if self.bridge.following is None:
-            return LabVenue(self)
-        from hvgui.gui.jobs.real_venue import RealVenue  # noqa: PLC0415  a lab doesn't need it
+            return LabBackend(self)
+        from hvgui.gui.jobs.real_backend import RealBackend  # noqa: PLC0415  a lab doesn't need it
 
-        return RealVenue(self)
+        return RealBackend(self)
 
     def follow(self, frame: Frame) -> None:
         """Note what the graphs need of a frame, from sending to the end. It's also called without a dialog."""
@@ -130,7 +130,7 @@ class Job(QObject, Generic[D]):
         return self.bridge.ask(request, undo_step)
 
     def due_parts(self) -> Sequence[JobPart]:
-        """Return the parts to send now. A job that works in rounds has its venue send the others later."""
+        """Return the parts to send now. A job that works in rounds has its backend send the others later."""
         return self.parts
 
     def phase_of_parts(self) -> JobPhase:
@@ -192,10 +192,10 @@ class Job(QObject, Generic[D]):
     def send(self) -> None:
         """Carry out the draft in the lab. For a real cluster, that is a new lab of this moment."""
         if not self.why_not_send():
-            self.venue.run_in_lab()
+            self.backend.run_in_lab()
 
     def begin(self, draft: D) -> None:
-        """Leave the draft behind. The venue calls this as it sends the requests."""
+        """Leave the draft behind. The backend calls this as it sends the requests."""
         self.draft = draft
         self.parts = tuple(map(self._part_for, draft.requests))
         self.began_ns = self.bridge.time_ns
@@ -212,13 +212,13 @@ class Job(QObject, Generic[D]):
     def adopt(self, task: Task) -> None:
         """Follow a task that was started elsewhere, such as by a drag, a drain or another administrator."""
         part = JobPart(None, task.vm, "")
-        part.take_task(task, self.bridge.task_log.vm_name_of(task))
+        part.update_from_task(task, self.bridge.task_log.vm_name_of(task))
         self._follow_part(part, task.asked_ns)
 
     def adopt_operation(self, operation: Operation) -> None:
         """Follow an operation that was started elsewhere."""
         part = JobPart(None, operation.vm, operation.subject)
-        part.take_operation(operation)
+        part.update_from_operation(operation)
         self._follow_part(part, operation.asked_ns)
 
     def _follow_part(self, part: JobPart, began_ns: int) -> None:
@@ -234,16 +234,16 @@ class Job(QObject, Generic[D]):
             return reason
         reason = tr("Nothing is in progress that can be canceled.")
         for cancellation in self.cancellations(parts):
-            reason = self.venue.objection_to(cancellation)
+            reason = self.backend.objection_to(cancellation)
             if not reason:
                 break
         return reason
 
     def cancel(self, parts: Iterable[JobPart]) -> None:
         """Cancel those of the parts that can still be canceled."""
-        possible = [request for request in self.cancellations(parts) if not self.venue.objection_to(request)]
+        possible = [request for request in self.cancellations(parts) if not self.backend.objection_to(request)]
         if possible and not self.why_frozen():
-            self.venue.cancel(possible)
+            self.backend.cancel(possible)
 
     def cancellations(self, parts: Iterable[JobPart]) -> Iterable[Request]:
         """Return the requests that cancel these parts. A job with an operation adds its own, such as a resume."""
@@ -259,12 +259,12 @@ class Job(QObject, Generic[D]):
         if self.phase.is_over:
             self._return_to_draft(was_done=any(part.phase is JobPhase.DONE for part in self.parts))
 
-    def take_undo(self) -> None:
+    def on_undo(self) -> None:
         """Go back to the form, because the lab has returned to a moment before the job."""
         self._return_to_draft(was_done=False)
 
     def _return_to_draft(self, *, was_done: bool) -> None:
-        self.venue.forget()
+        self.backend.forget()
         self.draft = self.empty_draft
         self.parts = ()
         self.began_ns = None
@@ -279,7 +279,7 @@ class Job(QObject, Generic[D]):
 
     def update(self) -> None:
         """Work out the phase, and ask for the forecast that belongs to it."""
-        self.venue.update_parts()
+        self.backend.update_parts()
         phase = self.phase_of_parts()
         if phase.is_active and self._crash_message:
             phase = JobPhase.UNKNOWN
@@ -317,24 +317,24 @@ class Job(QObject, Generic[D]):
         if self.forecast.held_seconds is not None:
             return
         if self.wants_forecasts:
-            self.forecast.ask(self.venue.completed_question(self.question()))
+            self.forecast.ask(self.backend.completed_question(self.question()))
         else:
             self.forecast.ask(None)
 
-    def _take_frame(self, frame: Frame) -> None:
+    def _on_frame(self, frame: Frame) -> None:
         for event in frame.events:
             if event.code == "engine-crash":
                 self._crash_message = event.message
         if self.phase.is_active and not self.bridge.is_in_past:
-            self.venue.update_parts()
-            self._take_progress(frame)
+            self.backend.update_parts()
+            self._on_progress(frame)
             self.follow(frame)
         if self.is_watched:
             self._make_way_for_running_task()
         if self.is_watched or self.phase.is_active or frame.opening is not None:
             self.update()
 
-    def _take_progress(self, frame: Frame) -> None:
+    def _on_progress(self, frame: Frame) -> None:
         progress_by_task = {progress.task: progress for progress in frame.migrations}
         for part in self.parts:
             if part.task is not None and part.task.id in progress_by_task:
@@ -413,7 +413,7 @@ class Job(QObject, Generic[D]):
             return Brief(self.why_frozen())
         if len(self.parts) == 1 and self.parts[0].refusal:
             return Brief(self.parts[0].refusal, Rating.BAD)
-        return self.venue.status()
+        return self.backend.status()
 
     @property
     def time_range(self) -> TimeRange | None:

@@ -15,7 +15,7 @@ _ALMOST_DONE = 0.99
 
 @dataclass(eq=False)
 class JobPart:
-    """The job's venue keeps it up to date."""
+    """The job's backend keeps it up to date."""
 
     request: Request | None
     """None if the job was made from a task."""
@@ -50,14 +50,14 @@ class JobPart:
         whole_bytes = self.progress.sent_bytes + self.progress.rest_bytes
         return min(_ALMOST_DONE, self.progress.sent_bytes / max(1, whole_bytes))
 
-    def take_task(self, task: Task, vm_name: str) -> None:
+    def update_from_task(self, task: Task, vm_name: str) -> None:
         """Follow the state of its task."""
         self.task = task
         self.phase = phase_of_task(task)
         self.vm = task.vm
         self.vm_name = vm_name or self.vm_name
 
-    def take_operation(self, operation: Operation) -> None:
+    def update_from_operation(self, operation: Operation) -> None:
         """Follow the state of its operation."""
         self.operation = operation
         self.phase = phase_of_task(operation)

@@ -117,7 +117,7 @@ class RequestJob(Job[Draft]):
         metrics = tuple(dict.fromkeys((BytesLeft(), *(metric for view in self.views() for metric in view.metrics))))
         if self.phase is JobPhase.DRAFTING:
             return PreviewQuestion(self.draft.requests, metrics, self.vms, assesses=bool(self.draft.requests))
-        if self.phase is JobPhase.RUNNING and self.venue.is_simulated:
+        if self.phase is JobPhase.RUNNING and self.backend.is_simulated:
             works = (*(part.work for part in self.parts), *self.later_tasks())
             awaited = tuple(work.id for work in works if work is not None)
             return PreviewQuestion((), metrics, self.vms, awaited=awaited)

@@ -130,7 +130,7 @@ def _latency_curves(job: Job[Any], metric: tuple[str, int]) -> list[Curve]:
 
 def _latency_note(job: Job[Any], place: StoragePlace) -> str:
     cluster = job.cluster
-    if not job.venue.is_simulated:
+    if not job.backend.is_simulated:
         return tr("Latency isn't measured on a followed cluster.")
     if place.volume is not None and not is_speed_known(cluster, cluster.volumes[place.volume].lun):
         return tr("The latency is simulated, with an assumed speed of the storage.")

@@ -190,7 +190,7 @@ class ClusterView(QObject):
         """Return the incidents up to the moment that is shown."""
         return self.bridge.account.what_happened()
 
-    def rest_ms(self, in_lab_ms: int) -> int:
+    def debounce_ms(self, in_lab_ms: int) -> int:
         """Return how long an answer stays while only loads drift. A followed cluster is watched all day."""
         return in_lab_ms if self.bridge.following is None else _FOLLOWED_REST_MS
 

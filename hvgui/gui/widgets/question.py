@@ -67,7 +67,7 @@ class QuestionDialog(SecondaryWindow):
             # See SecondaryWindow.setVisible: with a label before the buttons, Qt would focus Cancel later.
             self.setFocus()
         else:
-            field.take_keyboard()
+            field.focus_and_select()
 
     def _lay_out(self) -> None:
         column = self.column = vbox(self.sentence, self.note, margins=(24, 18, 24, 14), spacing=12)

@@ -50,10 +50,10 @@ class FullReadingPlan:
         """Return the options of a reading that is to begin now, or None if none is due."""
         # A clock that was set back must not postpone it.
         self._ended_ms = min(self._ended_ms, now_ms)
-        rest_ms = self._rest_ms if self._is_wanted else max(self._rest_ms, _HOUR_MS)
+        debounce_ms = self._rest_ms if self._is_wanted else max(self._rest_ms, _HOUR_MS)
         if self._is_urgent and not self._has_failed:
-            rest_ms = _SHORTEST_REST_MS
-        if self._began_ms is not None or now_ms - self._ended_ms < rest_ms:
+            debounce_ms = _SHORTEST_REST_MS
+        if self._began_ms is not None or now_ms - self._ended_ms < debounce_ms:
             return None
         self._is_wanted = False
         self._is_urgent = False

@@ -9,10 +9,10 @@ from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.tasks import Operation, Operations, Phase, TaskKind, TaskState
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
+from hvgui.gui.jobs.button_states import button_states_of
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.finding import job_with_task
 from hvgui.gui.jobs.job import Job
-from hvgui.gui.jobs.offers import offers_of
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase, phase_of_whole
 from hvgui.gui.jobs.views import step_view
@@ -130,10 +130,10 @@ def test_task_that_ends_before_its_receipt_arrives_isnt_missed(lab):
 
 def test_cancel_is_offered_until_the_blackout(lab):
     job = lab.running_job()
-    assert not offers_of(job).cancel.why_not
+    assert not button_states_of(job).cancel.why_not
     job.cancel(job.parts)
     lab.start_task(replace(TASK, phase=Phase.BLACKOUT))
-    assert offers_of(job).cancel.why_not
+    assert button_states_of(job).cancel.why_not
     job.cancel(job.parts)
     assert lab.requests == [MIGRATE, CancelMigration(TASK.id)]
 
@@ -142,7 +142,7 @@ def test_look_at_the_past_changes_nothing_undo_returns_to_the_draft_and_redo_lea
     job = lab.running_job()
     lab.go_to_start(looking_at_ns=0)
     assert job.phase is JobPhase.RUNNING
-    assert "the past can't be changed" in offers_of(job).cancel.why_not
+    assert "the past can't be changed" in button_states_of(job).cancel.why_not
     lab.go_to_start()
     assert job.phase is JobPhase.DRAFTING
     lab.start_task()
@@ -183,11 +183,14 @@ def test_job_follows_an_operation_until_it_ends_or_is_undone(lab):
 def test_only_a_red_answer_that_is_allowed_makes_the_button_say_anyway(lab, rating):
     job = PlainJob(lab.bridge, (TASK.vm,))
     job.set_draft(Draft(requests=(MIGRATE,)))
-    offers = offers_of(job, rating)
-    assert offers.is_harmful == (rating is Rating.BAD)
-    assert offers.main.text.endswith("anyway") == offers.is_harmful
+    states = button_states_of(job, rating)
+    assert states.is_harmful == (rating is Rating.BAD)
+    assert states.main.text.endswith("anyway") == states.is_harmful
     job.set_draft(Draft(obstacle="It's off."))
-    assert (offers_of(job, rating).main.text, offers_of(job, rating).main.why_not) == ("Migrate", "It's off.")
+    assert (button_states_of(job, rating).main.text, button_states_of(job, rating).main.why_not) == (
+        "Migrate",
+        "It's off.",
+    )
 
 
 def test_job_of_several_parts_runs_while_any_does_and_ends_as_the_worst():

@@ -16,13 +16,13 @@ from stand_in import StandInSession
 class Owner(QObject):
     """Has a question whose answers the test gives."""
 
-    def __init__(self, bridge: Bridge, rest_ms: int = 0) -> None:
+    def __init__(self, bridge: Bridge, debounce_ms: int = 0) -> None:
         super().__init__(bridge)
         self.bridge, self.nodes_up = bridge, 2
         self.sent: list[Future[str]] = []
         self.heard: list[str] = []
         self.question = LiveQuery(
-            "test", bridge, self, self._send, debounce_ms=rest_ms, depends_on=lambda: self.nodes_up
+            "test", bridge, self, self._send, debounce_ms=debounce_ms, depends_on=lambda: self.nodes_up
         )
         self.question.answered.connect(self.heard.append)
         self.question.failed.connect(self.heard.append)
@@ -77,7 +77,7 @@ def test_hidden_answer_is_outdated_but_only_calculated_when_shown(owner: Owner, 
 
 
 def test_changes_in_quick_succession_are_asked_about_once(office_bridge: Bridge, qtbot: QtBot) -> None:
-    owner = Owner(office_bridge, rest_ms=60_000)
+    owner = Owner(office_bridge, debounce_ms=60_000)
     owner.question.outdate()
     owner.question.outdate()
     assert (owner.question.is_busy, owner.sent) == (True, [])

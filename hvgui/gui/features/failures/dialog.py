@@ -20,10 +20,10 @@ from hvgui.gui.features.failures.faults import POWER, RANDOM, preselected
 from hvgui.gui.features.failures.form import FailureForm
 from hvgui.gui.features.failures.graphs import FailureGraphs
 from hvgui.gui.features.failures.job import FailureJob
+from hvgui.gui.jobs.backend import ButtonState
+from hvgui.gui.jobs.button_states import ButtonStates
 from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.offers import Offers
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.venue import Offer
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.style.translate import tr
@@ -99,18 +99,18 @@ class FailureDialog(JobDialog[FailureJob]):
         self.graphs.draw()
         self.account_link.setVisible(self.job.account is not None)
 
-    def offers(self) -> Offers:
+    def button_states(self) -> ButtonStates:
         """Offer to restore whatever is left of the failure, also when the cluster has stopped reacting to it."""
         job = self.job
-        offers = dataclasses.replace(super().offers(), real_step=None, cancel=None)
+        states = dataclasses.replace(super().button_states(), real_step=None, cancel=None)
         if job.phase.is_active:
-            offers = dataclasses.replace(offers, hint=job.why_frozen() or job.venue.hint())
+            states = dataclasses.replace(states, hint=job.why_frozen() or job.backend.hint())
         if job.phase is JobPhase.DRAFTING or not job.repairs():
-            return offers
+            return states
         text = tr(job.cancel_text)
         if job.draft.fault is RANDOM:
             text = tr("S&top random failures")
-        return dataclasses.replace(offers, cancel=Offer(text, job.why_frozen()))
+        return dataclasses.replace(states, cancel=ButtonState(text, job.why_frozen()))
 
     def show_phase(self) -> None:
         """Hide the form of a job that was made from a task, because its fields aren't what was asked for."""

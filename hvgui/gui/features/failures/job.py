@@ -210,7 +210,7 @@ class FailureJob(Job[FailureDraft]):
         if self.draft.is_lasting:
             # The answer to a request can arrive one frame before the changes that it has made.
             return bool(self.repairs()) or self.bridge.time_ns <= (self.began_ns or 0)
-        if not self.venue.is_simulated:
+        if not self.backend.is_simulated:
             return self.account is not None and is_growing(self.account)
         if self._recovery_end_ns is None:
             return True
@@ -225,12 +225,12 @@ class FailureJob(Job[FailureDraft]):
         return end_ns
 
     def _notice_undo(self) -> None:
-        """The venue only notices that for parts with a request or a task."""
+        """The backend only notices that for parts with a request or a task."""
         if self.began_ns is None or self.draft.requests or self.bridge.is_in_past:
             return
         self._read_account()
         if self.account is None:
-            self.take_undo()
+            self.on_undo()
 
     # Restoring
 

@@ -127,7 +127,7 @@ class VerdictLine(QWidget):
             if not self.is_stale:
                 self.is_stale = True
                 self.redraw()
-        wait_ms = _SOON_MS if self.is_stale else self._view.rest_ms(_LATER_MS)
+        wait_ms = _SOON_MS if self.is_stale else self._view.debounce_ms(_LATER_MS)
         if not self._timer.isActive() or self._timer.remainingTime() > 2 * wait_ms:
             self._timer.start(wait_ms)
 

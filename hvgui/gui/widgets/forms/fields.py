@@ -158,7 +158,7 @@ class Field(QWidget, Generic[T]):
         if isinstance(self.control, ChoiceBox):
             self.control.offer(choices_of(choices))
 
-    def take_keyboard(self) -> None:
+    def focus_and_select(self) -> None:
         """Focus the field and select its text."""
         if isinstance(self.control, QLineEdit):
             self.control.selectAll()

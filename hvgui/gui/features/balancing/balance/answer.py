@@ -25,7 +25,7 @@ from hvgui.requests.core.problems import blockers, vm_names
 
 def balance_answer(job: BalanceJob, moves: Sequence[VmMove]) -> Brief:
     """Return the answer for the job's phase."""
-    troubles = troubles_of(moves, job.cluster, knows_clients=job.venue.is_simulated)
+    troubles = troubles_of(moves, job.cluster, knows_clients=job.backend.is_simulated)
     if job.phase is JobPhase.DRAFTING:
         return _before(job, troubles)
     if job.phase.is_active:

@@ -23,10 +23,10 @@ from hvgui.gui.features.balancing.balance.moves import moves_of
 from hvgui.gui.features.balancing.node_loads import LoadRequester, loads_detail
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.export import copy_picture
-from hvgui.gui.jobs.button_row import show_offer
+from hvgui.gui.jobs.backend import ButtonState
+from hvgui.gui.jobs.button_row import show_button_state
 from hvgui.gui.jobs.finding import jobs_in
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.venue import Offer
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.balancing import open_tips
@@ -162,16 +162,16 @@ class BalanceDialog(MovesDialog[BalanceJob]):
         tip = job.draft.tip
         dismiss = None
         if job.phase is JobPhase.DRAFTING and tip is not None and tip.state is TipState.OPEN:
-            dismiss = Offer(tr("&Dismiss"), job.why_frozen(), tr("Hides it until the load has decreased."))
-        show_offer(self.dismiss_button, dismiss)
+            dismiss = ButtonState(tr("&Dismiss"), job.why_frozen(), tr("Hides it until the load has decreased."))
+        show_button_state(self.dismiss_button, dismiss)
         go_on = None
         if job.is_waiting:
-            go_on = Offer(tr("Co&ntinue anyway" if job.change else "&Next round"), job.why_frozen())
+            go_on = ButtonState(tr("Co&ntinue anyway" if job.change else "&Next round"), job.why_frozen())
             self.buttons.skip.hide()
         elif job.phase.is_active and not job.why_frozen():
             self.buttons.skip.show()
-        show_offer(self.go_on_button, go_on)
-        self.pause_box.setVisible(tip is None and job.venue.is_simulated and not job.phase.is_over)
+        show_button_state(self.go_on_button, go_on)
+        self.pause_box.setVisible(tip is None and job.backend.is_simulated and not job.phase.is_over)
         self.save_button.setVisible(tip is None and not job.phase.is_active)
 
     # Menus

@@ -106,12 +106,12 @@ class BalanceJob(Job[BalanceDraft]):
     # Sending
 
     def why_not_send(self) -> str:
-        if self.venue.is_simulated and self.bridge.session.is_read_only:
+        if self.backend.is_simulated and self.bridge.session.is_read_only:
             return str(READ_ONLY)
         return super().why_not_send()
 
     def send(self) -> None:
-        if self.venue.is_simulated:
+        if self.backend.is_simulated:
             super().send()
         elif not self.why_not_send():
             rounds = range(1, self.draft.rounds + 1)
@@ -145,7 +145,7 @@ class BalanceJob(Job[BalanceDraft]):
 
     def update(self) -> None:
         if self.phase.is_active and not self.why_frozen():
-            self.venue.update_parts()
+            self.backend.update_parts()
             # A round whose moves are all skipped is over at once.
             while not self.is_waiting and self._later_parts and not self._is_round_active():
                 self._end_round()
@@ -183,7 +183,7 @@ class BalanceJob(Job[BalanceDraft]):
                 self._drop_later_rounds()
                 return
         self.round += 1
-        self.venue.send_due_parts()
+        self.backend.send_due_parts()
 
     def _skip_if_overtaken(self, move: PlannedMove, part: JobPart) -> None:
         if why := self._why_overtaken(move, part.vm_name):

@@ -91,7 +91,7 @@ def _forecast(job: MigrateJob) -> Brief:
     node = node_name(job.cluster, request.to)
     forecast = replace(forecast, time_range=job.time_range)
     return sentences.verdict_before(
-        forecast, job.kind, vm, node, knows_clients=job.venue.is_simulated, is_real=is_imported(job.cluster)
+        forecast, job.kind, vm, node, knows_clients=job.backend.is_simulated, is_real=is_imported(job.cluster)
     )
 
 
@@ -106,7 +106,7 @@ def _forecast_of_several(job: MigrateJob) -> Brief:
             tasks,
             job.due_count,
             name_of,
-            knows_clients=job.venue.is_simulated,
+            knows_clients=job.backend.is_simulated,
             is_real=is_imported(job.cluster),
             time_range=job.time_range,
         )
@@ -130,7 +130,7 @@ def _consequences(job: MigrateJob) -> Assessment:
 
 
 def _doubts(job: MigrateJob) -> Iterator[Remark]:
-    if job.venue.is_simulated:
+    if job.backend.is_simulated:
         return
     nodes: list[NodeId] = []
     for request in job.draft.requests:
@@ -226,7 +226,7 @@ def figures_of(job: MigrateJob) -> tuple[ForecastComparison, ...]:
     if not has_forecast and job.phase is not JobPhase.DONE:
         return ()
     has_video = vm.clients.video is not None and job.kind is not TaskKind.MOVE  # A move ends the stream.
-    return compare(forecast, job.shown_task, job.kind, has_video=has_video, knows_clients=job.venue.is_simulated)
+    return compare(forecast, job.shown_task, job.kind, has_video=has_video, knows_clients=job.backend.is_simulated)
 
 
 def _details(job: MigrateJob, steps: Sequence[ListedStep]) -> Iterator[Detail]:

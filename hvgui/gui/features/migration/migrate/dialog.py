@@ -25,11 +25,11 @@ from hvgui.gui.features.migration.migrate.sentences import CLIENTS_NOTICE
 from hvgui.gui.features.migration.past_migrations_dialog import open_past_migrations
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.migration_scene import MigrationScene
-from hvgui.gui.jobs.button_row import show_offer
+from hvgui.gui.jobs.backend import ButtonState
+from hvgui.gui.jobs.button_row import show_button_state
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.venue import Offer
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.model.migration import Migration, SlowMotion
@@ -189,7 +189,7 @@ class MigrateDialog(JobDialog[MigrateJob]):
     def apply_fix(self, fix: Fix) -> None:
         remedy = self.job.remedies.best
         if remedy is not None and fix == remedy and remedy.start_ns is not None:
-            self.job.venue.wait_until(remedy.start_ns)
+            self.job.backend.wait_until(remedy.start_ns)
         super().apply_fix(fix)
 
     # The graphs
@@ -288,22 +288,24 @@ class MigrateDialog(JobDialog[MigrateJob]):
 
     def _open_past_migrations(self) -> None:
         job = self.job
-        open_past_migrations(self, job.cluster, job.vms, job.transport, is_followed=not job.venue.is_simulated)
+        open_past_migrations(self, job.cluster, job.vms, job.transport, is_followed=not job.backend.is_simulated)
 
     # Its own buttons
 
     def show_buttons(self) -> None:
         super().show_buttons()
         job = self.job
-        show_offer(self.compare_button, self._compare_offer())
-        show_offer(self.cancel_selected_button, self._cancel_selected_offer())
-        self.slow_motion_box.setVisible(job.venue.is_simulated and job.kind is TaskKind.LIVE_MIGRATION)
+        show_button_state(self.compare_button, self._compare_button_state())
+        show_button_state(self.cancel_selected_button, self._cancel_selected_button_state())
+        self.slow_motion_box.setVisible(job.backend.is_simulated and job.kind is TaskKind.LIVE_MIGRATION)
 
-    def _compare_offer(self) -> Offer | None:
+    def _compare_button_state(self) -> ButtonState | None:
         job = self.job
-        if not job.venue.is_simulated or job.is_for_several or job.phase.is_active:
+        if not job.backend.is_simulated or job.is_for_several or job.phase.is_active:
             return None
-        return Offer(tr("C&ompare..."), job.why_frozen(), tr("Shows live and quick migration of this VM side by side."))
+        return ButtonState(
+            tr("C&ompare..."), job.why_frozen(), tr("Shows live and quick migration of this VM side by side.")
+        )
 
     def compare(self) -> None:
         """Compare live and quick migration to the target. A finished one stands for its type as it happened."""
@@ -319,10 +321,10 @@ class MigrateDialog(JobDialog[MigrateJob]):
             return []
         return [part]
 
-    def _cancel_selected_offer(self) -> Offer | None:
+    def _cancel_selected_button_state(self) -> ButtonState | None:
         if len(self.job.parts) < 2 or not self.job.phase.is_active:
             return None
-        return Offer(tr("&Cancel selected"), self.job.why_not_cancel(self._selected_parts()))
+        return ButtonState(tr("&Cancel selected"), self.job.why_not_cancel(self._selected_parts()))
 
     def _cancel_selected(self) -> None:
         self.job.cancel(self._selected_parts())

@@ -55,10 +55,10 @@ class MigrateJob(Job[MigrateDraft]):
         self.ranges = RangeForecasts(bridge, vms, self)
         self.remedies = RemedySearch(bridge, self)
         self._clear()
-        self.forecast.changed.connect(self._take_preview)
+        self.forecast.changed.connect(self._on_preview)
         self.ranges.changed.connect(self.changed)
         self.remedies.changed.connect(self.changed)
-        self.phase_changed.connect(self._take_phase)
+        self.phase_changed.connect(self._on_phase_changed)
 
     def _clear(self) -> None:
         self.preview: Preview | None = None
@@ -140,7 +140,7 @@ class MigrateJob(Job[MigrateDraft]):
         self._courses = {vm: course.delayed(delay_ns) for vm, course in self.courses.items()}
         super().begin(draft)
 
-    def _take_phase(self) -> None:
+    def _on_phase_changed(self) -> None:
         if self.phase is JobPhase.DRAFTING:
             self._clear()
             self.ranges.discard()
@@ -163,7 +163,7 @@ class MigrateJob(Job[MigrateDraft]):
     def question(self) -> PreviewQuestion | None:
         if self.phase is JobPhase.DRAFTING:
             return self._question_on_draft()
-        if self.phase is JobPhase.RUNNING and self.venue.is_simulated:
+        if self.phase is JobPhase.RUNNING and self.backend.is_simulated:
             return self._question_on_what_is_left()
         return None
 
@@ -217,7 +217,7 @@ class MigrateJob(Job[MigrateDraft]):
 
     # Taking forecasts
 
-    def _take_preview(self) -> None:
+    def _on_preview(self) -> None:
         if self.forecast.is_current:
             self._use_preview(self.forecast.preview)
         elif not self._is_shown_vm_on_its_way:  # Otherwise the last one serves until the next one arrives.
@@ -336,7 +336,7 @@ class MigrateJob(Job[MigrateDraft]):
 
     @property
     def has_measurements(self) -> bool:
-        return not self.venue.is_simulated and self.shown_task is not None
+        return not self.backend.is_simulated and self.shown_task is not None
 
     @property
     def has_lost_its_vms(self) -> bool:

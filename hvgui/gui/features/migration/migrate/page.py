@@ -183,7 +183,7 @@ class MigratePage(Page):
             widget.hide()
 
     def _show_clients(self, scene: MigrationScene, *, is_wanted: bool) -> None:
-        if is_wanted and self._job.venue.is_simulated:
+        if is_wanted and self._job.backend.is_simulated:
             self.clients.show_scene(scene)
         else:
             self.clients.show_scene(None)

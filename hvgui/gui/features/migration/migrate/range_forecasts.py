@@ -44,7 +44,7 @@ class RangeForecasts(QObject):
         self.question.answered.connect(self._keep)
         self.question.failed.connect(self._fail)
         bridge.frame_arrived.connect(self._refresh_as_time_passes)
-        bridge.cluster_changed.connect(self._take_changes)
+        bridge.cluster_changed.connect(self._on_changes)
 
     def of(self, request: Request | None) -> Forecast | None:
         """Return the latest forecast of a request."""
@@ -79,7 +79,7 @@ class RangeForecasts(QObject):
         self._known.clear()
         self.changed.emit()
 
-    def _take_changes(self, changes: Changes) -> None:
+    def _on_changes(self, changes: Changes) -> None:
         if self._wanted is None and not self._known:
             return
         if any(isinstance(record, Link | Node) for record in changes.records):

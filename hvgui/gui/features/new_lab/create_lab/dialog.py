@@ -79,7 +79,7 @@ class CreateLabDialog(FormDialog):
         self.form.changed.connect(self._follow_form)
         self._show_waiting()
         self._follow_form()
-        self.form.basics.name.take_keyboard()
+        self.form.basics.name.focus_and_select()
 
     def _build_pictures(self) -> QWidget:
         pictures = QWidget()
@@ -158,7 +158,7 @@ class CreateLabDialog(FormDialog):
 
     def _go_to(self, field: Field[Any]) -> None:
         self.form.unfold(field)
-        field.take_keyboard()
+        field.focus_and_select()
         self._scroll_to(field)
 
     def _scroll_to(self, part: QWidget) -> None:

@@ -105,7 +105,7 @@ class NetworksSection(PlanSection):
         names = (f"Network {position + 1}" for position in range(MAX_NETWORKS))
         name = next(name for name in names if name not in taken)
         self.show_networks((*networks, NetworkPlan(name, networks[-1].bytes_per_second)))
-        self.rows[-1].name.take_keyboard()
+        self.rows[-1].name.focus_and_select()
         self.emit_changed()
 
     def remove(self, unwanted: NetworkRow) -> None:

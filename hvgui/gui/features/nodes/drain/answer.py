@@ -49,7 +49,7 @@ def drain_answer(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
 
 
 def _troubles(job: DrainJob, moves: Sequence[VmMove]) -> list[Remark]:
-    return troubles_of(moves, job.cluster, knows_clients=job.venue.is_simulated)
+    return troubles_of(moves, job.cluster, knows_clients=job.backend.is_simulated)
 
 
 # Before it is sent
@@ -84,7 +84,7 @@ def _outcome(job: DrainJob, preview: Preview, moves: Sequence[VmMove]) -> Brief:
     if preview.duration_seconds is None:
         return Brief(tr("How long this takes isn't known."))
     moving = sum(move.is_ahead for move in moves)
-    if job.goal is Goal.FAIL_BACK and not job.venue.is_simulated:
+    if job.goal is Goal.FAIL_BACK and not job.backend.is_simulated:
         return Brief(tr("The cluster knows which VMs were drained from {nodes}, but no poll does.", nodes=nodes))
     if job.goal is Goal.FAIL_BACK and moving < len(moves):
         words = "{moving} of {count} VMs will move back to {nodes}."

@@ -176,7 +176,7 @@ class DrainJob(Job[DrainDraft]):
     def question(self) -> PreviewQuestion | None:
         if self.phase is JobPhase.DRAFTING and self.draft.requests:
             return PreviewQuestion(self.draft.requests, (), min_seconds=0.0, assesses=True)
-        if self.phase is JobPhase.RUNNING and self.venue.is_simulated and self._is_forecast_outdated():
+        if self.phase is JobPhase.RUNNING and self.backend.is_simulated and self._is_forecast_outdated():
             awaited = tuple(work.id for work in self.operations if not work.state.has_ended)
             return PreviewQuestion((), (), min_seconds=0.0, awaited=awaited)
         return None
@@ -256,7 +256,7 @@ class DrainJob(Job[DrainDraft]):
             return Remark(Rating.UNKNOWN, tr("Moved"))
         if self.phase.is_over:
             return Remark(Rating.WARNING, tr("Stayed"))
-        if self._is_forecast_complete and self.venue.is_simulated:
+        if self._is_forecast_complete and self.backend.is_simulated:
             return Remark(Rating.WARNING, tr("Stays"))
         return None
 
@@ -276,7 +276,7 @@ class DrainJob(Job[DrainDraft]):
         if drain is not None:
             return {job.task.vm: _as_measured(job) for job in self.bridge.session.measured_work.moves_of(drain)}
         began_ns = min((work.asked_ns for work in self.operations), default=self.began_ns)
-        if self.venue.is_simulated:
+        if self.backend.is_simulated:
             tasks = [*self.bridge.task_log.ended_since(began_ns), *self.cluster.tasks.values()]
         else:
             tasks = [_as_measured(job) for job in self.bridge.session.measured_work.jobs]
@@ -292,7 +292,7 @@ class DrainJob(Job[DrainDraft]):
     @property
     def measured_drain(self) -> MeasuredDrain | None:
         """What the readings say of the drain, unless a moment before it is shown."""
-        if self.venue.is_simulated or not self.operations or self.operations[0].node is None:
+        if self.backend.is_simulated or not self.operations or self.operations[0].node is None:
             return None
         return self.bridge.session.measured_work.drain(self.operations[0].node, self.operations[0].asked_ns)
 
@@ -309,7 +309,7 @@ class DrainJob(Job[DrainDraft]):
 
     def _measured_forecast(self, task: Task) -> MoveCourse | None:
         """Each migration of a real cluster has its own forecast, from the last reading before it."""
-        if self.venue.is_simulated:
+        if self.backend.is_simulated:
             return None
         measured = self.bridge.session.measured_work.migration(task.vm, task.asked_ns)
         if measured is None or measured.outcome.forecast is None:

@@ -28,11 +28,11 @@ from hvgui.gui.features.nodes.maintenance.page import MaintenancePage
 from hvgui.gui.features.nodes.maintenance.progress import MaintenanceProgress
 from hvgui.gui.features.nodes.maintenance.sheet import NightSheet
 from hvgui.gui.features.nodes.maintenance.transcript import TranscriptView, is_from_cluster, transcript_answer
-from hvgui.gui.jobs.button_row import show_offer
+from hvgui.gui.jobs.backend import ButtonState
+from hvgui.gui.jobs.button_row import show_button_state
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.finding import job_with_task
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.venue import Offer
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
@@ -238,12 +238,14 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
         if forecast is not None:
             no_report = ""
             no_runbook = why_no_runbook(forecast)
-        runbook = Offer(tr("Save run&book..."), no_runbook, tr("Saves the plan as a script for the real cluster."))
-        report = Offer(tr("Save &report..."), no_report, tr("Saves the plan as a web page for a change request."))
-        show_offer(self.save_runbook, runbook if is_drafting else None)
-        show_offer(self.save_report, report if is_drafting else None)
+        runbook = ButtonState(
+            tr("Save run&book..."), no_runbook, tr("Saves the plan as a script for the real cluster.")
+        )
+        report = ButtonState(tr("Save &report..."), no_report, tr("Saves the plan as a web page for a change request."))
+        show_button_state(self.save_runbook, runbook if is_drafting else None)
+        show_button_state(self.save_report, report if is_drafting else None)
         self.view_report.setVisible(is_drafting and self.files.report is not None)
-        if is_drafting and self.job.venue.is_simulated:
+        if is_drafting and self.job.backend.is_simulated:
             self.buttons.hint(self.page.fixes.reminder or tr("Only a fix or a rehearsal changes the lab."))
         if is_drafting and self.files.message:
             self.buttons.hint(self.files.message)

@@ -121,14 +121,14 @@ class MaintenanceJob(Job[MaintenanceDraft]):
     # Sending
 
     def why_not_send(self) -> str:
-        if self.venue.is_simulated and self.bridge.session.is_read_only:
+        if self.backend.is_simulated and self.bridge.session.is_read_only:
             return tr("Can't rehearse because the lab is read-only. Save it under another name first.")
         return super().why_not_send()
 
     def send(self) -> None:
         self.bridge.tick()  # What the lab has just done may have outdated the forecast.
         forecast = self.draft.forecast
-        if self.venue.is_simulated:
+        if self.backend.is_simulated:
             super().send()
         elif forecast is not None and not self.why_not_send():
             requests = (*self.draft.settings, *self.draft.requests)
@@ -142,7 +142,7 @@ class MaintenanceJob(Job[MaintenanceDraft]):
 
     def update(self) -> None:
         """While a maintenance runs, such as after a redo, the form could only say that no other can begin."""
-        if self.phase is JobPhase.DRAFTING and self.is_watched and self.venue.is_simulated:
+        if self.phase is JobPhase.DRAFTING and self.is_watched and self.backend.is_simulated:
             running = [work for work in self.cluster.operations.running if work.request in PLAN_REQUESTS]
             if running and not self.parts and not self.bridge.is_in_past:
                 self.adopt_operation(running[0])

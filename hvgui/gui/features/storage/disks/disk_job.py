@@ -26,7 +26,7 @@ class DiskJob(Job[D]):
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         super().__init__(bridge, vms)
-        self.traffic = DiskTraffic(is_simulated=self.venue.is_simulated)
+        self.traffic = DiskTraffic(is_simulated=self.backend.is_simulated)
         bridge.world_replaced.connect(self._forget_other_moment)
 
     @property
@@ -56,7 +56,7 @@ class DiskJob(Job[D]):
             metrics += effect_metrics(self.cluster, self.place)
         if self.phase is JobPhase.DRAFTING:
             return PreviewQuestion(self.draft.requests, metrics, self.vms)
-        if self.phase.is_active and self.task is not None and self.venue.is_simulated:
+        if self.phase.is_active and self.task is not None and self.backend.is_simulated:
             return PreviewQuestion((), metrics, self.vms, awaited=(self.task.id,))
         return None
 

@@ -36,7 +36,7 @@ def _curves(
         forecast = job.forecast.line(DiskMetric(vm, group.present))
         # The dashed line of an idle disk would only hide the axis.
         is_idle = bool(curves) and not forecast[1].any()
-        is_telling = job.venue.is_simulated and not is_idle
+        is_telling = job.backend.is_simulated and not is_idle
         is_new = not new_slots.isdisjoint(group.present)
         if job.phase.is_over or not (is_new or is_telling):
             forecast = EMPTY_LINE

@@ -21,11 +21,11 @@ from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
 from hvgui.gui.jobs.answers import problem_remarks
+from hvgui.gui.jobs.backend import Backend, ButtonState
 from hvgui.gui.jobs.noted_line import NotedLine
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.venue import Offer, Venue
 from hvgui.gui.jobs.views import GraphView, Span, plain_curve
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal
 from hvgui.gui.model.job_clock import job_clock_of
@@ -65,10 +65,10 @@ class ExportJob(RequestJob):
         self._work.ended.connect(self._on_end)
         bridge.destroyed.connect(self._work.close)
 
-    def new_venue(self) -> Venue:
+    def new_backend(self) -> Backend:
         if self.bridge.following is None:
             return _ThisComputer(self)
-        return super().new_venue()
+        return super().new_backend()
 
     @property
     def plan(self) -> ExportDraft:
@@ -198,7 +198,7 @@ class ExportJob(RequestJob):
         plans = self.plan.plans
         vms = counted(len(plans), "{vm}", "{count} virtual machines", vm=plans[0].vm.name)
         size_bytes = self.plan.needed_bytes
-        if not self.venue.is_simulated:
+        if not self.backend.is_simulated:
             size_bytes = sum(plan.shown_bytes for plan in plans)
         return tr("The export of {vms} will take about {size} on disk.", vms=vms, size=format_bytes(size_bytes))
 
@@ -238,7 +238,7 @@ class ExportJob(RequestJob):
         return -_MARGIN_SHARE * seconds, (1 + _MARGIN_SHARE) * seconds
 
 
-class _ThisComputer(Venue):
+class _ThisComputer(Backend):
     """The job does all the work itself."""
 
     is_simulated = True
@@ -249,8 +249,8 @@ class _ThisComputer(Venue):
     def forget(self) -> None:
         pass
 
-    def lab_offer(self) -> Offer:
-        return Offer(self._job.verb, self._job.why_not_send())
+    def lab_button_state(self) -> ButtonState:
+        return ButtonState(self._job.verb, self._job.why_not_send())
 
     def hint(self) -> str:
         return ""

@@ -145,7 +145,7 @@ def _effect_on_others(job: ImportJob) -> str:
 
 def _from_readings(job: ImportJob) -> Iterator[Remark]:
     """Yield what a followed cluster's readings say beside the forecast."""
-    if job.venue.is_simulated:
+    if job.backend.is_simulated:
         return
     if silence := silence_text(job.cluster, [vm.owner for vm in job.records]):
         yield Remark(Rating.UNKNOWN, silence)

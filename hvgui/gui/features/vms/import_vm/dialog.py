@@ -14,11 +14,11 @@ from hvgui.gui.features.vms.import_vm.form import ImportForm
 from hvgui.gui.features.vms.import_vm.graphs import ImportGraphs, Tab
 from hvgui.gui.features.vms.import_vm.job import ImportDraft, ImportJob, PlaceFix
 from hvgui.gui.features.vms.import_vm.steps import steps_of
-from hvgui.gui.jobs.button_row import show_offer
+from hvgui.gui.jobs.backend import ButtonState
+from hvgui.gui.jobs.button_row import show_button_state
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.venue import Offer
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, vm_ref
 from hvgui.gui.model.tree import name_key
@@ -121,16 +121,16 @@ class ImportDialog(JobDialog[ImportJob]):
 
     def show_buttons(self) -> None:
         super().show_buttons()
-        show_offer(self.cancel_selected, self._offer_to_cancel_selected())
+        show_button_state(self.cancel_selected, self._cancel_selected_button_state())
         self.show_vm.setVisible(self.job.phase.is_over and self._first_new_vm() is not None)
 
-    def _offer_to_cancel_selected(self) -> Offer | None:
+    def _cancel_selected_button_state(self) -> ButtonState | None:
         if not self.job.phase.is_active or len(self.job.parts) == 1:
             return None
         why_not = tr("Select virtual machines that are being copied.")
         if parts := self._selected_parts():
             why_not = self.job.why_not_cancel(parts)
-        return Offer(tr("Cancel se&lected"), why_not)
+        return ButtonState(tr("Cancel se&lected"), why_not)
 
     def _selected_parts(self) -> list[JobPart]:
         selected_rows = set(self.graphs.vm_list.selected_rows)

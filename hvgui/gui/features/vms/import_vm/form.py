@@ -96,7 +96,7 @@ class ImportForm(FormPage):
         for field in (self.name, self.first, self.switch, self.keeps_places):
             self._note_entries(field)
         self._offer_nodes()
-        self.source.changed.connect(self._take_source)
+        self.source.changed.connect(self._on_source_changed)
         if self._context.cluster_view is not None:
             self._context.cluster_view.refreshed.connect(self._follow_cluster)
 
@@ -283,7 +283,7 @@ class ImportForm(FormPage):
 
     # Proposals
 
-    def _take_source(self) -> None:
+    def _on_source_changed(self) -> None:
         """Start over with the proposals for another source."""
         self._entered -= {self.name, self.first, *self.by_switch.values()}
         with self.filling():
@@ -516,5 +516,5 @@ class ImportForm(FormPage):
         """Return the name if a VM is chosen already, and otherwise the source."""
         if self.source.original is None:
             return self.source.box
-        self.name.take_keyboard()
+        self.name.focus_and_select()
         return self.name.control

@@ -61,7 +61,7 @@ class ImportGraphs(QWidget):
         self.graph.view_selected.connect(self.draw)
         self.tabs.currentChanged.connect(self.draw)
         self.vm_list.tree.itemDoubleClicked.connect(self._show_identity)
-        source.scanned.connect(self._take_scan)
+        source.scanned.connect(self._on_scan)
 
     def draw(self, *_: object) -> None:
         """Show the job as it is now."""
@@ -80,7 +80,7 @@ class ImportGraphs(QWidget):
     def _show_identity(self) -> None:
         self.tabs.setCurrentIndex(Tab.IDENTITY)
 
-    def _take_scan(self) -> None:
+    def _on_scan(self) -> None:
         scan = self._source.scan
         if scan is not None and (len(scan.machines) != 1 or not scan.machines[0].is_importable):
             self.show_contents()
@@ -117,7 +117,7 @@ class ImportGraphs(QWidget):
             new = identity_column(job.records[row])
         if job.draft.plan.copies:
             old = identity_column(job.draft.plan.copies[row].original)
-            if not job.venue.is_simulated:
+            if not job.backend.is_simulated:
                 new = as_hyper_v_chooses(old, new)
         elif job.origin is not None:
             old = origin_column(job.cluster, job.origin)
@@ -129,7 +129,7 @@ class ImportGraphs(QWidget):
         for source in self._job.draft.plan.choices.sources:
             if isinstance(source, FoundVm) and source.source is not SourceFormat.OWN:
                 return True
-        return is_imported(self._job.cluster) or not self._job.venue.is_simulated
+        return is_imported(self._job.cluster) or not self._job.backend.is_simulated
 
     # The graph
 

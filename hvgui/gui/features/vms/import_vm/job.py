@@ -260,9 +260,9 @@ class ImportJob(Job[ImportDraft]):
             return extended(status, self.lasting_warnings())
         return status
 
-    def take_undo(self) -> None:
+    def on_undo(self) -> None:
         self._undone_parts = self.parts
-        super().take_undo()
+        super().on_undo()
 
     def _follow_redo(self) -> None:
         """Return to the import of one VM that was undone, once its task is back."""
@@ -286,7 +286,7 @@ class ImportJob(Job[ImportDraft]):
             question = replace(question, metrics=(BytesLeft(), *effect_metrics(self.cluster, place)))
         if self.phase is JobPhase.DRAFTING and self.draft.requests:
             return replace(question, requests=self.draft.requests, assesses=True)
-        if self.phase is JobPhase.RUNNING and self.venue.is_simulated:
+        if self.phase is JobPhase.RUNNING and self.backend.is_simulated:
             return replace(question, awaited=tuple(task.id for task in self.running_tasks()))
         return None
 

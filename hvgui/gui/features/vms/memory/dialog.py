@@ -43,12 +43,12 @@ class DynamicMemoryDialog(JobDialog[MemoryJob]):
 
     def draw(self) -> None:
         self.graphs.redraw()
-        if self.job.venue.is_simulated:
+        if self.job.backend.is_simulated:
             self.form.trial.refresh()
 
     def show_phase(self) -> None:
         self.form.recheck()
-        if self.job.phase is JobPhase.DONE and self.job.venue.is_simulated:
+        if self.job.phase is JobPhase.DONE and self.job.backend.is_simulated:
             self.form.trial.slider.setFocus()
 
     def reset_form(self, *, was_done: bool) -> None:

@@ -89,7 +89,7 @@ class MemoryForm(FormPage):
             self.weight: "weight",
         }
         for field in self._setting_names:
-            field.changed.connect(self._take_edit)
+            field.changed.connect(self._on_edit_changed)
         self._dynamic_box.clicked.connect(self._leave_mixed_state)
         self.begins_at = self.dynamic
         tip = tr("The VM whose values and graphs you see.")
@@ -110,7 +110,7 @@ class MemoryForm(FormPage):
         self.column.addWidget(self.start, 0, Qt.AlignmentFlag.AlignLeft)
         for widget in (_separator(), self.trial):
             self.column.addWidget(widget)
-            widget.setHidden(not self._job.venue.is_simulated)
+            widget.setHidden(not self._job.backend.is_simulated)
         self.column.addStretch(1)
 
     @property
@@ -151,7 +151,7 @@ class MemoryForm(FormPage):
 
     # From the fields to the edits
 
-    def _take_edit(self) -> None:
+    def _on_edit_changed(self) -> None:
         field = self.sender()
         if isinstance(field, Field) and not self._is_filling:
             self._note_value(field)
@@ -269,11 +269,11 @@ class MemoryForm(FormPage):
 
     def _offer_start(self) -> None:
         vm = self._outlook.shown_vm
-        can_start = vm.state in StartVm.allowed and self._job.venue.is_simulated
+        can_start = vm.state in StartVm.allowed and self._job.backend.is_simulated
         self.start.setVisible(can_start and not self._job.phase.is_active)
         if not can_start:
             return
-        why_not = self._job.why_frozen() or self._job.venue.objection_to(StartVm(vm.id))
+        why_not = self._job.why_frozen() or self._job.backend.objection_to(StartVm(vm.id))
         if not why_not and (self.draft.requests or self.draft.obstacle):
             why_not = tr("Apply the settings first.")
         self.start.setText(tr("S&tart {vm}", vm=escape_mnemonic(vm.name[:24])))

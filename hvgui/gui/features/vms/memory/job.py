@@ -51,14 +51,14 @@ class MemoryJob(Job[MemoryDraft]):
         return job
 
     def _notice_undo(self) -> None:
-        """The venue only notices that for parts with a request or a task."""
+        """The backend only notices that for parts with a request or a task."""
         if self.began_ns is None or self.bridge.is_in_past:
             return
         if any(part.request is not None or part.task is not None for part in self.parts):
             return
         change = self.bridge.task_log.memory_changes.get(self.vms[0])
         if change is None or change.time_ns < self.began_ns:
-            self.take_undo()
+            self.on_undo()
 
     @property
     def verb(self) -> str:

@@ -77,12 +77,12 @@ class SimulatedDemand(QWidget):
         self._pause.setSingleShot(True)
         self._pause.setInterval(_PAUSE_MS)
         self._lay_out()
-        self._pause.timeout.connect(self._take_slider)
+        self._pause.timeout.connect(self._on_slider_changed)
         self.slider.valueChanged.connect(self._follow_slider)
-        self.slider.sliderReleased.connect(self._take_slider)
+        self.slider.sliderReleased.connect(self._on_slider_changed)
         self.amount.textEdited.connect(self._note_typing)
-        self.amount.editingFinished.connect(self._take_typed)
-        self.pattern.changed.connect(self._take_pattern)
+        self.amount.editingFinished.connect(self._on_typed)
+        self.pattern.changed.connect(self._on_pattern_changed)
         self.refresh()
 
     def _lay_out(self) -> None:
@@ -215,7 +215,7 @@ class SimulatedDemand(QWidget):
         self._outlook.trial = (SetLoad(vm.id, replace(vm.load, memory=self._slider_demand())),)
         self.dragged.emit()
 
-    def _take_slider(self) -> None:
+    def _on_slider_changed(self) -> None:
         self._outlook.trial = ()
         self._try(self._slider_demand())
         self.dragged.emit()
@@ -224,7 +224,7 @@ class SimulatedDemand(QWidget):
         self._is_typed = True
         self._amount_bytes = None
 
-    def _take_typed(self) -> None:
+    def _on_typed(self) -> None:
         if not self._is_typed or not self._outlook.judged_vms:
             return
         self._mistake = self._why_typed_is_wrong()
@@ -243,7 +243,7 @@ class SimulatedDemand(QWidget):
             return tr("Enter a demand of at most {size}.", size=format_bytes(limit_bytes))
         return ""
 
-    def _take_pattern(self) -> None:
+    def _on_pattern_changed(self) -> None:
         vm = self._outlook.shown_vm
         preset = PRESETS_BY_ID.get(self.pattern.value)
         if preset is None:

@@ -25,7 +25,7 @@ def add_disk_dialog(vm: VmId, context: CommandContext) -> Steps:
 
 def dialog_of_job(job: AddDiskJob, context: CommandContext) -> Steps:
     """Build the dialog for a job in any phase. The window responds between the steps."""
-    form = AddDiskForm(context, job.vm.id, reaches_guest=job.venue.is_simulated)
+    form = AddDiskForm(context, job.vm.id, reaches_guest=job.backend.is_simulated)
     yield form
     form.complete()
     yield None

@@ -16,9 +16,9 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from hvgui.cluster.results.rating import Rating
+from hvgui.gui.jobs.backend import ButtonState
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.venue import Offer
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.dialogs import anyway
 
@@ -26,20 +26,20 @@ TRY_AGAIN = "Edit and try a&gain"
 
 
 @dataclass(frozen=True, kw_only=True)
-class Offers:
+class ButtonStates:
     """The bottom row of a job's dialog. None stands for a hidden button."""
 
-    main: Offer
-    close: Offer
-    real_step: Offer | None = None
-    cancel: Offer | None = None
-    skip: Offer | None = None
+    main: ButtonState
+    close: ButtonState
+    real_step: ButtonState | None = None
+    cancel: ButtonState | None = None
+    skip: ButtonState | None = None
     hint: str = ""
     is_harmful: bool = False
     """Whether no button is the default, because the one that would be does harm."""
 
 
-def offers_of(job: Job[Any], rating: Rating = Rating.UNKNOWN) -> Offers:
+def button_states_of(job: Job[Any], rating: Rating = Rating.UNKNOWN) -> ButtonStates:
     """Return the buttons for the job's phase. `rating` is that of the draft's answer."""
     if job.phase is JobPhase.DRAFTING:
         return _while_drafting(job, rating)
@@ -48,48 +48,52 @@ def offers_of(job: Job[Any], rating: Rating = Rating.UNKNOWN) -> Offers:
     return _after_the_end(job)
 
 
-def _while_drafting(job: Job[Any], rating: Rating) -> Offers:
-    offers = Offers(
-        main=job.venue.lab_offer(),
-        close=Offer(tr("Close")),
-        real_step=job.venue.real_offer(),
-        hint=job.why_not_send() or job.venue.hint(),
+def _while_drafting(job: Job[Any], rating: Rating) -> ButtonStates:
+    states = ButtonStates(
+        main=job.backend.lab_button_state(),
+        close=ButtonState(tr("Close")),
+        real_step=job.backend.real_button_state(),
+        hint=job.why_not_send() or job.backend.hint(),
     )
     if rating is not Rating.BAD or job.why_not_send():
-        return offers
-    if job.venue.is_simulated:
-        return replace(offers, main=replace(offers.main, text=anyway(offers.main.text)), is_harmful=True)
-    if offers.real_step is None or offers.real_step.why_not:
-        return offers  # A rehearsal harms nothing.
-    return replace(offers, real_step=replace(offers.real_step, text=anyway(offers.real_step.text)), is_harmful=True)
+        return states
+    if job.backend.is_simulated:
+        return replace(states, main=replace(states.main, text=anyway(states.main.text)), is_harmful=True)
+    if states.real_step is None or states.real_step.why_not:
+        return states  # A rehearsal harms nothing.
+    return replace(states, real_step=replace(states.real_step, text=anyway(states.real_step.text)), is_harmful=True)
 
 
-def _while_active(job: Job[Any]) -> Offers:
+def _while_active(job: Job[Any]) -> ButtonStates:
     cancel_text = tr(job.cancel_text)
     if len(job.draft.requests) > 1:
         cancel_text = tr("Cancel &all")
-    cancel = job.venue.cancel_offer(cancel_text, job.why_not_cancel(job.parts))
-    hint = job.why_frozen() or job.venue.hint()
+    cancel = job.backend.cancel_button_state(cancel_text, job.why_not_cancel(job.parts))
+    hint = job.why_frozen() or job.backend.hint()
     if not hint and cancel is not None and job.phase is JobPhase.RUNNING:
         hint = cancel.why_not
-    return Offers(
+    return ButtonStates(
         # It stays in view, so that no other button takes its place under the pointer.
-        main=Offer(tr(job.again_text), why_not=tr("Wait until this has ended.")),
-        close=Offer(tr("Run in &background"), tip=tr("Closes this dialog. Click the job beside Tasks to return.")),
+        main=ButtonState(tr(job.again_text), why_not=tr("Wait until this has ended.")),
+        close=ButtonState(
+            tr("Run in &background"), tip=tr("Closes this dialog. Click the job beside Tasks to return.")
+        ),
         cancel=cancel,
-        skip=_skip_offer(job),
+        skip=_skip_button_state(job),
         hint=hint,
     )
 
 
-def _skip_offer(job: Job[Any]) -> Offer | None:
-    if not job.venue.uses_lab_clock or job.why_frozen() or job.began_ns is None:
+def _skip_button_state(job: Job[Any]) -> ButtonState | None:
+    if not job.backend.uses_lab_clock or job.why_frozen() or job.began_ns is None:
         return None
-    return Offer(tr("S&kip ahead"), tip=tr("Runs the clock as fast as possible until this is complete."))
+    return ButtonState(tr("S&kip ahead"), tip=tr("Runs the clock as fast as possible until this is complete."))
 
 
-def _after_the_end(job: Job[Any]) -> Offers:
+def _after_the_end(job: Job[Any]) -> ButtonStates:
     text = job.again_text
     if job.phase in (JobPhase.FAILED, JobPhase.CANCELED):
         text = TRY_AGAIN
-    return Offers(main=Offer(tr(text), job.why_frozen()), close=Offer(tr("Close")), hint=job.why_frozen())
+    return ButtonStates(
+        main=ButtonState(tr(text), job.why_frozen()), close=ButtonState(tr("Close")), hint=job.why_frozen()
+    )

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 
 @dataclass(frozen=True)
-class Offer:
+class ButtonState:
     """A button, without its widget."""
 
     text: str
@@ -26,7 +26,7 @@ class Offer:
     tip: str = ""
 
 
-class Venue(QObject):
+class Backend(QObject):
     """Carries a job's requests to where they run, and brings back what becomes of them."""
 
     is_simulated: ClassVar[bool]
@@ -69,20 +69,20 @@ class Venue(QObject):
 
     # Showing
 
-    def lab_offer(self) -> Offer:
+    def lab_button_state(self) -> ButtonState:
         """Return the button for `run_in_lab`."""
         raise NotImplementedError
 
-    def real_offer(self) -> Offer | None:
+    def real_button_state(self) -> ButtonState | None:
         """Return the button for `ask_for_real_step`, if changes are allowed."""
         return None
 
-    def cancel_offer(self, text: str, why_not: str) -> Offer | None:
-        """Return the button for `cancel`, if this venue takes cancellations."""
-        return Offer(text, why_not)
+    def cancel_button_state(self, text: str, why_not: str) -> ButtonState | None:
+        """Return the button for `cancel`, if this backend takes cancellations."""
+        return ButtonState(text, why_not)
 
     def objection_to(self, request: Request) -> str:
-        """Return why this venue would refuse a request, or an empty string."""
+        """Return why this backend would refuse a request, or an empty string."""
         raise NotImplementedError
 
     def for_pasting(self) -> Callable[[str], str]:
@@ -102,5 +102,5 @@ class Venue(QObject):
         return question
 
     def with_cautions(self, brief: Brief) -> Brief:
-        """Return the job's own answer with what else speaks against its draft in this venue."""
+        """Return the job's own answer with what else speaks against its draft in this backend."""
         return brief

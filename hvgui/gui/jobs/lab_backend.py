@@ -8,9 +8,9 @@ from typing import TYPE_CHECKING, Any
 
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.values.ids import TaskId
+from hvgui.gui.jobs.backend import Backend, ButtonState
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.venue import Offer, Venue
 from hvgui.gui.model.bridge import why_refused
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.plain_text import without_mnemonic
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from hvgui.gui.jobs.job import Job
 
 
-class LabVenue(Venue):
+class LabBackend(Backend):
     """All requests of a job are one step for undo."""
 
     is_simulated = True
@@ -36,7 +36,7 @@ class LabVenue(Venue):
         self._receipts: dict[JobPart, Receipt] = {}
         self._has_new_answers = False
         self._bridge.answered.connect(self._report_answers)
-        self._bridge.world_replaced.connect(self._take_other_moment)
+        self._bridge.world_replaced.connect(self._on_world_replaced)
 
     # Sending
 
@@ -69,9 +69,9 @@ class LabVenue(Venue):
             part.give_up(JobPhase.FAILED, tr("The lab doesn't accept requests: {why}.", why=str(error)))
             return
         self._unanswered[answer] = part
-        self._bridge.follow(answer, self._take_answer)
+        self._bridge.follow(answer, self._on_answer)
 
-    def _take_answer(self, answer: Future[Receipt]) -> None:
+    def _on_answer(self, answer: Future[Receipt]) -> None:
         part = self._unanswered.pop(answer, None)
         if part is None:
             return
@@ -112,11 +112,11 @@ class LabVenue(Venue):
                 continue
             operation = self._current_operation(part)
             if operation is not None:
-                part.take_operation(operation)
+                part.update_from_operation(operation)
                 continue
             task = self._current_task(part)
             if task is not None and task is not part.task:
-                part.take_task(task, self._bridge.task_log.vm_name_of(task))
+                part.update_from_task(task, self._bridge.task_log.vm_name_of(task))
 
     def _find_instant_operations(self) -> None:
         """Work that took no time, such as a production checkpoint, has a row in Tasks that no receipt names."""
@@ -131,7 +131,7 @@ class LabVenue(Venue):
             if part.request is not None and part.vm is not None:
                 operation_or_none = recent.get((str(part.request.__struct_config__.tag), part.vm))
                 if operation_or_none is not None:
-                    part.take_operation(operation_or_none)
+                    part.update_from_operation(operation_or_none)
 
     def _current_operation(self, part: JobPart) -> Operation | None:
         receipt = self._receipts.get(part)
@@ -156,17 +156,17 @@ class LabVenue(Venue):
 
     # Undo, redo and branches
 
-    def _take_other_moment(self) -> None:
+    def _on_world_replaced(self) -> None:
         if self._bridge.is_in_past or not self._job.parts:
             return
         for answer in tuple(self._unanswered):
             if answer.done():
-                self._take_answer(answer)
+                self._on_answer(answer)
         accepted = [part for part in self._job.parts if part in self._receipts or part.work is not None]
         undone_commands = self._undone_commands()
         undone = [part for part in accepted if self._was_undone(part, undone_commands)]
         if undone and len(undone) == len(accepted):
-            self._job.take_undo()
+            self._job.on_undo()
             return
         for part in undone:
             self._receipts.pop(part, None)
@@ -192,8 +192,8 @@ class LabVenue(Venue):
 
     # Showing
 
-    def lab_offer(self) -> Offer:
-        return Offer(self._job.verb, self._job.why_not_send())
+    def lab_button_state(self) -> ButtonState:
+        return ButtonState(self._job.verb, self._job.why_not_send())
 
     def objection_to(self, request: Request) -> str:
         for problem in request.refusals(self._bridge.cluster):

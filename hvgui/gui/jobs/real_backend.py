@@ -16,9 +16,9 @@ from hvgui.cluster.results.rating import Rating, worst_rating
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.recording.step_records import RealStepState, StepCause
 from hvgui.exchange.runbook.pasting import PastedCommands
+from hvgui.gui.jobs.backend import Backend, ButtonState
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.jobs.venue import Offer, Venue
 from hvgui.gui.model.bridge import WantedRehearsal, WantedStep
 from hvgui.gui.model.labels.real_steps import step_state, step_text
 from hvgui.gui.style.plain_text import escape_mnemonic
@@ -48,7 +48,7 @@ _ENDS_OF_STEPS = {
 }
 
 
-class RealVenue(Venue):
+class RealBackend(Backend):
     """Runs a job on a real cluster. Each part is a step of its own, and only a migration can have several."""
 
     is_simulated = False
@@ -60,7 +60,7 @@ class RealVenue(Venue):
         self._wanted_cancellation: WantedStep | None = None
         self._step_ids: tuple[str, ...] = ()
         self._cancellation_ids: tuple[str, ...] = ()
-        self._bridge.step_sent.connect(self._take_confirmation)
+        self._bridge.step_sent.connect(self._on_confirmation)
         self._refusal = ""
         """Why the cluster has refused the last step, while the form still asks for the same."""
         self._bridge.steps_changed.connect(job.update)
@@ -85,7 +85,7 @@ class RealVenue(Venue):
     def cancel(self, cancellations: Sequence[Request]) -> None:
         self._wanted_cancellation = self._bridge.want_step(cancellations[0], companions=tuple(cancellations[1:]))
 
-    def _take_confirmation(self, wanted: WantedStep, step_ids: tuple[str, ...]) -> None:
+    def _on_confirmation(self, wanted: WantedStep, step_ids: tuple[str, ...]) -> None:
         if wanted is self._wanted:
             self._step_ids = step_ids
             self._refusal = ""
@@ -112,10 +112,10 @@ class RealVenue(Venue):
         for part in self._job.parts:
             drain = self._measured_drain(part)
             if drain is not None:
-                part.take_operation(drain)
+                part.update_from_operation(drain)
             task = self._measured_task(part)
             if task is not None:
-                part.take_task(task, self._bridge.task_log.vm_name_of(task))
+                part.update_from_task(task, self._bridge.task_log.vm_name_of(task))
         for part, step in zip(self._job.parts, self._steps(self._step_ids), strict=False):
             part.phase = _phase_of_step(step, part)
 
@@ -153,16 +153,16 @@ class RealVenue(Venue):
 
     # Showing
 
-    def lab_offer(self) -> Offer:
+    def lab_button_state(self) -> ButtonState:
         tip = tr("Opens a lab of this moment, and does it there.")
-        return Offer(tr("Rehearse in a lab"), self._job.why_not_send(), tip)
+        return ButtonState(tr("Rehearse in a lab"), self._job.why_not_send(), tip)
 
-    def real_offer(self) -> Offer | None:
+    def real_button_state(self) -> ButtonState | None:
         if not self._bridge.takes_changes or not self._job.has_real_step:
             return None
         text = tr("{verb} on {cluster}...", verb=self._job.verb, cluster=escape_mnemonic(self._bridge.name))
         tip = tr("Shows a fresh forecast and the command before anything is sent.")
-        return Offer(text, self._why_not_real(), tip)
+        return ButtonState(text, self._why_not_real(), tip)
 
     def _why_not_real(self) -> str:
         draft = self._job.draft
@@ -171,13 +171,13 @@ class RealVenue(Venue):
             return reason
         return why_not_together(draft.requests, self._bridge.cluster)
 
-    def cancel_offer(self, text: str, why_not: str) -> Offer | None:
+    def cancel_button_state(self, text: str, why_not: str) -> ButtonState | None:
         if self._bridge.gate is None:
             return None
         if len(self._step_ids) > 1:
             tip = tr("A queued migration goes on, and can be canceled once it has begun.")
-            return Offer(tr("Cancel &all running..."), why_not, tip)
-        return Offer(f"{text}...", why_not)
+            return ButtonState(tr("Cancel &all running..."), why_not, tip)
+        return ButtonState(f"{text}...", why_not)
 
     def objection_to(self, request: Request) -> str:
         return why_not_together((request,), self._bridge.cluster)
