@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QRectF, Qt
-from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPen
+from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter
 
+from hvgui.gui.style.painting import Color, line_pen
 from hvgui.gui.style.theme import Colors, colors
 
 RAMP_SHADES = 5
@@ -143,10 +144,17 @@ def write(painter: QPainter, rect: QRectF, text: str, font: QFont, color: QColor
 
 
 def box(
-    painter: QPainter, rect: QRectF, radius: float, ground: QColor | None, edge: QColor | None = None, width: float = 1
+    painter: QPainter,
+    rect: QRectF,
+    radius: float,
+    ground: Color | None,
+    edge: Color | None = None,
+    width: float = 1,
+    *,
+    is_dashed: bool = False,
 ) -> None:
     """Paint a rounded rectangle with its border on the inside."""
-    painter.setPen(Qt.PenStyle.NoPen if edge is None else QPen(edge, width))
+    painter.setPen(Qt.PenStyle.NoPen if edge is None else line_pen(edge, width, is_dashed=is_dashed))
     painter.setBrush(Qt.BrushStyle.NoBrush if ground is None else ground)
     half = 0 if edge is None else width / 2
     painter.drawRoundedRect(rect.adjusted(half, half, -half, -half), radius, radius)

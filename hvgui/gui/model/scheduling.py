@@ -8,8 +8,12 @@ import sys
 import threading
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import Future
+from typing import TypeVar
 
 from PySide6.QtCore import QCoreApplication, QEvent, QObject, Qt, QTimer, Signal
+
+T = TypeVar("T")
 
 STEPS = 200
 """Number of steps in a slice if each takes microseconds."""
@@ -227,6 +231,23 @@ def importing(*modules: str) -> Iterator[None]:
         if module not in sys.modules:
             importlib.import_module(module)
             yield
+
+
+def timer(
+    name: str, parent: QObject, work: Callable[[], object], delay_ms: int = 0, *, repeats: bool = False
+) -> QTimer:
+    """Return a stopped timer. Unlike a `DeferredCall`, it doesn't wait for a quiet turn of the event loop."""
+    new_timer = QTimer(parent, singleShot=not repeats, interval=delay_ms)
+    new_timer.setObjectName(name)
+    new_timer.timeout.connect(work)
+    return new_timer
+
+
+def result_if_ready(future: Future[T] | None) -> T | None:
+    """Return the result of a future, or None if it's pending, was canceled or has failed."""
+    if future is None or not future.done() or future.cancelled() or future.exception() is not None:
+        return None
+    return future.result()
 
 
 def soon(name: str, parent: QObject, work: Callable[[], object]) -> QTimer:

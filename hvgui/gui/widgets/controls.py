@@ -10,10 +10,14 @@ from PySide6.QtCore import QEvent, QSize, Qt
 from PySide6.QtGui import QFont, QFontMetrics, QKeyEvent, QResizeEvent
 from PySide6.QtWidgets import (
     QBoxLayout,
+    QFrame,
     QHBoxLayout,
     QLabel,
     QLayout,
+    QMenu,
+    QProgressBar,
     QPushButton,
+    QScrollArea,
     QSizePolicy,
     QToolButton,
     QVBoxLayout,
@@ -22,10 +26,13 @@ from PySide6.QtWidgets import (
 
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import tr
 
 W = TypeVar("W", bound=QWidget)
 
 Margins = int | tuple[int, int, int, int]
+
+L = TypeVar("L", bound=QLabel)
 
 B = TypeVar("B", bound=QBoxLayout)
 
@@ -151,6 +158,60 @@ def tool_button(icon_name: str, tooltip: str, name: str, run: Callable[[], objec
     button.setAccessibleName(tooltip)
     button.clicked.connect(lambda *_: run())
     return button
+
+
+def enable_unless(widget: QWidget, reason: str, tip: str = "") -> None:
+    """Disable a widget with the reason as its tooltip. Without a reason, enable it and show `tip`."""
+    widget.setEnabled(not reason)
+    widget.setToolTip(reason or tip)
+
+
+def popup_menu(parent: QWidget, name: str = "") -> QMenu:
+    """Return an empty menu that shows tooltips, and deletes itself when it closes."""
+    menu = with_name(QMenu(parent), name)
+    menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+    menu.setToolTipsVisible(True)
+    return menu
+
+
+def progress_bar(parent: QWidget | None, name: str = "progress") -> QProgressBar:
+    """Return a progress bar without a percentage."""
+    bar = with_name(QProgressBar(parent), name, tr("Progress"))
+    bar.setTextVisible(False)
+    return bar
+
+
+def selectable(label: L) -> L:
+    """Let the user select and copy the text of a label, and return it."""
+    label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+    return label
+
+
+def replace_widget(layout: QLayout, old: QWidget) -> QWidget:
+    """Delete a widget of a layout, and return the empty one that takes its place."""
+    new = QWidget(old.parentWidget())
+    layout.replaceWidget(old, new)
+    old.hide()
+    old.deleteLater()
+    return new
+
+
+class ScrollArea(QScrollArea):
+    """A scroll area without frame, background or tab stop, whose content is as wide as the area."""
+
+    def __init__(self, parent: QWidget | None = None, *, scrolls_sideways: bool = True) -> None:
+        super().__init__(parent)
+        self.setWidgetResizable(True)
+        self.setFrameShape(QFrame.Shape.NoFrame)
+        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        if not scrolls_sideways:
+            self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+
+    def set_content(self, content: QWidget) -> None:
+        """Show a widget on the background of what lies behind the area."""
+        self.setWidget(content)
+        self.viewport().setAutoFillBackground(False)
+        content.setAutoFillBackground(False)
 
 
 class Label(QLabel):

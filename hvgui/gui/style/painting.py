@@ -1,0 +1,34 @@
+"""Small helpers for widgets that paint themselves."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import QLineF, Qt
+from PySide6.QtGui import QColor, QFont, QPaintDevice, QPainter, QPen
+
+Color = QColor | str
+"""A color, or its `#rrggbb` as in the theme."""
+
+
+def smooth_painter(device: QPaintDevice) -> QPainter:
+    """Return a painter with antialiasing. Use it in a `with` statement, which ends it."""
+    painter = QPainter(device)
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    return painter
+
+
+def line_pen(color: Color, width: float = 1.0, *, is_dashed: bool = False) -> QPen:
+    """Return a solid or dashed pen."""
+    return QPen(QColor(color), width, Qt.PenStyle.DashLine if is_dashed else Qt.PenStyle.SolidLine)
+
+
+def draw_line(painter: QPainter, pen: QPen | Color, x1: float, y1: float, x2: float, y2: float) -> None:
+    """Draw a straight line. The pen stays selected."""
+    painter.setPen(pen)
+    painter.drawLine(QLineF(x1, y1, x2, y2))
+
+
+def semibold(font: QFont) -> QFont:
+    """Return a font in the weight of headings and figures."""
+    heavier = QFont(font)
+    heavier.setWeight(QFont.Weight.DemiBold)
+    return heavier
