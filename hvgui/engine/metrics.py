@@ -19,7 +19,8 @@ from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.physics.precopy import Precopy, StepKind
 from hvgui.engine.physics.storage import summed
 from hvgui.engine.procedures.migration.copy_times import copy_seconds_left
-from hvgui.engine.procedures.migration.live_migration import LiveMigration, LiveStep, speed_limit, worked
+from hvgui.engine.procedures.migration.live_migration import LiveMigration, LiveStep, worked
+from hvgui.engine.procedures.migration.live_migration_speed import speed_limit
 from hvgui.engine.procedures.migration.quick_migration import QuickMigration, QuickStep
 from hvgui.engine.procedures.storage.disks import writes_to_new_disks
 from hvgui.engine.procedures.vms.import_and_clone import ImportProcedure

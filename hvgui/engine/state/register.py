@@ -1,4 +1,9 @@
-"""Changes the records of VMs and tasks, and keeps owners, starts, volume space, tables and streams up to date."""
+"""The only place where procedures change the record of a VM or a task.
+
+A VM is known in several places: its record in the cluster, the numpy tables of processors and memory (`world.guests`,
+`world.memory`), its memory file on a volume, and the video stream of its clients. These functions keep them in step.
+Begin with `keep_vm`, which most of the others end in.
+"""
 
 from __future__ import annotations
 
@@ -7,7 +12,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.events import NO_DETAILS, EventReason, Level
+from hvgui.cluster.records.events import EventReason, Level
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.snapshots import taken_up_again
 from hvgui.cluster.records.storage import Lun, Volume
@@ -17,9 +22,6 @@ from hvgui.cluster.records.vms import (
     VirtualMachine,
     VmState,
     computer_name_of,
-    memory_file_bytes,
-    memory_file_lun,
-    memory_file_volume,
 )
 from hvgui.cluster.releases.profiles import MigrationTimings
 from hvgui.cluster.rules.gaps import is_assumed_off, mark_entered
@@ -28,15 +30,14 @@ from hvgui.cluster.rules.quorum import is_witness_name
 from hvgui.cluster.rules.storage_access import attached_again, guest_slowdown, handover_delay_seconds
 from hvgui.cluster.rules.switches import free_macs, is_in_pool
 from hvgui.cluster.rules.versions import compatible_features
-from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId, VolumeId
-from hvgui.cluster.values.units import format_bytes
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId
 from hvgui.engine.physics.guest_load import processor_capacity
 from hvgui.engine.state import streams
-from hvgui.engine.state.event_details import about_ended_task, about_luns, about_paused_vm
-from hvgui.engine.state.volume_space import book
+from hvgui.engine.state.event_details import about_ended_task, about_paused_vm
+from hvgui.engine.state.volume_space import update_memory_file
 from hvgui.requests.checks.migration_checks import own_luns
 from hvgui.requests.checks.new_vm_checks import duplicate_guests
-from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, LOW_SHARE
+from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -46,8 +47,11 @@ NO_CLIENTS = Clients()
 _NO_SAN = SanId(-1)
 
 
+# Saving the record of a VM
+
+
 def keep_vm(world: World, vm: VirtualMachine) -> None:
-    """Save the changed record of a VM."""
+    """Save the changed record of a VM, and update everything that depends on it."""
     before = world.cluster.vms.get(vm.id)
     if vm.lacks_room and vm.state is not VmState.PAUSED_CRITICAL:
         vm = replace(vm, lacks_room=False)
@@ -71,7 +75,7 @@ def keep_vm(world: World, vm: VirtualMachine) -> None:
 
 
 def _keep_with_task(world: World, vm: VirtualMachine) -> None:
-    """Save a VM whose task has begun or ended. That's usually far less than `keep_vm` has to check."""
+    """Save a VM of which only the task has changed. This skips most checks of `keep_vm`."""
     if vm.lacks_room or ((vm.id in world.failed_vms or vm.id in world.without_host) and not vm.is_awaited):
         keep_vm(world, vm)
         return
@@ -82,41 +86,11 @@ def _keep_with_task(world: World, vm: VirtualMachine) -> None:
 
 
 def set_pending(world: World, vm: VirtualMachine, why: str) -> None:
-    """Write into a VM's record what it waits for. For a failed VM, no table or sum has to follow."""
+    """Note in a VM's record what it waits for. A failed VM is in no table, so only its record changes."""
     if vm.is_awaited and not vm.lacks_room and vm is world.cluster.vms[vm.id]:
         world.cluster.put_alike(replace(vm, pending=why))
     else:
         keep_vm(world, replace(vm, pending=why))
-
-
-def _recheck_witness(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
-    """Count the votes again if the VM with the file share witness has come, gone, stopped, started or moved."""
-    if before and after and (before.state, before.owner, before.name) == (after.state, after.owner, after.name):
-        return
-    if any(vm is not None and is_witness_name(world.cluster, vm.name) for vm in (before, after)):
-        world.pending.connectivity_changed()
-
-
-def _recheck_affined_volumes(world: World, vm: VirtualMachine) -> None:
-    """Recheck the volumes that share an affinity rule with a VM that has moved, unless it was meant to move alone."""
-    procedure = world.procedures.get(vm.task) if vm.task is not None else None
-    if procedure is not None and procedure.ignores_rules:
-        return
-    volumes = (volume for rule in world.cluster.affinity.naming(vm.id) for volume in rule.volumes)
-    for volume in volumes:
-        if volume in world.cluster.volumes:
-            world.pending.storage_changed(world.cluster.volumes[volume].lun)
-
-
-def _warn_of_identity_conflict(world: World, vm: VirtualMachine) -> None:
-    """Warn that a guest conflicts with another one that has the same computer name and SID."""
-    names = [world.cluster.vms[twin].name for twin in duplicate_guests(world.cluster, vm)]
-    if names:
-        text = (
-            f"{vm.name} and {', '.join(names[:3])} run in the same network with the same computer name "
-            f"({computer_name_of(vm)}) and SID, because the guest was copied without being generalized"
-        )
-        world.log_event("identity-conflict", text, Level.WARNING, vm=vm.id, node=vm.owner)
 
 
 def add_vm(world: World, vm: VirtualMachine) -> None:
@@ -155,29 +129,7 @@ def remove_vm(world: World, vm: VmId) -> None:
     world.memory.forget(vm)
 
 
-def halt(world: World, vm: VmId) -> None:
-    """Stop the processors of a VM for the switchover. Clients lose contact."""
-    world.halted[vm] = None
-    world.unreachable[vm] = None
-    record = world.cluster.vms[vm]
-    _update_motion(world, record)
-    _update_stream(world, record)
-
-
-def resume(world: World, vm: VirtualMachine) -> None:
-    """Let the processors of a VM continue. Clients have no contact yet. `vm` is its new record."""
-    was_halted = vm.id in world.halted
-    has_moved = vm.owner != world.cluster.vms[vm.id].owner
-    world.halted.pop(vm.id, None)
-    keep_vm(world, vm)
-    if was_halted and not has_moved:
-        _update_motion(world, vm)
-
-
-def make_reachable(world: World, vm: VmId) -> None:
-    """Let clients access a VM again."""
-    world.unreachable.pop(vm, None)
-    _update_stream(world, world.cluster.vms[vm])
+# What has to follow a changed record
 
 
 def _update_tables(world: World, vm: VirtualMachine, before: VirtualMachine | None = None) -> None:
@@ -206,6 +158,18 @@ def _has_same_settings(before: VirtualMachine, vm: VirtualMachine) -> bool:
     )
 
 
+def _has_same_memory_file(before: VirtualMachine, after: VirtualMachine) -> bool:
+    """Return whether nothing has changed that the size and place of a VM's memory file depend on."""
+    return (
+        before.state is after.state
+        and before.disks is after.disks
+        and before.automatic is after.automatic
+        and before.assigned_bytes == after.assigned_bytes
+        and before.saved_bytes == after.saved_bytes
+        and before.memory is after.memory
+    )
+
+
 def _update_motion(world: World, vm: VirtualMachine) -> None:
     """Bring the tables up to date with a VM that has only stopped, continued or moved."""
     world.guests.update_state(vm, stands_still=vm.id in world.halted)
@@ -227,58 +191,37 @@ def _update_stream(world: World, vm: VirtualMachine) -> None:
         streams.update_vm(world, vm)
 
 
-def stop_critical(world: World, vm: VmId, cause: str, *, lacks_room: bool = False, is_full: bool = False) -> None:
-    """Pause a VM that can't write to its disks. It keeps its memory (paused-critical).
-
-    `lacks_room`: its disks can't grow, and it has to be resumed. `is_full`: its volume is full, and it resumes itself.
-    """
-    record = replace(world.cluster.vms[vm], state=VmState.PAUSED_CRITICAL, lacks_room=lacks_room)
-    keep_vm(world, record)
-    details = about_paused_vm(world.cluster, record, CRITICAL_FREE_BYTES)
-    if lacks_room or is_full:
-        details = replace(details, reason=EventReason.STORAGE_FULL)
-    world.log_event(
-        "paused-critical",
-        f"{record.name} is paused because {cause}",
-        Level.ERROR,
-        vm=vm,
-        node=record.owner,
-        details=details,
-    )
+def _recheck_witness(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
+    """Count the votes again if the VM with the file share witness has come, gone, stopped, started or moved."""
+    if before and after and (before.state, before.owner, before.name) == (after.state, after.owner, after.name):
+        return
+    if any(vm is not None and is_witness_name(world.cluster, vm.name) for vm in (before, after)):
+        world.pending.connectivity_changed()
 
 
-def lose_vm(world: World, vm: VmId) -> None:
-    """Mark a VM as failed. Its memory is lost."""
-    world.waiting_for_disk.pop(vm, None)
-    world.halted.pop(vm, None)
-    world.unreachable.pop(vm, None)
-    world.failed_vms[vm] = None
-    world.pending.host_needed(vm)
-    world.pending.capacity_freed(world.cluster.vms[vm].owner)
-    lost = replace(world.cluster.vms[vm], state=VmState.CRITICAL, assigned_bytes=0, saved_bytes=0, starts_again=False)
-    keep_vm(world, lost)
+def _recheck_affined_volumes(world: World, vm: VirtualMachine) -> None:
+    """Recheck the volumes that share an affinity rule with a VM that has moved, unless it was meant to move alone."""
+    procedure = world.procedures.get(vm.task) if vm.task is not None else None
+    if procedure is not None and procedure.ignores_rules:
+        return
+    volumes = (volume for rule in world.cluster.affinity.naming(vm.id) for volume in rule.volumes)
+    for volume in volumes:
+        if volume in world.cluster.volumes:
+            world.pending.storage_changed(world.cluster.volumes[volume].lun)
 
 
-def start_again(world: World, vm: VmId) -> None:
-    """Let the cluster start a VM that is off or saved, as soon as a node can host it."""
-    world.failed_vms[vm] = None
-    world.pending.host_needed(vm)
-    keep_vm(world, replace(world.cluster.vms[vm], starts_again=True))
+def _warn_of_identity_conflict(world: World, vm: VirtualMachine) -> None:
+    """Warn that a guest conflicts with another one that has the same computer name and SID."""
+    names = [world.cluster.vms[twin].name for twin in duplicate_guests(world.cluster, vm)]
+    if names:
+        text = (
+            f"{vm.name} and {', '.join(names[:3])} run in the same network with the same computer name "
+            f"({computer_name_of(vm)}) and SID, because the guest was copied without being generalized"
+        )
+        world.log_event("identity-conflict", text, Level.WARNING, vm=vm.id, node=vm.owner)
 
 
-def stop_vm(world: World, vm: VirtualMachine, state: VmState) -> None:
-    """Turn off or save a VM, and release its memory."""
-    world.waiting_for_disk.pop(vm.id, None)
-    if vm.snapshots:
-        # Files of deleted snapshots may be merged now, even if that was postponed.
-        world.pending.vm_changed(vm.id)
-        vm = replace(vm, snapshots=taken_up_again(vm.snapshots))
-    seen_features: tuple[str, ...] = vm.seen_features if state is VmState.SAVED else ()
-    saved_bytes = vm.memory_bytes if state is VmState.SAVED else 0
-    stopped = replace(
-        attached_again(vm), state=state, assigned_bytes=0, saved_bytes=saved_bytes, seen_features=seen_features
-    )
-    keep_vm(world, replace(stopped, pending="", is_failed=False, starts_again=False))
+# Starting and stopping
 
 
 def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine:
@@ -331,6 +274,195 @@ def _with_new_macs(world: World, vm: VirtualMachine) -> tuple[NetworkAdapter, ..
     return tuple(replace(adapter, mac=new_macs[adapter]) if adapter in new_macs else adapter for adapter in vm.adapters)
 
 
+def stop_vm(world: World, vm: VirtualMachine, state: VmState) -> None:
+    """Turn off or save a VM, and release its memory."""
+    world.waiting_for_disk.pop(vm.id, None)
+    if vm.snapshots:
+        # Files of deleted snapshots may be merged now, even if that was postponed.
+        world.pending.vm_changed(vm.id)
+        vm = replace(vm, snapshots=taken_up_again(vm.snapshots))
+    seen_features: tuple[str, ...] = vm.seen_features if state is VmState.SAVED else ()
+    saved_bytes = vm.memory_bytes if state is VmState.SAVED else 0
+    stopped = replace(
+        attached_again(vm), state=state, assigned_bytes=0, saved_bytes=saved_bytes, seen_features=seen_features
+    )
+    keep_vm(world, replace(stopped, pending="", is_failed=False, starts_again=False))
+
+
+def stop_critical(world: World, vm: VmId, cause: str, *, lacks_room: bool = False, is_full: bool = False) -> None:
+    """Pause a VM that can't write to its disks. It keeps its memory (paused-critical).
+
+    `lacks_room`: its disks can't grow, and it has to be resumed. `is_full`: its volume is full, and it resumes itself.
+    """
+    record = replace(world.cluster.vms[vm], state=VmState.PAUSED_CRITICAL, lacks_room=lacks_room)
+    keep_vm(world, record)
+    details = about_paused_vm(world.cluster, record, CRITICAL_FREE_BYTES)
+    if lacks_room or is_full:
+        details = replace(details, reason=EventReason.STORAGE_FULL)
+    world.log_event(
+        "paused-critical",
+        f"{record.name} is paused because {cause}",
+        Level.ERROR,
+        vm=vm,
+        node=record.owner,
+        details=details,
+    )
+
+
+def lose_vm(world: World, vm: VmId) -> None:
+    """Mark a VM as failed. Its memory is lost."""
+    world.waiting_for_disk.pop(vm, None)
+    world.halted.pop(vm, None)
+    world.unreachable.pop(vm, None)
+    world.failed_vms[vm] = None
+    world.pending.host_needed(vm)
+    world.pending.capacity_freed(world.cluster.vms[vm].owner)
+    lost = replace(world.cluster.vms[vm], state=VmState.CRITICAL, assigned_bytes=0, saved_bytes=0, starts_again=False)
+    keep_vm(world, lost)
+
+
+def start_again(world: World, vm: VmId) -> None:
+    """Let the cluster start a VM that is off or saved, as soon as a node can host it."""
+    world.failed_vms[vm] = None
+    world.pending.host_needed(vm)
+    keep_vm(world, replace(world.cluster.vms[vm], starts_again=True))
+
+
+def begin_boot(world: World, task: TaskId, vm: VirtualMachine) -> float:
+    """Begin to start a VM. Returns how long it will take, in seconds.
+
+    A VM that boots alone takes the platform's `boot_seconds`. With other VMs, that time is multiplied by the factor by
+    which the booting VMs' demand exceeds their node's processors or their SAN's operations per second. The factor is
+    calculated when the boot begins, so the first VM of a boot storm is back soon, and the last one when the work of all
+    is done.
+    """
+    cluster = world.cluster
+    alone_seconds = cluster.profile.timings.boot_seconds * guest_slowdown(cluster, vm.disks)
+    rules = cluster.profile.failures
+    if not rules.starts_at_once:
+        return alone_seconds
+    san = next((cluster.luns[lun].san for lun in _luns_of(world, vm)), _NO_SAN)
+    world.boots[task] = (vm.owner, san)
+    on_node = world.boots_on[vm.owner] = world.boots_on.get(vm.owner, 0) + 1
+    from_san = world.boots_from[san] = world.boots_from.get(san, 0) + 1
+    overload = on_node * rules.boot_processors / processor_capacity(cluster.nodes[vm.owner].processor)
+    if san != _NO_SAN:
+        overload = max(overload, from_san * rules.boot_iops / cluster.sans[san].iops)
+    return alone_seconds * max(1.0, overload)
+
+
+def end_boot(world: World, task: TaskId) -> None:
+    """Stop counting a VM whose start is finished."""
+    if task in world.boots:
+        node, san = world.boots.pop(task)
+        world.boots_on[node] -= 1
+        world.boots_from[san] -= 1
+
+
+def has_boot_slot(world: World, node: NodeId) -> bool:
+    """Return whether the cluster may start another VM on a node by itself."""
+    max_starts = world.cluster.profile.failures.starts_at_once
+    return not max_starts or world.boots_on.get(node, 0) < max_starts
+
+
+def shutdown_seconds(world: World, vm: VirtualMachine) -> float:
+    """Return how long a guest takes to shut down."""
+    return world.cluster.profile.timings.shutdown_seconds * guest_slowdown(world.cluster, vm.disks)
+
+
+def _luns_of(world: World, vm: VirtualMachine) -> list[LunId]:
+    volumes = world.cluster.volumes
+    luns = (volumes[disk.volume].lun if disk.volume is not None else disk.lun for disk in vm.disks)
+    return [lun for lun in luns if lun is not None]
+
+
+def home_of(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume | None, Lun] | None:
+    """Return the volume and LUN for a VM's saved state: those of its first shared disk. None: it has none."""
+    for disk in vm.disks:
+        volume = cluster.volumes[disk.volume] if disk.volume is not None else None
+        lun = volume.lun if volume is not None else disk.lun
+        if lun is not None:
+            return volume, cluster.luns[lun]
+    return None
+
+
+# Moving to another node
+
+
+def halt(world: World, vm: VmId) -> None:
+    """Stop the processors of a VM for the switchover. Clients lose contact."""
+    world.halted[vm] = None
+    world.unreachable[vm] = None
+    record = world.cluster.vms[vm]
+    _update_motion(world, record)
+    _update_stream(world, record)
+
+
+def resume(world: World, vm: VirtualMachine) -> None:
+    """Let the processors of a VM continue. Clients have no contact yet. `vm` is its new record."""
+    was_halted = vm.id in world.halted
+    has_moved = vm.owner != world.cluster.vms[vm.id].owner
+    world.halted.pop(vm.id, None)
+    keep_vm(world, vm)
+    if was_halted and not has_moved:
+        _update_motion(world, vm)
+
+
+def make_reachable(world: World, vm: VmId) -> None:
+    """Let clients access a VM again."""
+    world.unreachable.pop(vm, None)
+    _update_stream(world, world.cluster.vms[vm])
+
+
+def change_owner(world: World, vm: VirtualMachine) -> None:
+    """Give a VM to its new owner, with its LUNs."""
+    for lun in own_luns(world.cluster, vm):
+        world.cluster.put(replace(world.cluster.luns[lun], owner=vm.owner))
+        for other in world.cluster.vms_on_lun(lun):
+            _move_with_lun(world, vm, world.cluster.vms[other])
+    resume(world, vm)
+
+
+def _move_with_lun(world: World, vm: VirtualMachine, other: VirtualMachine) -> None:
+    """Move stopped VMs with the LUN that they share."""
+    if other.id != vm.id and other.owner != vm.owner and not other.state.holds_memory and other.task is None:
+        keep_vm(world, replace(other, owner=vm.owner))
+        if other.id in world.failed_vms:
+            # Its new node may have capacity that the previous one lacked.
+            world.pending.host_needed(other.id)
+
+
+def with_temporary_owner(vm: VirtualMachine, node: NodeId) -> VirtualMachine:
+    """Return the VM with another owner after a failure or a drain.
+
+    It remembers the preferred owner that it came from.
+    """
+    order = vm.preferred_owners
+    home = vm.fails_back_to
+    if vm.owner == node or vm.owner not in order:
+        return replace(vm, owner=node)
+    if home is None or home not in order or order.index(vm.owner) < order.index(home):
+        home = vm.owner
+    return replace(vm, owner=node, fails_back_to=home)
+
+
+def lun_move_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
+    """Return how long it takes to move the VM's dedicated LUNs to another node."""
+    if own_luns(cluster, vm):
+        return cluster.profile.timings.lun_move_seconds
+    return 0.0
+
+
+def timings_for(cluster: Cluster, vm: VirtualMachine) -> MigrationTimings:
+    """Return the durations of a migration, including the move of dedicated LUNs and the wait for slow storage."""
+    timings = migration_timings(cluster, vm)
+    extra_seconds = lun_move_seconds(cluster, vm)
+    extra_seconds += handover_delay_seconds(cluster, vm.disks)
+    if not extra_seconds:
+        return timings
+    return replace(timings, storage_handover_seconds=timings.storage_handover_seconds + extra_seconds)
+
+
 # Tasks
 
 
@@ -363,11 +495,15 @@ def open_task(
             reserved_bytes=reserved_bytes,
         )
     )
-    # A VM that is moved on purpose doesn't fail back.
-    home = None if kind.is_migration else vm.fails_back_to
-    follows = None if kind.is_migration else vm.follows_storage_ns
-    keep = _keep_with_task if vm is world.cluster.vms.get(vm.id) else keep_vm
-    keep(world, replace(vm, task=task, fails_back_to=home, follows_storage_ns=follows))
+    if kind.is_migration:
+        # A VM that is moved on purpose doesn't fail back.
+        busy_vm = replace(vm, task=task, fails_back_to=None, follows_storage_ns=None)
+    else:
+        busy_vm = replace(vm, task=task)
+    if vm is world.cluster.vms.get(vm.id):
+        _keep_with_task(world, busy_vm)
+    else:
+        keep_vm(world, busy_vm)  # The caller has changed more than the task.
     return task
 
 
@@ -403,7 +539,7 @@ def end_task(
     vm = world.cluster.vms.get(task.vm)
     if vm is not None and vm.task == task_id:
         _keep_with_task(world, replace(vm, task=None))
-    code = f"{task.kind._value_}-{state._value_}"
+    code = f"{task.kind._value_}-{state._value_}"  # `value` is a property in Python, and takes far longer.
     level = Level.ERROR if state is TaskState.FAILED else Level.INFORMATION
     details = about_ended_task(world.cluster, task)
     world.log_event(code, message, level, vm=task.vm, node=task.target, task=task_id, details=details)
@@ -411,198 +547,3 @@ def end_task(
     world.pending.capacity_freed(task.source, task.target)
     if vm is not None:
         world.pending.vm_changed(vm.id)
-
-
-def lun_move_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
-    """Return how long it takes to move the VM's dedicated LUNs to another node."""
-    if own_luns(cluster, vm):
-        return cluster.profile.timings.lun_move_seconds
-    return 0.0
-
-
-def timings_for(cluster: Cluster, vm: VirtualMachine) -> MigrationTimings:
-    """Return the durations of a migration, including the move of dedicated LUNs and the wait for slow storage."""
-    timings = migration_timings(cluster, vm)
-    extra_seconds = lun_move_seconds(cluster, vm)
-    extra_seconds += handover_delay_seconds(cluster, vm.disks)
-    if not extra_seconds:
-        return timings
-    return replace(timings, storage_handover_seconds=timings.storage_handover_seconds + extra_seconds)
-
-
-def with_temporary_owner(vm: VirtualMachine, node: NodeId) -> VirtualMachine:
-    """Return the VM with another owner after a failure or a drain.
-
-    It remembers the preferred owner that it came from.
-    """
-    order = vm.preferred_owners
-    home = vm.fails_back_to
-    if vm.owner == node or vm.owner not in order:
-        return replace(vm, owner=node)
-    if home is None or home not in order or order.index(vm.owner) < order.index(home):
-        home = vm.owner
-    return replace(vm, owner=node, fails_back_to=home)
-
-
-def change_owner(world: World, vm: VirtualMachine) -> None:
-    """Give a VM to its new owner, with its LUNs."""
-    for lun in own_luns(world.cluster, vm):
-        world.cluster.put(replace(world.cluster.luns[lun], owner=vm.owner))
-        for other in world.cluster.vms_on_lun(lun):
-            _move_with_lun(world, vm, world.cluster.vms[other])
-    resume(world, vm)
-
-
-def _move_with_lun(world: World, vm: VirtualMachine, other: VirtualMachine) -> None:
-    """Move stopped VMs with the LUN that they share."""
-    if other.id != vm.id and other.owner != vm.owner and not other.state.holds_memory and other.task is None:
-        keep_vm(world, replace(other, owner=vm.owner))
-        if other.id in world.failed_vms:
-            # Its new node may have capacity that the previous one lacked.
-            world.pending.host_needed(other.id)
-
-
-def home_of(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume | None, Lun] | None:
-    """Return the volume and LUN for a VM's saved state: those of its first shared disk. None: it has none."""
-    for disk in vm.disks:
-        volume = cluster.volumes[disk.volume] if disk.volume is not None else None
-        lun = volume.lun if volume is not None else disk.lun
-        if lun is not None:
-            return volume, cluster.luns[lun]
-    return None
-
-
-def begin_boot(world: World, task: TaskId, vm: VirtualMachine) -> float:
-    """Begin to start a VM. Returns how long it will take, in seconds.
-
-    A VM that boots alone takes the platform's `boot_seconds`. With other VMs, that time is multiplied by the factor by
-    which the booting VMs' demand exceeds their node's processors or their SAN's operations per second. The factor is
-    calculated when the boot begins, so the first VM of a boot storm is back soon, and the last one when the work of all
-    is done.
-    """
-    cluster = world.cluster
-    alone_seconds = cluster.profile.timings.boot_seconds * guest_slowdown(cluster, vm.disks)
-    rules = cluster.profile.failures
-    if not rules.starts_at_once:
-        return alone_seconds
-    san = next((cluster.luns[lun].san for lun in _luns_of(world, vm)), _NO_SAN)
-    world.boots[task] = (vm.owner, san)
-    on_node = world.boots_on[vm.owner] = world.boots_on.get(vm.owner, 0) + 1
-    from_san = world.boots_from[san] = world.boots_from.get(san, 0) + 1
-    overload = on_node * rules.boot_processors / processor_capacity(cluster.nodes[vm.owner].processor)
-    if san != _NO_SAN:
-        overload = max(overload, from_san * rules.boot_iops / cluster.sans[san].iops)
-    return alone_seconds * max(1.0, overload)
-
-
-def shutdown_seconds(world: World, vm: VirtualMachine) -> float:
-    """Return how long a guest takes to shut down."""
-    return world.cluster.profile.timings.shutdown_seconds * guest_slowdown(world.cluster, vm.disks)
-
-
-def end_boot(world: World, task: TaskId) -> None:
-    """Stop counting a VM whose start is finished."""
-    if task in world.boots:
-        node, san = world.boots.pop(task)
-        world.boots_on[node] -= 1
-        world.boots_from[san] -= 1
-
-
-def has_boot_slot(world: World, node: NodeId) -> bool:
-    """Return whether the cluster may start another VM on a node by itself."""
-    max_starts = world.cluster.profile.failures.starts_at_once
-    return not max_starts or world.boots_on.get(node, 0) < max_starts
-
-
-def _luns_of(world: World, vm: VirtualMachine) -> list[LunId]:
-    volumes = world.cluster.volumes
-    luns = (volumes[disk.volume].lun if disk.volume is not None else disk.lun for disk in vm.disks)
-    return [lun for lun in luns if lun is not None]
-
-
-def update_memory_file(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
-    """Update the space used by a changed VM's memory file. None stands for a VM that was just added or removed."""
-    profile = world.cluster.profile
-    vm = after or before
-    if vm is None:
-        return
-    old_bytes = new_bytes = 0
-    old_volume = new_volume = None
-    if before is not None:
-        old_bytes = memory_file_bytes(profile, before)
-        old_volume = memory_file_volume(before)
-    if after is not None:
-        new_bytes = memory_file_bytes(profile, after)
-        has_same_disks = before is not None and before.disks is after.disks
-        new_volume = old_volume if has_same_disks else memory_file_volume(after)
-    if old_bytes == new_bytes and old_volume == new_volume:
-        return
-    has_stopped = after is None or not after.state.holds_memory or not new_bytes
-    if old_bytes != new_bytes:
-        _watch_lun(world, memory_file_lun(vm), new_bytes - old_bytes, may_help=has_stopped)
-    counted = old_bytes - world.uncounted_bytes.pop(vm.id, 0)
-    if old_volume != new_volume:
-        _book_on_volume(world, old_volume, -counted, may_help=True)
-        counted = 0
-    if after is None or after.state is not VmState.CRITICAL or old_volume != new_volume:
-        # Dynamic Memory changes thousands of files per second, so VMs that wait for space aren't rechecked each time.
-        counted += _book_on_volume(world, new_volume, new_bytes - counted, may_help=has_stopped)
-    if counted != new_bytes:
-        world.uncounted_bytes[vm.id] = new_bytes - counted
-
-
-def _has_same_memory_file(before: VirtualMachine, after: VirtualMachine) -> bool:
-    """Return whether nothing has changed that the size and place of a VM's memory file depend on."""
-    return (
-        before.state is after.state
-        and before.disks is after.disks
-        and before.automatic is after.automatic
-        and before.assigned_bytes == after.assigned_bytes
-        and before.saved_bytes == after.saved_bytes
-        and before.memory is after.memory
-    )
-
-
-def _book_on_volume(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_help: bool) -> int:
-    """Change the used space of a volume, limited by its free space. Returns the actual change."""
-    volume = None if volume_id is None else world.cluster.volumes.get(volume_id)
-    if volume is None or not more_bytes:
-        return more_bytes
-    used = book(world, volume, more_bytes)
-    old_free_bytes = volume.size_bytes - volume.used_bytes
-    new_free_bytes = volume.size_bytes - used
-    is_awaited = may_help and more_bytes < 0 and bool(world.without_host)
-    if is_awaited or (old_free_bytes < CRITICAL_FREE_BYTES) != (new_free_bytes < CRITICAL_FREE_BYTES):
-        world.pending.storage_changed(volume.lun)
-    warn_if_low(world, volume.name, volume.size_bytes, old_free_bytes, new_free_bytes, volume.lun)
-    return min(more_bytes, old_free_bytes - new_free_bytes)
-
-
-def _watch_lun(world: World, lun_id: LunId | None, more_bytes: int, *, may_help: bool) -> None:
-    """Handle a changed memory file on a dedicated LUN, whose used space is derived from the records."""
-    lun = None if lun_id is None else world.cluster.luns.get(lun_id)
-    if lun is None:
-        return
-    free_bytes = lun.size_bytes - world.cluster.lun_used_bytes(lun.id)
-    is_awaited = may_help and more_bytes < 0 and bool(world.without_host)
-    if is_awaited or min(free_bytes, free_bytes + more_bytes) < CRITICAL_FREE_BYTES:
-        world.pending.storage_changed(lun.id)
-    if free_bytes > 0:  # On a full LUN the file hasn't grown by that much.
-        warn_if_low(world, lun.name, lun.size_bytes, free_bytes + more_bytes, free_bytes, lun.id)
-
-
-def warn_if_low(
-    world: World, name: str, size_bytes: int, before_bytes: int, after_bytes: int, lun: LunId | None = None
-) -> None:
-    """Report once that a volume or LUN is almost full."""
-    low_bytes = LOW_SHARE * size_bytes
-    if before_bytes >= low_bytes > after_bytes:
-        text = f"{name} is almost full: {format_bytes(max(0, after_bytes))} of {format_bytes(size_bytes)} is free."
-        consequence = "A virtual machine is paused when its disk has to grow and finds no room."
-        if world.cluster.profile.failures.full_volume_pauses_all:
-            consequence = (
-                f"Virtual machines whose disks grow there are paused when less than "
-                f"{format_bytes(CRITICAL_FREE_BYTES)} is free."
-            )
-        details = NO_DETAILS if lun is None else about_luns(world.cluster, lun)
-        world.log_event("storage-low", f"{text} {consequence} Free some space.", Level.WARNING, details=details)

@@ -1,4 +1,8 @@
-"""Books the space of files on a volume, and in the pool if the volume is thin."""
+"""Books the space of files on volumes, and warns when it runs low.
+
+A thin volume also takes its space from the pool. A running VM may have a memory file, which Hyper-V reserves to save
+its state, and which grows and shrinks with its memory.
+"""
 
 from __future__ import annotations
 
@@ -6,10 +10,14 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.events import NO_DETAILS, Level
 from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes, memory_file_lun, memory_file_volume
 from hvgui.cluster.rules.thin_volumes import ALERT_SHARE, is_above_alert, is_full, room_bytes
-from hvgui.engine.state.event_details import about_pool
+from hvgui.cluster.values.ids import LunId, VolumeId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.engine.state.event_details import about_luns, about_pool
+from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, LOW_SHARE
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -34,3 +42,83 @@ def book(world: World, volume: Volume, more_bytes: int) -> int:
         text = f"{cluster.sans[pool.san].name} is full. Its thin volumes can't take more, although they show free space"
         world.log_event("pool-full", text, Level.ERROR, details=about_pool(cluster))
     return used_bytes
+
+
+def update_memory_file(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
+    """Update the space used by a changed VM's memory file. None stands for a VM that was just added or removed."""
+    profile = world.cluster.profile
+    vm = after or before
+    if vm is None:
+        return
+    old_bytes = new_bytes = 0
+    old_volume = new_volume = None
+    if before is not None:
+        old_bytes = memory_file_bytes(profile, before)
+        old_volume = memory_file_volume(before)
+    if after is not None:
+        new_bytes = memory_file_bytes(profile, after)
+        has_same_disks = before is not None and before.disks is after.disks
+        new_volume = old_volume if has_same_disks else memory_file_volume(after)
+    if old_bytes == new_bytes and old_volume == new_volume:
+        return
+    has_stopped = after is None or not after.state.holds_memory or not new_bytes
+    if old_bytes != new_bytes:
+        _watch_lun(world, memory_file_lun(vm), new_bytes - old_bytes, may_help=has_stopped)
+    # If the volume was full, it never got all of the old file.
+    counted_bytes = old_bytes - world.uncounted_bytes.pop(vm.id, 0)
+    if old_volume != new_volume:
+        _book_on_volume(world, old_volume, -counted_bytes, may_help=True)
+        counted_bytes = 0
+    if after is None or after.state is not VmState.CRITICAL or old_volume != new_volume:
+        # Dynamic Memory changes thousands of files per second, so VMs that wait for space aren't rechecked each time.
+        counted_bytes += _book_on_volume(world, new_volume, new_bytes - counted_bytes, may_help=has_stopped)
+    if counted_bytes != new_bytes:
+        world.uncounted_bytes[vm.id] = new_bytes - counted_bytes
+
+
+def _book_on_volume(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_help: bool) -> int:
+    """Change the used space of a volume, limited by its free space. Returns the actual change.
+
+    With `may_help`, VMs that wait for a host are checked again if space was freed.
+    """
+    volume = None if volume_id is None else world.cluster.volumes.get(volume_id)
+    if volume is None or not more_bytes:
+        return more_bytes
+    used_bytes = book(world, volume, more_bytes)
+    old_free_bytes = volume.size_bytes - volume.used_bytes
+    new_free_bytes = volume.size_bytes - used_bytes
+    is_awaited = may_help and more_bytes < 0 and bool(world.without_host)
+    if is_awaited or (old_free_bytes < CRITICAL_FREE_BYTES) != (new_free_bytes < CRITICAL_FREE_BYTES):
+        world.pending.storage_changed(volume.lun)
+    warn_if_low(world, volume.name, volume.size_bytes, old_free_bytes, new_free_bytes, volume.lun)
+    return min(more_bytes, old_free_bytes - new_free_bytes)
+
+
+def _watch_lun(world: World, lun_id: LunId | None, more_bytes: int, *, may_help: bool) -> None:
+    """Handle a changed memory file on a dedicated LUN, whose used space is derived from the records."""
+    lun = None if lun_id is None else world.cluster.luns.get(lun_id)
+    if lun is None:
+        return
+    free_bytes = lun.size_bytes - world.cluster.lun_used_bytes(lun.id)
+    is_awaited = may_help and more_bytes < 0 and bool(world.without_host)
+    if is_awaited or min(free_bytes, free_bytes + more_bytes) < CRITICAL_FREE_BYTES:
+        world.pending.storage_changed(lun.id)
+    if free_bytes > 0:  # On a full LUN the file hasn't grown by that much.
+        warn_if_low(world, lun.name, lun.size_bytes, free_bytes + more_bytes, free_bytes, lun.id)
+
+
+def warn_if_low(
+    world: World, name: str, size_bytes: int, before_bytes: int, after_bytes: int, lun: LunId | None = None
+) -> None:
+    """Report once that a volume or LUN is almost full."""
+    low_bytes = LOW_SHARE * size_bytes
+    if before_bytes >= low_bytes > after_bytes:
+        text = f"{name} is almost full: {format_bytes(max(0, after_bytes))} of {format_bytes(size_bytes)} is free."
+        consequence = "A virtual machine is paused when its disk has to grow and finds no room."
+        if world.cluster.profile.failures.full_volume_pauses_all:
+            consequence = (
+                f"Virtual machines whose disks grow there are paused when less than "
+                f"{format_bytes(CRITICAL_FREE_BYTES)} is free."
+            )
+        details = NO_DETAILS if lun is None else about_luns(world.cluster, lun)
+        world.log_event("storage-low", f"{text} {consequence} Free some space.", Level.WARNING, details=details)

@@ -20,8 +20,7 @@ from hvgui.cluster.values.ids import LunId, VmId, VolumeId
 from hvgui.engine.physics import storage
 from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.state import register
-from hvgui.engine.state.register import warn_if_low
-from hvgui.engine.state.volume_space import book
+from hvgui.engine.state.volume_space import book, warn_if_low
 from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, GROWING, without_room
 from hvgui.requests.migration.storage_migration import Relocation, local_files_after
 

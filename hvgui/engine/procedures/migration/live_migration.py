@@ -23,13 +23,15 @@ A migration succeeds only when the target resumes the VM. If the target can't op
 resumes at the source. Until then, the source keeps everything that it needs to continue.
 
 Over SMB, other networks may be added to the migration's own. If one of those is cut, it continues more slowly.
+
+The functions below follow a migration from its request to its end. `live_migration_speed` says how fast it may send,
+and `physics.precopy` what each pass has to send.
 """
 
 from __future__ import annotations
 
 import enum
-from collections.abc import Iterable
-from math import ceil, inf
+from math import ceil
 from operator import attrgetter
 from typing import TYPE_CHECKING
 
@@ -40,15 +42,8 @@ from hvgui.cluster.records.storage import VirtualDisk
 from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Phase, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import WritePattern
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.releases.profiles import Transport
-from hvgui.cluster.results.metrics import SpeedLimit
 from hvgui.cluster.rules.live_migration import (
     cores_to_compress,
-    has_smb_limit,
-    max_cores_to_compress,
-    migration_timings,
-    smb_limit,
-    transport_of,
     uncompressed,
 )
 from hvgui.cluster.rules.switchless import direct_networks, seconds_to_find
@@ -58,6 +53,19 @@ from hvgui.engine.physics import dirty_pages, precopy
 from hvgui.engine.physics.clients import connections_lost
 from hvgui.engine.physics.precopy import LOG_PASSES, Blackout, Precopy, StepKind, StopReason
 from hvgui.engine.physics.randomness import RandomStream, uniform
+from hvgui.engine.procedures.migration.live_migration_speed import (
+    busy_cores,
+    flow_of,
+    line_rate,
+    max_cores,
+    max_rate,
+    pass_rate,
+    path_seconds,
+    release_bandwidth,
+    share_limits,
+    update_cap,
+    update_compression_load,
+)
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import Class, handles
 from hvgui.engine.state.procedure import Procedure, announce_new_port, keep, keep_until, procedure_fields, seconds_since
@@ -84,12 +92,7 @@ HANDOVER_CROSSINGS = 3
 
 An estimate.
 """
-_WHOLE_LINK = 0.9
-"""A migration that gets this share of its link is limited by the link, rather than by other traffic on it."""
 _PATTERN = attrgetter("pattern")
-
-# Messages
-
 REASONS = {
     StopReason.PASSES: "the maximum number of passes was reached",
     StopReason.NOT_SHRINKING: "the remaining memory no longer decreased",
@@ -117,7 +120,7 @@ class LiveStep(enum.Enum):
 
 
 class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
-    """The state of a live migration."""
+    """The state of a live migration, and how it reacts to timers and failures."""
 
     step: LiveStep
     network: NetworkId
@@ -125,9 +128,10 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
     """Its row among the flows, from the first pass to the last byte of the blackout."""
     copy: Precopy | None = None
     work_mark: float = 0.0
-    """The VM's work when it was last added to `copy`."""
+    """`Guests.work_seconds` of the VM when `copy` was last updated. The work since then dirties more pages."""
     pass_started_ns: int = 0
     halted_ns: int = 0
+    """When the guest was paused."""
     ready_ns: int = 0
     """When the source's part of the setup is over. The target then reserves the memory."""
     cores: float = 0.0
@@ -222,278 +226,36 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
             fail(world, self, f"{title(world, self)} failed: {cause}{where_left(world, self)}")
 
 
-# The steps of a live migration
+# The request
 
 
-def set_up(world: World, procedure: LiveMigration) -> None:
-    """Begin the migration and reserve memory on the target."""
-    text = f"{title(world, procedure)} started"
-    world.log_event("live-migrate-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
-    timings = world.cluster.profile.timings
-    ready_ns = world.now_ns + nanoseconds(timings.setup_seconds)
-    seconds = timings.setup_seconds
-    if timings.setup_apart_seconds > 0.0:
-        ready_ns = max(ready_ns, _next_setup_slot_ns(world, procedure, nanoseconds(timings.setup_apart_seconds)))
-        seconds = in_seconds(ready_ns - world.now_ns)
-    # The part that grows with the VM's memory.
-    seconds += timings.setup_seconds_of(world.cluster.vms[procedure.vm].assigned_bytes) - timings.setup_seconds
-    if direct_networks(world.cluster):
-        order = network_order(world.cluster, world.cluster.vms[procedure.vm])
-        seconds += seconds_to_find(world.cluster, order, procedure.network)
-    keep_until(world, replace(procedure, ready_ns=ready_ns), seconds)
-
-
-def _next_setup_slot_ns(world: World, procedure: LiveMigration, apart_ns: int) -> int:
-    """Return when the source can start on this VM. It sets up one migration at a time."""
-    last_ns, setting_up = -apart_ns, LiveStep.SETUP
-    for other in map(world.procedures.get, world.cluster.task_ids_on(procedure.source)):
-        if type(other) is LiveMigration and other.step is setting_up and other.source == procedure.source:
-            last_ns = max(last_ns, other.ready_ns)
-    return last_ns + apart_ns
-
-
-def _open_flow(world: World, procedure: LiveMigration) -> None:
-    """Begin to send memory. The speed is calculated at the end of this moment."""
-    links = _links(world, procedure, procedure.network)
-    procedure = replace(procedure, most_cores=_compression_cores(world, procedure, links))
-    cap = pass_rate(world, procedure)
-    flow = world.flows.open(procedure.task, links, cap)
-    vm = world.cluster.vms[procedure.vm]
-    for network in added_networks(world.cluster, vm, procedure.source, procedure.target, procedure.network):
-        world.flows.open_channel(flow, _links(world, procedure, network))
-        world.flows.set_cap(flow, cap)
-    keep_until(world, replace(procedure, step=LiveStep.JOINING, flow=flow), 0.0, Class.SETTLED)
-    share_limits(world, procedure)
-
-
-def _drop_channel(world: World, procedure: LiveMigration, network: NetworkId) -> None:
-    """Continue without a network that SMB Multichannel has added."""
-    flows, flow = world.flows, procedure.flow
-    if flow is None:
-        return
-    for channel in flows.channels.get(flow, ()):
-        if world.rows.link_of(flows.sharing.links_of[channel][0]) == (procedure.source, network):
-            flows.close_channel(flow, channel)
-            _update_cap(world, procedure, {})
-
-
-def _compression_cores(world: World, procedure: LiveMigration, links: tuple[int, int]) -> float:
-    """Return how many processors may compress memory. Guests have priority, so a busy source sends it uncompressed."""
-    if not max_cores(world, procedure):
-        return 0.0
-    vm = world.cluster.vms[procedure.vm]
-    idle = world.guests.idle_processors(procedure.source)
-    cores = cores_to_compress(world.cluster, vm, idle, _line_rate(world, links))
-    if not cores:
-        source = world.cluster.nodes[procedure.source].name
-        text = f"{title(world, procedure)} isn't compressed because {source} has too little processor time left"
-        world.log_event("not-compressed", text, vm=vm.id, node=procedure.source, task=procedure.task)
-    return cores
-
-
-def _line_rate(world: World, links: tuple[int, ...]) -> float:
-    """Return the speed of the slower link."""
-    capacities = world.flows.sharing.capacities
-    return min(capacities[links[0]], capacities[links[1]])
-
-
-def _begin_copying(world: World, procedure: LiveMigration) -> None:
-    """Begin the first pass."""
-    vm = world.cluster.vms[procedure.vm]
-    flow = _flow(procedure)
-    sharing = world.flows.sharing
-    timings = register.timings_for(world.cluster, vm)
-    compresses = max_cores(world, procedure) > 0.0
-    copy = precopy.begin(
-        vm.memory,
-        vm.assigned_bytes,
-        world.cluster.profile.pass_rule,
-        timings if compresses else uncompressed(timings),
-        phases=_writer_phases(world, vm),
-        bandwidth_bytes_per_second=world.flows.rate[flow],
-        line_bytes_per_second=_line_rate(world, sharing.links_of[flow]) * (1 + len(world.flows.channels.get(flow, ()))),
+@handles(LiveMigrate)
+def _live_migrate(world: World, request: LiveMigrate) -> TaskId:
+    """Begin a live migration, or put it into the queue."""
+    vm = world.cluster.vms[request.vm]
+    network = migration_network(world.cluster, vm, request.to, request.network)
+    if network is None:
+        raise AssertionError("accepted without a network")
+    waits = request.queue and bool(concurrency_problems(world.cluster, vm, request.to, may_queue=True))
+    task = register.open_task(
+        world,
+        TaskKind.LIVE_MIGRATION,
+        vm,
+        request.to,
+        Phase.QUEUED if waits else Phase.SETUP,
+        network=request.network if waits else network.id,
+        reserved_bytes=0 if waits else vm.assigned_bytes,
     )
-    procedure = replace(
-        procedure,
-        step=LiveStep.COPYING,
-        copy=copy,
-        work_mark=world.guests.work_seconds(vm.id, world.now_ns),
-        cores=busy_cores(world, procedure, sharing.rates[flow]) if compresses else 0.0,
-        pass_started_ns=world.now_ns,
+    procedure = LiveMigration(
+        **procedure_fields(world, task, vm, request.to),
+        step=LiveStep.QUEUED if waits else LiveStep.SETUP,
+        network=network.id,
     )
-    _begin_pass(world, procedure, flow, copy)
-    if procedure.cores:
-        update_compression_load(world, procedure.source)
-
-
-def _writer_phases(world: World, vm: VirtualMachine) -> tuple[float, ...]:
-    """Return the guest's position in each memory region, which starts at random and advances with time."""
-    if WritePattern.CYCLIC not in map(_PATTERN, vm.memory.regions):
-        return ()  # A guest that writes anywhere has no position.
-    writers = dirty_pages.place_writers(vm.memory.regions, vm.assigned_bytes / PAGE_BYTES)
-    if not any(writer.cyclic for writer in writers):
-        return ()
-    first = [uniform(world.random_key, RandomStream.WRITER_PHASE, vm.id, number) for number in range(len(writers))]
-    return dirty_pages.phases_after(writers, first, in_seconds(world.now_ns))
-
-
-def _begin_pass(world: World, procedure: LiveMigration, flow: int, copy: Precopy) -> None:
-    world.flows.carry(flow, copy.flow_bytes, procedure.pass_started_ns)
-    world.procedures[procedure.task] = procedure
-    number = copy.pass_number
-    message = f"pass {number} started, {format_bytes(copy.planned_bytes)} to send"
-    task = world.cluster.tasks[procedure.task]
-    world.cluster.put_progress(replace(task, phase=Phase.COPYING, pass_number=number, message=message))
-    text = f"{title(world, procedure)}: {message}"
-    world.log_event("pass-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
-
-
-def _end_pass(world: World, procedure: LiveMigration) -> None:
-    """Continue after a part was sent: with the same pass, the next one, or the switchover."""
-    flow = _flow(procedure)
-    now_ns = world.now_ns
-    mark = world.guests.work_seconds(procedure.vm, now_ns)
-    step = precopy.end_flow(_copy_of(procedure), world.flows.rate[flow], mark - procedure.work_mark)
-    copy, blackout = step.state, step.blackout
-    if blackout is None and step.kind is StepKind.MORE:
-        world.flows.carry(flow, copy.flow_bytes, now_ns)
-        keep(world, replace(procedure, copy=copy, work_mark=mark))
-        return
-    passes = (*procedure.passes[1 - LOG_PASSES :], _finished_pass(world, procedure, copy))
-    if blackout is None:
-        from_ns = now_ns + nanoseconds(world.cluster.profile.timings.sync_seconds)
-        procedure = replace(procedure, copy=copy, work_mark=mark, passes=passes, pass_started_ns=from_ns)
-        _begin_pass(world, procedure, flow, copy)
-        return
-    procedure = replace(
-        procedure, step=LiveStep.SENDING, copy=copy, work_mark=mark, passes=passes, blackout=blackout, halted_ns=now_ns
-    )
-    _begin_blackout(world, procedure, flow, blackout)
-
-
-def worked(world: World, procedure: LiveMigration) -> tuple[Precopy, float]:
-    """Return the copying phase with the guest's work up to this moment."""
-    mark = world.guests.work_seconds(procedure.vm, world.now_ns)
-    return precopy.advance(_copy_of(procedure), mark - procedure.work_mark), mark
-
-
-def _finished_pass(world: World, procedure: LiveMigration, state: Precopy) -> MemoryPass:
-    record = state.log[-1]
-    return MemoryPass(
-        record.number,
-        procedure.pass_started_ns,
-        world.now_ns,
-        record.sent_bytes,
-        record.rest_bytes,
-        memory_bytes=record.set_bytes,
-        threshold_bytes=ceil(precopy.threshold_bytes(state.course, record.bandwidth_bytes_per_second)),
-    )
-
-
-def _begin_blackout(world: World, procedure: LiveMigration, flow: int, blackout: Blackout) -> None:
-    """Pause the guest for the switchover."""
-    register.halt(world, procedure.vm)
-    why = "" if blackout.reason is StopReason.FITS else f" (limited because {REASONS[blackout.reason]})"
-    wire_bytes = blackout.wire_bytes
-    message = f"blackout started, {format_bytes(wire_bytes)} to send{why}"
-    world.cluster.put_progress(replace(world.cluster.tasks[procedure.task], phase=Phase.BLACKOUT, message=message))
-    text = f"{title(world, procedure)}: {message}"
-    world.log_event("blackout-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
-    own_line = world.cluster.profile.timings.stop_line_bytes_per_second
-    if own_line > 0.0:
-        world.flows.park(flow)
-        keep_until(world, procedure, blackout.stop_seconds + wire_bytes / own_line)
-        return
-    world.flows.set_cap(flow, max_rate(world, procedure))
-    world.flows.carry(flow, wire_bytes, world.now_ns + nanoseconds(blackout.stop_seconds))
-    keep(world, procedure)
-
-
-def _hand_over(world: World, procedure: LiveMigration) -> None:
-    """Let the target take over the storage and resume the guest."""
-    blackout = blackout_of(procedure)
-    world.flows.close(_flow(procedure))
-    seconds = blackout.storage_handover_seconds + blackout.resume_seconds
-    seconds += HANDOVER_CROSSINGS * path_seconds(world, procedure)
-    handing_over = keep_until(world, replace(procedure, step=LiveStep.HANDOVER, flow=None, cores=0.0), seconds)
-    release_bandwidth(world, handing_over, procedure)
-
-
-def _stun(world: World, procedure: LiveMigration) -> None:
-    """Interrupt the guest for a moment because the target failed while memory was being copied. It then continues on
-    the source."""
-    flow = _flow(procedure)
-    copy = _copy_of(procedure)
-    walked = copy.planned_bytes - world.flows.left_bytes(flow, world.now_ns)
-    world.flows.close(flow)
-    register.halt(world, procedure.vm)
-    register.enter(world, procedure.task, Phase.BLACKOUT, _node_fate(world, procedure.target))
-    stunned = replace(
-        procedure,
-        step=LiveStep.STUNNED,
-        flow=None,
-        copy=replace(copy, planned_bytes=walked, flow_bytes=0.0),
-        halted_ns=world.now_ns,
-        cores=0.0,
-    )
-    release_bandwidth(world, keep_until(world, stunned, TARGET_DEATH_PAUSE_SECONDS), procedure)
-
-
-def _end_stun(world: World, procedure: LiveMigration) -> None:
-    cause = _node_fate(world, procedure.target)
-    fail(world, procedure, f"{title(world, procedure)} failed: {cause}{where_left(world, procedure)}")
-
-
-def _resume_on_target(world: World, procedure: LiveMigration) -> None:
-    vm = world.cluster.vms[procedure.vm]
-    concerns = storage_problems(world.cluster, vm, procedure.target) + alone_problems(world.cluster, vm)
-    if procedure.files is not None:
-        concerns = ()
-        vm = growth.relocated(world, vm, procedure.files)
-    if concerns and (problems := blockers(concerns)):
-        source_up = world.cluster.nodes[procedure.source].is_up
-        if not source_up:
-            register.lose_vm(world, procedure.vm)
-        text = f"{title(world, procedure)} failed: {problems[0].message.rstrip('.')}{where_left(world, procedure)}"
-        fail(world, procedure, text, lost=not source_up)
-        return
-    message = f"{vm.name} is running on {world.cluster.nodes[procedure.target].name}"
-    world.cluster.put(replace(world.cluster.tasks[procedure.task], phase=Phase.ARP, message=message, reserved_bytes=0))
-    before = world.cluster.vms[vm.id]
-    register.change_owner(world, replace(vm, owner=procedure.target))
-    if procedure.files is not None:
-        growth.update_lun_owners(world, before, world.cluster.vms[vm.id])
-    text = f"{title(world, procedure)}: {message}"
-    world.log_event("resumed", text, vm=vm.id, node=procedure.target, task=procedure.task)
-    keep_until(world, replace(procedure, step=LiveStep.ARP), blackout_of(procedure).arp_seconds)
-
-
-def _node_fate(world: World, node: NodeId) -> str:
-    """Return a sentence fragment that describes what happened to a node."""
-    return f"{world.cluster.nodes[node].name} {world.cluster.nodes[node].fate}"
-
-
-# Parts that a step is guaranteed to have
-
-
-def _links(world: World, procedure: LiveMigration, network: NetworkId) -> tuple[int, int]:
-    up = world.rows.up((procedure.source, network))
-    down = world.rows.down((procedure.target, network))
-    if up is None or down is None:
-        raise AssertionError("a migration over a network that doesn't connect its nodes")
-    return up, down
-
-
-def _flow(procedure: LiveMigration) -> int:
-    if procedure.flow is None:
-        raise AssertionError(f"{procedure.step} without a flow")
-    return procedure.flow
-
-
-def _copy_of(procedure: LiveMigration) -> Precopy:
-    if procedure.copy is None:
-        raise AssertionError(f"{procedure.step} without a pre-copy")
-    return procedure.copy
+    if waits:
+        _enqueue(world, procedure)
+    else:
+        set_up(world, procedure)
+    return task
 
 
 def migrate_to_files(world: World, begun: Procedure, network: NetworkId, files: Relocation) -> None:
@@ -529,35 +291,6 @@ def _enqueue(world: World, procedure: LiveMigration) -> None:
     world.log_event("live-migrate-queued", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
 
 
-@handles(LiveMigrate)
-def _live_migrate(world: World, request: LiveMigrate) -> TaskId:
-    """Begin a live migration, or put it into the queue."""
-    vm = world.cluster.vms[request.vm]
-    network = migration_network(world.cluster, vm, request.to, request.network)
-    if network is None:
-        raise AssertionError("accepted without a network")
-    waits = request.queue and bool(concurrency_problems(world.cluster, vm, request.to, may_queue=True))
-    task = register.open_task(
-        world,
-        TaskKind.LIVE_MIGRATION,
-        vm,
-        request.to,
-        Phase.QUEUED if waits else Phase.SETUP,
-        network=request.network if waits else network.id,
-        reserved_bytes=0 if waits else vm.assigned_bytes,
-    )
-    procedure = LiveMigration(
-        **procedure_fields(world, task, vm, request.to),
-        step=LiveStep.QUEUED if waits else LiveStep.SETUP,
-        network=network.id,
-    )
-    if waits:
-        _enqueue(world, procedure)
-    else:
-        set_up(world, procedure)
-    return task
-
-
 def make_optional(world: World, task: TaskId | None) -> None:
     """Mark a migration as automatic, so that it's canceled instead of queued."""
     procedure = world.procedures.get(task) if task is not None else None
@@ -565,140 +298,256 @@ def make_optional(world: World, task: TaskId | None) -> None:
         keep(world, replace(procedure, is_optional=True))
 
 
-def path_seconds(world: World, procedure: LiveMigration) -> float:
-    """Return the latency between source and target."""
-    links = world.cluster.links
-    network = procedure.network
-    return links[(procedure.source, network)].latency_seconds + links[(procedure.target, network)].latency_seconds
+# Setup
 
 
-def max_rate(world: World, procedure: LiveMigration, smb_shares: dict[NodeId, float] | None = None) -> float:
-    """Return the maximum speed at which the source can send."""
-    return _sending_limit(world, procedure, smb_shares)[0]
+def set_up(world: World, procedure: LiveMigration) -> None:
+    """Begin the migration and reserve memory on the target."""
+    text = f"{title(world, procedure)} started"
+    world.log_event("live-migrate-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
+    timings = world.cluster.profile.timings
+    ready_ns = world.now_ns + nanoseconds(timings.setup_seconds)
+    seconds = timings.setup_seconds
+    if timings.setup_apart_seconds > 0.0:
+        ready_ns = max(ready_ns, _next_setup_slot_ns(world, procedure, nanoseconds(timings.setup_apart_seconds)))
+        seconds = in_seconds(ready_ns - world.now_ns)
+    # The part that grows with the VM's memory.
+    seconds += timings.setup_seconds_of(world.cluster.vms[procedure.vm].assigned_bytes) - timings.setup_seconds
+    if direct_networks(world.cluster):
+        order = network_order(world.cluster, world.cluster.vms[procedure.vm])
+        seconds += seconds_to_find(world.cluster, order, procedure.network)
+    keep_until(world, replace(procedure, ready_ns=ready_ns), seconds)
 
 
-def _sending_limit(
-    world: World, procedure: LiveMigration, smb_shares: dict[NodeId, float] | None
-) -> tuple[float, SpeedLimit]:
-    """Return the maximum speed at which the source can send, and its cause.
+def _next_setup_slot_ns(world: World, procedure: LiveMigration, apart_ns: int) -> int:
+    """Return when the source can start on this VM. It sets up one migration at a time."""
+    last_ns = -apart_ns
+    setting_up = LiveStep.SETUP  # Reading an enum's member is slow, and a node may have hundreds of tasks.
+    for other in map(world.procedures.get, world.cluster.task_ids_on(procedure.source)):
+        if type(other) is LiveMigration and other.step is setting_up and other.source == procedure.source:
+            last_ns = max(last_ns, other.ready_ns)
+    return last_ns + apart_ns
 
-    Data in transit is limited to what sockets and switches can buffer, and buffer space is freed by the acknowledgment
-    a round trip later (window / round-trip time, as for any TCP connection). A single stream and compression are
-    limited by the processors, and SMB has a limit per node. `smb_shares` keeps each node's share of it between calls.
-    """
+
+def _open_flow(world: World, procedure: LiveMigration) -> None:
+    """Begin to send memory. The speed is calculated at the end of this moment."""
+    links = _links(world, procedure, procedure.network)
+    procedure = replace(procedure, most_cores=_compression_cores(world, procedure, links))
+    cap = pass_rate(world, procedure)
+    flow = world.flows.open(procedure.task, links, cap)
     vm = world.cluster.vms[procedure.vm]
-    timings = migration_timings(world.cluster, vm)
-    round_trip = 2.0 * path_seconds(world, procedure)
-    rate = inf
-    if timings.in_flight_bytes > 0 and round_trip > 0.0:
-        rate = timings.in_flight_bytes / round_trip
-    limit = SpeedLimit.LATENCY
-    if 0.0 < timings.stream_bytes_per_second < rate:
-        rate = timings.stream_bytes_per_second
-        limit = SpeedLimit.STREAM
-    cores = max_cores(world, procedure)
-    if cores and (compressed := cores * timings.compression_core_bytes_per_second / timings.idle_compression) < rate:
-        rate, limit = compressed, SpeedLimit.COMPRESSION
-    if has_smb_limit(world.cluster) and _is_over_smb(world, procedure):
-        shares = {} if smb_shares is None else smb_shares
-        for node in (procedure.source, procedure.target):
-            if node not in shares:
-                shares[node] = _smb_share(world, node)
-            if shares[node] < rate:
-                rate, limit = shares[node], SpeedLimit.SMB_LIMIT
-    return rate, limit
+    for network in added_networks(world.cluster, vm, procedure.source, procedure.target, procedure.network):
+        world.flows.open_channel(flow, _links(world, procedure, network))
+        world.flows.set_cap(flow, cap)
+    keep_until(world, replace(procedure, step=LiveStep.JOINING, flow=flow), 0.0, Class.SETTLED)
+    share_limits(world, procedure)
 
 
-def speed_limit(world: World, procedure: LiveMigration) -> SpeedLimit:
-    """Return what limits a migration that is copying its passes."""
-    sharing = world.flows.sharing
-    flow = _flow(procedure)
-    rate = sharing.rates[flow]
-    if rate < sharing.caps[flow]:
-        has_link = rate >= _WHOLE_LINK * _line_rate(world, sharing.links_of[flow])
-        return SpeedLimit.LINK if has_link else SpeedLimit.SHARED_LINK
-    is_capped = rate == world.cluster.profile.timings.bandwidth_cap_bytes_per_second
-    if is_capped:
-        return SpeedLimit.PLATFORM
-    return _sending_limit(world, procedure, None)[1]
+def _links(world: World, procedure: LiveMigration, network: NetworkId) -> tuple[int, int]:
+    """Return the sending link of the source and the receiving link of the target."""
+    up = world.rows.up((procedure.source, network))
+    down = world.rows.down((procedure.target, network))
+    if up is None or down is None:
+        raise AssertionError("a migration over a network that doesn't connect its nodes")
+    return up, down
 
 
-def _smb_share(world: World, node: NodeId) -> float:
-    """Return what each migration of a node gets of its limit for SMB."""
-    sharing = sum(_is_over_smb(world, other) for other in _sending_migrations(world, node))
-    return smb_limit(world.cluster, node) / max(1, sharing)
-
-
-def max_cores(world: World, procedure: LiveMigration) -> float:
-    """Return how many processors of the source may compress memory. 0: it's sent uncompressed."""
-    if procedure.most_cores is not None:
-        return procedure.most_cores
-    vm = world.cluster.vms[procedure.vm]
-    is_compressed = migration_timings(world.cluster, vm).idle_compression > 1.0
-    if is_compressed:
-        return max_cores_to_compress(world.cluster, procedure.source)
-    return 0.0
-
-
-def busy_cores(world: World, procedure: LiveMigration, wire_bytes_per_second: float) -> float:
-    """Return how many processors of the source compress memory at this speed."""
-    most = max_cores(world, procedure)
-    if not most:
+def _compression_cores(world: World, procedure: LiveMigration, links: tuple[int, int]) -> float:
+    """Return how many processors may compress memory. Guests have priority, so a busy source sends it uncompressed."""
+    if not max_cores(world, procedure):
         return 0.0
-    timings = migration_timings(world.cluster, world.cluster.vms[procedure.vm])
-    return min(wire_bytes_per_second * timings.idle_compression / timings.compression_core_bytes_per_second, most)
+    vm = world.cluster.vms[procedure.vm]
+    idle = world.guests.idle_processors(procedure.source)
+    cores = cores_to_compress(world.cluster, vm, idle, line_rate(world, links))
+    if not cores:
+        source = world.cluster.nodes[procedure.source].name
+        text = f"{title(world, procedure)} isn't compressed because {source} has too little processor time left"
+        world.log_event("not-compressed", text, vm=vm.id, node=procedure.source, task=procedure.task)
+    return cores
 
 
-def pass_rate(world: World, procedure: LiveMigration, smb_shares: dict[NodeId, float] | None = None) -> float:
-    """Return the maximum speed while memory is copied, which may be lower."""
-    cap = world.cluster.profile.timings.bandwidth_cap_bytes_per_second
-    rate = max_rate(world, procedure, smb_shares)
-    return cap if 0.0 < cap < rate else rate
+def _drop_channel(world: World, procedure: LiveMigration, network: NetworkId) -> None:
+    """Continue without a network that SMB Multichannel has added."""
+    flows, flow = world.flows, procedure.flow
+    if flow is None:
+        return
+    for channel in flows.channels.get(flow, ()):
+        if world.rows.link_of(flows.sharing.links_of[channel][0]) == (procedure.source, network):
+            flows.close_channel(flow, channel)
+            update_cap(world, procedure, {})
 
 
-def share_limits(world: World, procedure: LiveMigration) -> None:
-    """Divide the bandwidth limit for SMB of the migration's nodes among their migrations again."""
-    if has_smb_limit(world.cluster):
-        update_smb_limit(world, (procedure.source, procedure.target))
+# Copying memory in passes
 
 
-def update_smb_limit(world: World, nodes: Iterable[NodeId]) -> None:
-    """Update the maximum speeds of the migrations from and to these nodes."""
-    concerned = {migration.task: migration for node in nodes for migration in _sending_migrations(world, node)}
-    shares: dict[NodeId, float] = {}
-    for _, migration in sorted(concerned.items()):
-        _update_cap(world, migration, shares)
+def _begin_copying(world: World, procedure: LiveMigration) -> None:
+    """Begin the first pass."""
+    vm = world.cluster.vms[procedure.vm]
+    flow = flow_of(procedure)
+    sharing = world.flows.sharing
+    timings = register.timings_for(world.cluster, vm)
+    compresses = max_cores(world, procedure) > 0.0
+    network_count = 1 + len(world.flows.channels.get(flow, ()))
+    copy = precopy.begin(
+        vm.memory,
+        vm.assigned_bytes,
+        world.cluster.profile.pass_rule,
+        timings if compresses else uncompressed(timings),
+        phases=_writer_phases(world, vm),
+        bandwidth_bytes_per_second=world.flows.rate[flow],
+        line_bytes_per_second=line_rate(world, sharing.links_of[flow]) * network_count,
+    )
+    procedure = replace(
+        procedure,
+        step=LiveStep.COPYING,
+        copy=copy,
+        work_mark=world.guests.work_seconds(vm.id, world.now_ns),
+        cores=busy_cores(world, procedure, sharing.rates[flow]) if compresses else 0.0,
+        pass_started_ns=world.now_ns,
+    )
+    _begin_pass(world, procedure, flow, copy)
+    if procedure.cores:
+        update_compression_load(world, procedure.source)
 
 
-def _update_cap(world: World, migration: LiveMigration, shares: dict[NodeId, float]) -> None:
-    rate_of = pass_rate if migration.blackout is None else max_rate
-    world.flows.set_cap(_flow(migration), rate_of(world, migration, shares))
+def _writer_phases(world: World, vm: VirtualMachine) -> tuple[float, ...]:
+    """Return the guest's position in each memory region, which starts at random and advances with time."""
+    if WritePattern.CYCLIC not in map(_PATTERN, vm.memory.regions):
+        return ()  # A guest that writes anywhere has no position.
+    writers = dirty_pages.place_writers(vm.memory.regions, vm.assigned_bytes / PAGE_BYTES)
+    if not any(writer.cyclic for writer in writers):
+        return ()
+    first_phases = [
+        uniform(world.random_key, RandomStream.WRITER_PHASE, vm.id, number) for number in range(len(writers))
+    ]
+    return dirty_pages.phases_after(writers, first_phases, in_seconds(world.now_ns))
 
 
-def release_bandwidth(world: World, now: LiveMigration, before: LiveMigration) -> None:
-    """Release a migration's share of bandwidth limits and processors."""
-    share_limits(world, now)
-    if before.cores:
-        update_compression_load(world, now.source)
+def _begin_pass(world: World, procedure: LiveMigration, flow: int, copy: Precopy) -> None:
+    world.flows.carry(flow, copy.flow_bytes, procedure.pass_started_ns)
+    world.procedures[procedure.task] = procedure
+    number = copy.pass_number
+    message = f"pass {number} started, {format_bytes(copy.planned_bytes)} to send"
+    task = world.cluster.tasks[procedure.task]
+    world.cluster.put_progress(replace(task, phase=Phase.COPYING, pass_number=number, message=message))
+    text = f"{title(world, procedure)}: {message}"
+    world.log_event("pass-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
 
 
-def update_compression_load(world: World, node: NodeId) -> None:
-    """Update the processor time that compression uses on a node."""
-    cores = 0.0
-    for migration in map(world.procedures.get, world.cluster.task_ids_on(node)):
-        if type(migration) is LiveMigration and migration.source == node and migration.flow is not None:
-            cores += migration.cores
-    world.guests.set_own_processors(node, cores)
+def _end_pass(world: World, procedure: LiveMigration) -> None:
+    """Continue after a part was sent: with the same pass, the next one, or the switchover."""
+    flow = flow_of(procedure)
+    now_ns = world.now_ns
+    mark = world.guests.work_seconds(procedure.vm, now_ns)
+    step = precopy.end_flow(_copy_of(procedure), world.flows.rate[flow], mark - procedure.work_mark)
+    copy, blackout = step.state, step.blackout
+    if blackout is None and step.kind is StepKind.MORE:
+        world.flows.carry(flow, copy.flow_bytes, now_ns)
+        keep(world, replace(procedure, copy=copy, work_mark=mark))
+        return
+    passes = (*procedure.passes[1 - LOG_PASSES :], _finished_pass(world, procedure, copy))
+    if blackout is None:
+        from_ns = now_ns + nanoseconds(world.cluster.profile.timings.sync_seconds)
+        procedure = replace(procedure, copy=copy, work_mark=mark, passes=passes, pass_started_ns=from_ns)
+        _begin_pass(world, procedure, flow, copy)
+        return
+    procedure = replace(
+        procedure, step=LiveStep.SENDING, copy=copy, work_mark=mark, passes=passes, blackout=blackout, halted_ns=now_ns
+    )
+    _begin_blackout(world, procedure, flow, blackout)
 
 
-def _is_over_smb(world: World, procedure: LiveMigration) -> bool:
-    return transport_of(world.cluster, world.cluster.vms.get(procedure.vm)) is Transport.SMB
+def _finished_pass(world: World, procedure: LiveMigration, state: Precopy) -> MemoryPass:
+    record = state.log[-1]
+    return MemoryPass(
+        record.number,
+        procedure.pass_started_ns,
+        world.now_ns,
+        record.sent_bytes,
+        record.rest_bytes,
+        memory_bytes=record.set_bytes,
+        threshold_bytes=ceil(precopy.threshold_bytes(state.course, record.bandwidth_bytes_per_second)),
+    )
 
 
-def _sending_migrations(world: World, node: NodeId) -> list[LiveMigration]:
-    """Return the live migrations of a node that are sending data."""
-    procedures = map(world.procedures.get, world.cluster.task_ids_on(node))
-    return [procedure for procedure in procedures if type(procedure) is LiveMigration and procedure.flow is not None]
+def worked(world: World, procedure: LiveMigration) -> tuple[Precopy, float]:
+    """Return the state of copying with all pages dirtied up to now, and the `work_mark` that belongs to it."""
+    mark = world.guests.work_seconds(procedure.vm, world.now_ns)
+    return precopy.advance(_copy_of(procedure), mark - procedure.work_mark), mark
+
+
+def _copy_of(procedure: LiveMigration) -> Precopy:
+    if procedure.copy is None:
+        raise AssertionError(f"{procedure.step} without a pre-copy")
+    return procedure.copy
+
+
+# The blackout
+
+
+def _begin_blackout(world: World, procedure: LiveMigration, flow: int, blackout: Blackout) -> None:
+    """Pause the guest for the switchover."""
+    register.halt(world, procedure.vm)
+    why = "" if blackout.reason is StopReason.FITS else f" (limited because {REASONS[blackout.reason]})"
+    wire_bytes = blackout.wire_bytes
+    message = f"blackout started, {format_bytes(wire_bytes)} to send{why}"
+    world.cluster.put_progress(replace(world.cluster.tasks[procedure.task], phase=Phase.BLACKOUT, message=message))
+    text = f"{title(world, procedure)}: {message}"
+    world.log_event("blackout-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
+    fixed_rate = world.cluster.profile.timings.stop_line_bytes_per_second
+    if fixed_rate > 0.0:
+        # This platform sends the rest at a speed of its own, whatever else is on the links.
+        world.flows.park(flow)
+        keep_until(world, procedure, blackout.stop_seconds + wire_bytes / fixed_rate)
+        return
+    world.flows.set_cap(flow, max_rate(world, procedure))
+    world.flows.carry(flow, wire_bytes, world.now_ns + nanoseconds(blackout.stop_seconds))
+    keep(world, procedure)
+
+
+def _hand_over(world: World, procedure: LiveMigration) -> None:
+    """Let the target take over the storage and resume the guest."""
+    blackout = blackout_of(procedure)
+    world.flows.close(flow_of(procedure))
+    seconds = blackout.storage_handover_seconds + blackout.resume_seconds
+    seconds += HANDOVER_CROSSINGS * path_seconds(world, procedure)
+    handing_over = keep_until(world, replace(procedure, step=LiveStep.HANDOVER, flow=None, cores=0.0), seconds)
+    release_bandwidth(world, handing_over, procedure)
+
+
+def _resume_on_target(world: World, procedure: LiveMigration) -> None:
+    """Let the guest run on the target, or fail if the target can't open its disks."""
+    vm = world.cluster.vms[procedure.vm]
+    concerns = storage_problems(world.cluster, vm, procedure.target) + alone_problems(world.cluster, vm)
+    if procedure.files is not None:
+        concerns = ()
+        vm = growth.relocated(world, vm, procedure.files)
+    if concerns and (problems := blockers(concerns)):
+        source_up = world.cluster.nodes[procedure.source].is_up
+        if not source_up:
+            register.lose_vm(world, procedure.vm)
+        text = f"{title(world, procedure)} failed: {problems[0].message.rstrip('.')}{where_left(world, procedure)}"
+        fail(world, procedure, text, lost=not source_up)
+        return
+    message = f"{vm.name} is running on {world.cluster.nodes[procedure.target].name}"
+    world.cluster.put(replace(world.cluster.tasks[procedure.task], phase=Phase.ARP, message=message, reserved_bytes=0))
+    before = world.cluster.vms[vm.id]
+    register.change_owner(world, replace(vm, owner=procedure.target))
+    if procedure.files is not None:
+        growth.update_lun_owners(world, before, world.cluster.vms[vm.id])
+    text = f"{title(world, procedure)}: {message}"
+    world.log_event("resumed", text, vm=vm.id, node=procedure.target, task=procedure.task)
+    keep_until(world, replace(procedure, step=LiveStep.ARP), blackout_of(procedure).arp_seconds)
+
+
+def blackout_of(procedure: LiveMigration) -> Blackout:
+    """Return the pause of a migration that has reached its switchover."""
+    if procedure.blackout is None:
+        raise AssertionError(f"{procedure.step} without a blackout")
+    return procedure.blackout
+
+
+# The end
 
 
 def succeed(world: World, procedure: LiveMigration) -> None:
@@ -714,17 +563,6 @@ def succeed(world: World, procedure: LiveMigration) -> None:
     register.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
 
 
-_ON_TIMER = {
-    LiveStep.SETUP: _open_flow,
-    LiveStep.JOINING: _begin_copying,
-    LiveStep.STUNNED: _end_stun,
-    LiveStep.SENDING: _hand_over,
-    LiveStep.HANDOVER: _resume_on_target,
-    LiveStep.ARP: succeed,
-}
-"""What follows when the timer of a step expires. The other steps have none."""
-
-
 def fail(
     world: World,
     procedure: LiveMigration,
@@ -733,7 +571,7 @@ def fail(
     *,
     lost: bool = False,
 ) -> None:
-    """Fail a migration. A paused VM resumes on the source."""
+    """End a migration without success. A paused VM resumes on the source, unless it's `lost` with that node."""
     halted = procedure.vm in world.halted
     blackout_seconds = seconds_since(world, procedure.halted_ns) if halted else 0.0
     result = _result(world, procedure, blackout_seconds, 0)
@@ -750,7 +588,32 @@ def fail(
     register.end_task(world, procedure.task, state, message, result)
 
 
-def _result(world: World, procedure: LiveMigration, blackout_seconds: float, more_bytes: int) -> MigrationResult:
+def _stun(world: World, procedure: LiveMigration) -> None:
+    """Pause the guest briefly because the target failed during copying. It then continues on the source."""
+    flow = flow_of(procedure)
+    copy = _copy_of(procedure)
+    sent_bytes = copy.planned_bytes - world.flows.left_bytes(flow, world.now_ns)
+    world.flows.close(flow)
+    register.halt(world, procedure.vm)
+    register.enter(world, procedure.task, Phase.BLACKOUT, _node_fate(world, procedure.target))
+    stunned = replace(
+        procedure,
+        step=LiveStep.STUNNED,
+        flow=None,
+        copy=replace(copy, planned_bytes=sent_bytes, flow_bytes=0.0),
+        halted_ns=world.now_ns,
+        cores=0.0,
+    )
+    release_bandwidth(world, keep_until(world, stunned, TARGET_DEATH_PAUSE_SECONDS), procedure)
+
+
+def _end_stun(world: World, procedure: LiveMigration) -> None:
+    cause = _node_fate(world, procedure.target)
+    fail(world, procedure, f"{title(world, procedure)} failed: {cause}{where_left(world, procedure)}")
+
+
+def _result(world: World, procedure: LiveMigration, blackout_seconds: float, blackout_bytes: int) -> MigrationResult:
+    """Return the figures of a migration that ends now."""
     vm = world.cluster.vms[procedure.vm]
     copy = procedure.copy
     sent = precopy.sent_bytes(copy, _flow_left(world, procedure)) if copy is not None else 0.0
@@ -761,7 +624,7 @@ def _result(world: World, procedure: LiveMigration, blackout_seconds: float, mor
         duration_seconds=seconds_since(world, procedure.started_ns),
         passes=copy.pass_number - 1 if copy is not None else 0,
         blackout_seconds=blackout_seconds,
-        sent_bytes=round(sent) + more_bytes,
+        sent_bytes=round(sent) + blackout_bytes,
         converged=blackout is not None and blackout.reason is StopReason.FITS,
         connections_lost=connections_lost(vm.clients, blackout_seconds, world.cluster.profile),
         memory_passes=procedure.passes,
@@ -783,6 +646,9 @@ def _blackout_bytes(procedure: LiveMigration) -> int:
     return blackout.rest_wire_bytes + blackout.device_state_bytes
 
 
+# Parts of messages
+
+
 def title(world: World, procedure: LiveMigration) -> str:
     """Return the name of the migration, for the beginning of sentences."""
     cluster = world.cluster
@@ -801,8 +667,17 @@ def where_left(world: World, procedure: LiveMigration) -> str:
     return f". {name} {'was resumed' if in_blackout else 'keeps running'} on {node}"
 
 
-def blackout_of(procedure: LiveMigration) -> Blackout:
-    """Return the pause of a migration that has reached its switchover."""
-    if procedure.blackout is None:
-        raise AssertionError(f"{procedure.step} without a blackout")
-    return procedure.blackout
+def _node_fate(world: World, node: NodeId) -> str:
+    """Return a sentence fragment that describes what happened to a node."""
+    return f"{world.cluster.nodes[node].name} {world.cluster.nodes[node].fate}"
+
+
+_ON_TIMER = {
+    LiveStep.SETUP: _open_flow,
+    LiveStep.JOINING: _begin_copying,
+    LiveStep.STUNNED: _end_stun,
+    LiveStep.SENDING: _hand_over,
+    LiveStep.HANDOVER: _resume_on_target,
+    LiveStep.ARP: succeed,
+}
+"""What follows when the timer of a step expires. The other steps have none."""

@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.rules.live_migration import transport_of
-from hvgui.engine.procedures.migration.live_migration import update_smb_limit
+from hvgui.engine.procedures.migration.live_migration_speed import update_smb_limit
 from hvgui.engine.procedures.migration.storage_migration import start_next
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.migration.settings import SetMigrationSettings
