@@ -21,7 +21,7 @@ from hvgui.gui.cards.painting import paint_tile
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, MigrationLine, NodeCard, VmTile
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.model.labels.nodes import grouped_nodes, node_look, short_node_state
-from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import hbox, push_button, vbox, with_name
 
@@ -63,15 +63,14 @@ class ChangeCards(CardsView):
         super().__init__(parent)
         with_name(self, name, tr("Nodes before and after"))
         self.is_after = True
-        self._marked: tuple[VmId, ...] = ()
         self._tiles: dict[bool, dict[NodeId, list[VmTile]]] = {}
         """The tiles of each node, keyed by whether they show the state afterwards."""
 
-    def show_change(self, change: ClusterChange | None, *, is_after: bool) -> None:
+    def show_side(self, change: ClusterChange | None, *, is_after: bool) -> None:
         """Show another change, or its other side."""
         if change is not self.change:
-            self._marked, self._tiles = (), {}
             self.clear_selection()
+            self._tiles = {}
         self.change, self.is_after = change, is_after
         self._draw()
 
@@ -84,23 +83,15 @@ class ChangeCards(CardsView):
     def ground(self) -> QColor:
         return QColor(self.inks.scheme.window)
 
-    def mark(self, vms: tuple[VmId, ...], *, keeps_selection: bool = False) -> None:
-        """Select VMs without reporting it. Before the change, lines show where they will go."""
-        self._marked = vms
-        if not keeps_selection:
-            self._mark(tuple(map(vm_ref, vms)))
+    def selection_changed(self) -> None:
+        """Before the change, lines show where the selected VMs will go."""
         self._draw()
-        if keeps_selection or not self.selected:
-            return
-        rect = self.placed.rect_of(self.selected[0])
-        if rect is not None:
-            self.cursor_moved.emit(rect)
 
-    def describe(self, ref: Ref) -> tuple[str, ...]:
+    def lines_about(self, ref: Ref) -> tuple[str, ...]:
         extra_lines = () if self.change is None else tuple(self.change.words.get(ref, "").splitlines())
         if extra_lines and ref.kind is Kind.NODE:
             return extra_lines
-        return (*super().describe(ref), *extra_lines)
+        return (*super().lines_about(ref), *extra_lines)
 
     def _draw(self) -> None:
         change = self.change
@@ -110,7 +101,8 @@ class ChangeCards(CardsView):
         vms = change.vms
         going = []
         if not self.is_after:
-            going = [vm for vm in self._marked if vm in change.targets and vm in vms][:_MAX_LINES]
+            selected = [ref.vm for ref in self._selected_vms()]
+            going = [vm for vm in selected if vm in change.targets and vm in vms][:_MAX_LINES]
         self.show_picture(self._picture(change, going, is_after=self.is_after))
 
     def _picture(self, change: ClusterChange, going: list[VmId], *, is_after: bool) -> ClusterPicture:
@@ -201,11 +193,10 @@ class BeforeAfter(QWidget):
         self.row = hbox(self.before, self.after, (self._key, 1), spacing=4)
         self.setLayout(vbox(self.row, (self.area, 1), margins=(0, 0, 0, 6), spacing=6))
         self.after.toggled.connect(self._switch)
-        self.cards.cursor_moved.connect(self._scroll_to)
 
     def show_change(self, change: ClusterChange | None) -> None:
         """Show another change, or none."""
-        self.cards.show_change(change, is_after=self.after.isChecked())
+        self.cards.show_side(change, is_after=self.after.isChecked())
         self._key.update()
 
     def minimumSizeHint(self) -> QSize:
@@ -221,6 +212,3 @@ class BeforeAfter(QWidget):
 
     def _switch(self) -> None:
         self.show_change(self.cards.change)
-
-    def _scroll_to(self, rect: QRectF) -> None:
-        self.area.ensureVisible(round(rect.center().x()), round(rect.center().y()), 0, round(rect.height() / 2) + 4)

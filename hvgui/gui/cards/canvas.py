@@ -7,17 +7,18 @@ from functools import partial
 
 import msgspec
 from PySide6.QtCore import QEvent, QPointF, QRectF, QSizeF, Qt, QTimer
-from PySide6.QtGui import QColor, QHideEvent, QPainter, QPaintEvent, QPixmap, QResizeEvent, QShowEvent
+from PySide6.QtGui import QColor, QHideEvent, QPainter, QPixmap, QRegion, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
-from hvgui.gui.cards.card_style import CardStyle, box, faded, text_width
+from hvgui.gui.cards.card_style import box, faded, text_width
 from hvgui.gui.cards.layout import CardsLayout, PlacedCard, lay_out
+from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.cards.painting import paint_card, paint_surroundings, paint_tile, tile_face
 from hvgui.gui.cards.picture import ClusterPicture, VmTile
 from hvgui.gui.cards.routes import MAX_BOLD, Route, paint_routes, paint_thin_lines, routes_of
 from hvgui.gui.model.scheduling import Pacing
 from hvgui.gui.style.reduced_motion import wants_less_motion
-from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
 
 MOVE_SECONDS, FLASH_SECONDS = 0.2, 0.5
 _FRAME_MS, _DOTS_MS = 16, 33
@@ -36,14 +37,13 @@ class _Move(msgspec.Struct, frozen=True):
     end: QRectF
 
 
-class CardsCanvas(QWidget):
+class CardsCanvas(PaintedChart):
     """Caches a drawing of each card, so that a frame only paints what moves. The timer stops when nothing moves."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
+        super().__init__("cards", tr("Nodes and their virtual machines"), parent)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.setAttribute(Qt.WidgetAttribute.WA_OpaquePaintEvent)
-        self.inks = CardStyle(colors(), self.font())
         self.placed = CardsLayout()
         """The picture with the places of its parts."""
         self._seen = self.placed
@@ -85,7 +85,6 @@ class CardsCanvas(QWidget):
 
     def redraw(self) -> None:
         """Draw everything again in the current scheme and font."""
-        self.inks = CardStyle(colors(), self.font())
         self._drawn = {}
         self._ground = None
         self._thin_lines = None
@@ -206,11 +205,11 @@ class CardsCanvas(QWidget):
 
     # Qt functions
 
-    def paintEvent(self, event: QPaintEvent) -> None:
+    def paint(self, painter: QPainter, sight: QRegion) -> None:
         self._seen = self.placed
-        painter = QPainter(self)
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
         painter.drawPixmap(0, 0, self._ground_picture())
-        self._paint_cards(painter, QRectF(event.rect()))
+        self._paint_cards(painter, QRectF(sight.boundingRect()))
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         share = self._moved_share()
         for moves in self._moves.values():
@@ -223,7 +222,6 @@ class CardsCanvas(QWidget):
             painter.drawPixmap(0, 0, self._thin_lines_picture())
         paint_routes(painter, self.placed, self.routes, self.inks, self._dots_seconds, self.pointed_task)
         self.paint_notes(painter)
-        painter.end()
 
     def _paint_cards(self, painter: QPainter, area: QRectF) -> None:
         is_small = self.placed.is_small

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QRectF, Qt
-from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter
+from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPen
 
 from hvgui.gui.style.painting import Color, line_pen
 from hvgui.gui.style.theme import Colors, colors
@@ -158,3 +158,11 @@ def box(
     painter.setBrush(Qt.BrushStyle.NoBrush if ground is None else ground)
     half = 0 if edge is None else width / 2
     painter.drawRoundedRect(rect.adjusted(half, half, -half, -half), radius, radius)
+
+
+def dashed_box(painter: QPainter, rect: QRectF, radius: float, ink: QColor, done_share: float = 0.0) -> None:
+    """Paint what a job adds. It fills from the left, and its border is solid once it's done."""
+    box(painter, rect.adjusted(0, 0, (done_share - 1.0) * rect.width(), 0), radius, faded(ink, 0.2))
+    painter.setPen(QPen(ink, 1.5, Qt.PenStyle.DashLine if done_share < 1.0 else Qt.PenStyle.SolidLine))
+    painter.setBrush(Qt.BrushStyle.NoBrush)
+    painter.drawRoundedRect(rect.adjusted(0.75, 0.75, -0.75, -0.75), radius, radius)

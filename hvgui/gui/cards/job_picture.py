@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from msgspec.structs import replace
-from PySide6.QtCore import QRectF, QSize, QSizeF, Qt, Signal
+from PySide6.QtCore import QSize, QSizeF, Qt, Signal
 from PySide6.QtGui import QColor, QKeyEvent, QMouseEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
@@ -19,8 +19,6 @@ from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import with_name
 from hvgui.gui.widgets.graph_dialog import PictureArea
 
 _MIN_LINES = 9
@@ -74,12 +72,11 @@ class JobPicture(PictureArea):
         # The cards get their new height in a later turn of the event loop.
         self._reveal_timer = DeferredCall("scroll to marked node", self, self._reveal_node)
         self.cards = _JobCards(self._maker, self)
-        with_name(self.cards, name, tr("Nodes and their virtual machines"))
+        self.cards.setObjectName(name)
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.show_picture(self.cards)
         self.cards.node_clicked.connect(self.node_clicked)
         self.cards.opened.connect(self._on_opened)
-        self.cards.cursor_moved.connect(self._scroll_to)
         cluster_view.refreshed.connect(self._on_refresh)
         cluster_view.destroyed.connect(self._draw_timer.stop)
 
@@ -109,7 +106,7 @@ class JobPicture(PictureArea):
 
     def _reveal_node(self) -> None:
         if self._node_to_reveal is not None and self.isVisible() and self.cards.placed.cards:
-            self._scroll_to(self.cards.placed.rect_of(node_ref(self._node_to_reveal)))
+            self.cards.scroll_to(node_ref(self._node_to_reveal))
             self._node_to_reveal = None
 
     def showEvent(self, event: QShowEvent) -> None:
@@ -120,7 +117,7 @@ class JobPicture(PictureArea):
     def select_vm(self, vm: VmId) -> None:
         """Frame a VM's tile, and scroll to it."""
         self.cards.select((vm_ref(vm),))
-        self._scroll_to(self.cards.placed.rect_of(vm_ref(vm)))
+        self.cards.scroll_to(vm_ref(vm))
 
     def minimumSizeHint(self) -> QSize:
         """Leave room for one row of cards."""
@@ -160,11 +157,6 @@ class JobPicture(PictureArea):
         elif ref.kind is Kind.TASK and ref.task in tasks:
             self.vm_opened.emit(tasks[ref.task].vm)
 
-    def _scroll_to(self, rect: QRectF | None) -> None:
-        if rect is not None:
-            center = rect.center().toPoint()
-            self.ensureVisible(center.x(), center.y(), 0, round(rect.height() / 2))
-
 
 class _JobCards(CardsView):
     node_clicked = Signal(object)
@@ -183,7 +175,7 @@ class _JobCards(CardsView):
     def ground(self) -> QColor:
         return QColor(self.inks.scheme.base)
 
-    def describe(self, ref: Ref) -> tuple[str, ...]:
+    def lines_about(self, ref: Ref) -> tuple[str, ...]:
         return self._maker.describe(ref)
 
     def mousePressEvent(self, event: QMouseEvent) -> None:

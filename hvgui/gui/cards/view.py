@@ -9,19 +9,18 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from PySide6.QtCore import QEvent, QObject, QPointF, QRectF, Qt, QTimer, Signal
+from PySide6.QtCore import QEvent, QObject, QPoint, QPointF, QRect, QRectF, Qt, QTimer, Signal
 from PySide6.QtGui import (
     QAccessible,
     QAccessibleEvent,
     QContextMenuEvent,
     QFocusEvent,
-    QHelpEvent,
     QKeyEvent,
     QKeySequence,
     QMouseEvent,
     QPainter,
 )
-from PySide6.QtWidgets import QApplication, QToolTip, QWidget
+from PySide6.QtWidgets import QApplication, QWidget
 
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.canvas import CardsCanvas
@@ -44,23 +43,16 @@ _RENEW_MS = 1000
 
 
 class CardsView(CardsCanvas):
-    """Selects one node, volume, site or migration, or any number of VMs."""
+    """Selects one node, volume, site or migration, or any number of VMs. Its items are their references.
 
-    chosen = Signal(object)
-    """Emitted with the selected objects."""
-    opened = Signal(object)
-    """Emitted with the object that was double-clicked, or with the task of a migration that was clicked."""
-    menu_wanted = Signal(object)
-    """Emitted with the position on the screen."""
+    A click on a migration opens its task.
+    """
+
     drag_wanted = Signal(object)
     """Emitted with the VMs that the user begins to drag."""
-    cursor_moved = Signal(object)
-    """Emitted with the rectangle that the keyboard or a drag has moved to, which should be in view."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         self.selected: tuple[Ref, ...] = ()
-        self.current: Ref | None = None
-        """The object that has the keyboard focus."""
         self.drop_target: Ref | None = None
         """The node or volume that VMs are dragged over."""
         self._selected_rects: list[QRectF] | None = None
@@ -71,10 +63,9 @@ class CardsView(CardsCanvas):
         self._uses_keys = False
         super().__init__(parent)
         self.spoken = AccessibleCards(self)
-        self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.setMouseTracking(True)
 
-    def describe(self, ref: Ref) -> tuple[str, ...]:
+    def lines_about(self, ref: Ref) -> tuple[str, ...]:
         """Return the lines of an object's tooltip, its name first. Screen readers read them as well."""
         placed = self.placed
         if ref.kind is Kind.NODE and ref.number in placed.cards:
@@ -91,6 +82,15 @@ class CardsView(CardsCanvas):
         if ref.kind is Kind.TASK:
             return tuple(line.label for line in placed.picture.migrations if line.task == ref.number)
         return ()
+
+    def text_of(self, item: Ref) -> str:
+        return "\n".join(self.lines_about(item))
+
+    def tooltip_area(self, item: Ref, pointer: QPoint) -> QRect:
+        rect = self.placed.rect_of(item)
+        if rect is None or item.kind is Kind.NODE:
+            return QRect(pointer, pointer).adjusted(-4, -4, 4, 4)
+        return rect.toRect()
 
     # The selection
 
@@ -123,7 +123,7 @@ class CardsView(CardsCanvas):
             if self.placed.rect_of(ref) != rect:
                 self._pointed = None
 
-    def ref_at(self, point: QPointF) -> Ref | None:
+    def item_at(self, point: QPointF) -> Ref | None:
         """Return the object at a point, or the task of the migration there."""
         route = route_at(self.routes, point)
         if route is None:
@@ -189,7 +189,7 @@ class CardsView(CardsCanvas):
         """Select what is under the pointer. Ctrl and Shift add VMs."""
         if event.button() is not Qt.MouseButton.LeftButton:
             return
-        ref = self.ref_at(event.position())
+        ref = self.item_at(event.position())
         self._pressed = (event.position(), ref)
         self._uses_keys = False
         adds = bool(event.modifiers() & _ADDING)
@@ -208,7 +208,7 @@ class CardsView(CardsCanvas):
         """Drag the selected VMs, or a selection rectangle if the drag starts outside a tile."""
         point = event.position()
         if self._pressed is None or not event.buttons() & Qt.MouseButton.LeftButton:
-            self._point_at(self.ref_at(point))
+            self._point_at(self.item_at(point))
             return
         start, ref = self._pressed
         if self._frame is None and (point - start).manhattanLength() < QApplication.startDragDistance():
@@ -235,12 +235,6 @@ class CardsView(CardsCanvas):
         elif ref is not None and len(self.selected) > 1 and not event.modifiers() & _ADDING:
             self.select((ref,))
 
-    def mouseDoubleClickEvent(self, event: QMouseEvent) -> None:
-        """Open what is under the pointer."""
-        ref = self.ref_at(event.position())
-        if ref is not None and event.button() is Qt.MouseButton.LeftButton:
-            self.opened.emit(ref)
-
     def leaveEvent(self, event: QEvent) -> None:
         super().leaveEvent(event)
         self._point_at(None)
@@ -259,7 +253,7 @@ class CardsView(CardsCanvas):
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Request the menu for the object under the pointer, or for the focused one."""
         place = event.globalPos()
-        ref = self.ref_at(QPointF(event.pos()))
+        ref = self.item_at(QPointF(event.pos()))
         if event.reason() is QContextMenuEvent.Reason.Keyboard:
             ref = self.current
             rect = None if ref is None else self.placed.rect_of(ref)
@@ -269,18 +263,7 @@ class CardsView(CardsCanvas):
         else:
             self.select(() if ref is None else (ref,))
         self._set_current(ref)
-        self.menu_wanted.emit(place)
-
-    def event(self, event: QEvent) -> bool:
-        """Show tooltips."""
-        if isinstance(event, QHelpEvent) and event.type() is QEvent.Type.ToolTip:
-            ref = self.ref_at(QPointF(event.pos()))
-            rect = None if ref is None or ref.kind is Kind.NODE else self.placed.rect_of(ref)
-            around = rect or QRectF(QPointF(event.pos()), QPointF(event.pos())).adjusted(-4, -4, 4, 4)
-            text = "\n".join(self.describe(ref)) if ref else ""
-            QToolTip.showText(event.globalPos(), text, self, around.toRect())
-            return True
-        return super().event(event)
+        self.menu_wanted.emit(place, ref)
 
     # The keyboard
 
@@ -314,9 +297,13 @@ class CardsView(CardsCanvas):
         self._uses_keys = True
         self.select((ref, *self._selected_vms()) if adds else (ref,))
         self._set_current(ref)
+        self.scroll_to(ref)
+
+    def scroll_to(self, ref: Ref) -> None:
+        """Bring an object into view, if it's in the picture."""
         rect = self.placed.rect_of(ref)
         if rect is not None:
-            self.cursor_moved.emit(rect)
+            self.reveal(rect)
 
     def _set_current(self, ref: Ref | None) -> None:
         if ref is not None and ref.kind in (Kind.VM, Kind.NODE, Kind.VOLUME):
@@ -397,7 +384,7 @@ class AccessibleCards(QObject):
             part = self.parts.get(ref) or self._new_part(ref)
             part.setGeometry(rect.toAlignedRect())
             if ref != view.current or names_current or not part.accessibleName():
-                part.setAccessibleName(", ".join(view.describe(ref)))
+                part.setAccessibleName(", ".join(view.lines_about(ref)))
 
     def announce_focus(self) -> None:
         """Announce the part that has the keyboard focus."""

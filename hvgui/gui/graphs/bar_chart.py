@@ -6,12 +6,12 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from PySide6.QtCore import QPointF, QRectF, QSize, Qt
-from PySide6.QtGui import QAccessible, QColor, QMouseEvent, QPainter, QPen, QRegion
+from PySide6.QtGui import QAccessible, QColor, QPainter, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.graphs.colors import ColorRole, line_color
-from hvgui.gui.graphs.painted_chart import PaintedChart, write
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -67,9 +67,10 @@ class BarStyle:
 class BarChart(PaintedChart):
     """Shows a label, a bar and a value in each row. Rows can't be selected."""
 
+    takes_input = False
+
     def __init__(self, name: str, spoken: str, style: BarStyle, parent: QWidget | None = None) -> None:
         super().__init__(name, spoken, parent)
-        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
         if style.has_track:
             self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self._style = style
@@ -128,9 +129,6 @@ class BarChart(PaintedChart):
 
     def minimumSizeHint(self) -> QSize:
         return QSize(self._style.min_width, self.sizeHint().height())
-
-    def mousePressEvent(self, event: QMouseEvent) -> None:
-        event.ignore()
 
     def _row_height(self) -> int:
         has_text = any(bar.label or bar.text for bar in self.bars)

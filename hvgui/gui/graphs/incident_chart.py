@@ -14,8 +14,8 @@ from hvgui.exchange.reports.chart_marks import ChartBox, ChartSpot
 from hvgui.exchange.reports.incident_chart import INCIDENT_COLORS, ChartRoom, IncidentChart, incident_chart
 from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.exchange.reports.incident_rows import IncidentRow, incident_rows
+from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.mark_painter import MarkPainter, measure_in
-from hvgui.gui.graphs.painted_chart import PaintedChart
 from hvgui.gui.model.objects import Ref, node_ref, vm_ref
 from hvgui.gui.style.translate import tr
 

@@ -7,13 +7,14 @@ from typing import TYPE_CHECKING
 
 import numpy as np
 from PySide6.QtCore import QPoint, QPointF, QRect, QSize, Qt
-from PySide6.QtGui import QAccessible, QColor, QFontMetrics, QPainter, QPaintEvent, QPen, QPolygonF
+from PySide6.QtGui import QColor, QFontMetrics, QPainter, QPen, QPolygonF, QRegion
 from PySide6.QtWidgets import QComboBox, QLabel, QSizePolicy, QVBoxLayout, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.axes import Clock, Quantity, time_ticks
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import GraphHistory
@@ -21,7 +22,6 @@ from hvgui.gui.graphs.metric_panels import MetricsPanel
 from hvgui.gui.graphs.plot import ChartStyle, Drawing, LineStyle
 from hvgui.gui.graphs.ring_buffers import Series
 from hvgui.gui.model.terms import is_simulated
-from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
@@ -190,13 +190,13 @@ class Stack:
         return [slice(first, end) for first, end in zip(edges[::2], edges[1::2], strict=True)]
 
 
-class StackView(QWidget):
+class StackView(PaintedChart):
     """Paints the layers with a legend."""
 
+    takes_input = False
+
     def __init__(self, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        set_accessible_role(self, QAccessible.Role.Chart)
-        self.setAccessibleName(tr("Host memory by VM"))
+        super().__init__("memory stack", tr("Host memory by VM"), parent)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.setMinimumHeight(120)
         self.stack: Stack | None = None
@@ -223,11 +223,8 @@ class StackView(QWidget):
         """Return the width of the graphs beside it."""
         return QSize(480, 190)
 
-    def paintEvent(self, event: QPaintEvent) -> None:
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
         """Paint layers, the line of available memory, the axis and the legend."""
-        del event
-        painter = QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         if self.stack is not None:
             legend = _LEGEND if self.width() > 2 * _LEGEND else 0
             place = QRect(
@@ -236,7 +233,6 @@ class StackView(QWidget):
             self._paint_layers(painter, self.stack, place)
             if legend:
                 self._paint_legend(painter, self.stack, QRect(place.right() + 12, 4, legend - 8, self.height() - 8))
-        painter.end()
 
     def _paint_layers(self, painter: QPainter, stack: Stack, place: QRect) -> None:
         scheme = colors()

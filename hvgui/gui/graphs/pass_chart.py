@@ -6,14 +6,13 @@ import math
 from dataclasses import dataclass, replace
 
 from PySide6.QtCore import QPointF, QRectF, QSize, Qt
-from PySide6.QtGui import QAccessible, QColor, QFont, QFontMetricsF, QPainter, QPainterPath, QPaintEvent, QPen
+from PySide6.QtGui import QColor, QFont, QFontMetricsF, QPainter, QPainterPath, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.values.units import GIB, MIB, PAGE_BYTES, format_bytes, format_seconds
+from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.graphs.colors import ColorRole, line_color, tint_color
 from hvgui.gui.graphs.migration_series import MigrationSeries
-from hvgui.gui.graphs.painted_chart import write
-from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors, text_scale
 from hvgui.gui.style.translate import counted, tr
 
@@ -126,14 +125,13 @@ def forced_stop_text(bars: tuple[PassBar, ...], max_passes: int) -> str:
     return tr("The passes stop shrinking")
 
 
-class PassChart(QWidget):
+class PassChart(PaintedChart):
     """Filled bars have been sent, pale ones are forecast. Below the threshold, the VM is paused to send the rest."""
 
+    takes_input = False
+
     def __init__(self, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        self.setObjectName("passes")
-        set_accessible_role(self, QAccessible.Role.Chart)
-        self.setAccessibleName(tr("Memory to copy in each pass"))
+        super().__init__("passes", tr("Memory to copy in each pass"), parent)
         self.bars: tuple[PassBar, ...] = ()
         self._vm = ""
         self._empty = ""
@@ -169,10 +167,8 @@ class PassChart(QWidget):
             self.setAccessibleDescription("; ".join(filter(None, (*bar_texts, self._stop))))
             self.update()
 
-    def paintEvent(self, event: QPaintEvent) -> None:
-        painter = QPainter(self)
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
         area = self.plot_area
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         self._paint_heading(painter)
         if self.bars:
             scale = self._scale(area)
@@ -186,7 +182,6 @@ class PassChart(QWidget):
         else:
             painter.setPen(QColor(colors().muted))
             painter.drawText(self.rect(), _CENTER, self._empty or tr("No passes to show"))
-        painter.end()
 
     def _paint_heading(self, painter: QPainter) -> None:
         metrics = self.fontMetrics()

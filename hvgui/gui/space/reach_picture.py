@@ -8,8 +8,8 @@ from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.values.units import format_rate
 from hvgui.gui.cards.card_style import CENTER, LEFT, box, faded, text_width, write
+from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.graphs.colors import ColorRole, line_color
-from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.model.objects import node_ref
 from hvgui.gui.space.reach import NodeReach, NodeRoute, StorageReach
 from hvgui.gui.style.icons import pixmap

@@ -13,8 +13,8 @@ from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes, format_whole_bytes
-from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, faded, text_width, write
-from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
+from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, dashed_box, faded, text_width, write
+from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange, SpacePart, SpacePartKind, SpacePicture, space_picture
 from hvgui.gui.style.translate import tr
@@ -197,15 +197,7 @@ class SpaceBar(PaintedChart):
         if size is not None and self.picture.taken_bytes > size.used_bytes + size.room_bytes:
             ink = inks.tone("bad")
         box(painter, rect, 3, inks.card)
-        done = QRectF(rect)
-        done.setWidth(rect.width() * self._change.done_share)
-        box(painter, done, 3, faded(ink, 0.2))
-        pen = QPen(ink, 1.5)
-        if self._change.done_share < 1.0:
-            pen.setStyle(Qt.PenStyle.DashLine)
-        painter.setPen(pen)
-        painter.setBrush(Qt.BrushStyle.NoBrush)
-        painter.drawRoundedRect(rect.adjusted(0.75, 0.75, -0.75, -0.75), 3, 3)
+        dashed_box(painter, rect, 3, ink, self._change.done_share)
         return ink
 
     def _label_width(self, part: SpacePart) -> int:

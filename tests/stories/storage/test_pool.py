@@ -298,7 +298,7 @@ def test_largest_pool_fits_its_page(qtbot: QtBot, furnished: Furnish) -> None:
     assert [len(row.names) for row in tab.outlook.rows] == [64]
     assert len(tab.cards.places) == 16 * 13
     assert all(
-        tab.cards.ref_at(area.center()) == ref for ref, area in tab.cards.places.items() if ref.kind is Kind.DRIVE
+        tab.cards.item_at(area.center()) == ref for ref, area in tab.cards.places.items() if ref.kind is Kind.DRIVE
     )
     for name in ("table drives", "table pool volumes", "graphs"):
         _panes(app).details.open_tab(name)

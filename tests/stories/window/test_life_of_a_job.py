@@ -19,9 +19,9 @@ from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.exchange.building.samples import sample
+from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
-from hvgui.gui.graphs.painted_chart import PaintedChart
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.finding import JOB_TASK_KINDS
 from hvgui.gui.jobs.graph import JobGraph

@@ -13,10 +13,10 @@ from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.results.capacity import CapacityResource
 from hvgui.cluster.values.calendar import MONTH_DAYS, format_date, format_month
+from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.cards.panels import panel_color
 from hvgui.gui.graphs.axes import Quantity, scale_for
 from hvgui.gui.graphs.colors import ColorRole, fill_color, line_color
-from hvgui.gui.graphs.painted_chart import PaintedChart, write
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 

@@ -21,8 +21,8 @@ from PySide6.QtWidgets import (
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.gui.cards.painted_chart import PaintedChart, fitting, write
 from hvgui.gui.cards.panels import Panel
-from hvgui.gui.graphs.painted_chart import PaintedChart, fitting, write
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.failover import heartbeat_sentence
 from hvgui.gui.model.objects import Ref

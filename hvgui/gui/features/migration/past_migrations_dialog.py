@@ -18,8 +18,8 @@ from hvgui.cluster.rules.calibration import accuracy_line, why_uncalibrated
 from hvgui.cluster.values.calendar import format_date
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.graphs.colors import ColorRole, line_color
-from hvgui.gui.graphs.painted_chart import PaintedChart, write
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr

@@ -13,7 +13,7 @@ from hvgui.cluster.rules.connectivity import can_communicate, is_alive
 from hvgui.cluster.rules.switches import ports
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.units import format_link_speed, format_rate
-from hvgui.gui.graphs.painted_chart import fitting, write
+from hvgui.gui.cards.painted_chart import fitting, write
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import heartbeat_rows
 from hvgui.gui.model.labels.network import is_link_unread, partition_text, role_of

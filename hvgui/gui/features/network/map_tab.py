@@ -8,6 +8,7 @@ from PySide6.QtWidgets import QFrame, QScrollArea, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import LinkKey
 from hvgui.cluster.rules.switches import SwitchRow, switch_table
+from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.features.network.map_painting import (
     MapLayout,
     MapPainter,
@@ -18,7 +19,6 @@ from hvgui.gui.features.network.map_painting import (
     node_text,
     traffic_of,
 )
-from hvgui.gui.graphs.painted_chart import PaintedChart
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.network import is_link_unread
 from hvgui.gui.model.labels.vms import node_name

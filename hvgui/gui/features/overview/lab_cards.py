@@ -155,7 +155,7 @@ class LabCards(CardsView):
         if is_whole and (timeline is None or timeline.looking_at_ns is None):
             self._places.note(view.time_ns, self.placed)
 
-    def describe(self, ref: Ref) -> tuple[str, ...]:
+    def lines_about(self, ref: Ref) -> tuple[str, ...]:
         return self.lab.describe(ref)
 
     def selection_changed(self) -> None:
@@ -219,7 +219,7 @@ class LabCards(CardsView):
     def dragMoveEvent(self, event: QDragMoveEvent) -> None:
         """Show where the VMs would land."""
         target = self._target_at(event.position())
-        self.cursor_moved.emit(QRectF(event.position(), event.position()))
+        self.reveal(QRectF(event.position(), event.position()), margin=32)
         if target != self.drop_target:
             self.drop_target = target
             if target is not None:

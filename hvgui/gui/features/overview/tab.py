@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import QRectF, Qt, Signal
+from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QContextMenuEvent, QHideEvent, QPainter, QPaintEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
@@ -73,7 +73,6 @@ class OverviewTab(QWidget):
         self.cards.chosen.connect(self.chosen)
         self.cards.opened.connect(self._open)
         self.cards.menu_wanted.connect(self.menu_wanted)
-        self.cards.cursor_moved.connect(self._scroll_to)
         self.colours.chosen.connect(self._colour_by)
         self.graphs.enlarged.connect(self._enlarge)
         self._view.refreshed.connect(self._follow)
@@ -161,9 +160,6 @@ class OverviewTab(QWidget):
     def _enlarge(self, total: Total) -> None:
         open_large_graph = import_named("features.overview.large_graph:open_large_graph")
         open_large_graph(self._view.bridge, self.graphs.totals, total, self)
-
-    def _scroll_to(self, rect: QRectF) -> None:
-        self._scroll.ensureVisible(0, round(rect.top()) + 8, 0, 32)
 
     # Qt functions
 

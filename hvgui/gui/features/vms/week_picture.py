@@ -5,14 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from PySide6.QtCore import QPointF, QRectF, Qt
-from PySide6.QtGui import QAccessible, QColor, QPainter, QPaintEvent, QPen, QPolygonF
-from PySide6.QtWidgets import QWidget
+from PySide6.QtGui import QColor, QPainter, QPen, QPolygonF, QRegion
 
 from hvgui.cluster.records.vm_settings import WEEK_HOURS, CurveKind, LoadCurve
 from hvgui.cluster.values.calendar import DAY_NS, Calendar
+from hvgui.gui.cards.card_style import CENTER, write
+from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.colors import ColorRole, line_color
-from hvgui.gui.style.accessibility import set_accessible_role
-from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.requests.failover_rules.usual_peak import hourly
 
@@ -21,16 +20,17 @@ _AIR = 1.1
 _FILL_OPACITY = 60
 
 
-class WeekPicture(QWidget):
+class WeekPicture(PaintedChart):
     """Shows the recorded week of a curve as an area, and the load that the VM gets as a line."""
 
-    def __init__(self, name: str, calendar: Calendar, write: Callable[[float], str]) -> None:
-        """`write` formats a value of the curve."""
-        super().__init__()
-        self.setObjectName(name)
+    takes_input = False
+
+    def __init__(self, name: str, calendar: Calendar, format_value: Callable[[float], str]) -> None:
+        """`format_value` formats a value of the curve."""
+        super().__init__(name, tr("The recorded week"))
         self.setFixedSize(_DAYS * _DAY_WIDTH, _HEIGHT)
-        set_accessible_role(self, QAccessible.Role.Chart)
-        self._calendar, self._write = calendar, write
+        self._calendar = calendar
+        self._format_value = format_value
         self._monday = next(day for day in range(_DAYS) if calendar.weekday(day * DAY_NS) == "Monday")
         self.recorded: Sequence[float] = ()
         self.used: Sequence[float] = ()
@@ -42,25 +42,20 @@ class WeekPicture(QWidget):
         self._is_recorded = curve.kind is CurveKind.RECORDED
         peak = max(self.recorded)
         when = self._calendar.weekday_and_time(self.recorded.index(peak) * DAY_NS // 24)
-        description = tr("The recorded week. Its peak is {peak}, on {when}.", peak=self._write(peak), when=when)
+        description = tr("The recorded week. Its peak is {peak}, on {when}.", peak=self._format_value(peak), when=when)
         self.setToolTip(description if self._is_recorded else f"{description} {tr('The line replaces it.')}")
         self.setAccessibleName(self.toolTip())
         self.update()
 
-    def paintEvent(self, _event: QPaintEvent) -> None:
-        painter = QPainter(self)
-        scheme = colors()
-        font = painter.font()
-        font.setPointSizeF(max(6.0, font.pointSizeF() - 2))
-        painter.setFont(font)
-        bottom = self.height() - painter.fontMetrics().height()
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+        inks = self.inks
+        bottom = self.height() - inks.line + 2
         for day in range(_DAYS):
             place = QRectF(day * _DAY_WIDTH, 0, _DAY_WIDTH - 1, bottom)
-            painter.fillRect(place, QColor(scheme.base))
-            painter.setPen(QColor(scheme.muted))
+            painter.fillRect(place, QColor(inks.scheme.base))
             name = tr(self._calendar.weekday((self._monday + day) * DAY_NS))[:2]
-            painter.drawText(place.adjusted(0, bottom, 0, self.height() - bottom), Qt.AlignmentFlag.AlignCenter, name)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            below = place.adjusted(0, bottom, 0, self.height() - bottom)
+            write(painter, below, name, inks.tiny, inks.muted, CENTER)
         top = _AIR * max((*self.recorded, *self.used), default=0.0) or 1.0
         fill = line_color(ColorRole.MAIN if self._is_recorded else ColorRole.LIMIT)
         fill.setAlpha(_FILL_OPACITY)
@@ -70,7 +65,6 @@ class WeekPicture(QWidget):
         painter.drawPolygon(QPolygonF([*self._points(self.recorded, top, bottom), *corners]))
         painter.setPen(QPen(line_color(ColorRole.MAIN), 1.2))
         painter.drawPolyline(QPolygonF(self._points(self.used, top, bottom)))
-        painter.end()
 
     def _points(self, values: Sequence[float], top: float, bottom: float) -> list[QPointF]:
         first, step = 24 * self._monday, self.width() / (WEEK_HOURS - 1)

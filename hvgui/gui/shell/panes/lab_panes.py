@@ -290,7 +290,7 @@ class LabPanes(QObject):
             view.clearSelection()
         self.details.overview.cards.clear_selection()
         if self.details.pool is not None:
-            self.details.pool.cards.clear_selection()
+            self.details.pool.cards.show_chosen(None)
 
     def _show_counts(self) -> None:
         """Show the number of running tasks and the most serious unseen events in the tabs."""

@@ -45,7 +45,6 @@ class ScenarioPicture(QStackedWidget):
         self.addWidget(self.list)
         self.switch = link_button("", "list of vms", self._switch)
         self._fates: tuple[VmFate, ...] = ()
-        self.nodes.cards.chosen.connect(self._mark)
         self.nodes.cards.opened.connect(self._open_tile)
         self.list.opened.connect(self._open_row)
         self.clear()
@@ -62,8 +61,8 @@ class ScenarioPicture(QStackedWidget):
         self.table.world = (cluster, outcome.case.kind)
         self.table.show_rows(())
         self.nodes.show_change(change_of(cluster, outcome))
-        if outcome.case.nodes and (card := self.nodes.cards.placed.rect_of(node_ref(outcome.case.nodes[0]))):
-            self.nodes.cards.cursor_moved.emit(card)  # This scrolls to it.
+        for node in outcome.case.nodes[:1]:
+            self.nodes.cards.scroll_to(node_ref(node))
         self._show_page()
 
     def _switch(self) -> None:
@@ -76,9 +75,6 @@ class ScenarioPicture(QStackedWidget):
         of_list = counted(len(self._fates), "List the affected VM", "List the {count} affected VMs")
         self.switch.setText(tr("Show the nodes") if is_list else of_list)
         self.switch.setVisible(is_list or bool(self._fates))
-
-    def _mark(self, refs: tuple[Ref, ...]) -> None:
-        self.nodes.cards.mark(tuple(ref.vm for ref in refs if ref.kind is Kind.VM), keeps_selection=True)
 
     def _open_tile(self, ref: Ref) -> None:
         if ref.kind is Kind.VM:

@@ -11,9 +11,9 @@ from PySide6.QtWidgets import QListView, QStyle, QStyledItemDelegate, QStyleOpti
 
 from hvgui.cluster.results.incident_text import MomentText
 from hvgui.gui.cards.card_style import box
+from hvgui.gui.cards.painted_chart import write
 from hvgui.gui.cards.panels import ICON_PIXELS, RADIUS
 from hvgui.gui.features.history.incidents.entries import EntryTexts, HappenedEntry
-from hvgui.gui.graphs.painted_chart import write
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr

@@ -7,18 +7,17 @@ from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt
-from PySide6.QtGui import QAccessible, QColor, QPainter, QPainterPath, QPaintEvent, QPen, QResizeEvent
+from PySide6.QtGui import QColor, QPainter, QPainterPath, QPen, QRegion, QResizeEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.graphs.client_video import SIZE, PlayedVideo, paint_landscape, played_video
 from hvgui.gui.graphs.migration_scene import MigrationScene
-from hvgui.gui.graphs.painted_chart import write
 from hvgui.gui.model.migration import SWITCHING_OVER
-from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox
@@ -78,13 +77,13 @@ def _is_in_blackout(task: Task | None) -> bool:
     return task.kind is not TaskKind.LIVE_MIGRATION or task.phase in SWITCHING_OVER
 
 
-class ClientPicture(QWidget):
+class ClientPicture(PaintedChart):
     """Takes the height that is left, up to a limit. The video is cropped to fill it."""
 
+    takes_input = False
+
     def __init__(self, parent: QWidget) -> None:
-        super().__init__(parent)
-        self.setObjectName("client picture")
-        set_accessible_role(self, QAccessible.Role.Graphic)
+        super().__init__("client picture", tr("What a client sees"), parent)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.state = ClientState(0, Rating.GOOD, "")
 
@@ -111,12 +110,10 @@ class ClientPicture(QWidget):
             self.setAccessibleName(tr("What a client sees: {caption}", caption=state.caption))
             self.update()
 
-    def paintEvent(self, _event: QPaintEvent) -> None:
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
         scheme = colors()
-        painter = QPainter(self)
         frame = QPainterPath()
         video = self.state.video
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         frame.addRoundedRect(QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5), _CORNER, _CORNER)
         area = QRectF(self.rect()).adjusted(0, 0, 0, -self._caption_height)
         caption = QRectF(0, area.bottom(), self.width(), self._caption_height)
@@ -136,7 +133,6 @@ class ClientPicture(QWidget):
         painter.strokePath(frame, QPen(QColor(scheme.border), 1.0))
         ink = scheme.text if video is None else "#ffffff"
         write(painter, caption.adjusted(_PADDING + 2, 0, -_PADDING, -1), self.state.caption, ink)
-        painter.end()
 
     def _paint_connections(self, painter: QPainter, area: QRectF) -> None:
         """Paint a dot for each connection: filled while it is answered, and otherwise hollow."""

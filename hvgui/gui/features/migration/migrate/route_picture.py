@@ -5,17 +5,17 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from PySide6.QtCore import QPointF, QRectF, Qt
-from PySide6.QtGui import QAccessible, QColor, QFont, QPainter, QPaintEvent, QPen
+from PySide6.QtGui import QColor, QPainter, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.card_style import CENTER, LEFT, box, write
+from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.model.labels.vms import node_name
-from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.icons import pixmap
-from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep
 
@@ -25,8 +25,6 @@ _PADDING = 10.0
 _ICON = 18
 _GAUGE = 10.0
 _HEAD = 7.0
-_LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
-_CENTER = int(Qt.AlignmentFlag.AlignCenter)
 
 
 @dataclass(frozen=True)
@@ -91,14 +89,13 @@ def _leg(action: str, step: ListedStep) -> Leg:
     return Leg(tr(action), step.duration, step.done_share)
 
 
-class RoutePicture(QWidget):
+class RoutePicture(PaintedChart):
     """Arrows are dashed until the VM has passed them, like the forecasts of the graphs."""
 
+    takes_input = False
+
     def __init__(self, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        self.setObjectName("route")
-        set_accessible_role(self, QAccessible.Role.Graphic)
-        self.setAccessibleName(tr("Migration path"))
+        super().__init__("route", tr("Migration path"), parent)
         self.stations: tuple[Station, ...] = ()
         self.legs: tuple[Leg, ...] = ()
         self.setMinimumSize(240, 100)
@@ -109,15 +106,13 @@ class RoutePicture(QWidget):
         if (stations, legs) != (self.stations, self.legs):
             self.stations = stations
             self.legs = legs
-            self.setAccessibleDescription("; ".join(f"{station.name}: {station.holds}" for station in stations))
             self.setToolTip("\n".join(f"{station.name}: {station.holds}" for station in stations))
+            self.setAccessibleDescription(self.toolTip())
             self.update()
 
-    def paintEvent(self, _event: QPaintEvent) -> None:
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
         if not self.legs:
             return
-        painter = QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         width = (self.width() - 2) * _CARD_SHARE
         top = (self.height() - _CARD_HEIGHT) / 2
         gap = (self.width() - 2 - width * len(self.stations)) / len(self.legs)
@@ -125,26 +120,23 @@ class RoutePicture(QWidget):
             self._paint_station(painter, QRectF(1 + place * (width + gap), top, width, _CARD_HEIGHT), station)
         for place, leg in enumerate(self.legs):
             self._paint_leg(painter, QRectF(width + place * (width + gap) + 6, top, gap - 10, _CARD_HEIGHT), leg)
-        painter.end()
 
     def _paint_station(self, painter: QPainter, card: QRectF, station: Station) -> None:
-        scheme = colors()
+        inks = self.inks
         inner = card.adjusted(_PADDING, _PADDING, -_PADDING, -_PADDING)
-        painter.setPen(QPen(QColor(scheme.accent if station.share > 0 else scheme.border), 1.2))
-        painter.setBrush(QColor(scheme.alternate))
-        painter.drawRoundedRect(card, 6, 6)
+        box(painter, card, 6, QColor(inks.scheme.alternate), inks.accent if station.share > 0 else inks.border)
         painter.drawPixmap(inner.topLeft(), pixmap(station.icon, "accent" if station.share > 0 else "muted", _ICON))
         name = QRectF(inner.left() + _ICON + 6, inner.top(), inner.width() - _ICON - 2, _ICON)
-        self._write(painter, name, station.name, _LEFT, is_strong=True)
-        self._write(painter, QRectF(inner.left(), inner.top() + 28, inner.width() + 6, 18), station.holds, _LEFT)
+        write(painter, name, station.name, inks.bold, inks.text, LEFT)
+        write(painter, name.adjusted(-_ICON - 6, 28, 2, 28), station.holds, inks.body, inks.muted, LEFT)
         gauge = QRectF(inner.left(), inner.bottom() - _GAUGE, inner.width(), _GAUGE)
-        painter.setPen(Qt.PenStyle.NoPen)
-        for share, ground in ((1.0, scheme.border), (station.share, scheme.accent)):
-            painter.setBrush(QColor(ground))
-            painter.drawRoundedRect(QRectF(gauge.left(), gauge.top(), gauge.width() * share, _GAUGE), 3, 3)
+        box(painter, gauge, 3, inks.border)
+        gauge.setWidth(gauge.width() * station.share)
+        box(painter, gauge, 3, inks.accent)
 
     def _paint_leg(self, painter: QPainter, area: QRectF, leg: Leg) -> None:
-        accent = QColor(colors().accent)
+        inks = self.inks
+        accent = inks.accent
         middle = area.center().y()
         start = area.left()
         end = area.right() - _HEAD
@@ -154,13 +146,6 @@ class RoutePicture(QWidget):
         painter.setPen(Qt.PenStyle.NoPen)
         painter.setBrush(accent)
         painter.drawPolygon([QPointF(end, middle - 5), QPointF(area.right(), middle), QPointF(end, middle + 5)])
-        self._write(painter, QRectF(start, middle - 24, area.width(), 18), leg.action, _CENTER, is_strong=True)
-        self._write(painter, QRectF(start, middle + 6, area.width(), 18), leg.details, _CENTER)
-
-    def _write(self, painter: QPainter, area: QRectF, words: str, align: int, *, is_strong: bool = False) -> None:
-        font = QFont(self.font())
-        font.setWeight(QFont.Weight.DemiBold if is_strong else QFont.Weight.Normal)
-        painter.setFont(font)
-        painter.setPen(QColor(colors().text if is_strong else colors().muted))
-        fitting = painter.fontMetrics().elidedText(words, Qt.TextElideMode.ElideRight, int(area.width()))
-        painter.drawText(area, align, fitting)
+        above = QRectF(start, middle - 24, area.width(), 18)
+        write(painter, above, leg.action, inks.bold, inks.text, CENTER)
+        write(painter, above.translated(0, 30), leg.details, inks.body, inks.muted, CENTER)

@@ -7,7 +7,7 @@ from concurrent.futures import Future
 from functools import partial
 from typing import Any
 
-from PySide6.QtCore import QCoreApplication, QEvent, QRectF, QSize, QTimer, Signal
+from PySide6.QtCore import QCoreApplication, QEvent, QSize, QTimer, Signal
 from PySide6.QtGui import QGuiApplication
 from PySide6.QtWidgets import QWidget
 
@@ -58,7 +58,6 @@ class CreateLabDialog(FormDialog):
         self._creates_when_validated = False
         self.form = LabForm(page)
         page.column.insertWidget(0, self.form)
-        self.cards.cursor_moved.connect(self._scroll_to_card)
         self._wiring_link = link_button(tr("Show the wiring"), "show wiring", self._switch_picture)
         self.answer.details.row.addWidget(self._wiring_link)
         self._copy = self.buttons.add(tr("Copy command &line"), "copy command", self._copy_command, left=True)
@@ -166,9 +165,6 @@ class CreateLabDialog(FormDialog):
         for _ in range(2):
             QCoreApplication.sendPostedEvents(None, QEvent.Type.LayoutRequest)
         self.form_area.ensureWidgetVisible(part, 0, 16)
-
-    def _scroll_to_card(self, place: QRectF) -> None:
-        self._picture_area.ensureVisible(0, round(place.center().y()))
 
     def _switch_picture(self) -> None:
         if self.wiring.isHidden():

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QPointF, QRectF, QSize, Qt
-from PySide6.QtGui import QAccessible, QColor, QPainter, QPaintEvent, QPen
+from PySide6.QtGui import QColor, QPainter, QPen, QRegion
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.network import SLOW_LINK, NetworkRole
@@ -11,8 +11,8 @@ from hvgui.cluster.rules.pool_capacity import usual_resiliency
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
 from hvgui.exchange.building.lab_plan import LabPlan
 from hvgui.exchange.building.new_lab import LabLayout, layout_of
+from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.model.labels.pool_states import MEDIA_TITLES
-from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import Colors, colors
 from hvgui.gui.style.translate import counted, tr
 
@@ -25,12 +25,13 @@ _DOTS_PER_ROW = 5
 _MAX_DOTS = 15
 
 
-class WiringPicture(QWidget):
+class WiringPicture(PaintedChart):
     """Draws the plan, and describes it in words for screen readers."""
 
+    takes_input = False
+
     def __init__(self, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        self.setObjectName("lab wiring")
+        super().__init__("lab wiring", tr("Lab diagram"), parent)
         self.setMinimumSize(QSize(250, 250))
         self._plan: LabPlan | None = None
         self._layout: LabLayout | None = None
@@ -40,8 +41,6 @@ class WiringPicture(QWidget):
         self._plan = plan
         self._layout = layout_of(plan)
         self.setMinimumHeight(round(_LINE * len(plan.networks) + _MIN_BELOW_NETWORKS))
-        set_accessible_role(self, QAccessible.Role.Graphic)
-        self.setAccessibleName(tr("Lab diagram"))
         self.setAccessibleDescription("; ".join(_description(plan)))
         self.update()
 
@@ -49,14 +48,12 @@ class WiringPicture(QWidget):
         """Return the preferred size."""
         return QSize(270, 300)
 
-    def paintEvent(self, event: QPaintEvent) -> None:
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
         """Paint the networks, nodes and storage."""
         plan = self._plan
         layout = self._layout
         if plan is None or layout is None:
             return
-        painter = QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         look = colors()
         networks_end = _LINE * len(plan.networks)
         width = float(self.width())
@@ -68,7 +65,6 @@ class WiringPicture(QWidget):
         self._draw_machines(painter, look, plan, height - 46.0)
         for row, box in enumerate(boxes):
             self._draw_node(painter, look, plan, layout, row, box)
-        painter.end()
 
     def _draw_networks(self, painter: QPainter, look: Colors, plan: LabPlan, boxes: list[QRectF]) -> None:
         for number, network in enumerate(plan.networks):

@@ -14,8 +14,8 @@ from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.exchange.reports.chart_marks import ChartBox, ChartCaption, ChartPath, ChartSpot
 from hvgui.exchange.reports.last_night_chart import last_night_chart
 from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, NightChart, night_chart_in_steps
+from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.mark_painter import MarkPainter, measure_in
-from hvgui.gui.graphs.painted_chart import PaintedChart
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.translate import tr
 

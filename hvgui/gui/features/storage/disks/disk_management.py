@@ -37,6 +37,7 @@ from hvgui.gui.widgets.forms.fields import Field, choice, options, quantity, tex
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.gui.widgets.question import RequestQuestion, confirmation
 from hvgui.gui.widgets.request_form import RequestForm
 from hvgui.gui.widgets.vm_watch import VmWatch
@@ -86,6 +87,7 @@ class DiskManagement(FormDialog):
         self._actions = push_button(tr("&Actions"), "disk actions", self._show_own_menu)
         self._build(picture)
         self.bars.menu_wanted.connect(self._show_menu)
+        self.bars.opened.connect(self._show_own_menu)
         self.bars.chosen.connect(self._show_selection)
         self.volumes.itemSelectionChanged.connect(self._on_volume_selected)
         if context.cluster_view is not None:
@@ -103,7 +105,7 @@ class DiskManagement(FormDialog):
             remark.setText(tr("Volumes and drive letters are assumed. The real guest wasn't read."))
         self.page.add_rows((self._selection, self._actions, remark))
         volumes = Label(tr("Volumes"), role="section")
-        picture.setLayout(vbox((self.bars, 3), volumes, (self.volumes, 2), margins=0, spacing=10))
+        picture.setLayout(vbox((PictureArea(self.bars), 3), volumes, (self.volumes, 2), margins=0, spacing=10))
 
     # Display
 
@@ -160,8 +162,8 @@ class DiskManagement(FormDialog):
             number, part = rows[0].data(0, Qt.ItemDataRole.UserRole)
             self.bars.choose(DiskSelection(number, part))
 
-    def _show_selection(self, chosen: DiskSelection) -> None:
-        self._selection.setText(self.bars.text_of(chosen))
+    def _show_selection(self, chosen: tuple[DiskSelection]) -> None:
+        self._selection.setText(self.bars.text_of(chosen[0]))
 
     # Actions
 

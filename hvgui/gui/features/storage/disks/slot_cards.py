@@ -7,8 +7,8 @@ from collections.abc import Collection, Iterator, Sequence
 from itertools import groupby
 from typing import NamedTuple
 
-from PySide6.QtCore import QRectF, QSize, Qt
-from PySide6.QtGui import QColor, QPainter, QPen, QRegion
+from PySide6.QtCore import QRectF, QSize
+from PySide6.QtGui import QPainter, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -19,8 +19,8 @@ from hvgui.cluster.rules.guests import bus_order, guest_disks
 from hvgui.cluster.rules.sources import has_unread_disks
 from hvgui.cluster.rules.vm_hardware import are_dvd_slots_known
 from hvgui.cluster.values.units import format_bytes
-from hvgui.gui.cards.card_style import LEFT, box, text_width, write
-from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
+from hvgui.gui.cards.card_style import LEFT, box, dashed_box, text_width, write
+from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
 from hvgui.requests.checks.disk_plan import likely_dvd_slots, slot_text
@@ -214,12 +214,14 @@ class SlotCards(PaintedChart):
 
     def _paint_card(self, painter: QPainter, card: SlotCard, rect: QRectF) -> None:
         inks = self.inks
-        self._paint_frame(painter, card, rect)
         title_color = inks.text
         tint = "muted"
         if card.kind is CardKind.NEW:
             title_color = inks.accent
             tint = "accent"
+            dashed_box(painter, rect, 5, inks.accent, float(self._is_attached))
+        else:
+            box(painter, rect, 5, inks.tone("window"), inks.border)
         line = QRectF(rect.left() + _PADDING, rect.top() + 5, rect.width() - _PADDING - 2, inks.line)
         has_room_for_icon = rect.width() >= (_MAX_CARD_LINES - 1) * inks.line
         if has_room_for_icon:
@@ -227,14 +229,3 @@ class SlotCards(PaintedChart):
             line.setLeft(line.left() + _ICON_SIZE + _GAP)
         write(painter, line, card.title, inks.small_bold, title_color, LEFT)
         write(painter, line.translated(0, inks.line), card.detail, inks.small, inks.muted, LEFT)
-
-    def _paint_frame(self, painter: QPainter, card: SlotCard, rect: QRectF) -> None:
-        inks = self.inks
-        if card.kind is not CardKind.NEW:
-            box(painter, rect, 5, QColor(inks.scheme.window), inks.border)
-        elif self._is_attached:
-            box(painter, rect, 5, QColor(inks.scheme.blue_band), inks.accent)
-        else:
-            painter.setPen(QPen(inks.accent, 1, Qt.PenStyle.DashLine))
-            painter.setBrush(Qt.BrushStyle.NoBrush)
-            painter.drawRoundedRect(rect.adjusted(0.5, 0.5, -0.5, -0.5), 5, 5)

@@ -5,36 +5,32 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 from dataclasses import dataclass
+from typing import cast
 
-from PySide6.QtCore import QEvent, QPointF, QRectF, Qt, Signal
+from PySide6.QtCore import QPoint, QPointF, QRectF, Qt
 from PySide6.QtGui import (
-    QAccessible,
     QColor,
-    QContextMenuEvent,
     QFocusEvent,
-    QFont,
-    QFontMetrics,
-    QHelpEvent,
     QKeyEvent,
-    QMouseEvent,
     QPainter,
-    QPaintEvent,
     QPen,
+    QRegion,
     QResizeEvent,
 )
-from PySide6.QtWidgets import QSizePolicy, QToolTip, QWidget
+from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.records.storage_pool import Drive, DriveState
 from hvgui.cluster.rules.pool_capacity import capacity, data_shares
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, text_width, write
+from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.colors import ColorRole, line_color, stack_color
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.nodes import node_look
 from hvgui.gui.model.labels.pool_states import MEDIA_TITLES, drive_title, drives_text, missing_bytes, node_drives_text
 from hvgui.gui.model.objects import Ref, drive_ref, node_ref
 from hvgui.gui.model.tree import name_key
-from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
@@ -49,8 +45,6 @@ _DRIVE_HEIGHTS = (88, 40, 22)
 _THIN_CACHE = 9
 _MIN_MISSING = 4.0
 """The height of missing data. A few gigabytes on a drive of terabytes would be invisible."""
-_STEPS = {Qt.Key.Key_Left: -1, Qt.Key.Key_Right: 1}
-_DIRECTIONS = {Qt.Key.Key_Up: -1, Qt.Key.Key_Down: 1}
 
 
 @dataclass(frozen=True)
@@ -116,65 +110,47 @@ def cards_of(view: ClusterView) -> tuple[NodeDrives, ...]:
     return tuple(cards)
 
 
-class DriveCards(QWidget):
-    """The cards wrap into rows, and the widget is as high as they need."""
-
-    chosen = Signal(object)
-    """Emitted with the selected node or drive in a tuple, which may be empty."""
-    opened = Signal(object)
-    menu_wanted = Signal(object)
-    """Emitted with the position on the screen."""
-    cursor_moved = Signal(object)
-    """Emitted with the area that should be visible."""
+class DriveCards(PaintedChart):
+    """The cards wrap into rows, and the widget is as high as they need. Its items are references."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        set_accessible_role(self, QAccessible.Role.List)
-        self.setObjectName("drive cards")
-        self.setAccessibleName(tr("Nodes and their drives"))
-        self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
+        super().__init__("drive cards", tr("Nodes and their drives"), parent)
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
         self.cards: tuple[NodeDrives, ...] = ()
         self.places: dict[Ref, QRectF] = {}
         """Where each node and drive is, in reading order."""
-        self.selected: Ref | None = None
-        self._describe()
+        self.menu_wanted.connect(self._choose_for_menu)
+
+    def _choose_for_menu(self, _place: QPoint, ref: Ref) -> None:
+        """The window's menus are about its selection."""
+        self.choose(ref)
 
     def show_cards(self, cards: tuple[NodeDrives, ...]) -> None:
         """Show the pool as it is now."""
         if cards != self.cards:
             self.cards = cards
             self._lay_out()
-            if self.selected not in self.places:
-                self.selected = None
-            self._describe()
-            self.update()
+            if self.current not in self.places:
+                self.current = None
+            self.show_change()
 
-    def choose(self, ref: Ref | None) -> None:
-        """Select a node or a drive, or nothing."""
-        self.selected = ref
-        self._describe()
-        self.update()
-        self.chosen.emit(() if ref is None else (ref,))
+    def items(self) -> list[Ref]:
+        return list(self.places)
 
-    def clear_selection(self) -> None:
-        """Select nothing, without a signal."""
-        self.selected = None
-        self.update()
+    def place_of(self, item: Ref) -> QRectF:
+        return self.places[item]
 
-    def description(self, ref: Ref | None) -> str:
-        """Return the lines that describe a node or a drive."""
+    def text_of(self, item: Ref) -> str:
         for card in self.cards:
-            if card.ref == ref:
+            if card.ref == item:
                 return f"{card.name}\n{card.note[0]}"
             for slot in card.slots:
-                if slot.ref == ref:
+                if slot.ref == item:
                     return slot.description
         return ""
 
-    def _describe(self) -> None:
-        keys = tr("Arrow keys move between nodes and drives. Shift+F10 opens the menu of one.")
-        self.setAccessibleDescription(self.description(self.selected) or keys)
+    def summary(self) -> str:
+        return tr("Arrow keys move between nodes and drives. Shift+F10 opens the menu of one.")
 
     # Layout
 
@@ -226,117 +202,61 @@ class DriveCards(QWidget):
                 )
             top += rows * (height + _APART) + 2
 
-    def ref_at(self, point: QPointF) -> Ref | None:
-        """Return the drive at a point, or else the node."""
-        return next((ref for ref, area in reversed(self.places.items()) if area.contains(point)), None)
+    def item_at(self, place: QPointF) -> Ref | None:
+        """A drive comes before the node around it."""
+        return next((ref for ref, area in reversed(self.places.items()) if area.contains(place)), None)
 
-    # Mouse and keyboard
-
-    def mousePressEvent(self, event: QMouseEvent) -> None:
-        self.choose(self.ref_at(event.position()))
-
-    def mouseDoubleClickEvent(self, event: QMouseEvent) -> None:
-        ref = self.ref_at(event.position())
-        if ref is not None and event.button() is Qt.MouseButton.LeftButton:
-            self.opened.emit(ref)
-
-    def contextMenuEvent(self, event: QContextMenuEvent) -> None:
-        """Open the menu of the node or drive under the pointer, or of the selected one."""
-        place = event.globalPos()
-        if event.reason() is not QContextMenuEvent.Reason.Keyboard:
-            self.choose(self.ref_at(QPointF(event.pos())))
-        elif self.selected is not None:
-            self.choose(self.selected)
-            place = self.mapToGlobal(self.places[self.selected].bottomLeft().toPoint())
-        self.menu_wanted.emit(place)
+    # The keyboard
 
     def focusInEvent(self, event: QFocusEvent) -> None:
         """Select the first drive if the focus comes by keyboard, so that it's visible."""
         super().focusInEvent(event)
         is_by_key = event.reason() in (Qt.FocusReason.TabFocusReason, Qt.FocusReason.BacktabFocusReason)
         if is_by_key and self.cards:
-            self._move_to(self.selected or self.cards[0].slots[0].ref)
+            self.choose(self.current or self.cards[0].slots[0].ref)
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
-        key, refs = Qt.Key(event.key()), list(self.places)
-        if not refs or event.modifiers() & (Qt.KeyboardModifier.ControlModifier | Qt.KeyboardModifier.AltModifier):
-            super().keyPressEvent(event)
-        elif key in (Qt.Key.Key_Home, Qt.Key.Key_End):
-            self._move_to(refs[0 if key is Qt.Key.Key_Home else -1])
-        elif self.selected is None and (key in _STEPS or key in _DIRECTIONS):
-            self._move_to(refs[0])
-        elif self.selected is not None and key in _STEPS:
-            self._move_to(refs[max(0, min(len(refs) - 1, refs.index(self.selected) + _STEPS[key]))])
-        elif self.selected is not None and key in _DIRECTIONS:
-            self._move_to(self._nearest(self.selected, _DIRECTIONS[key]))
-        elif self.selected is not None and key in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
-            self.opened.emit(self.selected)
-        elif self.selected is not None and key is Qt.Key.Key_Escape:
-            self.choose(None)
-        else:
-            super().keyPressEvent(event)
+        """Esc selects nothing. In a dialog, it still closes that."""
+        if event.key() == Qt.Key.Key_Escape:
+            self.show_chosen(None)
+            self.chosen.emit(())
+        super().keyPressEvent(event)
 
-    def _nearest(self, start: Ref, direction: int) -> Ref:
-        """Return what is next above or below. A node is where its title is."""
-        here = self.places[start]
-        beyond = [
-            (round(distance), abs(area.center().x() - here.center().x()), ref)
-            for ref, area in self.places.items()
-            if (distance := direction * (area.top() - here.top())) > 1
-        ]
-        return min(beyond)[2] if beyond else start
-
-    def _move_to(self, ref: Ref) -> None:
-        self.choose(ref)
-        self.cursor_moved.emit(self.places[ref])
-
-    def event(self, event: QEvent) -> bool:
-        """Describe what is under the pointer."""
-        if isinstance(event, QHelpEvent) and event.type() is QEvent.Type.ToolTip:
-            QToolTip.showText(event.globalPos(), self.description(self.ref_at(QPointF(event.pos()))), self)
-            return True
-        return super().event(event)
+    def next_item(self, across: int, down: int) -> Ref | None:
+        """Up and Down lead to what is next above or below. A node is where its title is."""
+        if self.current is None or not down:
+            return cast("Ref | None", super().next_item(across, 0))
+        here = self.places[self.current]
+        beyond = []
+        for ref, area in self.places.items():
+            distance = math.copysign(1, down) * (area.top() - here.top())
+            if distance > 1:
+                beyond.append((round(distance), abs(area.center().x() - here.center().x()), ref))
+        return min(beyond)[2] if beyond else None
 
     # Painting
 
-    def paintEvent(self, event: QPaintEvent) -> None:
-        painter = QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    def paint(self, painter: QPainter, sight: QRegion) -> None:
         for card in self.cards:
-            if self.places[card.ref].intersects(QRectF(event.rect())):
+            if sight.intersects(self.places[card.ref].toRect()):
                 self._paint_card(painter, card)
-        if self.selected is not None:
-            painter.setPen(QPen(QColor(colors().accent if self.hasFocus() else colors().muted), 2))
-            painter.setBrush(Qt.BrushStyle.NoBrush)
-            painter.drawRoundedRect(self.places[self.selected].adjusted(1, 1, -1, -1), 4, 4)
-        painter.end()
+        if self.current is not None:
+            box(painter, self.places[self.current], 4, None, self.inks.tone("accent" if self.hasFocus() else ""), 2)
 
     def _paint_card(self, painter: QPainter, card: NodeDrives) -> None:
-        scheme = colors()
+        inks = self.inks
         area = self.places[card.ref]
         note, tone = card.note
-        bold = QFont(self.font())
-        bold.setWeight(QFont.Weight.DemiBold)
         title = QRectF(area.left() + _PAD, area.top() + 1, area.width() - 2 * _PAD, self._title_height)
         text_area = title.adjusted(_ICON + 6, 0, 0, 0)
-        name = QFontMetrics(bold).elidedText(card.name, Qt.TextElideMode.ElideMiddle, round(text_area.width()))
-        fits = (
-            QFontMetrics(bold).horizontalAdvance(name) + self.fontMetrics().horizontalAdvance(note) + 6
-            <= text_area.width()
-        )
+        fits = text_width(inks.bold, card.name) + text_width(inks.body, note) + 6 <= text_area.width()
         # A card without room for its note has the note's color as its border.
-        painter.setPen(QColor(scheme.border if fits or tone == "muted" else getattr(scheme, tone)))
-        painter.setBrush(QColor(scheme.base))
-        painter.drawRoundedRect(area.adjusted(0.5, 0.5, -0.5, -0.5), 6, 6)
+        box(painter, area, 6, QColor(inks.scheme.base), inks.border if fits or tone == "muted" else inks.tone(tone))
         look = ("refresh", tone) if tone == "accent" and not fits else card.look
         icon(*look).paint(painter, round(title.left()), round(title.center().y()) - _ICON // 2, _ICON, _ICON)
-        painter.setFont(bold)
-        painter.setPen(QColor(scheme.text))
-        painter.drawText(text_area, Qt.AlignmentFlag.AlignVCenter, name)
-        painter.setFont(self.font())
+        write(painter, text_area, card.name, inks.bold, inks.text, LEFT)
         if fits:
-            painter.setPen(QColor(getattr(scheme, tone)))
-            painter.drawText(text_area, Qt.AlignmentFlag.AlignVCenter | Qt.AlignmentFlag.AlignRight, note)
+            write(painter, text_area, note, inks.body, inks.tone(tone), RIGHT)
         for slot in card.slots:
             self._paint_slot(painter, slot, self.places[slot.ref].adjusted(0.5, 0.5, -0.5, -0.5))
 
@@ -361,15 +281,11 @@ class DriveCards(QWidget):
         elif slot.is_cache and area.height() > _THIN_CACHE:
             labels = (slot.label, tr("Cache"))
             fitting = (label for label in labels if self.fontMetrics().horizontalAdvance(label) < area.width() - 4)
-            painter.setPen(QColor(scheme.muted))
-            painter.drawText(area, Qt.AlignmentFlag.AlignCenter, next(fitting, ""))
+            write(painter, area, next(fitting, ""), self.inks.body, self.inks.muted, CENTER)
         elif slot.used_share and not slot.is_cache:
             used = QRectF(area)
             used.setTop(area.bottom() - max(_MIN_MISSING, slot.used_share * area.height()))
-            painter.setPen(Qt.PenStyle.NoPen)
-            painter.setBrush(stack_color(ColorRole.LIMIT if is_away else ColorRole.STEP, 0))
-            painter.drawRoundedRect(used, 2, 2)
+            box(painter, used, 2, stack_color(ColorRole.LIMIT if is_away else ColorRole.STEP, 0))
             if slot.missing_share is not None:
                 used.setHeight(min(used.height(), max(_MIN_MISSING, slot.missing_share * area.height())))
-                painter.setBrush(line_color(ColorRole.STALL))
-                painter.drawRoundedRect(used, 2, 2)
+                box(painter, used, 2, line_color(ColorRole.STALL))

@@ -26,9 +26,9 @@ from hvgui.cluster.rules.thin_volumes import allocated_share, is_above_alert, is
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.features.storage.pool.drive_cards import DriveCards, cards_of
 from hvgui.gui.graphs.colors import ColorRole, stack_color, tint_color
-from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.pool_states import LOSS_TITLES
 from hvgui.gui.model.labels.states import percent
@@ -80,7 +80,6 @@ class PoolTab(QScrollArea):
         content.setLayout(vbox(self.cards, room, failures, spring(), margins=(16, 10, 16, 10), spacing=10))
         self.setWidget(content)
         self.setFocusProxy(self.cards)
-        self.cards.cursor_moved.connect(self._scroll_to)
 
     def refresh(self) -> None:
         """Show the pool as it is now."""
@@ -111,10 +110,6 @@ class PoolTab(QScrollArea):
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
         self.outlook.rebuild()
-
-    def _scroll_to(self, area: QRectF) -> None:
-        middle = area.center().toPoint() + self.cards.pos()
-        self.ensureVisible(middle.x(), middle.y(), 0, round(area.height() / 2) + 12)
 
 
 def _card() -> QFrame:

@@ -12,8 +12,8 @@ from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.values.units import format_rate, format_seconds
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, faded, text_width, write
+from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.features.storage.volume.traffic import BUSIEST, BusyRow
-from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.style.translate import tr
 

@@ -11,7 +11,7 @@ from PySide6.QtGui import QPainter, QPen, QRegion
 from hvgui.cluster.records.snapshots import by_id, descendants, taken_text
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.cards.card_style import CENTER, box, write
-from hvgui.gui.graphs.painted_chart import PaintedChart, PictureSpot
+from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.style.translate import counted, tr
 
 _MAX_STEPS = 3

@@ -5,24 +5,19 @@ from __future__ import annotations
 from pathlib import PureWindowsPath
 from typing import NamedTuple
 
-from PySide6.QtCore import QEvent, QPoint, QRect, QSize, Qt
+from PySide6.QtCore import QPoint, QRectF, QSize, Qt
 from PySide6.QtGui import (
-    QAccessible,
-    QColor,
-    QContextMenuEvent,
-    QFont,
     QGuiApplication,
-    QHelpEvent,
     QPainter,
-    QPaintEvent,
+    QRegion,
 )
-from PySide6.QtWidgets import QMenu, QSizePolicy, QToolTip, QWidget
+from PySide6.QtWidgets import QMenu, QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import ImportOrigin
 from hvgui.cluster.records.vms import VirtualMachine, has_sid, sid_of
-from hvgui.gui.style.accessibility import set_accessible_role
-from hvgui.gui.style.theme import colors
+from hvgui.gui.cards.card_style import LEFT, write
+from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.style.translate import tr
 
 _NONE = "–"
@@ -92,31 +87,30 @@ def _in_words(old: str, new: str) -> str:
     return tr("A new one")
 
 
-class IdentityTable(QWidget):
+class IdentityTable(PaintedChart):
     """Highlights new values. The tooltip has a whole value, and a right-click copies it."""
 
+    columns = 2
+
     def __init__(self, parent: QWidget) -> None:
-        super().__init__(parent)
+        super().__init__("identity", tr("Identity"), parent)
         self.rows: dict[str, tuple[str, str]] = {}
         """The old and the new value by caption."""
-        self.setObjectName("identity")
-        self.setAccessibleName(tr("Identity"))
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
-        set_accessible_role(self, QAccessible.Role.StaticText)
+        self.menu_wanted.connect(self._offer_to_copy)
         self.show_columns(Identity(), Identity())
 
     def show_columns(self, old: Identity, new: Identity) -> None:
         """Show other values."""
         captions = (tr("Name"), tr("Unique ID"), tr("MAC address"), tr("Windows SID"), tr("Disk"))
         rows = dict(zip(captions, zip(old, new, strict=True), strict=True))
-        if rows == self.rows:
-            return
-        self.rows = rows
-        spoken = []
-        for caption, (before, after) in rows.items():
-            spoken.append(tr("{what}: {old}, then {new}", what=caption, old=before, new=after))
-        self.setAccessibleDescription("; ".join(spoken))
-        self.update()
+        if rows != self.rows:
+            self.rows = rows
+            self.show_change()
+
+    def summary(self) -> str:
+        template = "{what}: {old}, then {new}"
+        return "; ".join(tr(template, what=caption, old=old, new=new) for caption, (old, new) in self.rows.items())
 
     @property
     def _row_height(self) -> int:
@@ -125,60 +119,42 @@ class IdentityTable(QWidget):
     def sizeHint(self) -> QSize:
         return QSize(300, (1 + len(self.rows)) * self._row_height)
 
-    def _cell(self, row: int, column: int) -> QRect:
+    def _cell(self, row: int, column: int) -> QRectF:
         """Row 0 has the headings."""
         top = row * self._row_height
         caption_width = max(map(self.fontMetrics().horizontalAdvance, self.rows)) + _GAP
         if column == _CAPTION:
-            return QRect(0, top, caption_width, self._row_height)
+            return QRectF(0, top, caption_width, self._row_height)
         # Equal values must be shortened alike, so both columns have the same width.
         value_width = (self.width() - caption_width - _GAP) // 2
         left = caption_width + (column - _OLD) * (value_width + _GAP)
-        return QRect(left, top, value_width, self._row_height)
+        return QRectF(left, top, value_width, self._row_height)
 
-    def paintEvent(self, _event: QPaintEvent) -> None:
-        scheme = colors()
-        painter = QPainter(self)
-        self._write(painter, self._cell(0, _OLD), tr("Original"), scheme.muted)
-        self._write(painter, self._cell(0, _NEW), tr("After the import"), scheme.muted)
+    def spots(self) -> list[PictureSpot]:
+        spots = []
+        for row, (old, new) in enumerate(self.rows.values(), start=1):
+            spots += [PictureSpot(self._cell(row, _OLD), old), PictureSpot(self._cell(row, _NEW), new)]
+        return spots
+
+    def told(self, item: int) -> str | None:
+        value = self.text_of(item)
+        return None if value == _NONE else value
+
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+        inks = self.inks
+        write(painter, self._cell(0, _OLD), tr("Original"), inks.body, inks.muted, LEFT)
+        write(painter, self._cell(0, _NEW), tr("After the import"), inks.body, inks.muted, LEFT)
         for row, (caption, (old, new)) in enumerate(self.rows.items(), start=1):
-            top = row * self._row_height
-            painter.setPen(QColor(scheme.border))
-            painter.drawLine(0, top, self.width(), top)
-            self._write(painter, self._cell(row, _CAPTION), caption, scheme.muted)
-            self._write(painter, self._cell(row, _OLD), old, scheme.text)
+            painter.fillRect(0, row * self._row_height, self.width(), 1, inks.border)
+            write(painter, self._cell(row, _CAPTION), caption, inks.body, inks.muted, LEFT)
+            write(painter, self._cell(row, _OLD), old, inks.body, inks.text, LEFT)
             if old == _NONE or new in (old, _NONE, tr("The same")):
-                self._write(painter, self._cell(row, _NEW), new, scheme.text)
+                write(painter, self._cell(row, _NEW), new, inks.body, inks.text, LEFT)
             else:
-                self._write(painter, self._cell(row, _NEW), new, scheme.accent, is_bold=True)
-        painter.end()
+                write(painter, self._cell(row, _NEW), new, inks.bold, inks.accent, LEFT)
 
-    def _write(self, painter: QPainter, cell: QRect, text: str, color: str, *, is_bold: bool = False) -> None:
-        font = QFont(self.font())
-        font.setBold(is_bold)
-        painter.setFont(font)
-        painter.setPen(QColor(color))
-        shortened = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideMiddle, cell.width())
-        painter.drawText(cell, Qt.AlignmentFlag.AlignVCenter, shortened)
-
-    def _value_at(self, point: QPoint) -> str:
-        for row, values in enumerate(self.rows.values(), start=1):
-            for column, value in enumerate(values, start=_OLD):
-                if self._cell(row, column).contains(point) and value != _NONE:
-                    return value
-        return ""
-
-    def event(self, event: QEvent) -> bool:
-        """Show the whole value as the tooltip."""
-        if isinstance(event, QHelpEvent) and event.type() is QEvent.Type.ToolTip:
-            QToolTip.showText(event.globalPos(), self._value_at(event.pos()), self)
-            return True
-        return super().event(event)
-
-    def contextMenuEvent(self, event: QContextMenuEvent) -> None:
-        """Offer to copy the value under the mouse."""
-        if value := self._value_at(event.pos()):
-            menu = QMenu(self)
-            menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-            menu.addAction(tr("&Copy"), lambda: QGuiApplication.clipboard().setText(value))
-            menu.popup(event.globalPos())
+    def _offer_to_copy(self, place: QPoint, value: str) -> None:
+        menu = QMenu(self)
+        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        menu.addAction(tr("&Copy"), lambda: QGuiApplication.clipboard().setText(value))
+        menu.popup(place)

@@ -4,16 +4,17 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from PySide6.QtCore import QPoint, QRectF, Qt
-from PySide6.QtGui import QAccessible, QColor, QFont, QPainter, QPainterPath, QPaintEvent, QPen
+from PySide6.QtCore import QPoint, QRectF, QSize
+from PySide6.QtGui import QColor, QPainter, QPainterPath, QPen, QRegion
+from PySide6.QtWidgets import QSizePolicy
 
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.card_style import CENTER, box, write
+from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.colors import ColorRole, line_color
-from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import FontSizedWidget
 
 _LETTERS = 13
 _CORNER = 5.0
@@ -60,28 +61,20 @@ class GuestShares:
         }
 
 
-class BesideChart(FontSizedWidget):
-    """Has the same width beside both charts, so that their times line up, with any size of text."""
-
-    def __init__(self) -> None:
-        super().__init__()
-        self.fit_to_font()
-
-    def fit_to_font(self) -> None:
-        self.setFixedWidth(_LETTERS * self.fontMetrics().averageCharWidth())
-
-
-class BalloonGauge(BesideChart):
+class BalloonGauge(PaintedChart):
     """Has the scale of the chart beside it, so that each line ends at the edge of its part."""
 
+    takes_input = False
+
     def __init__(self, chart: Chart, *, has_balloon: bool = True) -> None:
-        super().__init__()
+        super().__init__("balloon gauge", tr("Inside the guest"))
         self._chart = chart
         self._has_balloon = has_balloon
         self.shares = GuestShares()
-        self.setObjectName("balloon gauge")
-        set_accessible_role(self, QAccessible.Role.Chart)
-        self.setAccessibleName(tr("Inside the guest"))
+        self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Preferred)
+
+    def sizeHint(self) -> QSize:
+        return QSize(_LETTERS * self.fontMetrics().averageCharWidth(), 0)
 
     def show_shares(self, shares: GuestShares) -> None:
         """Draw another moment."""
@@ -104,7 +97,7 @@ class BalloonGauge(BesideChart):
         top, bottom = (offset + max(0.5, self._chart.pixel_of(size)) for size in (high_bytes, low_bytes))
         return QRectF(0.5, top, self.width() - 1.0, bottom - top)
 
-    def paintEvent(self, _event: QPaintEvent) -> None:
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
         shares = self.shares
         seen_bytes = shares.assigned_bytes + shares.balloon_bytes
         track = self.span(0.0, max(shares.maximum_bytes, seen_bytes, shares.demand_bytes))
@@ -117,40 +110,31 @@ class BalloonGauge(BesideChart):
         missing = self.span(seen_bytes, max(seen_bytes, shares.demand_bytes))
         outline = QPainterPath()
         outline.addRoundedRect(track, _CORNER, _CORNER)
-        with QPainter(self) as painter:
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.fillPath(outline, QColor(scheme.window))
-            painter.setClipPath(outline)
-            painter.fillRect(used, line_color(ColorRole.MAIN))
-            painter.fillRect(spare, _pale(line_color(ColorRole.MAIN), 0.3))
-            painter.fillRect(missing, _pale(QColor(scheme.bad), 0.16))
-            painter.setClipping(False)
-            painter.strokePath(outline, QPen(QColor(scheme.border)))
-            self._label(painter, used, tr("In use"), QColor(scheme.on_accent))
-            self._label(painter, spare, shares.spare_name, QColor(scheme.text))
-            self._label(painter, missing, tr("Missing"), QColor(scheme.bad))
-            if shares.balloon_bytes > 0:
-                self._paint_balloon(painter, self.span(shares.assigned_bytes, seen_bytes))
+        painter.fillPath(outline, QColor(scheme.window))
+        painter.setClipPath(outline)
+        painter.fillRect(used, line_color(ColorRole.MAIN))
+        painter.fillRect(spare, _pale(line_color(ColorRole.MAIN), 0.3))
+        painter.fillRect(missing, _pale(QColor(scheme.bad), 0.16))
+        painter.setClipping(False)
+        painter.strokePath(outline, QPen(QColor(scheme.border)))
+        self._label(painter, used, tr("In use"), QColor(scheme.on_accent))
+        self._label(painter, spare, shares.spare_name, QColor(scheme.text))
+        self._label(painter, missing, tr("Missing"), QColor(scheme.bad))
+        if shares.balloon_bytes > 0:
+            self._paint_balloon(painter, self.span(shares.assigned_bytes, seen_bytes))
 
     def _paint_balloon(self, painter: QPainter, area: QRectF) -> None:
         color = line_color(ColorRole.STALL)
         area.setTop(min(area.top(), area.bottom() - _MIN_BALLOON_HEIGHT))
         body = area.adjusted(2.0, 1.0, -2.0, -1.0)
         radius = min(body.width(), body.height()) / 2
-        painter.setPen(QPen(color, 1.3))
-        painter.setBrush(_pale(color, 0.13))
-        painter.drawRoundedRect(body, radius, radius)
+        box(painter, body, radius, _pale(color, 0.13), color, 1.3)
         self._label(painter, body, tr("Balloon"), color)
 
     def _label(self, painter: QPainter, area: QRectF, name: str, color: QColor) -> None:
         """Name a part if there is room. The sizes are in the graph's legend and in the tooltip."""
-        if area.height() + 1 < self.fontMetrics().height():
-            return
-        bold = QFont(self.font())
-        bold.setWeight(QFont.Weight.DemiBold)
-        painter.setFont(bold)
-        painter.setPen(color)
-        painter.drawText(area, Qt.AlignmentFlag.AlignCenter, name)
+        if area.height() + 1 >= self.fontMetrics().height():
+            write(painter, area, name, self.inks.bold, color, CENTER)
 
 
 def _pale(color: QColor, share: float) -> QColor:

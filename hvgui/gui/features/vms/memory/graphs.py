@@ -12,7 +12,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.dynamic_memory import is_dynamic
 from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.values.units import format_bytes
-from hvgui.gui.features.vms.memory.balloon_gauge import BalloonGauge, BesideChart, GuestShares
+from hvgui.gui.features.vms.memory.balloon_gauge import BalloonGauge, GuestShares
 from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, USED_ON_NODE, MemoryOutlook
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.bar_chart import CapacityBar
@@ -64,11 +64,11 @@ class MemoryGraphs(QWidget):
         self.node_chart = _NodeChart("", Quantity.BYTES, min_plot_height=60, has_readings=outlook.is_measured)
         self.node_bar = CapacityBar("node memory")
         self._available = Label(role="strong", name="node memory available")
-        beside_node = BesideChart()
+        self._beside_node = QWidget()
         caption = Label(tr("Available"), role="muted")
-        beside_node.setLayout(vbox(spring(), caption, self._available, spring(), margins=0, spacing=1))
+        self._beside_node.setLayout(vbox(spring(), caption, self._available, spring(), margins=0, spacing=1))
         self.chart.put_beside(self.gauge)
-        self.node_chart.put_beside(beside_node)
+        self.node_chart.put_beside(self._beside_node)
         self.column = vbox((self.chart, 3), (self.node_chart, 2), self.node_bar, margins=0, spacing=8)
         self.setLayout(self.column)
         self.chart.pointed_at.connect(self._point_at)
@@ -76,6 +76,8 @@ class MemoryGraphs(QWidget):
 
     def redraw(self) -> None:
         """Draw the latest measurements and the forecast."""
+        # The times of both charts line up, with any size of text.
+        self._beside_node.setFixedWidth(self.gauge.sizeHint().width())
         outlook = self._outlook
         vm = outlook.shown_vm
         settings = outlook.as_drafted(vm).memory.settings

@@ -10,7 +10,7 @@ from PySide6.QtGui import QContextMenuEvent, QPainter, QRegion
 from PySide6.QtWidgets import QApplication, QScrollArea
 from pytestqt.qtbot import QtBot
 
-from hvgui.gui.graphs.painted_chart import PaintedChart, write
+from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.style.theme import colors
 
 

@@ -1,11 +1,11 @@
-"""The base of painted charts: handles mouse, keyboard, selection and screen readers."""
+"""The base of all painted pictures: handles mouse, keyboard, selection and screen readers."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from PySide6.QtCore import QEvent, QMetaMethod, QPointF, QRectF, Qt, Signal
+from PySide6.QtCore import QEvent, QMetaMethod, QPoint, QPointF, QRect, QRectF, Qt, Signal
 from PySide6.QtGui import (
     QAccessible,
     QColor,
@@ -69,13 +69,16 @@ class PaintedChart(QWidget):
 
     columns = 1
     """Number of items in a row."""
+    takes_input = True
+    """False for a picture that is only looked at. Keys and clicks then go to the widget behind it."""
 
     def __init__(self, name: str, spoken: str, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.setObjectName(name)
         set_accessible_role(self, QAccessible.Role.Chart)
         self.setAccessibleName(spoken)
-        self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
+        if self.takes_input:
+            self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.current: Any = None
         """The selected item."""
         self._inks = CardStyle(colors(), self.font())
@@ -107,6 +110,10 @@ class PaintedChart(QWidget):
     def tooltip_of(self, item: Any) -> str:
         """Return the tooltip of an item."""
         return self.text_of(item)
+
+    def tooltip_area(self, _item: Any, _pointer: QPoint) -> QRect:
+        """Return the area in which the pointer keeps an item's tooltip. An empty one stands for the whole picture."""
+        return QRect()
 
     def summary(self) -> str:
         """Return the text for the whole chart."""
@@ -187,8 +194,13 @@ class PaintedChart(QWidget):
         """Show a tooltip for the item under the pointer."""
         if event.type() is QEvent.Type.ToolTip and isinstance(event, QHelpEvent):
             item = self.item_at(QPointF(event.pos()))
-            QToolTip.showText(event.globalPos(), "" if item is None else self.tooltip_of(item), self)
-            return True
+            if item is not None:
+                QToolTip.showText(event.globalPos(), self.tooltip_of(item), self, self.tooltip_area(item, event.pos()))
+                return True
+            QToolTip.hideText()
+        if not self.takes_input and isinstance(event, QMouseEvent | QContextMenuEvent):
+            event.ignore()
+            return False
         return super().event(event)
 
     def mousePressEvent(self, event: QMouseEvent) -> None:
@@ -222,7 +234,8 @@ class PaintedChart(QWidget):
 
     def mouseDoubleClickEvent(self, event: QMouseEvent) -> None:
         """Open the item."""
-        self._open(self.item_at(event.position()))
+        if event.button() is Qt.MouseButton.LeftButton:
+            self._open(self.item_at(event.position()))
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Open the context menu by mouse or keyboard."""
