@@ -327,14 +327,14 @@ class Job(QObject, Generic[D]):
                 self._crash_message = event.message
         if self.phase.is_active and not self.bridge.is_in_past:
             self.backend.update_parts()
-            self._on_progress(frame)
+            self._note_progress(frame)
             self.follow(frame)
         if self.is_watched:
             self._make_way_for_running_task()
         if self.is_watched or self.phase.is_active or frame.opening is not None:
             self.update()
 
-    def _on_progress(self, frame: Frame) -> None:
+    def _note_progress(self, frame: Frame) -> None:
         progress_by_task = {progress.task: progress for progress in frame.migrations}
         for part in self.parts:
             if part.task is not None and part.task.id in progress_by_task:

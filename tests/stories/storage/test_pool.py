@@ -115,7 +115,7 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
     assert panes.refs == (drive_ref((NodeId(0), 7)),), "the cache above it"
     qtbot.keyClick(tab.cards, Qt.Key.Key_Down)
     assert panes.refs == (drive,)
-    assert tab.cards.accessibleDescription().startswith("Drive 2 of NODE1\n3.49 TB SSD, OK")
+    assert tab.cards.accessibleDescription().startswith("Drive 2 of NODE1. 3.49 TB SSD, OK")
     QApplication.sendEvent(tab.cards, QContextMenuEvent(QContextMenuEvent.Reason.Keyboard, QPoint(), QPoint()))
     assert _entries(visible_widget(app, QMenu)) == {
         "Simulate failure...": True,
