@@ -7,17 +7,9 @@ from PySide6.QtGui import QColor, QPainter, QPaintEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.gui.cards.card_style import box
-from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import colors
 
 ICON_PIXELS, RADIUS = 18, 6
-TONE_ICONS = {
-    "good": "circle-check",
-    "warning": "alert-triangle",
-    "bad": "circle-x",
-    "accent": "info-circle",
-    "muted": "help",
-}
 TOP = Qt.AlignmentFlag.AlignTop
 _BAR_PIXELS = 7
 
@@ -72,28 +64,6 @@ class PanelRow(QWidget):
         painter = QPainter(self)
         painter.fillRect(0, 0, self.width(), 1, QColor(colors().border))
         painter.end()
-
-
-class ToneIcon(QWidget):
-    """An icon in the color of a tone."""
-
-    def __init__(self, parent: QWidget, drawing: str = "", tone: str = "muted", pixels: int = ICON_PIXELS) -> None:
-        super().__init__(parent)
-        self._drawn = (drawing, tone)
-        self.setFixedSize(pixels, pixels)
-
-    def show_tone(self, tone: str, drawing: str = "") -> None:
-        """Show a drawing, or else the usual one of the tone."""
-        drawn = (drawing or TONE_ICONS[tone], tone)
-        if drawn != self._drawn:
-            self._drawn = drawn
-            self.update()
-
-    def paintEvent(self, event: QPaintEvent) -> None:
-        if self._drawn[0]:
-            painter = QPainter(self)
-            painter.drawPixmap(0, 0, pixmap(*self._drawn, self.width()))
-            painter.end()
 
 
 class ShareBar(QWidget):

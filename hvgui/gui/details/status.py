@@ -13,12 +13,12 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
-from hvgui.gui.cards.panels import TONE_ICONS
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.migration import ProgressStep
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.model.terms import clock_seconds
+from hvgui.gui.style.icons import TONE_ICONS
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.tracked import DrainIncident, Incident, Maintenance, Outage
 from hvgui.requests.core.request import Request

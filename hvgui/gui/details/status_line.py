@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QAbstractButton, QFrame, QPushButton, QSizePolicy,
 
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.cards.panels import ShareBar, ToneIcon
+from hvgui.gui.cards.panels import ShareBar
 from hvgui.gui.details.calm_status import CalmStatus
 from hvgui.gui.details.current_status import status_of, with_offered_actions
 from hvgui.gui.details.status import SKIP, Status, StatusAction
@@ -27,7 +27,8 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import ElidedLabel, Gap, Label, hbox, link_button, tool_button
+from hvgui.gui.widgets.controls import ElidedLabel, Gap, Label, hbox, link_button
+from hvgui.gui.widgets.icon_widgets import ToneIcon, tool_button
 from hvgui.lab.messages.frames import Frame
 
 _VERTICAL_PADDING = 16

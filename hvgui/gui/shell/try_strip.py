@@ -20,7 +20,8 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.settings import remember, remembered_flag
 from hvgui.gui.style.theme import set_role
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, hbox, push_button, spring, tool_button
+from hvgui.gui.widgets.controls import Label, hbox, push_button, spring
+from hvgui.gui.widgets.icon_widgets import tool_button
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode

@@ -14,6 +14,14 @@ from hvgui.shipped import shipped_file
 _SIZES = (16, 32)
 """Rows, menus and buttons ask for the first. Qt reduces the second for whatever asks for more."""
 
+TONE_ICONS = {
+    "good": "circle-check",
+    "warning": "alert-triangle",
+    "bad": "circle-x",
+    "accent": "info-circle",
+    "muted": "help",
+}
+"""The usual icon of each tone. The values of `Rating` are tones too."""
 ICON_WITH_GAP = QSize(20, 16)
 _FORMAT = QImage.Format.Format_ARGB32_Premultiplied
 _PROGRAM_ICON_SIZES = (16, 24, 32, 48, 64, 128)

@@ -43,6 +43,11 @@ def tr(text: str, **values: object) -> str:
     return translated.format(**values) if values else translated
 
 
+def vm_count_text(number: int) -> str:
+    """Return `1 virtual machine` or `25 virtual machines`."""
+    return counted(number, "{count} virtual machine", "{count} virtual machines")
+
+
 def counted(number: int, singular: str, plural: str, **values: object) -> str:
     """Return `1 VM` or `25 VMs`. Both forms contain `{count}` and are translated as a whole."""
     return tr(singular if number == 1 else plural, count=f"{number:,}", **values)

@@ -7,24 +7,25 @@ from dataclasses import dataclass
 from typing import TypeVar
 
 from PySide6.QtCore import QEvent, QSize, Qt
-from PySide6.QtGui import QFont, QFontMetrics, QKeyEvent, QResizeEvent
+from PySide6.QtGui import QFontDatabase, QFontMetrics, QKeyEvent, QResizeEvent
 from PySide6.QtWidgets import (
     QBoxLayout,
     QFrame,
     QHBoxLayout,
     QLabel,
     QLayout,
+    QLineEdit,
     QMenu,
+    QPlainTextEdit,
     QProgressBar,
     QPushButton,
     QScrollArea,
     QSizePolicy,
-    QToolButton,
     QVBoxLayout,
     QWidget,
 )
 
-from hvgui.gui.style.icons import icon
+from hvgui.gui.style.painting import semibold
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
 
@@ -36,13 +37,13 @@ L = TypeVar("L", bound=QLabel)
 
 B = TypeVar("B", bound=QBoxLayout)
 
-Said = str | tuple[str, str]
+TextWithTone = str | tuple[str, str]
 """A text, or a text with its tone."""
 
 
 @dataclass(frozen=True)
 class Spring:
-    """Takes the remaining space. Its factor is relative to those of other parts."""
+    """Empty space in a box that grows. Its factor is relative to those of other parts."""
 
     factor: int
 
@@ -96,23 +97,22 @@ def _add_parts(box: B, parts: tuple[Part, ...], spacing: int | None, margins: Ma
     return box
 
 
-def with_name(widget: W, name: str, spoken: str = "") -> W:
+def with_name(widget: W, name: str, accessible_name: str = "") -> W:
     """Set a widget's object name, and the name for screen readers if it has no caption."""
     widget.setObjectName(name)
-    if spoken:
-        widget.setAccessibleName(spoken)
+    if accessible_name:
+        widget.setAccessibleName(accessible_name)
     return widget
 
 
 class Button(QPushButton):
-    """Leaves room for bold text in case it becomes the main button. Qt measures only the normal font."""
+    """A push button that Enter presses, with room for the bold text of a main button, which Qt doesn't measure."""
 
     def sizeHint(self) -> QSize:
         size = super().sizeHint()
         if not self.isDefault():
             return size
-        bold = QFont(self.font())
-        bold.setWeight(QFont.Weight.DemiBold)
+        bold = semibold(self.font())
         text = self.text()
         flag = Qt.TextFlag.TextShowMnemonic
         extra_width = QFontMetrics(bold).size(flag, text).width() - self.fontMetrics().size(flag, text).width()
@@ -149,17 +149,6 @@ def link_button(text: str, name: str, run: Callable[[], object]) -> QPushButton:
     return button
 
 
-def tool_button(icon_name: str, tooltip: str, name: str, run: Callable[[], object]) -> QToolButton:
-    """Return an icon button. Screen readers get its tooltip."""
-    button = QToolButton()
-    button.setObjectName(name)
-    button.setIcon(icon(icon_name))
-    button.setToolTip(tooltip)
-    button.setAccessibleName(tooltip)
-    button.clicked.connect(lambda *_: run())
-    return button
-
-
 def enable_unless(widget: QWidget, reason: str, tip: str = "") -> None:
     """Disable a widget with the reason as its tooltip. Without a reason, enable it and show `tip`."""
     widget.setEnabled(not reason)
@@ -187,12 +176,31 @@ def selectable(label: L) -> L:
     return label
 
 
+def filter_field(name: str, hint: str, parent: QWidget | None = None) -> QLineEdit:
+    """Return a field for a search, with a button that clears it."""
+    return with_name(QLineEdit(parent, placeholderText=hint, clearButtonEnabled=True), name, hint)
+
+
+def read_only_text(name: str, accessible_name: str, *, is_code: bool = True) -> QPlainTextEdit:
+    """Return a box for long text that can be selected and copied. Code has a fixed-width font."""
+    box = with_name(QPlainTextEdit(readOnly=True, tabChangesFocus=True), name, accessible_name)
+    if is_code:
+        box.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
+    return box
+
+
+def discard(*widgets: QWidget) -> None:
+    """Hide widgets now, and delete them when the event loop is next reached."""
+    for widget in widgets:
+        widget.hide()
+        widget.deleteLater()
+
+
 def replace_widget(layout: QLayout, old: QWidget) -> QWidget:
     """Delete a widget of a layout, and return the empty one that takes its place."""
     new = QWidget(old.parentWidget())
     layout.replaceWidget(old, new)
-    old.hide()
-    old.deleteLater()
+    discard(old)
     return new
 
 
@@ -227,7 +235,7 @@ class Label(QLabel):
 
 
 class WrappedLabel(Label):
-    """Reports its height again after its width is known, which a layout needs for wrapped text."""
+    """A label with wrapped text. It sets its own height once its width is known, which layouts get wrong."""
 
     def __init__(
         self, text: str = "", parent: QWidget | None = None, *, role: str = "", tone: str = "", name: str = ""
@@ -254,7 +262,7 @@ class WrappedLabel(Label):
 class Explanation(WrappedLabel):
     """An explanation in a form: constant, or computed again after every change."""
 
-    def __init__(self, source: str | Callable[[], Said], *, name: str = "", role: str = "muted") -> None:
+    def __init__(self, source: str | Callable[[], TextWithTone], *, name: str = "", role: str = "muted") -> None:
         super().__init__(source if isinstance(source, str) else "", role=role, name=name)
         self._source = None if isinstance(source, str) else source
 
@@ -272,13 +280,12 @@ class Explanation(WrappedLabel):
         self.setVisible(bool(text))
 
 
-class ElidedLabel(QLabel):
-    """A line of muted text that never widens its window."""
+class ElidedLabel(Label):
+    """A line of text that is shortened to fit, so that it never widens its window."""
 
-    def __init__(self, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
+    def __init__(self, parent: QWidget | None = None, *, role: str = "muted", name: str = "") -> None:
+        super().__init__(parent=parent, role=role, name=name)
         self._full_text = ""
-        self.setProperty("role", "muted")
         self.setTextFormat(Qt.TextFormat.PlainText)
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
 

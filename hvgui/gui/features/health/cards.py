@@ -9,10 +9,11 @@ from PySide6.QtGui import QKeyEvent, QPaintEvent
 from PySide6.QtWidgets import QAbstractButton, QSizePolicy, QWidget
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.gui.cards.panels import ICON_PIXELS, TOP, ToneIcon, paint_panel
+from hvgui.gui.cards.panels import ICON_PIXELS, TOP, paint_panel
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Gap, Label, WrappedLabel, hbox, spring, vbox
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.health.report import HealthCard
 
 _LEADS_TO = {

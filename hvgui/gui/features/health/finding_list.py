@@ -10,7 +10,7 @@ from PySide6.QtGui import QAccessible
 from PySide6.QtWidgets import QFrame, QPushButton, QScrollArea, QWidget
 
 from hvgui.cluster.results.rating import Rating
-from hvgui.gui.cards.panels import TOP, Panel, PanelRow, ShareBar, ToneIcon
+from hvgui.gui.cards.panels import TOP, Panel, PanelRow, ShareBar
 from hvgui.gui.features.health.finding_row import HealthRow, RowState
 from hvgui.gui.features.health.fixes import LabFixes, MadeFix, trial_of
 from hvgui.gui.features.health.only_in_lab import OnlyInLabRow
@@ -31,6 +31,7 @@ from hvgui.gui.widgets.controls import (
     vbox,
     with_name,
 )
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
 
 _PAGE = 12

@@ -9,13 +9,14 @@ from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QAccessible, QColor, QFocusEvent, QKeyEvent, QMouseEvent, QPainter, QPaintEvent
 from PySide6.QtWidgets import QPushButton, QWidget
 
-from hvgui.gui.cards.panels import TOP, ShareBar, ToneIcon
+from hvgui.gui.cards.panels import TOP, ShareBar
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.accessibility import keep_space, set_accessible_role
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors, set_role, set_tone
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, push_button, spring, vbox
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.findings.parts import about
 from hvgui.requests.health.report import FixFigure, FixTrial, HealthFinding, HealthSeverity
 

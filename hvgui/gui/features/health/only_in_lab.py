@@ -5,11 +5,12 @@ from __future__ import annotations
 from PySide6.QtCore import Signal
 from PySide6.QtWidgets import QWidget
 
-from hvgui.gui.cards.panels import ICON_PIXELS, TOP, PanelRow, ToneIcon
+from hvgui.gui.cards.panels import ICON_PIXELS, TOP, PanelRow
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, vbox
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.health.report import HealthReport, HealthSeverity, RealFinding
 
 _MAX_LISTED, _APART = 30, 8

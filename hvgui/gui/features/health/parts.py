@@ -8,9 +8,8 @@ from PySide6.QtCore import Signal
 from PySide6.QtGui import QIcon
 from PySide6.QtWidgets import QButtonGroup, QPushButton, QWidget
 
-from hvgui.gui.cards.panels import TONE_ICONS
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.icons import icon
+from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, push_button, spring
 

@@ -11,13 +11,14 @@ from PySide6.QtWidgets import QPushButton, QVBoxLayout, QWidget
 from hvgui.cluster.results.incident import IncidentAccount
 from hvgui.cluster.results.incident_text import MomentText, incident_sentence
 from hvgui.exchange.reports.incident_clock import IncidentClock
-from hvgui.gui.cards.panels import TOP, Panel, ToneIcon
+from hvgui.gui.cards.panels import TOP, Panel
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.terms import clock_seconds, is_simulated
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, spring, vbox
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.health.report import HealthSince
 
 _DRAWINGS = {

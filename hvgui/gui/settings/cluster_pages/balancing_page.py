@@ -37,7 +37,7 @@ from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, Said
+from hvgui.gui.widgets.controls import Explanation, TextWithTone
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, decimal, hour_of_day, number, options, slider
 from hvgui.gui.widgets.forms.form_page import FieldRow
@@ -100,7 +100,7 @@ class BalancingPage(SettingsPage[Cluster]):
         yield
         self.card(tr("Power optimization"), *self.values.power)
 
-    def _preview(self) -> Said:
+    def _preview(self) -> TextWithTone:
         watch = self.values.watch
         if self._loads is None or self._loads.figures is None or impossible(watch) or self.values.is_by_cluster():
             return ""

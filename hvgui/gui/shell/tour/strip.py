@@ -28,16 +28,8 @@ from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.settings import remembered_flag
 from hvgui.gui.style.theme import set_role, set_tone, text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import (
-    WrappedLabel,
-    hbox,
-    link_button,
-    push_button,
-    spring,
-    tool_button,
-    vbox,
-    with_name,
-)
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, push_button, spring, vbox, with_name
+from hvgui.gui.widgets.icon_widgets import tool_button
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Submission

@@ -12,9 +12,10 @@ from PySide6.QtWidgets import QLineEdit, QWidget
 from hvgui.exchange.files.file_status import path_exists
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, tool_button
+from hvgui.gui.widgets.controls import hbox
 from hvgui.gui.widgets.file_dialogs import ask_file, ask_folder, ask_new_file
 from hvgui.gui.widgets.forms.fields import Field, FieldOptions
+from hvgui.gui.widgets.icon_widgets import tool_button
 
 
 class PathKind(Enum):

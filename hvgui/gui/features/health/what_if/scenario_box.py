@@ -9,10 +9,9 @@ from PySide6.QtGui import QIcon
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfOutcome
-from hvgui.gui.cards.panels import TONE_ICONS
 from hvgui.gui.features.health.what_if.answer import rating_of
 from hvgui.gui.features.health.what_if.scenarios import scenario_title
-from hvgui.gui.style.icons import icon
+from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import with_name
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox

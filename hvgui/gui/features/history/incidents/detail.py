@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.cluster.results.incident import IncidentAccount, IncidentKind
 from hvgui.exchange.reports.incident_chart import drawn_until_ns, is_growing
-from hvgui.gui.cards.panels import TOP, Panel, ToneIcon
+from hvgui.gui.cards.panels import TOP, Panel
 from hvgui.gui.features.history.incidents.entries import EntryTexts, HappenedEntry
 from hvgui.gui.features.history.incidents.evidence import EvidenceList, selectable_label
 from hvgui.gui.features.history.incidents.moments import clock_of_incident, happened_so_far, reading_remark
@@ -23,6 +23,7 @@ from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, spring, vbox
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext

@@ -21,9 +21,9 @@ from hvgui.cluster.results.incident import (
 from hvgui.cluster.results.incident_series import IncidentSeries, condensed, series_of
 from hvgui.cluster.results.incident_text import MomentText
 from hvgui.cluster.values.calendar import MINUTE_NS, format_time_of_day
-from hvgui.gui.cards.panels import TONE_ICONS
 from hvgui.gui.features.history.incidents.moments import age_at_reading, is_in_lab_time, lab_time_text, moments_of
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.style.icons import TONE_ICONS
 from hvgui.gui.style.translate import counted, tr
 
 QUIET = "quiet time"

@@ -24,8 +24,9 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.table_view import ListTools, TableView
-from hvgui.gui.widgets.controls import ElidedLabel, hbox, tool_button, vbox
+from hvgui.gui.widgets.controls import ElidedLabel, hbox, vbox
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at, writing
+from hvgui.gui.widgets.icon_widgets import tool_button
 from hvgui.lab.incidents.from_logs.wording import event_sentence
 
 _MAX_DETAIL_CHARACTERS = 700

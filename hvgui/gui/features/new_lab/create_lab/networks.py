@@ -17,15 +17,9 @@ from hvgui.exchange.building.lab_plan import (
 )
 from hvgui.gui.features.new_lab.create_lab.section import PlanSection
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import (
-    Explanation,
-    hbox,
-    push_button,
-    spring,
-    tool_button,
-    vbox,
-)
+from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, vbox
 from hvgui.gui.widgets.forms.fields import Field, choice, text
+from hvgui.gui.widgets.icon_widgets import tool_button
 from hvgui.gui.widgets.server_hardware import speed_titles
 
 _ROLES = {

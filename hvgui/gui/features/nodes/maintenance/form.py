@@ -25,20 +25,12 @@ from hvgui.gui.features.nodes.maintenance.protection import Protection, Protecti
 from hvgui.gui.features.nodes.maintenance.remembered import no_upgrade
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import (
-    Gap,
-    Label,
-    WrappedLabel,
-    hbox,
-    link_button,
-    spring,
-    tool_button,
-    vbox,
-)
+from hvgui.gui.widgets.controls import Gap, Label, WrappedLabel, hbox, link_button, spring, vbox
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import ExactNumber, Field, check_box, choice, number
 from hvgui.gui.widgets.forms.form_page import add_row, rows_layout
 from hvgui.gui.widgets.forms.lists import OwnerList
+from hvgui.gui.widgets.icon_widgets import tool_button
 from hvgui.lab.maintenance.basis import usual_times
 from hvgui.lab.maintenance.choices import filled_in, mistake_in_start, tags_of, usual_order
 

@@ -10,7 +10,7 @@ from hvgui.cluster.records.storage import Lun, Volume
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId
 from hvgui.cluster.values.units import format_percent
-from hvgui.gui.cards.panels import PageGround, Panel, ToneIcon
+from hvgui.gui.cards.panels import PageGround, Panel
 from hvgui.gui.features.storage.volume.busy_list import BusyList
 from hvgui.gui.features.storage.volume.graphs import VolumeGraphs
 from hvgui.gui.features.storage.volume.traffic import StorageTraffic, TrafficMeter
@@ -25,6 +25,7 @@ from hvgui.gui.style.reduced_motion import wants_less_motion
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.stored_files import storage_place_at
 from hvgui.gui.widgets.controls import Label, Part, WrappedLabel, hbox, spring, vbox
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 _GAP = 10
 _DOT_MS = 50

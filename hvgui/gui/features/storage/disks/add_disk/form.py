@@ -26,12 +26,13 @@ from hvgui.gui.features.storage.disks.job_form import DiskJobForm
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, Label, hbox, spring, tool_button, vbox
+from hvgui.gui.widgets.controls import Explanation, Label, hbox, spring, vbox
 from hvgui.gui.widgets.forms.fields import check_box, choice, number, quantity, sentence, text
 from hvgui.gui.widgets.forms.form_page import form_of
 from hvgui.gui.widgets.forms.lists import text_listing
 from hvgui.gui.widgets.forms.quantity_field import SIZE
 from hvgui.gui.widgets.forms.section import Section
+from hvgui.gui.widgets.icon_widgets import tool_button
 from hvgui.gui.widgets.step_list import StepList
 from hvgui.requests.checks.added_disk_warnings import can_replicate_new_disks
 from hvgui.requests.checks.disk_plan import free_disk_name
