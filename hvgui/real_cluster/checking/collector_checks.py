@@ -1,4 +1,4 @@
-"""Turns what the collector has read, and what it couldn't, into checks."""
+"""The connection checks of the collector script: one for each node that it has read, or for each query that failed."""
 
 from __future__ import annotations
 
@@ -81,6 +81,7 @@ def collector_checks(cluster: str, root: PsObject, seconds: float) -> Iterator[C
 
 
 def _problem_check(cluster: str, nodes: list[str], problem: PsObject) -> ConnectionCheck:
+    """Return the failed check for an entry of the inventory's `problems`."""
     where = problem.text("where", longest=LONGEST_NOTE)
     prefix = where.partition(": ")[0]
     name = CONFIGURATION
@@ -93,6 +94,7 @@ def _problem_check(cluster: str, nodes: list[str], problem: PsObject) -> Connect
             missing = list_names([TOPICS[topic].fact for topic in query.topics], _MAX_NAMED)
             break
     remedy = problem.text("remedy", longest=LONGEST_NOTE) or "Fix what Windows reports, and check again."
+    # Only `node`, `details` and `error_id` may contain names, because the report can be anonymized.
     for known in filter(None, (prefix, *nodes)):
         remedy = re.sub(rf"\b(of|on|let) {re.escape(known)}(?![\w-])", r"\1 the node", remedy)
     message = problem.text("message", longest=LONGEST_NOTE).rstrip(". ")

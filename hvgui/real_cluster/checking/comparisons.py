@@ -1,7 +1,7 @@
-"""Compares values that hvgui gets in two ways, so that a wrong meaning shows.
+"""Connection checks that compare a value from the WMI queries with the same value from the collector's cmdlets.
 
-The two are read at different moments, so numbers only differ if they are further apart than a cluster usually changes.
-Values that either way lacks aren't compared: the check of their query tells that.
+A difference suggests that hvgui misreads a property. The two are read at different moments, so the tolerances allow
+for usual changes. A value that either side lacks isn't compared, because the check of its query reports that.
 """
 
 from __future__ import annotations
@@ -94,6 +94,7 @@ def _compare_states(node: CollectedNode, followed: Mapping[str, VmState | None])
 
 
 def _has_other_state(vm: PsObject, followed: VmState | None) -> bool:
+    """Return whether Get-VM contradicts the state from WMI. A state in transition contradicts nothing."""
     if followed is None:
         return True
     if vm.text("State").lower() in PASSING_STATES:

@@ -19,7 +19,7 @@ from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster
 
 
 class PracticeFailure(enum.Enum):
-    """What can be made to fail, to see how the check tells it."""
+    """A failure that can be staged, to show how the check reports it."""
 
     DETAIL = "detail"
     """One node lacks its disk counters."""

@@ -1,4 +1,4 @@
-"""Turns the answers of the watching script into one check for each query."""
+"""Turns the answers of Watch-HvguiCluster.ps1 into one connection check for each query."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from hvgui.real_cluster.powershell.query_failures import (
     error_id,
     is_harmless,
     remedy_for,
-    windows_words,
+    windows_reason,
 )
 from hvgui.real_cluster.powershell.watch_queries import WATCH_QUERIES
 
@@ -68,7 +68,7 @@ def query_check(computer: str, name: str, answer: Answer) -> ConnectionCheck:
         check,
         is_ok=False,
         result=_RESULTS[cause_of(failure)],
-        details=windows_words(failure),
+        details=windows_reason(failure),
         error_id=error_id(failure),
         missing=query.shows,
         remedy=remedy_for(query, failure),

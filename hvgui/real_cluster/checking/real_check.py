@@ -91,7 +91,7 @@ def _report_step(on_progress: OnProgress, step: CollectorStep) -> None:
 def _watch_checks(cluster: str, queries: SingleRound) -> Iterator[ConnectionCheck]:
     yield from query_checks(cluster, {part: queries.answers[cluster, part] for part in CLUSTER_PARTS})
     # One silent node is something that following shows. If no node lists its VMs, there is nothing to follow.
-    is_blind = all(queries.answers[node, Part.STATES].rows.summaries is None for node in queries.nodes)
+    lists_no_vms = all(queries.answers[node, Part.STATES].rows.summaries is None for node in queries.nodes)
     for node in queries.answers[cluster, Part.CLUSTER].rows.nodes or ():
         if 0 < node.major_version < _MAJOR_VERSION_OF_2016:
             result = "Following requires Windows Server 2016 or later."
@@ -99,7 +99,7 @@ def _watch_checks(cluster: str, queries: SingleRound) -> Iterator[ConnectionChec
             release = ConnectionCheck(node.name, "Release", False, result, missing="the cluster", remedy=remedy)
             yield replace(release, stops_following=True)
         for check in query_checks(node.name, {part: queries.answers[node.name, part] for part in _NODE_PARTS}):
-            if is_blind and check.query == _STATES_OF_VMS.wmi_class:
+            if lists_no_vms and check.query == _STATES_OF_VMS.wmi_class:
                 yield replace(check, stops_following=True)
             else:
                 yield check

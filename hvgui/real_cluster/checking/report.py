@@ -13,26 +13,26 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.names import list_names
 
 OnProgress = Callable[[str, float], object]
-"""Gets the present part and its share that is done, several times a second. An error that it raises cancels."""
+"""Called several times a second with a text and the share that is done. It may raise an error to cancel the check."""
 _PLAIN_ID = re.compile(r"0x[0-9A-F]{8}|(System\.)?([A-Z][a-z]+){2,}")
-"""PowerShell makes the text of some errors their ID, and that can contain names."""
+"""Matches error IDs that are safe to publish. For some errors, PowerShell uses the message, with names, as the ID."""
 
 
 class ConnectionCheck(msgspec.Struct, frozen=True):
     """One query or comparison. Only `node`, `details` and `error_id` may contain names."""
 
     node: str
-    """Or the cluster, by the name that was entered."""
+    """The node's name, or the cluster's as the user has entered it."""
     name: str
     is_ok: bool
     result: str
     seconds: float | None = None
     query: str = ""
     details: str = ""
-    """Windows' words, or the objects that are concerned."""
+    """Windows' error message, or the names of the affected objects."""
     error_id: str = ""
     missing: str = ""
-    """Completes "hvgui can't show"."""
+    """What is lost if the check fails. It completes the sentence "hvgui can't show ..."."""
     remedy: str = ""
     stops_following: bool = False
     """Whether its failure keeps hvgui from following the cluster at all."""
@@ -113,7 +113,7 @@ class ConnectionReport(msgspec.Struct, frozen=True):
         return grouped
 
     def anonymized(self) -> ConnectionReport:
-        """Return the report without names. Windows' words can contain any, so only the ID of an error stays."""
+        """Return the report without names. Windows' messages can contain any name, so only error IDs are kept."""
         nodes = [node for node in self.by_node() if node != self.cluster]
         new_names = {node: f"node{number:03}" for number, node in enumerate(nodes, 1)}
         checks = []

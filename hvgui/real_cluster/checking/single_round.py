@@ -1,4 +1,4 @@
-"""Asks the watching script each of its questions once, and keeps the answers."""
+"""Runs each query of Watch-HvguiCluster.ps1 once, for the connection check."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ _MOMENT_MS = 0
 
 
 class SingleRound:
-    """Starts the script. Raises ScriptError if that can't start, or ends."""
+    """A running script and its answers so far. Raises ScriptError if the script can't start, or ends early."""
 
     def __init__(self, cluster: str, start_script: StartScript, clock_seconds: Callable[[], float]) -> None:
         self.answers: dict[tuple[str, Part], Answer] = {}
@@ -49,7 +49,7 @@ class SingleRound:
         self._script.close()
 
     def reading(self, names: KnownNames) -> LightReading:
-        """Return what following would make of the answers."""
+        """Return the light reading that following would assemble from these answers."""
         self._assembler.names = names
         return self._assembler.reading(_MOMENT_MS)
 
@@ -59,15 +59,15 @@ class SingleRound:
             if question := self._questions.ask(computer, part, _MOMENT_MS, at_once=True):
                 self._pending[question.ask] = (computer, part)
                 self._addresses.send(question)
-        heard_seconds = self._clock_seconds()
+        last_output_seconds = self._clock_seconds()
         while self._pending:
             computer, _ = next(iter(self._pending.values()))
             on_progress(f"Waiting for {computer}", len(self.answers) / (len(self.answers) + len(self._pending)))
             try:
                 self._on_output(self._output.get(timeout=_POLL_SECONDS))
-                heard_seconds = self._clock_seconds()
+                last_output_seconds = self._clock_seconds()
             except queue.Empty:
-                if self._clock_seconds() - heard_seconds > HANG_MS / 1000:
+                if self._clock_seconds() - last_output_seconds > HANG_MS / 1000:
                     break
         for ask in list(self._pending):
             self._fail(ask, QueryFailure(category="OperationTimeout"))
@@ -92,5 +92,5 @@ class SingleRound:
         if answer.ask not in self._pending or self._addresses.asks_again(answer):
             return
         self.answers[self._pending.pop(answer.ask)] = answer
-        if heard := self._questions.take(answer, _MOMENT_MS):
-            self._assembler.take(heard)
+        if timed_answer := self._questions.match_answer(answer, _MOMENT_MS):
+            self._assembler.on_answer(timed_answer)

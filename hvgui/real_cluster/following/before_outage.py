@@ -21,19 +21,19 @@ _NOT_FOLLOWED = UnknownMoment("it wasn't followed then")
 
 
 class ReadingBeforeOutage(msgspec.Struct, frozen=True):
-    """See ReplaySource."""
+    """A `ReplaySource` that starts the replay of an outage from the last reading before it."""
 
     record: ClusterRecord
-    """Without its VMs."""
+    """The cluster without its VMs."""
     packed_vms: tuple[bytes, ...]
-    """Sending thousands of records to a process at once would hold up the window."""
+    """The VMs, each encoded by itself. Sending thousands of records to a process at once would hold up the window."""
     read_ns: int
     start_ns: int
     local_start_ns: int
     """The start of the replay as clocks showed it."""
 
     def scripts(self, question: ReplayQuestion, pause: Pause) -> list[ReplayScript]:
-        """See ReplaySource.scripts. The simulation's clock shows the time of day."""
+        """Return the scripts for the replay, in a simulation whose clock shows the real time of day."""
         vms = tuple(msgspec.msgpack.decode(packed, type=VirtualMachine) for packed in self.packed_vms)
         record = record_for_lab(replace(self.record, vms=vms), self.start_ns, None, self.local_start_ns)
         pause()
@@ -64,5 +64,5 @@ def _is_before(record: ClusterRecord, account: IncidentAccount) -> bool:
     for node in record.nodes:
         if node.name in account.nodes[:1] and (not node.is_up or node.unanswered_since_ns is not None):
             return False
-    first = {vm.name for vm in account.vms if vm.spans and vm.spans[0].began_ns <= account.began_ns}
-    return not first or any(vm.is_running for vm in record.vms if vm.name in first)
+    first_stopped = {vm.name for vm in account.vms if vm.spans and vm.spans[0].began_ns <= account.began_ns}
+    return not first_stopped or any(vm.is_running for vm in record.vms if vm.name in first_stopped)

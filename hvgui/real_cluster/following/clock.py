@@ -17,9 +17,9 @@ _DAY_SECONDS = 86_400
 
 
 class WindowClock:
-    """Converts between the moments of readings and those of records, events and graphs.
+    """Converts between the times of readings (Unix milliseconds) and the window's (nanoseconds since a midnight).
 
-    It runs evenly, and has the local time of the latest setting with which it began. `local_time` has the others.
+    It never jumps: it keeps the UTC offset that it was created with. `local_time` corrects for other offsets.
     """
 
     def __init__(self, first_ms: int, history: ClockHistory) -> None:
@@ -37,7 +37,7 @@ class WindowClock:
 
     @property
     def local_time(self) -> LocalTime:
-        """Return what the window needs to show each moment as clocks did then."""
+        """Return the corrections with which the window shows each moment in the local time that applied then."""
         shifts = []
         for from_ms, _, setting in self.history.spans():
             shifts.append((self.in_ns(from_ms), (setting.shift_ms - self._shift_ms) * _NS_PER_MS))
@@ -48,7 +48,7 @@ class WindowClock:
         return max(0, time_ms - self.midnight_ms) * _NS_PER_MS
 
     def in_ms(self, time_ns: int) -> int:
-        """Return a moment of this clock as readings have it."""
+        """Return a moment of this clock in the milliseconds that readings use."""
         return self.midnight_ms + time_ns // _NS_PER_MS
 
     def moment(self, time_ms: int) -> datetime:
@@ -61,20 +61,20 @@ def with_first_day(record: ClusterRecord, day: date) -> ClusterRecord:
     days = (date.fromisoformat(record.first_day) - day).days if record.first_day else 0
     vms = record.vms
     if days % 7:
-        vms = tuple(_with_later_loads(vm, days) for vm in vms)
+        vms = tuple(_with_rotated_loads(vm, days) for vm in vms)
     return replace(record, first_day=day.isoformat(), vms=vms)
 
 
-def _with_later_loads(vm: VirtualMachine, days: int) -> VirtualMachine:
+def _with_rotated_loads(vm: VirtualMachine, days: int) -> VirtualMachine:
     curves = {name: getattr(vm.load, name) for name in vm.load.__struct_fields__}
     recorded = {
-        name: _later(curve, days)
+        name: _rotated(curve, days)
         for name, curve in curves.items()
         if isinstance(curve, LoadCurve) and curve.kind is CurveKind.RECORDED and curve.recorded
     }
     return replace(vm, load=replace(vm.load, **recorded)) if recorded else vm
 
 
-def _later(curve: LoadCurve, days: int) -> LoadCurve:
+def _rotated(curve: LoadCurve, days: int) -> LoadCurve:
     first = -round(days * _DAY_SECONDS / curve.period_seconds) % len(curve.recorded)
     return replace(curve, recorded=curve.recorded[first:] + curve.recorded[:first])

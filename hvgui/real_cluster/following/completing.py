@@ -20,7 +20,7 @@ from hvgui.exchange.recording.live_readings import (
 
 _SAME_ISOLATION_MS = 240_000
 _SAME_QUARANTINE_MS = 7_200_000
-"""Their default lengths. After a longer time without readings, it's probably another one."""
+"""The default lengths of an isolation and a quarantine. After a longer gap in the readings, it's probably a new one."""
 
 
 def completed(reading: LightReading, before: LightReading | None) -> LightReading:
@@ -41,7 +41,18 @@ def completed(reading: LightReading, before: LightReading | None) -> LightReadin
     silent = {node.name for node in nodes if node.silence is not None}
     vms = [_completed_vm(vm, known.pop(vm.id, None), is_silent=vm.node in silent) for vm in reading.vms]
     vms += [replace(vm, is_last_known=True) for vm in known.values() if vm.node not in answering]
-    loads = MeasuredLoads.unknown(len(nodes), len(vms))
+    loads = _completed_loads(reading, before, len(nodes), vms)
+    reading = replace(reading, nodes=nodes, vms=tuple(vms), loads=loads)
+    if reading.cluster_answers:
+        return reading
+    return replace(reading, volumes=before.volumes, witness_is_online=before.witness_is_online)
+
+
+def _completed_loads(
+    reading: LightReading, before: LightReading, node_count: int, vms: list[VmReading]
+) -> MeasuredLoads:
+    """Return the loads with unknown rows for the added nodes and VMs, and the last known assigned memory."""
+    loads = MeasuredLoads.unknown(node_count, len(vms))
     for name in MeasuredLoads.__struct_fields__:
         measured = getattr(reading.loads, name)
         getattr(loads, name)[: len(measured)] = measured
@@ -49,10 +60,7 @@ def completed(reading: LightReading, before: LightReading | None) -> LightReadin
     for row in np.flatnonzero(np.isnan(loads.vm_assigned_bytes)).tolist():
         if vms[row].id in rows_before:
             loads.vm_assigned_bytes[row] = before.loads.vm_assigned_bytes[rows_before[vms[row].id]]
-    reading = replace(reading, nodes=nodes, vms=tuple(vms), loads=loads)
-    if reading.cluster_answers:
-        return reading
-    return replace(reading, volumes=before.volumes, witness_is_online=before.witness_is_online)
+    return loads
 
 
 def without_answers(time_ms: int) -> LightReading:

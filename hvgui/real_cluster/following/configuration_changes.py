@@ -1,4 +1,4 @@
-"""Finds what differs between two full readings, apart from the states and owners that light ones tell."""
+"""Finds the settings that differ between two full readings. Changed states and owners are left to `seen_changes.py`."""
 
 from __future__ import annotations
 
@@ -31,19 +31,19 @@ class ConfigurationWatch:
             return []
         before = self._facts
         facts = record.readings.by_date[-1].details().facts
-        seen = list(self._disk_changes(record, facts, time_ms))
+        changes = list(self._disk_changes(record, facts, time_ms))
         self._facts = _with_earlier_facts(facts, before or ClusterFacts())
         if before is None:
-            return seen
-        with_other_disks = {change.vm_name for change in seen}
+            return changes
+        with_other_disks = {change.vm_name for change in changes}
         name_counts = Counter(vm.name for vm in record.vms)
         guids = {vm.name: vm.guid.lower() for vm in record.vms if name_counts[vm.name] == 1}
         for change in changes_in_facts(before, facts):
             is_vm_added_or_removed = change.what == "VM" and not change.fact
             is_of_reported_disk = change.fact in ("disks", "stored on") and change.name in with_other_disks
             if not (is_vm_added_or_removed or is_of_reported_disk or change.fact in _FACTS_OF_LIGHT_READINGS):
-                seen.append(_seen_change(change, guids, time_ms))
-        return seen
+                changes.append(_seen_change(change, guids, time_ms))
+        return changes
 
     def _disk_changes(self, record: ClusterRecord, facts: ClusterFacts, time_ms: int) -> Iterator[SeenChange]:
         """Yield the disks that were added or removed. The facts only count disks, and an event should name them."""

@@ -1,4 +1,4 @@
-"""What the counters of a live migration say about its passes and the time that is left.
+"""Estimates the memory passes and the remaining time of a real live migration from its performance counters.
 
 Readings come every few seconds, so a pass begins and ends between two of them, and a short one isn't seen at all.
 """
@@ -27,8 +27,9 @@ class _SeenPass(msgspec.Struct, frozen=True):
     number: int
     memory_bytes: int
     read_before_bytes: int
-    """What the earlier passes have read. If one of them wasn't seen, this one is taken to begin when it was."""
+    """The bytes that all earlier passes have read. If a pass was missed, it's this one's first counter value."""
     is_exact: bool
+    """Whether all earlier passes were seen."""
     readings: tuple[_CounterReading, ...]
 
     def left_bytes(self, seen: _CounterReading) -> int:
@@ -51,7 +52,7 @@ def _seen_passes(points: Sequence[JobPoint]) -> list[_SeenPass]:
 
 
 def _interpolated(first: _CounterReading, second: _CounterReading, read_bytes: int) -> _CounterReading | None:
-    """Return the counters when so much was read, on the line through two readings."""
+    """Return the counters at the moment when `read_bytes` were read, by linear interpolation or extrapolation."""
     if second.read_bytes <= first.read_bytes:
         return None
     share = (read_bytes - first.read_bytes) / (second.read_bytes - first.read_bytes)
@@ -62,7 +63,7 @@ def _interpolated(first: _CounterReading, second: _CounterReading, read_bytes: i
 def _boundaries(
     points: Sequence[JobPoint], passes: Sequence[_SeenPass], end_seconds: float | None
 ) -> Iterator[_CounterReading]:
-    """Yield the start of the first pass, and the end of each pass, as far as they can be told."""
+    """Yield the start of the first pass and the end of each pass, until the readings no longer determine one."""
     if not passes or not passes[0].is_exact:
         return
     everything = [seen for copied in passes for seen in copied.readings]
@@ -86,15 +87,15 @@ def _boundaries(
 def measured_passes(
     points: Sequence[JobPoint], copied_seconds: float | None = None
 ) -> tuple[float | None, tuple[CopiedPass, ...]]:
-    """Return how long the setup took, and the passes that were seen. `copied_seconds`: by when all passes were over."""
+    """Return the seconds of the setup, and the passes that were seen. `copied_seconds` is when the last had ended."""
     passes = _seen_passes(points)
     ends = list(_boundaries(points, passes, copied_seconds))
     measured = []
-    for place, seen in enumerate(passes):
+    for index, seen in enumerate(passes):
         seconds = 0.0
         sent_bytes = 0
-        if place + 1 < len(ends):
-            start, end = ends[place : place + 2]
+        if index + 1 < len(ends):
+            start, end = ends[index : index + 2]
             seconds = round(end.seconds - start.seconds, 3)
             sent_bytes = max(0, end.sent_bytes - start.sent_bytes)
         measured.append(CopiedPass(seen.memory_bytes, seconds, sent_bytes, seen.number))
@@ -118,14 +119,15 @@ def expected_seconds(job: JobOutcome) -> float | None:
         return None
     if not passes or not forecast.passes:
         return forecast.seconds if job.seconds < forecast.high_seconds else None
-    now = passes[-1]
+    current_pass = passes[-1]
     first = forecast.passes[0]
-    last = now.readings[-1]
-    place = min(now.number, len(forecast.passes)) - 1
-    forecast_pass = forecast.passes[place]
-    passes_left_seconds = now.left_bytes(last) * forecast_pass.seconds / max(1, forecast_pass.memory_bytes)
-    later = sum(copied.seconds for copied in forecast.passes[place + 1 :])
-    passes_left_seconds += later * now.memory_bytes / max(1, forecast_pass.memory_bytes)
+    last = current_pass.readings[-1]
+    index = min(current_pass.number, len(forecast.passes)) - 1
+    forecast_pass = forecast.passes[index]
+    passes_left_seconds = current_pass.left_bytes(last) * forecast_pass.seconds / max(1, forecast_pass.memory_bytes)
+    later = sum(copied.seconds for copied in forecast.passes[index + 1 :])
+    passes_left_seconds += later * current_pass.memory_bytes / max(1, forecast_pass.memory_bytes)
+    # The first pass shows how much slower than its forecast this migration runs.
     slowness = 1.0
     if job.setup_seconds is not None and first.seconds > 0.0:
         begun = passes[0]

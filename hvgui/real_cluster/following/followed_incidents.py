@@ -1,4 +1,7 @@
-"""Keeps the account of a followed cluster up to date, on a thread of its own so that no reading waits for it."""
+"""Keeps the list of a followed cluster's incidents, called the account, up to date.
+
+It's rebuilt from the changes of states and from Windows' logs, on a thread of its own so that no reading waits for it.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,7 @@ from hvgui.real_cluster.following.follower import Update
 _QUIET_MS = 60_000
 """Even without news, the account is rebuilt this often, because gaps grow and VMs stop waiting."""
 _COOLDOWN_MS_PER_ITEM = 1
-"""A rebuild takes about a fiftieth of this for each logged event and interrupted VM. So it can't take over a core."""
+"""The pause after a rebuild, for each logged event and interrupted VM. A rebuild takes about a fiftieth of that."""
 _QUIET_LOGS_FACTOR = 10
 _log = logging.getLogger(__name__)
 
@@ -51,8 +54,8 @@ class FollowedIncidents:
         self._logs_updated_ms = self._logs_cooldown_ms = 0
         self._logs_revision = -1
 
-    def take(self, update: Update) -> None:
-        """Note a light reading."""
+    def on_update(self, update: Update) -> None:
+        """Keep the changes in a light reading for the next rebuild."""
         self._read_ms = update.reading.time_ms
         if (states := self._comparer.changes(update.reading)) is not None:
             self._new_evidence.states.append(states)
@@ -83,7 +86,7 @@ class FollowedIncidents:
         elapsed_ms = now_ms - self._logs_updated_ms
         if logs.revision != self._logs_revision:
             return elapsed_ms >= self._logs_cooldown_ms
-        # That nothing was logged can close a gap.
+        # Even without new events, the logs now cover more time, which can close a gap.
         return elapsed_ms >= max(_QUIET_MS, _QUIET_LOGS_FACTOR * self._logs_cooldown_ms)
 
     def wait_for_update(self) -> None:
@@ -91,8 +94,8 @@ class FollowedIncidents:
         if self._future is not None:
             wait((self._future,))
 
-    def take_result(self) -> WhatHappened | None:
-        """Return each new account once."""
+    def pop_result(self) -> WhatHappened | None:
+        """Return the account if a rebuild has finished since the last call."""
         if self._future is None or not self._future.done():
             return None
         future, self._future = self._future, None

@@ -1,4 +1,7 @@
-"""What a followed session knows of Windows' logs, and when that is recorded."""
+"""Keeps the excerpts of Windows' event logs that were read from a followed cluster, and decides when to record them.
+
+An excerpt without events is *quiet*. It still proves that nothing was logged in its time, but it isn't worth a write.
+"""
 
 from __future__ import annotations
 
@@ -9,7 +12,7 @@ from hvgui.cluster.records.windows_events import LogExcerpt, WindowsLog
 from hvgui.exchange.recording.live_readings import LogReading
 
 QUIET_RECORD_MS = 15 * 60_000
-"""That nothing was logged is only recorded so often. After a crash of hvgui, that time is read again."""
+"""The interval at which quiet excerpts are recorded. After a crash of hvgui, the unrecorded time is read again."""
 _MAX_EXCERPTS_OF_A_LOG = 200
 
 
@@ -21,21 +24,21 @@ class FollowedLogs:
         for excerpt in recorded:
             self._known.setdefault(excerpt.key, []).append(excerpt)
         self.revision = len(self._known)
-        """Rises with every excerpt that does more than carry a quiet log a little further."""
+        """Rises with every excerpt that is recorded at once, so that others can tell when there is news."""
         self._unrecorded: dict[tuple[str, WindowsLog], tuple[LogExcerpt, ...]] = {}
         self._read_ms = 0
         self._all_recorded_ms = 0
         self._excerpts = self._all_known()
 
     def excerpts(self) -> tuple[LogExcerpt, ...]:
-        """Return all that is known. The reader's clock is the recording's. Any thread may ask for this."""
+        """Return all known excerpts. Their reading times are by the recording's clock. Any thread may call this."""
         return self._excerpts
 
     def _all_known(self) -> tuple[LogExcerpt, ...]:
-        return tuple(excerpt for of_log in self._known.values() for excerpt in of_log)
+        return tuple(excerpt for log_excerpts in self._known.values() for excerpt in log_excerpts)
 
-    def take(self, reading: LogReading) -> LogReading:
-        """Note a reading, and return what is to be recorded now. Mostly, that has no excerpts."""
+    def add(self, reading: LogReading) -> LogReading:
+        """Add the excerpts of a reading, and return those that are to be recorded now. Usually there are none."""
         self._read_ms = reading.time_ms
         due: list[LogExcerpt] = []
         for excerpt in reading.excerpts:
@@ -48,12 +51,12 @@ class FollowedLogs:
             self._keep(excerpt)
         self._excerpts = self._all_known()
         if reading.time_ms - self._all_recorded_ms >= QUIET_RECORD_MS:
-            due += self.take_unrecorded().excerpts
+            due += self.pop_unrecorded().excerpts
         return LogReading(reading.time_ms, tuple(due))
 
-    def take_unrecorded(self) -> LogReading:
+    def pop_unrecorded(self) -> LogReading:
         """Return the quiet excerpts that were held back."""
-        excerpts = tuple(excerpt for of_log in self._unrecorded.values() for excerpt in of_log)
+        excerpts = tuple(excerpt for log_excerpts in self._unrecorded.values() for excerpt in log_excerpts)
         self._unrecorded.clear()
         self._all_recorded_ms = self._read_ms
         return LogReading(self._read_ms, excerpts)

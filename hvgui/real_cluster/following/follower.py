@@ -1,4 +1,8 @@
-"""Turns the readings of a running cluster into its present state, with tasks and events. It has no thread or clock."""
+"""Turns the readings of a running cluster into what the window shows: a cluster record, tasks and events.
+
+A full reading supplies the configuration. Each light reading puts its states on top of that, is compared with the one
+before, and results in an `Update`. There is no thread or timer here, so `past.py` uses it for recorded readings too.
+"""
 
 from __future__ import annotations
 
@@ -38,41 +42,56 @@ from hvgui.real_cluster.following.read_times import ReadTimes
 from hvgui.real_cluster.following.seen_changes import ChangeWatch
 from hvgui.real_cluster.following.stable_ids import StableIds
 
-_STALE_AFTER = (
+_CHANGES_NEEDING_FULL_READING = (
     *MEMBERSHIP_CHANGES,
-    *(Change.NODE_ANSWERS, Change.CONNECTION_BACK, Change.VM_REMOVED, Change.VOLUME_DIRECT, Change.WITNESS_ONLINE),
-    *(Change.WITNESS_FAILED, Change.VM_FAILED_OVER),
+    Change.NODE_ANSWERS,
+    Change.CONNECTION_BACK,
+    Change.VM_REMOVED,
+    Change.VOLUME_DIRECT,
+    Change.WITNESS_ONLINE,
+    Change.WITNESS_FAILED,
+    Change.VM_FAILED_OVER,
 )
-"""What the full reading says about faults and configuration may no longer hold after these."""
-_KEEP_CONFIGURATION = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.START, TaskKind.SHUT_DOWN)
-_KEEP_STATE = (TaskKind.STORAGE_MIGRATION, TaskKind.ADD_DISKS, TaskKind.SNAPSHOT, TaskKind.MERGE, TaskKind.EXPAND_DISK)
-"""These jobs don't explain why their VM stops or moves."""
-_READ_FULLY = (Topic.NODES, Topic.VM_DISKS, Topic.POOL)
-"""A full reading closes these gaps of a light one."""
-_KEPT_JOBS = 1_000
+"""After these, the faults and settings in the last full reading may be out of date."""
+_JOBS_KEEPING_SETTINGS = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.START, TaskKind.SHUT_DOWN)
+"""These only change what light readings show, so they need no full reading afterward."""
+_JOBS_KEEPING_STATE = (
+    TaskKind.STORAGE_MIGRATION,
+    TaskKind.ADD_DISKS,
+    TaskKind.SNAPSHOT,
+    TaskKind.MERGE,
+    TaskKind.EXPAND_DISK,
+)
+"""These neither stop nor move their VM. If it stops or moves meanwhile, that gets an event of its own."""
+_TOPICS_OF_FULL_READING = (Topic.NODES, Topic.VM_DISKS, Topic.POOL)
+"""A gap is a fact that is unknown. A full reading can close the gaps with these topics."""
+_MAX_ENDED_JOBS = 1_000
 
 Forecaster = Callable[["Follower", Sequence[FollowedJob | FollowedDrain]], None]
-"""Sets the forecasts of work that has begun. The follower still has the reading before its start."""
+"""Starts the forecasts of jobs and drains that have just begun. `Follower.last` is still the update before them."""
 
 
 class Update(msgspec.Struct, frozen=True, eq=False):
     """The cluster after a light reading, and what has happened since the one before."""
 
     reading: LightReading
-    """Completed."""
+    """The light reading, with the last known states of whatever didn't answer."""
     record: ClusterRecord
+    """The configuration with the states of the reading and the tasks in progress."""
     happenings: tuple[Happening, ...] = ()
+    """The observed changes, and the outcomes of jobs and drains. These are recorded."""
     events: tuple[Event, ...] = ()
     ended: tuple[EndedTask, ...] = ()
     migrations: tuple[MigrationProgress, ...] = ()
     needs_full_reading: bool = False
     work: MeasuredWork = MeasuredWork()
+    """The recent and the running jobs and drains, with their measurements and forecasts."""
     configuration: ClusterRecord = ClusterRecord()
-    """What the reading was put on. It's another object after each reading of settings."""
+    """The configuration that `record` is based on. It's a new object after each reading of settings."""
 
 
 class Follower:
-    """Takes a full reading first, then any readings in the order of their time."""
+    """The present state of a followed cluster. Call `on_full_reading` first, then pass readings in time order."""
 
     def __init__(self, clock: WindowClock, ids: StableIds, forecaster: Forecaster | None = None) -> None:
         self.clock = clock
@@ -81,33 +100,34 @@ class Follower:
         self._task_ids = count()
         self.work = JobWatch(self.next_task_id)
         self.known = KnownCluster()
+        """All readings so far, merged."""
         self.configuration = ClusterRecord()
-        """The import of what is known."""
+        """The cluster as imported from the full readings."""
         self.last: Update | None = None
-        self.gets_new_vms = False
-        """Whether the source reads each new VM by itself, so that none needs a full reading."""
+        self.source_reads_new_vms = False
+        """Whether the source reads the settings of each new VM by itself, so that none needs a full reading."""
         self._forecaster = forecaster
         self._changes = ChangeWatch()
         self._failed_queries = FailedQueryWatch()
         self._configuration_watch = ConfigurationWatch()
         self._pending_changes: list[SeenChange] = []
         self._ended_drains: deque[MeasuredDrain] = deque(maxlen=KEPT)
-        self._ended_jobs: deque[MeasuredJob] = deque(maxlen=_KEPT_JOBS)
+        self._ended_jobs: deque[MeasuredJob] = deque(maxlen=_MAX_ENDED_JOBS)
         self._read_times = ReadTimes()
         self._members_changed_ms = 0
-        self._requested_gaps: set[object] = set()
+        self._known_gaps: set[object] = set()
 
     @property
     def read_fully_ms(self) -> int:
-        """Return when the newest reading of everything began."""
+        """Return when the newest full reading of the whole cluster began."""
         return self._read_times.whole_ms
 
     def read_vm_ms(self, node: str, vm: str = "", name: str = "") -> int:
-        """Return when the newest reading began that has covered a VM, which has this ID or else this name."""
+        """Return when the newest reading of a VM's settings began. The VM is given by its ID, or else by its name."""
         return self._read_times.of_vm(node, vm or self.vm_named(node, name))
 
     def vm_named(self, node: str, name: str) -> str:
-        """Return the ID of the only VM with this name that a node lists, or nothing."""
+        """Return the ID of the VM with this name on a node. It's empty unless there is exactly one."""
         if self.last is None or not name:
             return ""
         wanted = (node.casefold(), name.casefold())
@@ -121,66 +141,80 @@ class Follower:
         return TaskId(next(self._task_ids))
 
     def continue_from(self, known: KnownCluster, imported: ClusterRecord) -> None:
-        """Begin with what a recording knew last, so that what has changed since then leaves events."""
+        """Start from the last state in a recording, so that the changes since then get events."""
         self.known = known
         self._configuration_watch.changes(imported, 0)
 
-    def take_full(self, imported: ClusterRecord, time_ms: int, extent: ReadingExtent | None = None) -> None:
-        """Use another configuration from the next light reading on. Its newest reading began at this moment."""
+    def on_full_reading(self, imported: ClusterRecord, time_ms: int, extent: ReadingExtent | None = None) -> None:
+        """Use a new configuration from the next light reading on.
+
+        `time_ms` is when the reading began, and `extent` is what it has covered, or None for the whole cluster.
+        """
         record = with_first_day(self.ids.renumbered(imported), self.clock.first_day)
-        self.configuration = _without_first_look(record)
+        self.configuration = _without_import_snapshot(record)
         self._pending_changes += self._configuration_watch.changes(imported, time_ms)
         self._read_times.note(extent, time_ms)
 
-    def take_earlier(self, happenings: Sequence[Happening]) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
-        """Note what a recording has from before the first light reading, and return its events and tasks."""
+    def add_recorded(self, happenings: Sequence[Happening]) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
+        """Add the recorded happenings from before the first light reading. Returns their events and ended tasks."""
         with_ids: list[tuple[TaskId | None, Happening]] = []
         for happening in happenings:
             task = None if isinstance(happening, SeenChange) else self.next_task_id()
             with_ids.append((task, happening))
-        return self._narrate(with_ids)
+        return self._log_happenings(with_ids)
 
-    def take_light(self, raw: LightReading, later: Sequence[Happening] = ()) -> Update:
-        """Return the cluster after a light reading. `later`: for a past one, what became of its work."""
+    def on_light_reading(self, raw: LightReading, later: Sequence[Happening] = ()) -> Update:
+        """Advance to a light reading, and return the cluster and what has happened.
+
+        For a reading from the past, `later` has the recorded outcomes of the work that was in progress then.
+        """
         before = None if self.last is None else self.last.reading
         known_before = self.known.states
         self.known = merged(self.known, raw)
         reading = self.known.states or raw
-        begun = self.work.take(reading, before)
+
+        # Forecasts start from `self.last`, so they must begin before that is replaced.
+        begun = self.work.on_reading(reading, before)
         if later:
-            self.work.recall(later, reading.time_ms)
+            self.work.restore_recorded(later, reading.time_ms)
         if begun and before is not None and self._forecaster is not None:
             self._forecaster(self, begun)
-        seen = self._seen_changes(known_before, reading)
-        seen += self._failed_queries.changes(raw)
-        seen_events, _ = self._narrate([(None, change) for change in seen])
-        moves = (job for job in begun if isinstance(job, FollowedJob) and job.last.kind.is_migration)
-        beginnings = tuple(self.narrator.beginning(job) for job in moves)
-        outcomes = self.work.ended(reading)
-        end_events, ended = self._narrate(outcomes)
-        happenings = (*seen, *(outcome for _, outcome in outcomes))
+
+        # Ended jobs are only removed afterward, because they explain why their VMs have moved or stopped.
+        changes = self._seen_changes(known_before, reading)
+        changes += self._failed_queries.changes(raw)
+        change_events, _ = self._log_happenings([(None, change) for change in changes])
+        new_migrations = (job for job in begun if isinstance(job, FollowedJob) and job.last.kind.is_migration)
+        start_events = tuple(self.narrator.beginning(job) for job in new_migrations)
+        outcomes = self.work.pop_ended(reading)
+        end_events, ended_tasks = self._log_happenings(outcomes)
+        happenings = (*changes, *(outcome for _, outcome in outcomes))
+
         record = self.present(reading)
-        moving = (job for job in self.work.jobs.values() if job.last.kind.is_migration)
+        migrations = (job for job in self.work.jobs.values() if job.last.kind.is_migration)
+        progress = tuple(self.narrator.progress(job, reading.time_ms) for job in migrations)
+        has_new_gap = self._note_gaps(record)
         self.last = Update(
             reading,
             record,
             happenings,
-            (*seen_events, *beginnings, *end_events),
-            ended,
-            tuple(self.narrator.progress(job, reading.time_ms) for job in moving),
-            self._has_new_gap(record) | any(map(_changes_configuration, happenings)),
-            self._measured_work(),
-            self.configuration,
+            events=(*change_events, *start_events, *end_events),
+            ended=ended_tasks,
+            migrations=progress,
+            needs_full_reading=has_new_gap or any(map(_changes_configuration, happenings)),
+            work=self._measured_work(),
+            configuration=self.configuration,
         )
         return self.last
 
     def _seen_changes(self, before: LightReading | None, reading: LightReading) -> list[SeenChange]:
-        seen = [replace(change, time_ms=reading.time_ms) for change in self._pending_changes]
+        """Return the changed settings that full readings have brought meanwhile, and then the changed states."""
+        changes = [replace(change, time_ms=reading.time_ms) for change in self._pending_changes]
         self._pending_changes.clear()
         if before is not None:
-            busy = {job.last.vm for job in self.work.jobs.values() if job.last.kind not in _KEEP_STATE}
-            seen += self._changes.changes(before, reading, busy)
-        return seen
+            busy_vms = {job.last.vm for job in self.work.jobs.values() if job.last.kind not in _JOBS_KEEPING_STATE}
+            changes += self._changes.changes(before, reading, busy_vms)
+        return changes
 
     def _measured_work(self) -> MeasuredWork:
         drains = [
@@ -190,10 +224,10 @@ class Follower:
         jobs = [self.narrator.measured(job) for job in self.work.jobs.values()]
         return MeasuredWork((*self._ended_jobs, *jobs), (*self._ended_drains, *drains))
 
-    def _narrate(
+    def _log_happenings(
         self, happenings: Sequence[tuple[TaskId | None, Happening]]
     ) -> tuple[tuple[Event, ...], tuple[EndedTask, ...]]:
-        """Note the work that has ended, and return an event for each happening and the ended tasks."""
+        """Remember ended work and changes of membership. Returns an event for each happening, and the ended tasks."""
         ended = []
         for task, happening in happenings:
             if isinstance(happening, SeenChange):
@@ -214,42 +248,47 @@ class Follower:
         )
         nodes = {node.id for node in record.nodes}
         drains = (self.narrator.operation(drain.id, drain) for drain in self.work.drains.values())
-        over = tuple(drain.operation for drain in self._ended_drains)
-        operations = Operations(tuple(drain for drain in drains if drain.node in nodes), over)
+        ended_drains = tuple(drain.operation for drain in self._ended_drains)
+        operations = Operations(tuple(drain for drain in drains if drain.node in nodes), ended_drains)
         if not self.work.jobs:
             return replace(record, operations=operations)
         vms = {vm.id: vm for vm in record.vms}
         tasks = []
         for task in map(self.narrator.task, self.work.jobs.values()):
             if task.vm in vms and {task.source, task.target} <= nodes:
+                # Once the VM is on its target, its memory counts there and needs no reservation.
                 has_arrived = vms[task.vm].owner == task.target
                 tasks.append(replace(task, reserved_bytes=0) if has_arrived else task)
                 vms[task.vm] = replace(vms[task.vm], task=task.id)
         return replace(record, operations=operations, tasks=tuple(tasks), vms=tuple(vms.values()))
 
-    def _has_new_gap(self, record: ClusterRecord) -> bool:
-        """Return whether a gap has appeared. One that a full reading didn't close mustn't request another one."""
+    def _note_gaps(self, record: ClusterRecord) -> bool:
+        """Remember the gaps that a full reading could close, and return whether one of them is new.
+
+        Only new ones count, because a gap that stays would otherwise cause one full reading after another.
+        """
         if record.gaps.is_partial:
             return False
-        gaps = {gap for gap in record.gaps.gaps if gap.cause is GapCause.UNANSWERED and gap.topic in _READ_FULLY}
-        if self.gets_new_vms:
+        unanswered = (gap for gap in record.gaps.gaps if gap.cause is GapCause.UNANSWERED)
+        gaps = {gap for gap in unanswered if gap.topic in _TOPICS_OF_FULL_READING}
+        if self.source_reads_new_vms:
             gaps = {gap for gap in gaps if gap.topic is not Topic.VM_DISKS}
-        requested = self._requested_gaps
-        self._requested_gaps = set(gaps)
-        return not gaps <= requested
+        earlier_gaps = self._known_gaps
+        self._known_gaps = set(gaps)
+        return not gaps <= earlier_gaps
 
 
 def _changes_configuration(happening: Happening) -> bool:
     if isinstance(happening, SeenChange):
-        return happening.change in _STALE_AFTER
-    is_job = isinstance(happening, JobOutcome) and happening.kind not in _KEEP_CONFIGURATION
+        return happening.change in _CHANGES_NEEDING_FULL_READING
+    is_job = isinstance(happening, JobOutcome) and happening.kind not in _JOBS_KEEPING_SETTINGS
     return is_job and happening.state is not TaskState.FAILED
 
 
-def _without_first_look(record: ClusterRecord) -> ClusterRecord:
-    """Drop what a lab keeps to report the findings that it has lost since its import.
+def _without_import_snapshot(record: ClusterRecord) -> ClusterRecord:
+    """Return the cluster without the snapshots of its state and its health findings at the import.
 
-    Here, it's the real cluster that has lost them.
+    A lab uses those to point out problems that are only fixed in the lab. Here, they are fixed on the real cluster.
     """
     by_date = tuple(
         replace(reading, packed=replace(reading.details(), health=None).packed()) for reading in record.readings.by_date

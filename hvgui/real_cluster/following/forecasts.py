@@ -1,8 +1,8 @@
 """Forecasts the live migrations and drains that begin on a followed cluster, whoever has started them.
 
-A forecast is a run of the simulation on the reading before the start. Of the reading that shows the start, only a
-`AnnouncedMove` gets here: which VM goes where, and since when. So nothing of the result can enter, even if it's
-known by then.
+A forecast runs the simulation on the last reading before the start. From the reading that shows the start, it only
+gets an `AnnouncedMove`: which VM goes where, and since when. So the real result can't leak into the forecast, even if
+it's already known. The forecast is *fixed*: it's never revised, so that it can be compared with that result.
 """
 
 from __future__ import annotations
@@ -55,7 +55,7 @@ class AnnouncedMove(msgspec.Struct, frozen=True):
 
 
 class FixedForecasts:
-    """A follower's `Forecaster`."""
+    """The `Forecaster` that starts one calculation for the new migrations, and one for each new drain."""
 
     def __init__(
         self, submit: Callable[[Callable[[], Forecasts]], Future[Forecasts]], is_stopped: Callable[[], bool] = bool
@@ -79,15 +79,17 @@ class FixedForecasts:
             running = _announced_moves(follower, [job for job in before.reading.jobs if not job.state.has_ended])
             drained = {follower.ids.node(drain.node) for drain in begun if isinstance(drain, FollowedDrain)}
             waiting = _waiting_vms(follower, before, drained, {move.source for move in new})
-            coming = self._begin(partial(forecast_moves, before.record, new, running, waiting, self._pause))
+            future = self._begin(partial(forecast_moves, before.record, new, running, waiting, self._yield_or_stop))
             for job in jobs:
-                job.coming = coming
+                job.pending_forecast = future
         second = follower.clock.in_ns(before.reading.time_ms) // NANOSECONDS
         for drain in begun:
             if not isinstance(drain, FollowedDrain) or drain.node in silent:
                 continue
             if drain.started_ms - before.reading.time_ms <= MAX_AGE_MS:
-                drain.coming = self._begin(partial(_forecast_drain, before.record, second, drain.node, self._pause))
+                drain.pending_forecast = self._begin(
+                    partial(_forecast_drain, before.record, second, drain.node, self._yield_or_stop)
+                )
 
     def _begin(self, calculate: Callable[[], Forecasts]) -> Future[Forecasts]:
         def guarded() -> Forecasts:
@@ -101,7 +103,7 @@ class FixedForecasts:
 
         return self._submit(guarded)
 
-    def _pause(self) -> None:
+    def _yield_or_stop(self) -> None:
         if self._is_stopped():
             raise _StoppedError
         time.sleep(0)  # The window and the readings don't have to wait for the interpreter's lock.
@@ -146,28 +148,28 @@ def forecast_moves(
     """Return the forecasts of new migrations. Those that are running are repeated from their start."""
     owners = {vm.id: vm.owner for vm in record.vms}
     nodes = {node for move in new for node in (move.source, move.target)}
-    beside = [move for move in running if not nodes.isdisjoint((move.source, move.target))]
-    moves = sorted((move for move in (*beside, *new) if owners.get(move.vm) == move.source), key=_start)
+    concurrent = [move for move in running if not nodes.isdisjoint((move.source, move.target))]
+    moves = sorted((move for move in (*concurrent, *new) if owners.get(move.vm) == move.source), key=_start)
     if not moves:
         return {}
-    nodes.update(node for move in beside for node in (move.source, move.target))
+    nodes.update(node for move in concurrent for node in (move.source, move.target))
     # Without the VMs of other nodes, a large cluster takes no longer than a small one.
     vms = tuple(vm for vm in record.vms if vm.owner in nodes)
     small = replace(record, vms=vms, last_vm_id=-1, load_watch=record.load_watch.only_limits)
-    small = _with_open_targets(small, {move.target for move in moves})
+    small = _with_available_targets(small, {move.target for move in moves})
     world = world_of_moment(small, moves[0].started_ns // NANOSECONDS)
     recorder = _RateRecorder({move.source for move in new})
     deadline = time.thread_time() + MAX_SECONDS_FOLLOWED
     tasks = dict[TaskId, str]()
     for move in moves:
         run.advance_to(world, max(world.now_ns, move.started_ns), recorder)
-        task = _request(world, move.vm, move.target, recorder)
+        task = _request_migration(world, move.vm, move.target, recorder)
         if task is not None and move in new:
             tasks[task] = move.key
     targets = {move.source: move.target for move in new}
     moving = {move.vm for move in moves}
     for vm in [vm for vm in waiting if vm not in moving][: _MAX_WAITING * len(targets)]:
-        _request(world, vm, targets[owners[vm]], recorder)
+        _request_migration(world, vm, targets[owners[vm]], recorder)
 
     def should_stop() -> bool:
         pause()
@@ -178,8 +180,11 @@ def forecast_moves(
     return {key: result for key, result in fixed if result is not None}
 
 
-def _with_open_targets(record: ClusterRecord, targets: set[NodeId]) -> ClusterRecord:
-    """A failback begins at once when its node is resumed or has joined, which the reading before doesn't show yet."""
+def _with_available_targets(record: ClusterRecord, targets: set[NodeId]) -> ClusterRecord:
+    """Return the cluster with these nodes up and connected.
+
+    A failback begins as soon as its node is resumed or has joined, which the reading before doesn't show yet.
+    """
 
     def opened(node: Node) -> Node:
         if node.id not in targets:
@@ -198,7 +203,7 @@ def _start(move: AnnouncedMove) -> int:
     return move.started_ns
 
 
-def _request(world: World, vm: VmId, target: NodeId, recorder: Recorder) -> TaskId | None:
+def _request_migration(world: World, vm: VmId, target: NodeId, recorder: Recorder) -> TaskId | None:
     task = run.apply(world, LiveMigrate(vm, target, queue=True, ignore_affinity_rules=True), recorder).task
     run.advance_to(world, world.now_ns, recorder)
     return task
@@ -228,7 +233,7 @@ def _forecast_of_task(record: ClusterRecord, task: Task, recorder: _RateRecorder
         (at_ns - started_ns, rate) for at_ns, rate in recorder.sent[task.source] if started_ns <= at_ns <= ended_ns
     ]
     return replace(
-        _of_duration(record, in_seconds(ended_ns - started_ns)),
+        _forecast_with_range(record, in_seconds(ended_ns - started_ns)),
         blackout_seconds=round(result.blackout_seconds, 4),
         setup_seconds=round(in_seconds(passes[0].started_ns - started_ns), 3) if passes else 0.0,
         passes=tuple(
@@ -267,10 +272,11 @@ def _forecast_drain(record: ClusterRecord, second: int, name: str, pause: Callab
     # A VM that is off changes its owner without a job, so no reading would count it.
     moved = (task for task in result.tasks if task.state is TaskState.SUCCEEDED and task.kind is not TaskKind.MOVE)
     ends_ms = sorted(((task.ended_ns or 0) - second * NANOSECONDS) // 1_000_000 for task in moved)
-    return {name: replace(_of_duration(record, result.duration_seconds.middle), move_ends_ms=tuple(ends_ms))}
+    return {name: replace(_forecast_with_range(record, result.duration_seconds.middle), move_ends_ms=tuple(ends_ms))}
 
 
-def _of_duration(record: ClusterRecord, seconds: float) -> FixedForecast:
+def _forecast_with_range(record: ClusterRecord, seconds: float) -> FixedForecast:
+    """Return a forecast of this duration with its range, which calibration on past migrations narrows."""
     past = record.past_migrations
     if past.within_share is None:
         seconds = round(seconds, 3)

@@ -19,7 +19,7 @@ from hvgui.real_cluster.following.completing import is_up
 from hvgui.real_cluster.following.copy_course import measured_passes
 
 LOG_WAIT_MS = 12_000
-"""How long a live migration that has succeeded waits for the event log to tell its pause."""
+"""How long a successful live migration waits for the event log to report its blackout."""
 _FORECAST_WAIT_MS = 60_000
 """How long work that has ended waits for the calculation of its forecast."""
 _SAME_START_MS = 2_000
@@ -46,15 +46,15 @@ class FollowedJob:
     vm_name: str
     memory_bytes: int
     seen_ms: int
-    """When a reading had it last."""
+    """The time of the last reading that listed it."""
     points: list[JobPoint] = field(default_factory=list)
     at_once: list[int] = field(default_factory=list)
     """In each reading, how many migrations were leaving its node."""
     blackout_seconds: float | None = None
     end_seen_ms: int | None = None
     forecast: FixedForecast | None = None
-    coming: Future[Forecasts] | None = None
-    """Its forecast, while that is calculated."""
+    pending_forecast: Future[Forecasts] | None = None
+    """The calculation of its forecast, until that is done."""
 
     @property
     def counters(self) -> list[tuple[int, CopyCounters]]:
@@ -104,9 +104,9 @@ def _thinned(points: list[JobPoint], stride: int) -> list[JobPoint]:
     numbers = [0 if point.counters is None else point.counters.pass_number for point in points]
     padded = [-1, *numbers, -1]
     thinned = []
-    for place, point in enumerate(points):
-        is_edge_of_pass = len(set(padded[place : place + 3])) > 1
-        if place % stride == 0 or is_edge_of_pass:
+    for index, point in enumerate(points):
+        is_edge_of_pass = len(set(padded[index : index + 3])) > 1
+        if index % stride == 0 or is_edge_of_pass:
             thinned.append(point)
     return thinned
 
@@ -120,16 +120,16 @@ class FollowedDrain:
     started_ms: int
     """The start of its first migration, if that was before the first reading that showed it."""
     seen_ms: int
-    """That reading, if the drain was still in progress then. Its end isn't put before the event of its start."""
+    """The time of that first reading, or 0 if the drain was already over. Its end is never dated earlier."""
     moved_ms: int = 0
     """When the last of its migrations ended."""
     end: DrainOutcome | None = None
     forecast: FixedForecast | None = None
-    coming: Future[Forecasts] | None = None
+    pending_forecast: Future[Forecasts] | None = None
 
 
 class JobWatch:
-    """Has the jobs and drains that are in progress."""
+    """Tracks the jobs and drains that are in progress."""
 
     def __init__(self, next_id: Callable[[], TaskId]) -> None:
         self.jobs: dict[str, FollowedJob] = {}
@@ -139,41 +139,34 @@ class JobWatch:
         """The node of each ended job that Hyper-V may still list, by key."""
 
     def running(self) -> list[JobOutcome | DrainOutcome]:
-        """Return what is known of the work in progress, for `recall`."""
+        """Return what is known of the work in progress, in the form that `restore_recorded` takes."""
         drains = (
             DrainOutcome(_NO_END_MS, drain.node, drain.started_ms, None, drain.forecast)
             for drain in self.drains.values()
         )
         return [*(job.so_far() for job in self.jobs.values()), *drains]
 
-    def recall(self, later: Iterable[Happening], time_ms: int) -> None:
-        """Give the work in progress at a past moment its forecast, and what had been measured of it by then."""
+    def restore_recorded(self, later: Iterable[Happening], time_ms: int) -> None:
+        """At a past moment, give the running work its forecast and its earlier measurements from its later outcome."""
         jobs = {job.last.vm: job for job in self.jobs.values() if job.last.kind.is_migration}
-        for known in later:
-            if isinstance(known, DrainOutcome):
-                drain = self.drains.get(known.node)
-                if drain is not None and known.started_ms <= time_ms <= known.time_ms:
-                    drain.started_ms = known.started_ms
-                    drain.forecast = known.forecast
-            elif isinstance(known, JobOutcome):
-                job = jobs.get(known.vm)
-                if job is not None and abs(job.last.started_ms - known.started_ms) <= _SAME_START_MS:
-                    earlier = (point for point in known.points if point.elapsed_ms < job.last.elapsed_ms)
+        for outcome in later:
+            if isinstance(outcome, DrainOutcome):
+                drain = self.drains.get(outcome.node)
+                if drain is not None and outcome.started_ms <= time_ms <= outcome.time_ms:
+                    drain.started_ms = outcome.started_ms
+                    drain.forecast = outcome.forecast
+            elif isinstance(outcome, JobOutcome):
+                job = jobs.get(outcome.vm)
+                if job is not None and abs(job.last.started_ms - outcome.started_ms) <= _SAME_START_MS:
+                    earlier = (point for point in outcome.points if point.elapsed_ms < job.last.elapsed_ms)
                     job.points = [*earlier, *job.points]
-                    job.memory_bytes = known.memory_bytes
-                    job.forecast = known.forecast
+                    job.memory_bytes = outcome.memory_bytes
+                    job.forecast = outcome.forecast
 
-    def take(self, reading: LightReading, before: LightReading | None) -> list[FollowedJob | FollowedDrain]:
-        """Note a completed reading, and return what has begun. Call `ended` next."""
-        begun: list[FollowedJob | FollowedDrain] = []
-        earlier: dict[str, NodeReading] = {}
-        if before is not None and before.cluster_answers:
-            earlier = {node.name: node for node in before.nodes}
-        for node in reading.nodes:
-            if node.name not in self.drains and _has_begun_drain(node, earlier.get(node.name)):
-                seen_ms = reading.time_ms if node.drain is DrainState.IN_PROGRESS else 0
-                self.drains[node.name] = FollowedDrain(self._next_id(), node.name, reading.time_ms, seen_ms)
-                begun.append(self.drains[node.name])
+    def on_reading(self, reading: LightReading, before: LightReading | None) -> list[FollowedJob | FollowedDrain]:
+        """Update the work from a completed reading, and return the work that is new. Call `pop_ended` next."""
+        # Drains come first, because the migrations below date their start and end.
+        begun = self._add_new_drains(reading, before)
         node_names = [node.name for node in reading.nodes]
         sent = dict(zip(node_names, reading.loads.node_sent_bytes_per_second.tolist(), strict=True))
         moving = Counter(job.node for job in reading.jobs if job.kind.is_migration and not job.state.has_ended)
@@ -195,6 +188,18 @@ class JobWatch:
                 unexplained[0].blackout_seconds = logged.blackout_seconds
         return begun
 
+    def _add_new_drains(self, reading: LightReading, before: LightReading | None) -> list[FollowedJob | FollowedDrain]:
+        begun: list[FollowedJob | FollowedDrain] = []
+        earlier: dict[str, NodeReading] = {}
+        if before is not None and before.cluster_answers:
+            earlier = {node.name: node for node in before.nodes}
+        for node in reading.nodes:
+            if node.name not in self.drains and _has_begun_drain(node, earlier.get(node.name)):
+                seen_ms = reading.time_ms if node.drain is DrainState.IN_PROGRESS else 0
+                self.drains[node.name] = FollowedDrain(self._next_id(), node.name, reading.time_ms, seen_ms)
+                begun.append(self.drains[node.name])
+        return begun
+
     def _new_job(self, job: JobReading, reading: LightReading, before: LightReading | None) -> FollowedJob:
         name = ""
         memory_bytes = 0
@@ -207,7 +212,7 @@ class JobWatch:
                     memory_bytes = int(assigned)
         return FollowedJob(self._next_id(), job, name, memory_bytes, reading.time_ms)
 
-    def ended(self, reading: LightReading) -> list[tuple[TaskId, JobOutcome | DrainOutcome]]:
+    def pop_ended(self, reading: LightReading) -> list[tuple[TaskId, JobOutcome | DrainOutcome]]:
         """Remove and return what is over. A job on a silent node stays, because nothing is known of it."""
         answering = {node.name for node in reading.nodes if node.silence is None}
         silent = {node.name for node in reading.nodes if node.silence and node.state is not NodeState.DOWN}
@@ -257,11 +262,11 @@ def _note_move(drain: FollowedDrain, job: JobReading, before: LightReading | Non
 
 
 def _awaits_forecast(work: FollowedJob | FollowedDrain, key: str) -> bool:
-    """Take the forecast if it's ready, and return whether it's still to come."""
-    if work.coming is not None and work.coming.done():
-        work.forecast = None if work.coming.cancelled() else work.coming.result().get(key)
-        work.coming = None
-    return work.coming is not None
+    """Store the forecast in `work` if its calculation is done, and return whether it's still running."""
+    if work.pending_forecast is not None and work.pending_forecast.done():
+        work.forecast = None if work.pending_forecast.cancelled() else work.pending_forecast.result().get(key)
+        work.pending_forecast = None
+    return work.pending_forecast is not None
 
 
 def _note_reading(

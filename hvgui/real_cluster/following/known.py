@@ -1,4 +1,4 @@
-"""What is known of a followed cluster. A reading updates what it has read, and nothing else."""
+"""Merges the readings of a followed cluster. Each one replaces what it has read, and leaves the rest as it was."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from hvgui.real_cluster.following.completing import completed
 
 
 class KnownCluster(msgspec.Struct, frozen=True, eq=False):
-    """All readings so far as two that stand on their own. These are what is imported and recorded."""
+    """All readings so far, merged into one full and one light reading. These two are imported and recorded."""
 
     configuration: FullReading | None = None
     states: LightReading | None = None
     vm_readings: tuple[FullReading, ...] = ()
-    """Those of single VMs that are newer than the last reading of everything."""
+    """The readings of single VMs that are newer than the last reading of the whole cluster."""
 
 
 def merged(known: KnownCluster, reading: FullReading | LightReading) -> KnownCluster:
@@ -29,7 +29,7 @@ def merged(known: KnownCluster, reading: FullReading | LightReading) -> KnownClu
     if known.states is not None:
         existing_vms = {vm.id for vm in known.states.vms}
     # A long reading may have passed a VM before a step changed it.
-    newer = tuple(of_vms for of_vms in known.vm_readings if of_vms.time_ms > reading.time_ms)
+    newer = tuple(vm_reading for vm_reading in known.vm_readings if vm_reading.time_ms > reading.time_ms)
     inventory = known.configuration.inventory
     for part in (reading, *newer):
         inventory = merged_inventory(inventory, part.inventory, part.extent, existing_vms)

@@ -19,7 +19,7 @@ _COOLDOWN_MS_PER_MIGRATION = 300
 """A fit takes longer with each known migration, and one more changes it less. So fits become rarer."""
 
 
-class Learning:
+class LiveCalibration:
     """Keeps a follower's configuration calibrated, and with it all forecasts, plans and labs of later moments."""
 
     def __init__(
@@ -31,15 +31,15 @@ class Learning:
         self._imported = follower.configuration
         self._measured: deque[JobOutcome] = deque(maxlen=MAX_MEASURED_MIGRATIONS)
         self._future: Future[ClusterRecord] | None = None
-        self._has_news = False
+        self._has_new_measurements = False
         self._due_ms = 0
 
     def after_full_reading(self) -> None:
         """Add what was measured to the new configuration, unless its import has found that in the recording."""
         self._imported = self._follower.configuration
         self._future = None
-        self._has_news = False
-        self._follower.configuration = _learned(self._imported, self._measured, self._follower.clock.history)
+        self._has_new_measurements = False
+        self._follower.configuration = _recalibrated(self._imported, self._measured, self._follower.clock.history)
 
     def after_light_reading(self) -> None:
         """Begin to calibrate if a migration has ended, and use a result from the next reading on."""
@@ -48,14 +48,19 @@ class Learning:
         jobs = [happening for happening in happenings if isinstance(happening, JobOutcome)]
         ended = [job for job in jobs if has_migrated(job) or has_copied(job)]
         self._measured.extend(ended)
-        self._has_news |= bool(ended)
+        self._has_new_measurements |= bool(ended)
         self._apply_result()
-        if self._has_news and self._future is None and last is not None and last.reading.time_ms >= self._due_ms:
+        if (
+            self._has_new_measurements
+            and self._future is None
+            and last is not None
+            and last.reading.time_ms >= self._due_ms
+        ):
             known_count = len(last.record.past_migrations.migrations)
             self._due_ms = last.reading.time_ms + _COOLDOWN_MS_PER_MIGRATION * known_count
-            learn = partial(_learned, self._imported, tuple(self._measured), self._follower.clock.history)
+            learn = partial(_recalibrated, self._imported, tuple(self._measured), self._follower.clock.history)
             self._future = self._submit(learn)
-            self._has_news = False
+            self._has_new_measurements = False
             self._apply_result()
 
     def _apply_result(self) -> None:
@@ -65,7 +70,7 @@ class Learning:
                 self._follower.configuration = future.result()
 
 
-def _learned(imported: ClusterRecord, measured: Sequence[JobOutcome], clocks: ClockHistory) -> ClusterRecord:
+def _recalibrated(imported: ClusterRecord, measured: Sequence[JobOutcome], clocks: ClockHistory) -> ClusterRecord:
     record = with_measured_migrations(imported, measured, clocks)
     if record is not imported:
         record = calibrated(record)

@@ -99,7 +99,7 @@ def _volume_traffic(record: ClusterRecord, disks: dict[str, DiskLoad], volume_co
 
 
 class _RowsById:
-    """Says where the rows of a reading go in columns by ID."""
+    """Rearranges a reading's values, which are in the order of its rows, into arrays that are indexed by ID."""
 
     def __init__(self, ids: dict[str, int], keys: list[str]) -> None:
         self.count = max(ids.values(), default=-1) + 1

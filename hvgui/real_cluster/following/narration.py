@@ -79,7 +79,7 @@ _LEVELS = {TaskState.FAILED: _ERROR, None: _WARNING}
 
 
 class Narrator:
-    """Gives events their serials. Moments and objects get the window's clock and IDs."""
+    """Makes the window's events, tasks and operations, with its clock and IDs. It numbers the events."""
 
     def __init__(self, clock: WindowClock, ids: StableIds) -> None:
         self._clock = clock
@@ -152,7 +152,7 @@ class Narrator:
         )
 
     def ended_task(self, task: TaskId, outcome: JobOutcome) -> Task:
-        """Return the task of a job that is over. It only has a result if the event log has told the pause."""
+        """Return the task of a job that is over. It only has a result if the event log has reported the blackout."""
         started_ns = self._clock.in_ns(outcome.started_ms)
         ended_ns = self._clock.in_ns(outcome.time_ms)
         result = None
@@ -184,7 +184,7 @@ class Narrator:
     def measured(self, job: FollowedJob) -> MeasuredJob:
         """Return a job in progress with its measurements."""
         title = _title(job.last.kind, job.vm_name, job.last.target)
-        return MeasuredJob(self.task(job), title, job.so_far(), job.last.done_share, job.coming is not None)
+        return MeasuredJob(self.task(job), title, job.so_far(), job.last.done_share, job.pending_forecast is not None)
 
     def measured_end(self, task: TaskId, outcome: JobOutcome) -> MeasuredJob:
         """Return a job that is over with its measurements."""
@@ -249,9 +249,9 @@ def _memory_passes(outcome: JobOutcome, started_ns: int) -> tuple[MemoryPass, ..
     timed = []
     passes = outcome.passes
     started_ns += nanoseconds(outcome.setup_seconds or 0.0)
-    for place, copied in enumerate(passes, start=1):
+    for number, copied in enumerate(passes, start=1):
         ended_ns = started_ns + nanoseconds(copied.seconds)
-        rest_bytes = passes[place].memory_bytes if place < len(passes) else 0
+        rest_bytes = passes[number].memory_bytes if number < len(passes) else 0
         timed.append(
             MemoryPass(copied.number, started_ns, ended_ns, copied.sent_bytes, rest_bytes, copied.memory_bytes)
         )

@@ -50,7 +50,7 @@ class RecordedPast:
         self.ids = ids
         self._opened: Recording | None = None
         self._imported: tuple[int, ClusterRecord] | None = None
-        """The last full reading that was needed. Moving along the timeline mostly stays within one."""
+        """The time and the import of the last full reading that was needed. Nearby moments mostly share it."""
 
     @property
     def recording(self) -> Recording:
@@ -78,7 +78,7 @@ class RecordedPast:
             return KnownCluster(), ClusterRecord()
 
     def latest_happenings(self) -> Sequence[Happening]:
-        """Return the last of all that were recorded."""
+        """Return the newest happenings in the recording."""
         return self.recording.happenings(0, self.recording.last_ms, newest=KEPT_EVENTS)
 
     def moment(self, time_ns: int, running: Sequence[Happening] = ()) -> Moment:
@@ -94,14 +94,14 @@ class RecordedPast:
         if self._imported is None or self._imported[0] != full.time_ms:
             self._imported = (full.time_ms, self.imported(with_earlier_nodes(full, recording)))
         follower = Follower(self.clock, self.ids)
-        follower.take_full(self._imported[1], full.time_ms)
-        events, ended = follower.take_earlier(recording.happenings(0, reading.time_ms, newest=KEPT_EVENTS))
+        follower.on_full_reading(self._imported[1], full.time_ms)
+        events, ended = follower.add_recorded(recording.happenings(0, reading.time_ms, newest=KEPT_EVENTS))
         has_jobs = any(not job.state.has_ended for job in reading.jobs)
         has_drains = any(node.drain is DrainState.IN_PROGRESS for node in reading.nodes)
         later = []
         if has_jobs or has_drains:
             later = recording.happenings(reading.time_ms, reading.time_ms + _LONGEST_WORK_MS)
-        update = follower.take_light(reading, (*running, *later))
+        update = follower.on_light_reading(reading, (*running, *later))
         read_ns = self.clock.in_ns(reading.time_ms)
         opening = Opening(update.record, read_ns, events, recording.origin.cluster, ended)
         return Moment(opening, measured_sample(update.record, reading, read_ns), update.migrations, update.work)

@@ -22,7 +22,7 @@ _PREFIXES = {Level.WARNING: "Warning: ", Level.ERROR: "Error: "}
 
 
 def first_lines(update: Update, follower: Follower, status: FollowingStatus) -> Iterator[str]:
-    """Return what the first reading has found, because events only tell what changes."""
+    """Return lines that sum up the first reading. Later lines are events, which only report changes."""
     reading = update.reading
     running = sum(vm.state is VmState.RUNNING for vm in reading.vms)
     recorded = "" if status.recording is None else f" Recording to {status.recording}."
@@ -86,7 +86,7 @@ def reading_for_programs(update: Update, follower: Follower, status: FollowingSt
 
 
 def _tasks(update: Update, follower: Follower) -> Iterator[JobOutcome | DrainOutcome]:
-    """Yield what has ended, and then what is in progress, as far as it has got. A state of None is unknown."""
+    """Yield the work that has ended, and then the work in progress so far. A state of None means unknown."""
     reading = update.reading
     yield from (happening for happening in update.happenings if not isinstance(happening, SeenChange))
     for drain in follower.work.drains.values():

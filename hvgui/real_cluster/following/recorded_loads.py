@@ -22,7 +22,7 @@ _NOT_RECORDED = {
 }
 
 
-def of_cluster(past: RecordedPast, record: ClusterRecord, from_ns: int, to_ns: int) -> FigureHistory:
+def cluster_figures(past: RecordedPast, record: ClusterRecord, from_ns: int, to_ns: int) -> FigureHistory:
     """Return the loads of the nodes and volumes that a cluster has."""
     history = past.recording.load_history(past.clock.in_ms(from_ns), past.clock.in_ms(to_ns), _MAX_ROWS)
     rows = len(history.time_ms)
@@ -49,7 +49,7 @@ def of_cluster(past: RecordedPast, record: ClusterRecord, from_ns: int, to_ns: i
     )
 
 
-def of_vm(past: RecordedPast, vm: VmId, from_ns: int, to_ns: int) -> VmFigures:
+def vm_figures(past: RecordedPast, vm: VmId, from_ns: int, to_ns: int) -> VmFigures:
     """Return the loads of one VM."""
     guid = past.ids.guid_of(vm)
     history = past.recording.vm_load_history([guid], past.clock.in_ms(from_ns), past.clock.in_ms(to_ns), _MAX_ROWS)
@@ -70,7 +70,7 @@ def of_vm(past: RecordedPast, vm: VmId, from_ns: int, to_ns: int) -> VmFigures:
     )
 
 
-def memory_on(past: RecordedPast, record: ClusterRecord, node: NodeId, from_ns: int, to_ns: int) -> MemoryByVm:
+def memory_by_vm(past: RecordedPast, record: ClusterRecord, node: NodeId, from_ns: int, to_ns: int) -> MemoryByVm:
     """Return the memory that VMs had on a node, wherever they are now."""
     name = next(candidate.name for candidate in record.nodes if candidate.id == node)
     history = past.recording.node_memory_history(name, past.clock.in_ms(from_ns), past.clock.in_ms(to_ns), _MAX_ROWS)

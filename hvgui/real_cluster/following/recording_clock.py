@@ -1,4 +1,7 @@
-"""Puts the readings of a source on the recording's clock, which goes on evenly whatever the computer's clock does."""
+"""The recording's clock, which never goes back, even if somebody sets the computer's clock.
+
+Each reading is converted to it. The `ClockHistory` keeps the differences, so that real times can still be shown.
+"""
 
 from __future__ import annotations
 
@@ -18,9 +21,9 @@ from hvgui.exchange.recording.samples import DAY_MS
 from hvgui.exchange.recording.steady_clock import computer_offset_minutes
 
 MAX_PAUSE_MS = 366 * DAY_MS
-"""A clock that moves on by more is taken to have been set."""
+"""If the computer's clock advances by more than this, it's assumed to have been set."""
 _UNKNOWN_PAUSE_MS = 60_000
-"""Stands for the time between two runs if the clock can't tell it. It's long enough to be a gap."""
+"""The assumed time between two runs of hvgui if the clock is implausible. It's long enough to show as a gap."""
 _TOLERANCE_MS = 1_000
 _REMARKABLE_JUMP_MS = 60_000
 _REMARK_MS = 600_000
@@ -48,7 +51,7 @@ class RecordingClock:
         self._now_ms = first_ms - ahead_ms
         self._computer_offset_minutes = computer_offset_minutes(first_ms)
         if ahead_ms not in (0, history.latest.ahead_ms):
-            self._remark_on(first_ms - history.computer_ms(end_ms), "at the end of the recording")
+            self._set_remark(first_ms - history.computer_ms(end_ms), "at the end of the recording")
         self._set(self._now_ms, history.latest.utc_offset_minutes, ahead_ms)
 
     @property
@@ -59,7 +62,7 @@ class RecordingClock:
         return self._remark
 
     def now_ms(self) -> int:
-        """Return the present moment. It's never earlier than the last one."""
+        """Return the present moment, which never goes back. This also detects jumps of the source's clock."""
         with self._lock:
             source_ms = self._source_ms()
             passed_ms = source_ms - self._source_ahead_ms - self._now_ms
@@ -76,13 +79,13 @@ class RecordingClock:
             self._note_jump(self._now_ms, self._source_ahead_ms - self._source_ahead_before_ms)
             return self._now_ms
 
-    def take_jump(self, jump_ms: int, from_ms: int) -> None:
-        """Note a jump of the computer's clock that the source's clock has left out."""
+    def on_jump(self, jump_ms: int, from_ms: int) -> None:
+        """Note a jump of the computer's clock that the source has already kept out of its own times."""
         with self._lock:
             self.now_ms()
             self._note_jump(from_ms, jump_ms)
 
-    def take_full(self, full: FullReading) -> FullReading:
+    def convert_full(self, full: FullReading) -> FullReading:
         """Return a full reading on this clock, and note the cluster's offset."""
         with self._lock:
             time_ms = self._converted(full.time_ms)
@@ -93,7 +96,7 @@ class RecordingClock:
                 self._set(time_ms, utc_offset_in(full, latest.utc_offset_minutes), latest.ahead_ms)
         return replace(full, time_ms=time_ms)
 
-    def take_light(self, reading: LightReading) -> LightReading:
+    def convert_light(self, reading: LightReading) -> LightReading:
         """Return a light reading on this clock."""
         with self._lock:
             time_ms = self._converted(reading.time_ms)
@@ -111,15 +114,15 @@ class RecordingClock:
             logged=_shifted(reading.logged, later_ms, time_ms),
         )
 
-    def take_logs(self, reading: LogReading) -> LogReading:
+    def convert_logs(self, reading: LogReading) -> LogReading:
         """Return a reading of logs on this clock. Their events keep the times of their nodes."""
         with self._lock:
             time_ms = self._converted(reading.time_ms)
         later_ms = time_ms - reading.time_ms
         return LogReading(time_ms, tuple(excerpt.for_reader_ahead_by(later_ms) for excerpt in reading.excerpts))
 
-    def take_unrecorded(self) -> list[ClockSetting]:
-        """Return the settings since the last call."""
+    def pop_unrecorded(self) -> list[ClockSetting]:
+        """Return the clock settings that are new since the last call."""
         with self._lock:
             settings, self._unrecorded = self._unrecorded, []
         return settings
@@ -147,7 +150,7 @@ class RecordingClock:
     def _note_jump(self, from_ms: int, jump_ms: int) -> None:
         latest = self.history.latest
         self._set(from_ms, latest.utc_offset_minutes, latest.ahead_ms + jump_ms)
-        self._remark_on(jump_ms, "before")
+        self._set_remark(jump_ms, "before")
         self.has_just_jumped = True
 
     def _set(self, time_ms: int, utc_offset_minutes: int, ahead_ms: int) -> None:
@@ -157,19 +160,19 @@ class RecordingClock:
             self.history = self.history.with_setting(setting)
             self._unrecorded.append(setting)
 
-    def _remark_on(self, jump_ms: int, than: str) -> None:
+    def _set_remark(self, jump_ms: int, compared_with: str) -> None:
         if abs(jump_ms) < _REMARKABLE_JUMP_MS:
             return
         amount = format_seconds(round(abs(jump_ms) / 1000))
         if abs(jump_ms) >= 2 * DAY_MS:
             amount = span_text(abs(jump_ms) / DAY_MS)
         direction = "later" if jump_ms > 0 else "earlier"
-        self._remark = f"This computer's clock is {amount} {direction} than {than}. No polls are lost."
+        self._remark = f"This computer's clock is {amount} {direction} than {compared_with}. No polls are lost."
         self._remark_until_ms = self._now_ms + _REMARK_MS
 
 
 def _ahead_after_pause(computer_ms: int, end_ms: int, ahead_before_ms: int) -> int:
-    """Return how far the computer's clock is ahead when a recording is continued. They agree whenever they can."""
+    """Return how far the computer's clock is ahead of a continued recording's: 0, or as before, if that's plausible."""
     if end_ms == 0:
         return 0
     for ahead_ms in (0, ahead_before_ms):

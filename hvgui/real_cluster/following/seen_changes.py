@@ -1,4 +1,4 @@
-"""Finds what has happened between two completed readings. What wasn't answered hasn't changed."""
+"""Finds the changes of states and owners between two completed readings. A missing answer is never a change."""
 
 from __future__ import annotations
 
@@ -36,12 +36,12 @@ class ChangeWatch:
 
     def __init__(self) -> None:
         self._failed: set[str] = set()
-        """VMs whose next start ends a failure."""
-        self._stated_nodes: dict[str, NodeReading] = {}
+        """The VMs that have failed. Their next start is reported as a failover."""
+        self._last_node_states: dict[str, NodeReading] = {}
         """Each node when it last had a state, so that a reading without one hides no change."""
         self._witness_was_online: bool | None = None
         self._listed_nodes: set[str] = set()
-        """Those that have ever listed their VMs. A VM that appears on another one may have been there all along."""
+        """The nodes that have ever listed their VMs. A VM that appears on another node may be an old one."""
 
     def changes(self, before: LightReading, after: LightReading, busy: AbstractSet[str]) -> Iterator[SeenChange]:
         """Yield the changes between two readings. `busy`: the VMs whose jobs explain their moves, starts and stops."""
@@ -60,10 +60,10 @@ class ChangeWatch:
                 yield SeenChange(time_ms, change, vm.id, vm.name, vm.node)
 
     def _changes_of_nodes(self, before: LightReading, after: LightReading) -> Iterator[SeenChange]:
-        self._stated_nodes.update((node.name, node) for node in before.nodes if node.state is not None)
+        self._last_node_states.update((node.name, node) for node in before.nodes if node.state is not None)
         silences = {node.name: node.silence for node in before.nodes}
         for node in after.nodes:
-            last = replace(self._stated_nodes.get(node.name, node), silence=silences.get(node.name, node.silence))
+            last = replace(self._last_node_states.get(node.name, node), silence=silences.get(node.name, node.silence))
             if not before.cluster_answers:
                 last = replace(last, silence=None)  # The event of the connection stands for those that answer again.
             for change in _node_changes(last, node, is_connected=after.cluster_answers):

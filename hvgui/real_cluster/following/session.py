@@ -1,7 +1,11 @@
 """A followed cluster or an opened recording, as the window and the command line use it.
 
-Readings arrive on any thread and are queued. The session's thread turns them into frames like those of a lab, and
-records them. Questions are answered on a simulation that is made of the moment that is shown.
+Readings arrive on any thread and are queued. The session's thread passes them to the `Follower`, records them, and
+sends the window frames like those of a lab. Questions, such as forecasts, are answered on a simulation that is made
+from the moment that is shown. Slow work has threads of its own: reading the recording, forecasts, and incidents.
+
+The parts of the class are, in order: its life cycle, what the real steps use, the handling of readings, incidents,
+frames for the window, questions, and the past.
 """
 
 from __future__ import annotations
@@ -14,7 +18,7 @@ from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Executor, Future, ThreadPoolExecutor, wait
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
+from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
@@ -75,7 +79,7 @@ from hvgui.real_cluster.following.followed_logs import FollowedLogs
 from hvgui.real_cluster.following.follower import Follower, Update
 from hvgui.real_cluster.following.forecasts import FixedForecasts
 from hvgui.real_cluster.following.known import merged
-from hvgui.real_cluster.following.learning import Learning
+from hvgui.real_cluster.following.learning import LiveCalibration
 from hvgui.real_cluster.following.measured_samples import measured_sample
 from hvgui.real_cluster.following.moment_lab import record_for_lab, world_of_moment
 from hvgui.real_cluster.following.past import KEPT_EVENTS, Moment, RecordedPast
@@ -84,17 +88,24 @@ from hvgui.real_cluster.following.recording_clock import RecordingClock
 from hvgui.real_cluster.following.stable_ids import StableIds
 
 LOST_AFTER_MS = 30_000
-"""Without a light reading for so long, the last one no longer counts as the present. Slow readings get more time."""
+"""After this long without a light reading, the connection counts as lost. A cluster that is slow gets more time."""
 _REAL_TIME = Pace(True, 1.0, 1.0)
 _T = TypeVar("_T")
 _log = logging.getLogger(__name__)
 
 RecordingPlace = Callable[[ReadingOrigin], Path]
-"""Returns where to record a cluster, whose name is only known after the first reading. Namesakes get a number."""
+"""Returns where to record a cluster. It's a function because the cluster's name is only known after a reading."""
+
+
+class _ShownState(NamedTuple):
+    """The cluster that the window shows, and its moment. As one value, other threads can read it without a lock."""
+
+    record: ClusterRecord
+    time_ns: int
 
 
 class FollowedSession(ClusterSession):
-    """Call `start`, and wait for `connected` before `opening`."""
+    """The session of a followed cluster or a recording. Call `start`, and wait for `connected` before `opening`."""
 
     def __init__(
         self,
@@ -103,7 +114,7 @@ class FollowedSession(ClusterSession):
         *,
         listener: Callable[[Update], object] | None = None,
     ) -> None:
-        """Without a source, the recording is only shown.
+        """Follow a source and record it. Without a source, the recording is only shown.
 
         Connecting fails if a `recording` that is given as a path can't be written. `listener` gets each update on the
         session's thread, instead of frames for a window.
@@ -140,23 +151,23 @@ class FollowedSession(ClusterSession):
         self._past_thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-recording")
         self._forecast_thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-fixed-forecasts")
         self._incidents: FollowedIncidents | None = None
-        self._learning: Learning | None = None
-        self._running: Sequence[Happening] = ()
+        self._calibration: LiveCalibration | None = None
+        self._running_work: Sequence[Happening] = ()
         """The work in progress at the last reading, in one value for other threads."""
         self._look_requests = NewestOnly()
         self._early_reading: LightReading | None = None
         """The newest light reading before the first full one."""
-        self._heard_ms = self._pause_ms = 0
-        """When the last light reading was taken, and how long after the one before it."""
+        self._last_reading_ms = self._reading_interval_ms = 0
+        """When the last light reading came, and how long after the one before it."""
         self._events: deque[Event] = deque(maxlen=KEPT_EVENTS)
         self._ended: deque[EndedTask] = deque(maxlen=KEPT_EVENTS)
         self._opening = Opening(ClusterRecord(), 0, (), name)
-        self._shown = (self._opening.record, 0)
-        """The window's cluster and its moment, in one value for other threads."""
+        self._shown = _ShownState(self._opening.record, 0)
         self._is_in_past = False
         self._last_moment: Moment | None = None
         """The last moment of an opened recording."""
         self._world: tuple[ClusterRecord, World] | None = None
+        """The simulation for questions, with the record that it was made from."""
 
     @property
     def following(self) -> FollowingStatus:
@@ -282,7 +293,7 @@ class FollowedSession(ClusterSession):
         self.on_end()
         if self._source is not None:
             self._source.close()
-        self._record_logs(self.logs.take_unrecorded())
+        self._record_logs(self.logs.pop_unrecorded())
         if self._recorder is not None:
             self._recorder.close()
         if self._incidents is not None:
@@ -323,6 +334,7 @@ class FollowedSession(ClusterSession):
             fail_future(self.connected, LabError(sentence))
 
     def _begin(self) -> None:
+        """Start the source, or open the recording if there is none."""
         if self._source is not None:
             self._source.start(lambda message: self._inbox.put(partial(self._on_message, message)))
             return
@@ -345,8 +357,8 @@ class FollowedSession(ClusterSession):
         forecaster = FixedForecasts(self._calculate, lambda: self._is_closed)
         self._follower = Follower(clock, self._ids, forecaster)
         self.name = origin.cluster
-        self._follower.gets_new_vms = isinstance(self._source, VmSource)
-        self._learning = Learning(self._follower, self._calculate)
+        self._follower.source_reads_new_vms = isinstance(self._source, VmSource)
+        self._calibration = LiveCalibration(self._follower, self._calculate)
         self._status = replace(
             self._status, cluster=origin.cluster, is_practice=origin.is_practice, local_time=clock.local_time
         )
@@ -379,21 +391,22 @@ class FollowedSession(ClusterSession):
             case FullReading():
                 self._on_full_reading(message)
             case LogReading() if self._clock is not None:
-                self._record_logs(self.logs.take(self._clock.take_logs(message)))
+                self._record_logs(self.logs.add(self._clock.convert_logs(message)))
             case LightReading() if self._follower is None:
                 self._early_reading = message
             case LightReading():
                 self._on_light_reading(message)
 
     def _on_full_reading(self, full: FullReading) -> None:
+        """Merge a full reading into what is known, import and record the result, and pass it to the follower."""
         is_first = self._follower is None
         if is_first:
             self._begin_recording(full)
         else:
             self._check_identity(full)
         if self._clock is not None:
-            full = self._clock.take_full(full)
-            self._note_clock()
+            full = self._clock.convert_full(full)
+            self._publish_clock_changes()
         follower = self.follower
         if is_first and self._past is not None:
             follower.continue_from(*self._ask_past(RecordedPast.last_known).result())
@@ -405,15 +418,15 @@ class FollowedSession(ClusterSession):
         else:
             record = self._past_thread.submit(self._past.imported, full).result()
         follower.known = known  # Not before the import, which may refuse the reading.
-        follower.take_full(record, delivered.time_ms, delivered.extent)
+        follower.on_full_reading(record, delivered.time_ms, delivered.extent)
         if delivered.extent is None:
             self._status = replace(self._status, why_settings_unread="")
-        if self._learning is not None:
-            self._learning.after_full_reading()
+        if self._calibration is not None:
+            self._calibration.after_full_reading()
         if self._recorder is not None:
             self._recorder.add(full)
         if is_first and self._past is not None:
-            events, ended = follower.take_earlier(self._ask_past(RecordedPast.latest_happenings).result())
+            events, ended = follower.add_recorded(self._ask_past(RecordedPast.latest_happenings).result())
             self._events.extend(events)
             self._ended.extend(ended)
         if self._early_reading is not None:
@@ -421,6 +434,7 @@ class FollowedSession(ClusterSession):
             self._on_light_reading(early)
 
     def _begin_recording(self, full: FullReading) -> None:
+        """Set up all that depends on the first full reading: the recording, the clock, and then the follower."""
         if self._source is None:
             return
         origin = self._source.origin
@@ -440,9 +454,9 @@ class FollowedSession(ClusterSession):
         if isinstance(self._source, LogSource):
             self._source.read_logs_after(self.logs.excerpts())
         self._clock = RecordingClock(self._source.now_ms, clocks, full.time_ms, end_ms)
-        time_ms = self._clock.take_full(full).time_ms
+        time_ms = self._clock.convert_full(full).time_ms
         if self._early_jump_ms:
-            self._clock.take_jump(self._early_jump_ms, time_ms)
+            self._clock.on_jump(self._early_jump_ms, time_ms)
         self._create_follower(origin, first_ms or time_ms, self._clock.history, path)
         self._begin_incidents(recorded_ms)
 
@@ -477,13 +491,13 @@ class FollowedSession(ClusterSession):
         if self._clock is None:
             self._early_jump_ms += jump_ms
         else:
-            self._clock.take_jump(jump_ms, (self._heard_ms or self.now_ms()) + 1)
+            self._clock.on_jump(jump_ms, (self._last_reading_ms or self.now_ms()) + 1)
 
-    def _note_clock(self) -> None:
+    def _publish_clock_changes(self) -> None:
         """Record and show what has changed about the computer's clock and the cluster's offset."""
         if self._clock is None:
             return
-        if settings := self._clock.take_unrecorded():
+        if settings := self._clock.pop_unrecorded():
             self.follower.clock.history = self._clock.history
             self._status = replace(self._status, local_time=self.follower.clock.local_time)
             if self._recorder is not None:
@@ -491,23 +505,27 @@ class FollowedSession(ClusterSession):
         self._status = replace(self._status, about_clock=self._clock.remark)
 
     def _on_light_reading(self, reading: LightReading, *, is_real: bool = True) -> None:
+        """Pass a light reading to the follower, the recording and the window.
+
+        `is_real` is false for the empty reading that the session makes up when none has come for too long.
+        """
         follower = self.follower
         if is_real and self._clock is not None:
-            reading = self._clock.take_light(reading)
-            self._note_clock()
+            reading = self._clock.convert_light(reading)
+            self._publish_clock_changes()
         if follower.last is not None:
             # Two readings can fall into one millisecond.
             reading = replace(reading, time_ms=max(reading.time_ms, follower.last.reading.time_ms + 1))
         elif not reading.cluster_answers:
             return
-        update = follower.take_light(reading)
+        update = follower.on_light_reading(reading)
         if is_real:
-            self._pause_ms = reading.time_ms - (self._heard_ms or reading.time_ms)
-            self._heard_ms = reading.time_ms
+            self._reading_interval_ms = reading.time_ms - (self._last_reading_ms or reading.time_ms)
+            self._last_reading_ms = reading.time_ms
             if self._incidents is not None:
-                self._incidents.take(update)
+                self._incidents.on_update(update)
         self._record(update, is_real=is_real)
-        self._running = follower.work.running()
+        self._running_work = follower.work.running()
         self._events.extend(update.events)
         self._ended.extend(update.ended)
         status = replace(self._status, is_connected=reading.cluster_answers)
@@ -522,10 +540,10 @@ class FollowedSession(ClusterSession):
             self._send(update)
         self.on_update(update)
         if self._listener is not None:
-            self._shown = (update.record, follower.clock.in_ns(reading.time_ms))
+            self._shown = _ShownState(update.record, follower.clock.in_ns(reading.time_ms))
             self._listener(update)
-        if self._learning is not None:
-            self._learning.after_light_reading()
+        if self._calibration is not None:
+            self._calibration.after_light_reading()
 
     def _record(self, update: Update, *, is_real: bool) -> None:
         if self._recorder is None:
@@ -541,19 +559,20 @@ class FollowedSession(ClusterSession):
             self._recorder.add(reading)
 
     def _advance_clock(self) -> None:
+        """Detect a lost connection, and keep the window's clock running between readings."""
         if self._source is None or self._follower is None or self._follower.last is None:
             return
         now_ms = self.now_ms()
-        self._note_clock()
-        patience_ms = min(max(LOST_AFTER_MS, 3 * self._pause_ms), 10 * LOST_AFTER_MS)
-        if self._status.is_connected and now_ms - self._heard_ms > patience_ms:
+        self._publish_clock_changes()
+        patience_ms = min(max(LOST_AFTER_MS, 3 * self._reading_interval_ms), 10 * LOST_AFTER_MS)
+        if self._status.is_connected and now_ms - self._last_reading_ms > patience_ms:
             self._on_light_reading(without_answers(now_ms), is_real=False)
         if self._listener is None and not self._is_in_past:
             self._outbox.publish(self._present_ns(), _REAL_TIME, Changes())
         elif self._listener is None:
             self._outbox.timeline(self._timeline())
 
-    # What has happened
+    # Incidents
 
     def _begin_incidents(self, recorded_ms: int) -> None:
         if self._listener is None:
@@ -567,14 +586,14 @@ class FollowedSession(ClusterSession):
         lost_ms = None
         if self._source is not None:
             record = self.follower.configuration
-            if not self._status.is_connected and self.now_ms() - self._heard_ms > LOST_AFTER_MS:
+            if not self._status.is_connected and self.now_ms() - self._last_reading_ms > LOST_AFTER_MS:
                 lost_ms = self.now_ms()
         pending_update = incidents.update_if_due(record, self.logs, lost_ms)
         if self._thread is None:
             incidents.wait_for_update()
         elif pending_update is not None:
             pending_update.add_done_callback(lambda _: self._inbox.put(None))
-        if (what_happened := incidents.take_result()) is not None:
+        if (what_happened := incidents.pop_result()) is not None:
             self._status = replace(self._status, what_happened=what_happened)
             self._outbox.timeline(self._timeline())
 
@@ -588,8 +607,7 @@ class FollowedSession(ClusterSession):
 
     def _timeline(self) -> Timeline:
         if self._is_in_past:
-            _, shown_ns = self._shown
-            return Timeline(0, self.name, self._present_ns(), shown_ns, 0)
+            return Timeline(0, self.name, self._present_ns(), self._shown.time_ns, 0)
         return Timeline(0, self.name, self._present_ns(), None, None)
 
     def _present(self) -> Moment:
@@ -604,7 +622,7 @@ class FollowedSession(ClusterSession):
 
     def _open_with(self, moment: Moment) -> None:
         self._opening = moment.opening
-        self._shown = (moment.opening.record, moment.opening.time_ns)
+        self._shown = _ShownState(moment.opening.record, moment.opening.time_ns)
         self.measured_work = moment.work
         self._outbox.timeline(self._timeline())
         self._send_loads_and_pace(moment)
@@ -612,7 +630,7 @@ class FollowedSession(ClusterSession):
 
     def _show(self, moment: Moment, *, is_past: bool) -> None:
         self._is_in_past = is_past
-        self._shown = (moment.opening.record, moment.opening.time_ns)
+        self._shown = _ShownState(moment.opening.record, moment.opening.time_ns)
         self.measured_work = moment.work
         self._outbox.replace_world(moment.opening, self._timeline())
         self._send_loads_and_pace(moment)
@@ -625,12 +643,13 @@ class FollowedSession(ClusterSession):
         self._outbox.publish(moment.opening.time_ns, pace, Changes())
 
     def _send(self, update: Update) -> None:
-        changes = changes_between(self._shown[0], update.record)
+        """Send the window what has changed, or the whole cluster if `Changes` can't express that."""
+        changes = changes_between(self._shown.record, update.record)
         if changes is None:
             self._show(self._present(), is_past=False)
             return
         time_ns = self.follower.clock.in_ns(update.reading.time_ms)
-        self._shown = (update.record, time_ns)
+        self._shown = _ShownState(update.record, time_ns)
         self.measured_work = update.work
         sample = measured_sample(update.record, update.reading, time_ns)
         self._outbox.publish(self._present_ns(), _REAL_TIME, changes)
@@ -696,7 +715,7 @@ class FollowedSession(ClusterSession):
         """Show the last reading before a moment. Readings go on meanwhile. The future may hold a LabError."""
         answer: Future[None] = Future()
         self._look_requests.offer(answer)
-        lookup = self._ask_past(lambda past: None if answer.done() else past.moment(time_ns, self._running))
+        lookup = self._ask_past(lambda past: None if answer.done() else past.moment(time_ns, self._running_work))
         lookup.add_done_callback(lambda _: self._inbox.put(partial(self._show_past_moment, lookup, answer)))
         self._waiting.add(answer)
         answer.add_done_callback(self._waiting.discard)
@@ -735,17 +754,17 @@ class FollowedSession(ClusterSession):
 
     def figures(self, from_ns: int, to_ns: int, branch: int | None = None) -> Future[FigureHistory]:
         """Return the recorded loads of the nodes and volumes."""
-        record = self._shown[0]
-        until_ns = min(to_ns, self._shown[1])
-        return self._ask_past(lambda past: recorded_loads.of_cluster(past, record, from_ns, until_ns))
+        record = self._shown.record
+        until_ns = min(to_ns, self._shown.time_ns)
+        return self._ask_past(lambda past: recorded_loads.cluster_figures(past, record, from_ns, until_ns))
 
     def vm_figures(self, vm: VmId, from_ns: int, to_ns: int, branch: int | None = None) -> Future[VmFigures]:
         """Return the recorded loads of a VM."""
-        until_ns = min(to_ns, self._shown[1])
-        return self._ask_past(lambda past: recorded_loads.of_vm(past, vm, from_ns, until_ns))
+        until_ns = min(to_ns, self._shown.time_ns)
+        return self._ask_past(lambda past: recorded_loads.vm_figures(past, vm, from_ns, until_ns))
 
     def memory_by_vm(self, node: NodeId, from_ns: int, to_ns: int) -> Future[MemoryByVm]:
         """Return the recorded memory of the VMs that are on a node now."""
-        record = self._shown[0]
-        until_ns = min(to_ns, self._shown[1])
-        return self._ask_past(lambda past: recorded_loads.memory_on(past, record, node, from_ns, until_ns))
+        record = self._shown.record
+        until_ns = min(to_ns, self._shown.time_ns)
+        return self._ask_past(lambda past: recorded_loads.memory_by_vm(past, record, node, from_ns, until_ns))

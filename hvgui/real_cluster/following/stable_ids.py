@@ -28,7 +28,7 @@ _KINDS = (NodeId, VmId, VolumeId)
 
 
 class StableIds:
-    """Hands out an ID for each name, and never another one. Any thread may call it."""
+    """Gives each node, VM and volume an ID that it keeps for the whole session. Any thread may call it."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
@@ -57,7 +57,7 @@ class StableIds:
             return ids.setdefault(key.casefold(), len(ids))
 
     def renumbered(self, record: ClusterRecord) -> ClusterRecord:
-        """Return an imported cluster with these IDs, wherever it has one."""
+        """Return an imported cluster with these IDs in place of the import's, in all of its records."""
         new_ids: _NewIds = {
             NodeId: {node.id: self.node(node.name) for node in record.nodes},
             VmId: {vm.id: self.vm(vm.guid) for vm in record.vms},
@@ -103,7 +103,7 @@ def _ids_by_name(record: ClusterRecord) -> dict[object, dict[str, int]]:
 
 
 def _renumbered_origin(shared: SharedOrigin, old: ClusterRecord, new: ClusterRecord) -> SharedOrigin:
-    """Origins name objects of any kind by plain numbers, so their types don't tell what to renumber."""
+    """Return an origin with new IDs. It has them as plain numbers, so `_renumbering` can't find them by type."""
     pairs = zip(subjects_with(old, shared.input), subjects_with(new, shared.input), strict=True)
     numbers = {subject_of(before): subject_of(after) for before, after in pairs}
     values = sorted(zip((numbers[subject] for subject in shared.subjects), shared.values, strict=True))

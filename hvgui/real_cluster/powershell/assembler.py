@@ -33,7 +33,7 @@ from hvgui.real_cluster.powershell.lines import NodeRow, Part, RoleRow, Rows, Su
 from hvgui.real_cluster.powershell.node_counters import NodeCounters
 from hvgui.real_cluster.powershell.node_jobs import NodeJobs
 from hvgui.real_cluster.powershell.query_failures import unanswered_queries
-from hvgui.real_cluster.powershell.script_questions import ROUND_MS, Heard, ScriptQuestions
+from hvgui.real_cluster.powershell.script_questions import ROUND_MS, ScriptQuestions, TimedAnswer
 from hvgui.real_cluster.powershell.wmi_states import (
     ROLE_FAILED,
     ROLE_IS_QUEUED,
@@ -65,7 +65,7 @@ class _LastKnown(NamedTuple):
 
 
 class Assembler:
-    """Takes each answer as it comes, and makes a reading of the recent ones on request."""
+    """Keeps the newest answers of all computers, and combines the recent ones into a light reading on request."""
 
     def __init__(self, questions: ScriptQuestions) -> None:
         self.names = KnownNames()
@@ -83,11 +83,11 @@ class Assembler:
         self._jobs: dict[str, NodeJobs] = {}
         self._counters: defaultdict[str, NodeCounters] = defaultdict(NodeCounters)
         self._listings: dict[str, dict[str, _Listing]] = {}
-        self._cluster: Heard | None = None
-        self._storage: Heard | None = None
+        self._cluster: TimedAnswer | None = None
+        self._storage: TimedAnswer | None = None
         self._roles_before: dict[str, int | None] = {}
         self._last_known: dict[str, _LastKnown] = {}
-        self._failed: dict[tuple[str, Part], Heard] = {}
+        self._failed: dict[tuple[str, Part], TimedAnswer] = {}
         self._logged: list[LoggedMigration] = []
 
     @property
@@ -103,49 +103,49 @@ class Assembler:
             self._jobs[node] = NodeJobs(node)
         return self._jobs[node]
 
-    def take(self, heard: Heard) -> None:
-        """Note an answer."""
-        node = heard.computer
-        self._failed.pop((node, heard.part), None)
-        if heard.failures:
-            self._failed[node, heard.part] = heard
-        if heard.failure is not None:
+    def on_answer(self, answer: TimedAnswer) -> None:
+        """Store an answer, or its failures."""
+        node = answer.computer
+        self._failed.pop((node, answer.part), None)
+        if answer.failures:
+            self._failed[node, answer.part] = answer
+        if answer.failure is not None:
             return
-        match heard.part:
+        match answer.part:
             case Part.CLUSTER:
-                self._take_cluster(heard)
+                self._on_cluster_answer(answer)
             case Part.STORAGE:
-                self._storage = heard
+                self._storage = answer
             case Part.DOMAIN:
-                self.identity = heard.rows
+                self.identity = answer.rows
             case _:
-                self._take_node_answer(node, heard)
+                self._on_node_answer(node, answer)
 
-    def _take_node_answer(self, node: str, heard: Heard) -> None:
-        match heard.part:
+    def _on_node_answer(self, node: str, answer: TimedAnswer) -> None:
+        match answer.part:
             case Part.STATES:
                 self._listings[node] = {
-                    vm: _Listing(node, clean_text(row.element_name), row, heard.asked_ms)
-                    for row in heard.rows.summaries or ()
+                    vm: _Listing(node, clean_text(row.element_name), row, answer.asked_ms)
+                    for row in answer.rows.summaries or ()
                     if (vm := guid_in(row.vm))
                 }
-                self.jobs_of(node).take_states(heard)
+                self.jobs_of(node).on_states(answer)
             case Part.JOB_OWNERS:
-                self.jobs_of(node).take_owners(heard)
+                self.jobs_of(node).on_owners(answer)
             case Part.CLOCK:
-                self.jobs_of(node).take_clock(heard)
-                self.utc_offset_minutes = next((clock.utc_offset_minutes for clock in heard.rows.clocks or ()), None)
+                self.jobs_of(node).on_clock(answer)
+                self.utc_offset_minutes = next((clock.utc_offset_minutes for clock in answer.rows.clocks or ()), None)
             case Part.GUESTS:
-                self._guests.take_addresses(heard)
+                self._guests.on_addresses(answer)
             case Part.LOADS:
-                self._counters[node].take_loads(heard.rows)
+                self._counters[node].on_loads(answer.rows)
             case Part.TRAFFIC:
-                self._counters[node].take_traffic(heard.rows)
-                self.jobs_of(node).take_copies(heard)
+                self._counters[node].on_traffic(answer.rows)
+                self.jobs_of(node).on_copies(answer)
             case Part.LOG:
                 logging_node = self.jobs_of(node)
                 for jobs in self._jobs.values():
-                    self._logged += jobs.logged(heard.rows.blackouts or (), logging_node, heard.asked_ms)
+                    self._logged += jobs.match_blackouts(answer.rows.blackouts or (), logging_node, answer.asked_ms)
 
     def reading(self, now_ms: int) -> LightReading:
         """Return the state of the cluster by the recent answers."""
@@ -195,27 +195,27 @@ class Assembler:
 
     def _unanswered(self, node_spellings: Mapping[str, str]) -> tuple[UnansweredQuery, ...]:
         queries: list[UnansweredQuery] = []
-        for heard in self._failed.values():
-            queries += unanswered_queries(heard, node_spellings.get(heard.computer.casefold(), ""))
+        for answer in self._failed.values():
+            queries += unanswered_queries(answer, node_spellings.get(answer.computer.casefold(), ""))
         return tuple(queries)
 
-    def _take_cluster(self, heard: Heard) -> None:
+    def _on_cluster_answer(self, answer: TimedAnswer) -> None:
         if self._cluster is not None:
-            if heard.asked_ms < self._cluster.asked_ms <= heard.answered_ms:
+            if answer.asked_ms < self._cluster.asked_ms <= answer.answered_ms:
                 return  # Another node has answered a later question meanwhile.
             self._roles_before = {role.name: role.state for role in self._cluster.rows.roles or ()}
-        self._cluster = heard
-        if removed_roles := self._roles_before.keys() - {role.name for role in heard.rows.roles or ()}:
+        self._cluster = answer
+        if removed_roles := self._roles_before.keys() - {role.name for role in answer.rows.roles or ()}:
             # Another VM may get the name of a role that is gone.
             removed_keys = set(map(str.casefold, removed_roles))
             vm_of_role = {role: vm for role, vm in self.names.vm_of_role.items() if role not in removed_keys}
             self.names = replace(self.names, vm_of_role=vm_of_role)
-        self.nodes = tuple(dict.fromkeys(row.name for row in heard.rows.nodes or ()))
+        self.nodes = tuple(dict.fromkeys(row.name for row in answer.rows.nodes or ()))
 
-    def _recent_rows(self, heard: Heard | None, now_ms: int) -> Rows | None:
-        if heard is None or self._questions.recent(heard.computer, heard.part, now_ms) is None:
+    def _recent_rows(self, answer: TimedAnswer | None, now_ms: int) -> Rows | None:
+        if answer is None or self._questions.recent(answer.computer, answer.part, now_ms) is None:
             return None
-        return heard.rows
+        return answer.rows
 
     def _recent_counters(self, nodes: list[str], part: Part, now_ms: int) -> dict[str, NodeCounters]:
         return {node: self._counters[node] for node in nodes if self._questions.recent(node, part, now_ms)}
@@ -250,7 +250,10 @@ class Assembler:
         return roles
 
     def _vms_by_usual_role_name(self) -> dict[str, str]:
-        """Until the collector has read the roles. Without its role, a failed VM would seem to be merely off."""
+        """Guess the VM of each role by name, until the collector has read the roles.
+
+        Without its role, a failed VM would seem to be merely off.
+        """
         namesakes: defaultdict[str, set[str]] = defaultdict(set)
         for listings in self._listings.values():
             for vm, listing in listings.items():
@@ -261,6 +264,7 @@ class Assembler:
     def _vms(
         self, nodes: tuple[NodeReading, ...], roles: Mapping[str, RoleRow], migrating: Mapping[str, str]
     ) -> tuple[tuple[VmReading, ...], list[SummaryRow | None]]:
+        """Return each VM, judged by its role and by the nodes' listings, and its summary row in the same order."""
         listings_by_vm = self._listings_by_vm(nodes, roles)
         by_name = {node.name.casefold(): node for node in nodes}
         down = {node.name for node in nodes if node.state is NodeState.DOWN}
@@ -289,7 +293,9 @@ class Assembler:
             is_left_failed = state is VmState.CRITICAL and role is not None and role.state == role_before == ROLE_FAILED
             reading = VmReading(vm, "", node_name, state, is_queued, is_left_failed)
             if listing is not None:
-                reading = self._guests.described(replace(reading, name=listing.name), listing.summary, listing.asked_ms)
+                reading = self._guests.with_guest_facts(
+                    replace(reading, name=listing.name), listing.summary, listing.asked_ms
+                )
             vms.append(reading)
             summaries.append(summary)
         self._remember(nodes, vms)

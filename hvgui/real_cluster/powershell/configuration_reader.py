@@ -1,4 +1,4 @@
-"""Runs the collector beside the light readings, and hands over what it has read with the next of them."""
+"""Runs the collector script on threads of its own. Its results are delivered just before the next light reading."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from hvgui.real_cluster.powershell.light_samples import LightSamples
 from hvgui.real_cluster.powershell.vm_reading_plan import VmReadingPlan
 
 STALL_MS = 20_000
-"""Each delivery is imported and recorded. So a later full reading only comes in parts if it stalls for so long."""
+"""After the first full reading, parts are only delivered if the collector stalls this long. Each costs an import."""
 _LONGEST_VM_READING_MS = 120_000
 _FILLED_BY_NODES = ("problems", "hosts", "vms")
 _log = logging.getLogger(__name__)
@@ -35,6 +35,8 @@ class _ClosedError(Exception):
 
 
 class _Collected(NamedTuple):
+    """An inventory or a part of one, as the collector has written it. `extent` is None for the whole cluster."""
+
     began_ms: int
     inventory: JsonObject
     extent: ReadingExtent | None
@@ -85,9 +87,9 @@ class ConfigurationReader:
 
     def readings_before(self, reading: LightReading) -> Iterator[FullReading]:
         """Note a light reading, and yield what is to be delivered before it."""
-        self._samples.take(reading)
+        self._samples.on_reading(reading)
         if self.has_read_all and reading.cluster_answers:
-            self.vm_plan.notice_news(reading, self._assembler.unknown_roles, self._assembler.names)
+            self.vm_plan.request_new_vms(reading, self._assembler.unknown_roles, self._assembler.names)
         vm_readings, self._vm_readings = self._vm_readings, []
         for collected in filter(None, (self._due_part(reading), *vm_readings)):
             inventory = self._samples.added_to(collected.inventory, reading)
@@ -99,6 +101,7 @@ class ConfigurationReader:
             thread.join(timeout=3)
 
     def _due_part(self, reading: LightReading) -> _Collected | None:
+        """Return the full reading, or the part of it, that is to be delivered now, and mark it as delivered."""
         has_rates = not np.isnan(reading.loads.node_cpu_share).all()
         due = None
         if self._undelivered is not None and reading.time_ms >= self._due_ms:

@@ -8,7 +8,7 @@ from hvgui.exchange.inventory.collector import ReadingObstacle, ScriptError
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
 from hvgui.real_cluster.powershell.lines import BadLine, QueryFailure
-from hvgui.real_cluster.powershell.query_failures import REMEDIES, FailureCause, cause_of, windows_words
+from hvgui.real_cluster.powershell.query_failures import REMEDIES, FailureCause, cause_of, windows_reason
 
 _KINDS = {
     ReadingObstacle.NO_POWERSHELL: TroubleKind.NO_POWERSHELL,
@@ -78,7 +78,7 @@ def lost(cluster: str, failure: QueryFailure | None) -> ConnectionTrouble:
         "hvgui keeps trying.",
     )
     if failure is None or cause_of(failure).is_unreached:
-        return trouble  # Those words name each computer that is tried, and would be told again in every round.
+        return trouble  # Windows' message names the computer that was tried, so each round would report a new trouble.
     return _with_reason(trouble, failure)
 
 
@@ -95,4 +95,4 @@ def bad_line(line: BadLine) -> ConnectionTrouble:
 
 
 def _with_reason(trouble: ConnectionTrouble, failure: QueryFailure) -> ConnectionTrouble:
-    return replace(trouble, sentence=f"{trouble.sentence} {windows_words(failure)}".rstrip())
+    return replace(trouble, sentence=f"{trouble.sentence} {windows_reason(failure)}".rstrip())

@@ -1,4 +1,8 @@
-"""Keeps track of how far each node's event logs have been read, and decides when to read on."""
+"""Reads the nodes' Windows event logs incrementally: keeps a bookmark for each log, and turns answers into excerpts.
+
+Each reading opens a remote shell, so a node's logs are usually read every five minutes. For a while after a change
+in the cluster, they are read more often, because they then have its cause.
+"""
 
 from __future__ import annotations
 
@@ -13,99 +17,106 @@ from hvgui.exchange.inventory.format.powershell_json import PsObject
 from hvgui.exchange.inventory.history.incident_logs import excerpt_in
 from hvgui.exchange.recording.live_readings import LightReading
 from hvgui.real_cluster.powershell.lines import Part
-from hvgui.real_cluster.powershell.script_questions import Heard
+from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 
 AFTER_CHANGE_MS = 120_000
-"""Windows logs some events, such as a stop error's code, a while after the node answers again."""
+"""How long after a change the logs are read more often. Some events, such as a stop error's code, are logged late."""
 EAGER_INTERVAL_MS = 30_000
-_SLOWDOWN = 5
+"""The shortest interval between two readings of a node's logs."""
+_PAUSE_FACTOR = 5
+"""The interval is also at least this many times as long as the last reading took, to spare a slow node."""
 
 
 class EventWatch:
-    """Tracks how far each node's event logs have been read.
-
-    Each reading opens a remote shell, so a node is only read often while something happens to it.
-    """
+    """The bookmarks in each node's event logs, and the answers that haven't been turned into excerpts yet."""
 
     def __init__(self) -> None:
         self.has_begun = False
-        self._marks: dict[tuple[str, WindowsLog], str] = {}
-        self._clocks: dict[str, Heard] = {}
-        self._undelivered: list[Heard] = []
-        self._states: dict[str, object] = {}
+        """No logs are read before `begin_after` has set the bookmarks."""
+        self._bookmarks: dict[tuple[str, WindowsLog], str] = {}
+        self._clock_answers: dict[str, TimedAnswer] = {}
+        self._log_answers: list[TimedAnswer] = []
+        self._last_states: dict[str, object] = {}
+        """For each node, the states whose change it would log. They are only compared."""
         self._changed_ms: dict[str, int] = {}
 
     def begin_after(self, known: Iterable[LogExcerpt]) -> None:
-        """Go on from the newest excerpt of each log."""
+        """Start reading each log after the newest of its known excerpts."""
         self.has_begun = True
         for excerpt in sorted(known, key=lambda excerpt: excerpt.until_ms - (excerpt.clock_ahead_ms or 0)):
-            self._mark(excerpt)
+            self._set_bookmark(excerpt)
 
-    def marks_of(self, node: str) -> str:
-        """Return where a node's logs were read last, as the script expects it."""
-        marks = (self._marks.get((node.casefold(), log)) for log in WindowsLog)
-        return ";".join(filter(None, marks))
+    def bookmarks_of(self, node: str) -> str:
+        """Return the bookmarks of a node for the script: `log,record ID,time` for each log, joined by semicolons."""
+        bookmarks = (self._bookmarks.get((node.casefold(), log)) for log in WindowsLog)
+        return ";".join(filter(None, bookmarks))
 
-    def is_urgent(self, last: Heard | None, now_ms: int) -> bool:
-        """Return whether the node that gave this answer is to be read before its usual time."""
-        if last is None or (last.failure is not None and last.failure.is_denied):
+    def is_urgent(self, last_answer: TimedAnswer | None, now_ms: int) -> bool:
+        """Return whether a node's logs are to be read now, ahead of their usual time, because of a recent change."""
+        if last_answer is None or (last_answer.failure is not None and last_answer.failure.is_denied):
             return False
-        pause_ms = max(EAGER_INTERVAL_MS, _SLOWDOWN * (last.answered_ms - last.asked_ms))
-        if now_ms - last.asked_ms < pause_ms:
+        pause_ms = max(EAGER_INTERVAL_MS, _PAUSE_FACTOR * (last_answer.answered_ms - last_answer.asked_ms))
+        if now_ms - last_answer.asked_ms < pause_ms:
             return False
-        return last.asked_ms < self._changed_ms.get(last.computer, 0) + AFTER_CHANGE_MS
+        return last_answer.asked_ms < self._changed_ms.get(last_answer.computer, 0) + AFTER_CHANGE_MS
 
-    def notice_changes(self, reading: LightReading) -> None:
-        """Note which nodes have new events: a VM's change affects its own node, and any other change all nodes."""
-        nodes = {(node.name, node.state, node.silence) for node in reading.nodes}
-        volumes = {(volume.name, volume.state) for volume in reading.volumes}
-        vms: dict[str, list[object]] = {node.name: [] for node in reading.nodes}
+    def detect_changes(self, reading: LightReading) -> None:
+        """Remember when something has changed that a node would log.
+
+        A VM's change is only logged on its own node. That of a node, a volume or the witness can be in any node's log.
+        """
+        node_states = {(node.name, node.state, node.silence) for node in reading.nodes}
+        volume_states = {(volume.name, volume.state) for volume in reading.volumes}
+        vm_states_by_node: dict[str, list[object]] = {node.name: [] for node in reading.nodes}
         for vm in reading.vms:
-            vms.setdefault(vm.node, []).append((vm.id, vm.state, vm.heartbeat))
-        for node, vm_states in vms.items():
-            states = (nodes, volumes, reading.witness_is_online, vm_states)
-            if self._states.get(node, states) != states:
+            vm_states_by_node.setdefault(vm.node, []).append((vm.id, vm.state, vm.heartbeat))
+        for node, vm_states in vm_states_by_node.items():
+            states = (node_states, volume_states, reading.witness_is_online, vm_states)
+            if self._last_states.get(node, states) != states:
                 self._changed_ms[node] = reading.time_ms
-            self._states[node] = states
+            self._last_states[node] = states
 
-    def take(self, heard: Heard) -> None:
-        """Keep an answer if it's about a node's clock or its event logs."""
-        if heard.part is Part.CLOCK and heard.rows.clocks:
-            self._clocks[heard.computer] = heard
-        elif heard.part is Part.EVENTS:
-            self._undelivered.append(heard)
+    def on_answer(self, answer: TimedAnswer) -> None:
+        """Keep an answer if it has a node's clock or its events."""
+        if answer.part is Part.CLOCK and answer.rows.clocks:
+            self._clock_answers[answer.computer] = answer
+        elif answer.part is Part.EVENTS:
+            self._log_answers.append(answer)
 
-    def take_excerpts(self) -> tuple[LogExcerpt, ...]:
-        """Return what was read since the last call."""
+    def pop_excerpts(self) -> tuple[LogExcerpt, ...]:
+        """Return the excerpts that were read since the last call, and move the bookmarks past them."""
         excerpts = []
-        answers = self._undelivered
-        self._undelivered = []
-        for heard in answers:
-            for row in heard.rows.logs or ():
-                excerpt = excerpt_in(PsObject(msgspec.to_builtins(row), "", Findings()), heard.computer)
+        answers = self._log_answers
+        self._log_answers = []
+        for answer in answers:
+            for row in answer.rows.logs or ():
+                # A row has the form of an inventory's `incidentLogs`, so the same code reads it.
+                entry = PsObject(msgspec.to_builtins(row), "", Findings())
+                excerpt = excerpt_in(entry, answer.computer)
                 if excerpt is not None:
-                    self._mark(excerpt)
-                    excerpts.append(replace(excerpt, clock_ahead_ms=self._clock_ahead_ms(heard, excerpt.until_ms)))
+                    self._set_bookmark(excerpt)
+                    excerpts.append(replace(excerpt, clock_ahead_ms=self._clock_ahead_ms(answer, excerpt.until_ms)))
         return tuple(excerpts)
 
-    def _mark(self, excerpt: LogExcerpt) -> None:
-        self._marks[excerpt.key] = f"{excerpt.log.value},{excerpt.last_record_id},{excerpt.until_ms}"
+    def _set_bookmark(self, excerpt: LogExcerpt) -> None:
+        self._bookmarks[excerpt.key] = f"{excerpt.log.value},{excerpt.last_record_id},{excerpt.until_ms}"
 
-    def _clock_ahead_ms(self, heard: Heard, node_ms: int) -> int:
-        """Return how far a node's clock is ahead of the reader's.
+    def _clock_ahead_ms(self, log_answer: TimedAnswer, node_ms: int) -> int:
+        """Return how far a node's clock is ahead of ours. `node_ms` is the node's time in `log_answer`.
 
-        The quick query of the clock is more exact, unless the clock has been set since.
+        The query of the clock is quick, so it gives the better estimate. The slow answer with the logs only corrects
+        that if the two contradict each other, which means that the clock has been set since.
         """
         ahead_ms = 0
-        if clock := self._clocks.get(heard.computer):
-            for row in clock.rows.clocks or ():
-                ahead_ms = _nearest_possible_ms(0, row.time_ms, clock)
-        return _nearest_possible_ms(ahead_ms, node_ms, heard)
+        if clock_answer := self._clock_answers.get(log_answer.computer):
+            for row in clock_answer.rows.clocks or ():
+                ahead_ms = _clamp_offset_ms(0, row.time_ms, clock_answer)
+        return _clamp_offset_ms(ahead_ms, node_ms, log_answer)
 
 
-def _nearest_possible_ms(ahead_ms: int, node_ms: int, heard: Heard) -> int:
-    """Return the clock offset nearest to `ahead_ms` that the answer allows.
+def _clamp_offset_ms(ahead_ms: int, node_ms: int, answer: TimedAnswer) -> int:
+    """Return the clock offset nearest to `ahead_ms` that is consistent with an answer.
 
-    A node has looked at its clock between the question and the answer.
+    The node's clock showed `node_ms` at some moment between the question and the answer, which bounds the offset.
     """
-    return min(max(ahead_ms, node_ms - heard.answered_ms), node_ms - heard.asked_ms)
+    return min(max(ahead_ms, node_ms - answer.answered_ms), node_ms - answer.asked_ms)

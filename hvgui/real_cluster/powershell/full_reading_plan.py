@@ -10,8 +10,8 @@ from hvgui.exchange.inventory.collector import CollectorOptions, OnCollectorStep
 
 _HOUR_MS = 3_600_000
 _HISTORY_EVERY_MS = 24 * _HOUR_MS
-_SHORTEST_REST_MS = 30_000
-_REST_FACTOR = 3
+_SHORTEST_PAUSE_MS = 30_000
+_PAUSE_FACTOR = 3
 """Unless a step waits for one, full readings take at most a quarter of the time."""
 _RETRY_MS = 300_000
 
@@ -38,11 +38,11 @@ class FullReadingPlan:
         """When the reading in progress began."""
         self._with_history = False
         self._ended_ms = 0
-        self._rest_ms = 0
+        self._pause_ms = 0
         self._history_ms: int | None = None
 
     def request(self, *, is_urgent: bool = False) -> None:
-        """Ask for one more reading, as soon as the nodes have had their rest. An urgent one cuts that short."""
+        """Ask for one more reading, after the usual pause since the last one. `is_urgent` shortens that pause."""
         self._is_wanted = True
         self._is_urgent |= is_urgent
 
@@ -50,10 +50,10 @@ class FullReadingPlan:
         """Return the options of a reading that is to begin now, or None if none is due."""
         # A clock that was set back must not postpone it.
         self._ended_ms = min(self._ended_ms, now_ms)
-        debounce_ms = self._rest_ms if self._is_wanted else max(self._rest_ms, _HOUR_MS)
+        pause_ms = self._pause_ms if self._is_wanted else max(self._pause_ms, _HOUR_MS)
         if self._is_urgent and not self._has_failed:
-            debounce_ms = _SHORTEST_REST_MS
-        if self._began_ms is not None or now_ms - self._ended_ms < debounce_ms:
+            pause_ms = _SHORTEST_PAUSE_MS
+        if self._began_ms is not None or now_ms - self._ended_ms < pause_ms:
             return None
         self._is_wanted = False
         self._is_urgent = False
@@ -64,8 +64,8 @@ class FullReadingPlan:
     def end(self, now_ms: int, *, has_succeeded: bool) -> None:
         """Note that the reading in progress is over."""
         took_ms = 0 if self._began_ms is None else now_ms - self._began_ms
-        shortest_rest_ms = _SHORTEST_REST_MS if has_succeeded else _RETRY_MS
-        self._rest_ms = min(max(shortest_rest_ms, _REST_FACTOR * took_ms), _HOUR_MS)
+        shortest_pause_ms = _SHORTEST_PAUSE_MS if has_succeeded else _RETRY_MS
+        self._pause_ms = min(max(shortest_pause_ms, _PAUSE_FACTOR * took_ms), _HOUR_MS)
         self._began_ms = None
         self._ended_ms = now_ms
         self._has_failed = not has_succeeded

@@ -8,32 +8,32 @@ from hvgui.cluster.records.guest_report import GuestHeartbeat, guest_addresses
 from hvgui.cluster.records.vms import VmState
 from hvgui.exchange.recording.live_readings import VmReading
 from hvgui.real_cluster.powershell.lines import SummaryRow
-from hvgui.real_cluster.powershell.script_questions import Heard
+from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 
 _HEARTBEATS = {2: GuestHeartbeat.OK, 6: GuestHeartbeat.ERROR, 12: GuestHeartbeat.NO_CONTACT, 13: GuestHeartbeat.LOST}
 _SAME_START_MS = 30_000
-"""Answers take varying times. A start that moved with them would be recorded and drawn anew in every reading."""
+"""A start time within this of the known one is ignored. Otherwise each reading's jitter would be recorded and drawn."""
 _ADDRESSES_HOLD_MS = 180_000
 
 
 class GuestWatch:
-    """Keeps these facts by VM, so that they follow it to another node."""
+    """Keeps the start time and the IP addresses of each VM, also when it moves to another node."""
 
     def __init__(self) -> None:
         self._started_ms: dict[str, int] = {}
         self._addresses: dict[str, tuple[int, tuple[str, ...]]] = {}
         """The addresses of each VM, with the time of the answer that listed them."""
 
-    def take_addresses(self, heard: Heard) -> None:
+    def on_addresses(self, answer: TimedAnswer) -> None:
         """Note a node's answer about addresses."""
         texts_by_vm: dict[str, list[str]] = {}
-        for adapter in heard.rows.addresses or ():
+        for adapter in answer.rows.addresses or ():
             vm = adapter.id.partition("\\")[2].partition("\\")[0].lower()
             texts_by_vm.setdefault(vm, []).extend(adapter.addresses.split())
         for vm, texts in texts_by_vm.items():
-            self._addresses[vm] = (heard.answered_ms, guest_addresses(texts))
+            self._addresses[vm] = (answer.answered_ms, guest_addresses(texts))
 
-    def described(self, vm: VmReading, summary: SummaryRow, asked_ms: int) -> VmReading:
+    def with_guest_facts(self, vm: VmReading, summary: SummaryRow, asked_ms: int) -> VmReading:
         """Return a VM with what is known of its guest. Its summary was asked for at `asked_ms`."""
         if vm.state is not VmState.RUNNING:
             return vm

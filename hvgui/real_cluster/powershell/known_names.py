@@ -1,4 +1,7 @@
-"""What light readings need from the latest full reading, because it would cost a query for each VM."""
+"""The links from roles to VMs and from VMs to disks, taken from full readings.
+
+Light readings need them to match their rows, and asking WMI for them would cost a query for each VM.
+"""
 
 from __future__ import annotations
 
@@ -24,9 +27,9 @@ class KnownNames(msgspec.Struct, frozen=True):
     utc_offset_minutes: int = 0
     vm_of_role: dict[str, str] = {}
     disks_of_vm: dict[str, frozenset[str]] = {}
-    """Each as its `disk_family`."""
+    """The `disk_family` of each disk, by the ID of its VM."""
     resource_of_volume: dict[str, str] = {}
-    """By the volume's folder, as it's spelled."""
+    """The cluster resource of each volume, by the name of the volume's folder, which isn't case-folded."""
     witness: str = ""
 
     def updated(self, latest: KnownNames) -> KnownNames:

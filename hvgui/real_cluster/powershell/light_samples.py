@@ -19,9 +19,9 @@ class LightSamples:
     def __init__(self) -> None:
         self._assigned_bytes: defaultdict[str, float] = defaultdict(float)
         self._usable_bytes: defaultdict[str, deque[float]] = defaultdict(lambda: deque(maxlen=_KEPT_READINGS))
-        """What each node had assigned plus what it had left. The two are read seconds apart, so the median counts."""
+        """Each node's assigned plus free memory in recent readings. The two are read apart, so the median is used."""
 
-    def take(self, reading: LightReading) -> None:
+    def on_reading(self, reading: LightReading) -> None:
         """Note the memory of each node that answers."""
         self._assigned_bytes.clear()
         for vm, assigned_bytes in zip(reading.vms, reading.loads.vm_assigned_bytes.tolist(), strict=True):

@@ -21,9 +21,9 @@ MAX_LINE_BYTES = 16 * MIB
 _ASK = re.compile(rb'\{"ask":(\d{1,18}),')
 _HRESULT = re.compile(r"0x([0-9a-f]{8})", re.IGNORECASE)
 _DENIED = frozenset((0x80070005, 0x80041003, 0x80338104, 0x80338105, 0x80338106))
-"""Access was denied by Windows, by WMI, and in three forms by WMI behind WinRM."""
+"""The error numbers for "access denied": that of Windows, that of WMI, and three of WMI behind WinRM."""
 _DENIED_IDS = ("AccessDenied,", "System.UnauthorizedAccessException,")
-"""By a remote shell, and by an event log."""
+"""The beginnings of the error IDs with which a remote shell and an event log deny access."""
 
 Milliseconds = Annotated[int, msgspec.Meta(ge=-(2**50), le=2**50)]
 Megabytes = Annotated[int, msgspec.Meta(ge=0, le=2**40)]
@@ -55,7 +55,7 @@ class ScriptQuestion(msgspec.Struct, frozen=True, omit_defaults=True):
     computer: str
     part: Part
     after: str = ""
-    """For events: where each log was read last."""
+    """For `Part.EVENTS`: the bookmarks after which the logs are to be read."""
 
     def line(self) -> bytes:
         """Return it in ASCII, which is the same in every code page."""
@@ -248,7 +248,7 @@ class BlackoutRow(_WmiRow, frozen=True):
 
 
 class EventLogRow(_WmiRow, frozen=True):
-    """What a log has gained, like an entry of an inventory's `incidentLogs`. That reader knows PowerShell's forms."""
+    """The new events of a log, like an entry of an inventory's `incidentLogs`. `excerpt_in` checks the values."""
 
     log_name: Any = None
     complete_from: Any = None
@@ -317,7 +317,7 @@ class BadLine(msgspec.Struct, frozen=True):
     """A line that is skipped."""
 
     fault: str
-    """What is wrong with it, as a sentence's predicate."""
+    """What is wrong with it, such as "is cut off"."""
     ask: int | None
     """The question that it was meant to answer, if its beginning tells."""
 

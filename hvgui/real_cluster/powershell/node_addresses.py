@@ -47,7 +47,7 @@ class NodeAddresses:
         self._send(replace(question, computer=self.address_of(question.computer)))
 
     def asks_again(self, answer: Answer) -> bool:
-        """Note an answer. Returns True if it doesn't count, because its question has gone to the other name."""
+        """Learn from an answer which name works. Returns True if its question was sent again, to the other name."""
         for row in answer.rows.domains or ():
             self._domain = row.domain or self._domain
             self._has_read_domain = True

@@ -32,12 +32,13 @@ class NodeCounters:
         self.disks: tuple[DiskLoad, ...] = ()
         self._disks_by_family: dict[str, DiskLoad] = {}
         self._waits_by_family: dict[str, list[tuple[float, float]]] = {}
+        """For each file of a disk: the seconds that its operations took together, and their number."""
         self.logical_processors = 0
         self._vm_cpu_shares: dict[str, float] = {}
         self._last_load_rows = Rows()
         self._last_traffic_rows = Rows()
 
-    def take_loads(self, rows: Rows) -> None:
+    def on_loads(self, rows: Rows) -> None:
         """Note an answer about processors, memory and disks."""
         before, self._last_load_rows = self._last_load_rows, rows
         self.cpu_share = _cpu_share(_pairs(before.processors, rows.processors))
@@ -56,7 +57,7 @@ class NodeCounters:
                 family, other.bytes_per_second + disk.bytes_per_second, other.iops + disk.iops
             )
 
-    def take_traffic(self, rows: Rows) -> None:
+    def on_traffic(self, rows: Rows) -> None:
         """Note an answer about network adapters."""
         before, self._last_traffic_rows = self._last_traffic_rows, rows
         rates = [_adapter_rates(old, new) for old, new in _pairs(before.adapters, rows.adapters)]
@@ -95,7 +96,7 @@ def _pairs(before: tuple[_Row, ...] | None, after: tuple[_Row, ...] | None) -> I
 
 
 def _growth(old: float | None, new: float | None) -> float:
-    """Return how much a counter of 64 bits has grown. It only falls when it begins again."""
+    """Return how much a counter of 64 bits has grown, or NaN if it's missing or was reset."""
     return nan if old is None or new is None or new < old else new - old
 
 
@@ -140,7 +141,7 @@ def _vm_and_processor(row: ProcessorRow) -> tuple[str, str]:
 
 
 def _free_bytes(balancers: tuple[BalancerRow, ...]) -> float:
-    """Where there are several balancers, only the system's is about all memory."""
+    """Return a node's available memory. Of several balancers, only the system's covers all of it."""
     named = [row for row in balancers if row.name != _TOTAL]
     system_rows = [row for row in named if row.name == "System Balancer" or len(named) == 1]
     if not system_rows or system_rows[0].available_megabytes is None:

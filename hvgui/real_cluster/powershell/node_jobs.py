@@ -12,7 +12,7 @@ from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 from hvgui.exchange.recording.live_readings import CopyCounters, JobReading, LoggedMigration
 from hvgui.real_cluster.powershell.known_names import instance_key
 from hvgui.real_cluster.powershell.lines import BlackoutRow, CopyRow, JobRow
-from hvgui.real_cluster.powershell.script_questions import Heard
+from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 
 JOB_KINDS = {
     12: TaskKind.START,
@@ -53,31 +53,31 @@ class NodeJobs:
         self._logged: set[str] = set()
         self._copies: tuple[CopyRow, ...] = ()
 
-    def take_clock(self, heard: Heard) -> None:
-        """Note the node's time. It was read between question and answer, so only a difference beyond those counts."""
-        for row in heard.rows.clocks or ():
-            self._ahead_ms = max(0, row.time_ms - heard.answered_ms) + min(0, row.time_ms - heard.asked_ms)
+    def on_clock(self, answer: TimedAnswer) -> None:
+        """Note the offset of the node's clock: the smallest that fits a time read between question and answer."""
+        for row in answer.rows.clocks or ():
+            self._ahead_ms = max(0, row.time_ms - answer.answered_ms) + min(0, row.time_ms - answer.asked_ms)
 
-    def take_states(self, heard: Heard) -> None:
+    def on_states(self, answer: TimedAnswer) -> None:
         """Note the jobs that the node lists."""
-        listed = {row.id: row for row in (*(heard.rows.migrations or ()), *(heard.rows.jobs or ()))}
-        is_complete = heard.rows.migrations is not None and heard.rows.jobs is not None
-        self._listed_ms |= dict.fromkeys(listed, heard.answered_ms)
-        rows = listed if is_complete else self._recently_listed(heard.answered_ms) | listed
+        listed = {row.id: row for row in (*(answer.rows.migrations or ()), *(answer.rows.jobs or ()))}
+        is_complete = answer.rows.migrations is not None and answer.rows.jobs is not None
+        self._listed_ms |= dict.fromkeys(listed, answer.answered_ms)
+        rows = listed if is_complete else self._recently_listed(answer.answered_ms) | listed
         self._rows = {job_id: row for job_id, row in rows.items() if row.job_type in JOB_KINDS}
         self._listed_ms = {job_id: self._listed_ms[job_id] for job_id in self._rows}
         self._jobs = {job_id: job for job_id, job in self._jobs.items() if job_id in self._rows}
         self._logged &= self._rows.keys()
 
-    def take_owners(self, heard: Heard) -> None:
+    def on_owners(self, answer: TimedAnswer) -> None:
         """Note which VM each running job works on. Only migrations say so themselves."""
-        owners = {job_id: row.vm for row in heard.rows.job_owners or () for job_id in row.job_ids.split()}
+        owners = {job_id: row.vm for row in answer.rows.job_owners or () for job_id in row.job_ids.split()}
         for job_id in owners.keys() & self._jobs.keys():
             self._jobs[job_id] = replace(self._jobs[job_id], vm=guid_in(owners[job_id]))
 
-    def take_copies(self, heard: Heard) -> None:
+    def on_copies(self, answer: TimedAnswer) -> None:
         """Note the counters of live migrations, for the next reading only."""
-        self._copies = heard.rows.copies or ()
+        self._copies = answer.rows.copies or ()
 
     def readings(self, nodes: Mapping[str, str], vm_names: Mapping[str, str]) -> list[JobReading]:
         """Return the jobs. `nodes` has the nodes by their case-folded names, and `vm_names` this node's VMs by ID."""
@@ -95,7 +95,7 @@ class NodeJobs:
         """Return whether the VM of a running job is unknown."""
         return any(not job.vm and not job.state.has_ended for job in self._jobs.values())
 
-    def unlogged(self, now_ms: int) -> dict[str, JobReading]:
+    def awaiting_blackout(self, now_ms: int) -> dict[str, JobReading]:
         """Return the live migrations that have just succeeded and lack their blackout, by the ID of their job."""
         return {
             job_id: job
@@ -103,11 +103,16 @@ class NodeJobs:
             if job_id not in self._logged and self._has_just_migrated(job, now_ms)
         }
 
-    def logged(self, events: Iterable[BlackoutRow], logging_node: NodeJobs, now_ms: int) -> Iterator[LoggedMigration]:
-        """Yield the blackouts that a node's events add. They go by its clock, and include earlier moves of a VM."""
+    def match_blackouts(
+        self, events: Iterable[BlackoutRow], logging_node: NodeJobs, now_ms: int
+    ) -> Iterator[LoggedMigration]:
+        """Yield the blackouts of this node's recent migrations, each once.
+
+        The events have times by the clock of `logging_node`, and may include earlier migrations of the same VM.
+        """
         by_time = sorted(events, key=lambda event: event.time_ms)
         skew_ms = (logging_node._ahead_ms or 0) - (self._ahead_ms or 0)
-        for job_id, job in self.unlogged(now_ms).items():
+        for job_id, job in self.awaiting_blackout(now_ms).items():
             start_ms = self._rows[job_id].start_ms + skew_ms
             events_of_move = (event for event in by_time if guid_in(event.vm) == job.vm and event.time_ms > start_ms)
             event = next(events_of_move, None)

@@ -1,4 +1,4 @@
-"""The inventory that a window opens with: what the first light reading tells, long before the collector has ended."""
+"""Makes a minimal inventory, the outline, from the first light reading, so that the window can open at once."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ _OLDEST_FUNCTIONAL_LEVEL = 9
 
 
 def name_of_cluster(entered: str, identity: Rows, nodes: Iterable[str]) -> str:
-    """Return the cluster's own name. Empty: only the collector can tell."""
+    """Return the cluster's own name, or an empty text if only the collector can find it."""
     if identity.clusters:
         return clean_text(identity.clusters[0].name)
     name = entered.partition(".")[0].upper()

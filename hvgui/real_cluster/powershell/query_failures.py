@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from hvgui.exchange.inventory.format.powershell_json import clean_text
 from hvgui.exchange.recording.live_readings import UnansweredQuery
 from hvgui.real_cluster.powershell.lines import Part, QueryFailure
-from hvgui.real_cluster.powershell.script_questions import Heard
+from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 from hvgui.real_cluster.powershell.watch_queries import COUNTERS, EVENT_LOGS, WATCH_QUERIES, WatchQuery
 
 _LONGEST_MESSAGE = 600
@@ -29,7 +29,7 @@ class FailureCause(enum.Enum):
 
     @property
     def is_unreached(self) -> bool:
-        """Return whether the query never got to the computer, so that no other one will."""
+        """Return whether the query never reached the computer, so that other queries will fail too."""
         return self in (FailureCause.UNKNOWN_NAME, FailureCause.NOT_TRUSTED, FailureCause.NO_CONNECTION)
 
 
@@ -80,7 +80,7 @@ def cause_of(failure: QueryFailure) -> FailureCause:
 
 
 def is_harmless(query: WatchQuery, failure: QueryFailure) -> bool:
-    """Return whether a sound node fails in this way too."""
+    """Return whether the failure also occurs on a healthy node, which lacks an optional class."""
     return query.is_optional and cause_of(failure) is FailureCause.NO_CLASS
 
 
@@ -104,7 +104,7 @@ def error_id(failure: QueryFailure) -> str:
     return clean_text(failure.id.partition(",")[0])
 
 
-def windows_words(failure: QueryFailure) -> str:
+def windows_reason(failure: QueryFailure) -> str:
     """Return a sentence with Windows' own reason, or nothing if it gave none."""
     reason = clean_text(failure.message, _LONGEST_MESSAGE).rstrip(". ")
     if identifier := error_id(failure):
@@ -114,17 +114,17 @@ def windows_words(failure: QueryFailure) -> str:
     return f"Windows reported: {reason}."
 
 
-def unanswered_queries(heard: Heard, node: str) -> Iterator[UnansweredQuery]:
+def unanswered_queries(answer: TimedAnswer, node: str) -> Iterator[UnansweredQuery]:
     """Yield the failures in an answer. `node` is empty if the cluster's name was asked."""
-    for name, failure in heard.failures.items():
+    for name, failure in answer.failures.items():
         query = WATCH_QUERIES.get(name)
         if query is None or is_harmless(query, failure):
             continue
         if not cause_of(failure).is_unreached:
-            problem = f"The query of {query.wmi_class} failed on {heard.computer}, so hvgui can't show {query.shows}."
-        elif heard.part in (Part.STATES, Part.LOG):
-            problem = f"Can't reach {heard.computer} to read {query.shows}."
+            problem = f"The query of {query.wmi_class} failed on {answer.computer}, so hvgui can't show {query.shows}."
+        elif answer.part in (Part.STATES, Part.LOG):
+            problem = f"Can't reach {answer.computer} to read {query.shows}."
         else:
             continue  # An unreachable computer is reported once, by the question about its states.
-        sentences = filter(None, (problem, windows_words(failure), remedy_for(query, failure)))
+        sentences = filter(None, (problem, windows_reason(failure), remedy_for(query, failure)))
         yield UnansweredQuery(node, query.wmi_class, failure.hresult, " ".join(sentences))

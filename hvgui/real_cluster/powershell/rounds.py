@@ -12,14 +12,14 @@ from hvgui.real_cluster.powershell.assembler import Assembler
 from hvgui.real_cluster.powershell.event_watch import EventWatch
 from hvgui.real_cluster.powershell.lines import Answer, Part, QueryFailure, ScriptQuestion
 from hvgui.real_cluster.powershell.node_addresses import NodeAddresses
-from hvgui.real_cluster.powershell.script_questions import FAST_ROUND_MS, ROUND_MS, Heard, ScriptQuestions
+from hvgui.real_cluster.powershell.script_questions import FAST_ROUND_MS, ROUND_MS, ScriptQuestions, TimedAnswer
 
 _WAIT_SHARE = 0.8
 """The share of its interval for which a round waits for answers. A later answer counts in the next reading."""
 FIRST_WAIT_MS = 20_000
 """A new PowerShell has to load its modules and to connect, and no node is to seem silent because of that."""
 STRAGGLER_MS = 6_000
-"""The very first reading opens the window. It only waits so long after the last node that has listed its VMs."""
+"""The first reading opens the window, so it waits at most this long after the last node that has listed its VMs."""
 _HOSTS_PER_ROUND = 3
 
 
@@ -44,6 +44,7 @@ class Rounds:
         self._began_ms = 0
         self._read_ms = 0
         self._ends_ms: int | None = None
+        """The deadline of the round in progress. None between rounds."""
         self._is_first = True
         self._has_news = False
 
@@ -68,29 +69,29 @@ class Rounds:
         self._ends_ms = None
         self._awaited.clear()
 
-    def take(self, answer: Answer, now_ms: int) -> Heard | None:
-        """Note an answer, and return it with its question unless it's outdated."""
-        if self.addresses.asks_again(answer):
+    def on_answer(self, raw: Answer, now_ms: int) -> TimedAnswer | None:
+        """Pass an answer on, and ask what follows from it. Returns it with its times, or None if it doesn't count."""
+        if self.addresses.asks_again(raw):
             return None
-        self._awaited.discard(answer.ask)
-        heard = self.questions.take(answer, now_ms)
-        if heard is None:
+        self._awaited.discard(raw.ask)
+        answer = self.questions.match_answer(raw, now_ms)
+        if answer is None:
             return None
         self._has_news = True
-        before = self.assembler.cluster_nodes
-        self.assembler.take(heard)
-        self.events.take(heard)
-        if heard.part is Part.STATES and heard.failure is None and self._read_ms == 0 and self._ends_ms is not None:
+        nodes_before = self.assembler.cluster_nodes
+        self.assembler.on_answer(answer)
+        self.events.on_answer(answer)
+        if answer.part is Part.STATES and answer.failure is None and self._read_ms == 0 and self._ends_ms is not None:
             self._ends_ms = min(now_ms + STRAGGLER_MS, self._began_ms + FIRST_WAIT_MS)
-        if heard.part is Part.CLUSTER:
-            self.cluster_failure = heard.failure
-            if heard.failure is None and self._ends_ms is not None and before != self.assembler.cluster_nodes:
+        if answer.part is Part.CLUSTER:
+            self.cluster_failure = answer.failure
+            if answer.failure is None and self._ends_ms is not None and nodes_before != self.assembler.cluster_nodes:
                 # Volumes move when a node fails or is drained, and a new node hasn't been asked yet.
-                self._ask(heard.computer, Part.STORAGE, now_ms, at_once=True)
+                self._ask(answer.computer, Part.STORAGE, now_ms, at_once=True)
                 self._ask_nodes(now_ms)
-            elif heard.failure is not None and heard.computer == self.host:
+            elif answer.failure is not None and answer.computer == self.host:
                 self._ask_next_host(now_ms)
-        return heard
+        return answer
 
     def work(self, now_ms: int) -> LightReading | None:
         """Begin a round if one is due, and return its reading when it's over."""
@@ -106,7 +107,7 @@ class Rounds:
         self._read_ms = now_ms
         self._has_news = False
         self._moving = _moving_nodes(reading)
-        self.events.notice_changes(reading)
+        self.events.detect_changes(reading)
         return reading
 
     def _begin(self, now_ms: int) -> None:
@@ -130,7 +131,7 @@ class Rounds:
         # Which of a move's two nodes logs its blackout isn't documented.
         unlogged: set[str] = set()
         for node in nodes:
-            for job in jobs_of(node).unlogged(now_ms).values():
+            for job in jobs_of(node).awaiting_blackout(now_ms).values():
                 unlogged.update((node, job.target))
         for node in nodes:
             self._ask(node, Part.STATES, now_ms, is_fast=node in self._moving)
@@ -156,7 +157,7 @@ class Rounds:
         is_urgent = self.events.is_urgent(self.questions.last(node, Part.EVENTS), now_ms)
         if question := self.questions.ask(node, Part.EVENTS, now_ms, at_once=is_urgent):
             self._ask(node, Part.CLOCK, now_ms, at_once=is_urgent)
-            self.addresses.send(replace(question, after=self.events.marks_of(node)))
+            self.addresses.send(replace(question, after=self.events.bookmarks_of(node)))
 
     def _ask_next_host(self, now_ms: int) -> None:
         """Turn to another computer, first to nodes that answer. The cluster's name moves when its node fails."""

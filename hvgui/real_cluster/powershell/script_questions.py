@@ -10,9 +10,9 @@ from hvgui.real_cluster.powershell.lines import Answer, Part, QueryFailure, Rows
 
 ROUND_MS = 5_000
 FAST_ROUND_MS = 1_000
-"""For the nodes of a running move."""
+"""The interval for the nodes of a running migration."""
 PATIENCE_MS = 8_000
-"""When an answer is later than this, and twice as late as usual, the one before it no longer counts."""
+"""The last answer goes stale when the next has been due for longer than this, and than twice its usual time."""
 _INTERVALS_MS = {
     Part.CLUSTER: ROUND_MS,
     Part.STATES: ROUND_MS,
@@ -27,16 +27,16 @@ _INTERVALS_MS = {
     Part.EVENTS: 300_000,
 }
 _EVENTS_GRACE_MS = 900_000
-"""A week of events can take long, and no reading waits for them."""
-_SLOWDOWN = 5
+"""The extra time before a question for events counts as hanging. Reading a week of them can take long."""
+_PAUSE_FACTOR = 5
 """A computer spends at most a fifth of its time on a question, unless that would exceed the longest pause."""
 _LONGEST_PAUSE_MS = 60_000
 _DENIED_PAUSE_MS = 60_000
-"""Each refusal can be an entry in the node's security log."""
+"""The pause after access was denied, because each refusal can add an entry to the node's security log."""
 
 
-class Heard(msgspec.Struct, frozen=True, eq=False):
-    """An answer with its question."""
+class TimedAnswer(msgspec.Struct, frozen=True, eq=False):
+    """An answer of the script, with what was asked and the times of question and answer."""
 
     computer: str
     part: Part
@@ -44,19 +44,19 @@ class Heard(msgspec.Struct, frozen=True, eq=False):
     answered_ms: int
     rows: Rows
     failure: QueryFailure | None
-    """Set if nothing in it is usable."""
+    """The reason if nothing in the answer is usable."""
     failures: dict[str, QueryFailure] = {}
-    """By the names of their queries."""
+    """All failed queries by name, also if other queries have succeeded."""
 
 
 @dataclass
-class _Lane:
+class _QuestionSlot:
     """The questions for one part to one computer. Only one of them is open at a time."""
 
     open_since_ms: int | None = None
     is_outdated: bool = False
     """Whether the open question is from before this computer slept."""
-    last: Heard | None = None
+    last: TimedAnswer | None = None
     took_ms: tuple[int, int] = (0, 0)
     """How long the last two answers took. The shorter one counts, so that a single stall doesn't change the pace."""
 
@@ -65,7 +65,7 @@ class _Lane:
             if self.last.failure.is_denied:
                 return _DENIED_PAUSE_MS
             return min(max(interval_ms, ROUND_MS), _LONGEST_PAUSE_MS)
-        return max(interval_ms, min(_SLOWDOWN * min(self.took_ms), _LONGEST_PAUSE_MS))
+        return max(interval_ms, min(_PAUSE_FACTOR * min(self.took_ms), _LONGEST_PAUSE_MS))
 
     def patience_ms(self) -> int:
         return max(PATIENCE_MS, 2 * self.took_ms[1])
@@ -75,7 +75,7 @@ class ScriptQuestions:
     """The open questions and the newest answers, by computer and part."""
 
     def __init__(self) -> None:
-        self._lanes: dict[tuple[str, Part], _Lane] = {}
+        self._slots: dict[tuple[str, Part], _QuestionSlot] = {}
         self._open: dict[int, ScriptQuestion] = {}
         self._count = 0
 
@@ -83,64 +83,66 @@ class ScriptQuestions:
         self, computer: str, part: Part, now_ms: int, *, is_fast: bool = False, at_once: bool = False
     ) -> ScriptQuestion | None:
         """Return a new question, or None if the last one is still open or, without `at_once`, too recent."""
-        lane = self._lanes.setdefault((computer, part), _Lane())
-        if lane.open_since_ms is not None:
+        slot = self._slots.setdefault((computer, part), _QuestionSlot())
+        if slot.open_since_ms is not None:
             return None
-        if lane.last is not None and not at_once:
-            pause_ms = lane.pause_ms(FAST_ROUND_MS if is_fast else _INTERVALS_MS[part])
+        if slot.last is not None and not at_once:
+            pause_ms = slot.pause_ms(FAST_ROUND_MS if is_fast else _INTERVALS_MS[part])
             # Rounds don't begin on the millisecond.
-            if now_ms - lane.last.asked_ms < pause_ms - FAST_ROUND_MS // 2:
+            if now_ms - slot.last.asked_ms < pause_ms - FAST_ROUND_MS // 2:
                 return None
         self._count += 1
-        lane.open_since_ms = now_ms
-        lane.is_outdated = False
+        slot.open_since_ms = now_ms
+        slot.is_outdated = False
         self._open[self._count] = ScriptQuestion(self._count, computer, part)
         return self._open[self._count]
 
-    def take(self, answer: Answer, now_ms: int) -> Heard | None:
-        """Close the question of an answer. Returns None if it wasn't open, or is outdated."""
+    def match_answer(self, answer: Answer, now_ms: int) -> TimedAnswer | None:
+        """Close the question of an answer, and return the two joined. None: it wasn't open, or is outdated."""
         question = self._open.pop(answer.ask, None)
         if question is None:
             return None
-        lane = self._lanes[question.computer, question.part]
-        asked_ms = lane.open_since_ms
-        lane.open_since_ms = None
-        if lane.is_outdated or asked_ms is None:
+        slot = self._slots[question.computer, question.part]
+        asked_ms = slot.open_since_ms
+        slot.open_since_ms = None
+        if slot.is_outdated or asked_ms is None:
             return None
         failure = None
         if not _is_usable(question.part, answer.rows):
             failure = next(iter(answer.failures.values()), _EMPTY)
-        lane.last = Heard(question.computer, question.part, asked_ms, now_ms, answer.rows, failure, answer.failures)
+        slot.last = TimedAnswer(
+            question.computer, question.part, asked_ms, now_ms, answer.rows, failure, answer.failures
+        )
         if failure is None:
-            lane.took_ms = (lane.took_ms[1], now_ms - asked_ms)
-        return lane.last
+            slot.took_ms = (slot.took_ms[1], now_ms - asked_ms)
+        return slot.last
 
-    def last(self, computer: str, part: Part) -> Heard | None:
+    def last(self, computer: str, part: Part) -> TimedAnswer | None:
         """Return the newest answer, whatever its age."""
-        lane = self._lanes.get((computer, part))
-        return None if lane is None else lane.last
+        slot = self._slots.get((computer, part))
+        return None if slot is None else slot.last
 
-    def recent(self, computer: str, part: Part, now_ms: int) -> Heard | None:
+    def recent(self, computer: str, part: Part, now_ms: int) -> TimedAnswer | None:
         """Return the newest answer, if it's usable and the next one isn't overdue."""
-        lane = self._lanes.get((computer, part))
-        if lane is None or lane.last is None or lane.last.failure is not None:
+        slot = self._slots.get((computer, part))
+        if slot is None or slot.last is None or slot.last.failure is not None:
             return None
-        due_ms = lane.open_since_ms
+        due_ms = slot.open_since_ms
         if due_ms is None:
-            due_ms = max(lane.last.answered_ms, lane.last.asked_ms + lane.pause_ms(_INTERVALS_MS[part]))
-        return lane.last if now_ms - due_ms <= lane.patience_ms() else None
+            due_ms = max(slot.last.answered_ms, slot.last.asked_ms + slot.pause_ms(_INTERVALS_MS[part]))
+        return slot.last if now_ms - due_ms <= slot.patience_ms() else None
 
     def open_since_ms(self, computer: str, part: Part) -> int | None:
         """Return when the open question was asked, if there is one."""
-        lane = self._lanes.get((computer, part))
-        return None if lane is None else lane.open_since_ms
+        slot = self._slots.get((computer, part))
+        return None if slot is None else slot.open_since_ms
 
     def is_late(self, computer: str, part: Part, now_ms: int) -> bool:
         """Return whether the open question has taken a whole round longer than usual."""
-        lane = self._lanes.get((computer, part))
-        if lane is None or lane.open_since_ms is None:
+        slot = self._slots.get((computer, part))
+        if slot is None or slot.open_since_ms is None:
             return False
-        return now_ms - lane.open_since_ms >= ROUND_MS + 2 * lane.took_ms[1] - FAST_ROUND_MS // 2
+        return now_ms - slot.open_since_ms >= ROUND_MS + 2 * slot.took_ms[1] - FAST_ROUND_MS // 2
 
     def longest_wait_ms(self, now_ms: int) -> int:
         """Return the age of the oldest open question. One for events only begins to age after a while."""
@@ -156,17 +158,17 @@ class ScriptQuestions:
 
     def outdate(self, now_ms: int) -> None:
         """Forget every answer, also those that are still to come, because the clock has jumped."""
-        for lane in self._lanes.values():
-            lane.last = None
-            if lane.open_since_ms is not None:
-                lane.open_since_ms = now_ms
-                lane.is_outdated = True
+        for slot in self._slots.values():
+            slot.last = None
+            if slot.open_since_ms is not None:
+                slot.open_since_ms = now_ms
+                slot.is_outdated = True
 
     def abandon(self) -> None:
         """Close all questions, because the script has ended."""
         self._open.clear()
-        for lane in self._lanes.values():
-            lane.open_since_ms = None
+        for slot in self._slots.values():
+            slot.open_since_ms = None
 
 
 _EMPTY = QueryFailure(message="The answer is empty")

@@ -33,7 +33,7 @@ from hvgui.real_cluster.powershell.lines import Answer, BadLine, Part, QueryFail
 from hvgui.real_cluster.powershell.outline import name_of_cluster, outline_of
 from hvgui.real_cluster.powershell.rounds import Rounds
 from hvgui.real_cluster.powershell.script_process import OnOutput, RunningScript, ScriptProcess
-from hvgui.real_cluster.powershell.script_questions import Heard
+from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 
 HANG_MS = 120_000
 """The script's own timeouts end every question before this. Only a new process ends one that is stuck."""
@@ -42,7 +42,7 @@ SLEEP_MS = 60_000
 _FIRST_RESTART_MS = 1_000
 _LONGEST_RESTART_MS = 60_000
 _STABLE_MS = 300_000
-"""A PowerShell that has run this long is restarted without the delay that earlier ones have earned."""
+"""After a PowerShell has run this long, the growing delay between restarts is reset."""
 _OLDEST_MAJOR_VERSION = 10
 _KEPT_OUTPUT_BYTES = 8_000
 _log = logging.getLogger(__name__)
@@ -62,10 +62,10 @@ def _start_in_windows_powershell(cluster: str, on_output: OnOutput) -> ScriptPro
 
 
 class PowerShellSource:
-    """A ReadingSource for the cluster with that name, or with a node of that name. Its failures come as Trouble.
+    """The `ReadingSource` for a real cluster, given its name or a node's. Failures arrive as `ConnectionTrouble`.
 
     Tests replace what starts the script, the collector and the clock. With `is_stepped`, the source has no threads, and
-    they call `work`.
+    the test calls `work`.
     """
 
     def __init__(
@@ -106,6 +106,7 @@ class PowerShellSource:
         self._has_full_reading = False
         """Whether one has been delivered, if only an outline. The window is open from then on."""
         self._is_probed = False
+        """Whether the first question about the cluster has succeeded. Rounds only begin after that."""
 
     @property
     def origin(self) -> ReadingOrigin:
@@ -126,19 +127,19 @@ class PowerShellSource:
             self._thread.start()
 
     def read_fully(self, *, is_urgent: bool = False) -> None:
-        """See ReadingSource.read_fully."""
+        """Ask for a full reading. `is_urgent`: a step waits for it."""
         self._inbox.put(partial(self._configuration.full_plan.request, is_urgent=is_urgent))
 
     def read_vm(self, node: str, vm: str) -> None:
-        """See VmSource.read_vm."""
+        """Ask for the settings of one VM, for which a step waits."""
         self._inbox.put(partial(self._configuration.vm_plan.request, node, vm, is_urgent=True))
 
     def read_logs_after(self, known: Sequence[LogExcerpt]) -> None:
-        """See LogSource.read_logs_after."""
+        """Begin to read the event logs, after the excerpts that are known."""
         self._inbox.put(partial(self._rounds.events.begin_after, known))
 
     def address_of(self, node: str) -> str:
-        """See VmSource.address_of."""
+        """Return the name under which this computer reaches a node."""
         return self._rounds.addresses.address_of(node)
 
     def close(self) -> None:
@@ -213,7 +214,7 @@ class PowerShellSource:
         now_ms = self._clock()
         if self._is_reached:
             self._configuration.begin_what_is_due(self._rounds.addresses.address_of(self._rounds.host))
-        if excerpts := self._rounds.events.take_excerpts():
+        if excerpts := self._rounds.events.pop_excerpts():
             self._deliver(LogReading(now_ms, excerpts))
         if self._script is None:
             return
@@ -279,14 +280,14 @@ class PowerShellSource:
             if line.ask is None:
                 return
             line = Answer(line.ask, failures={"": QueryFailure(message=f"PowerShell's answer {line.fault}")})
-        heard = self._rounds.take(line, self._clock())
-        if heard is not None and heard.part is Part.CLUSTER and not self._is_probed:
-            self._on_probe_answer(heard)
+        answer = self._rounds.on_answer(line, self._clock())
+        if answer is not None and answer.part is Part.CLUSTER and not self._is_probed:
+            self._on_probe_answer(answer)
 
-    def _on_probe_answer(self, heard: Heard) -> None:
-        if heard.failure is not None:
-            self._report(troubles.connecting_trouble(self._name, heard.failure))
-        elif any(0 < node.major_version < _OLDEST_MAJOR_VERSION for node in heard.rows.nodes or ()):
+    def _on_probe_answer(self, answer: TimedAnswer) -> None:
+        if answer.failure is not None:
+            self._report(troubles.connecting_trouble(self._name, answer.failure))
+        elif any(0 < node.major_version < _OLDEST_MAJOR_VERSION for node in answer.rows.nodes or ()):
             self._report(troubles.too_old(self._name))
         else:
             self._is_reached = True

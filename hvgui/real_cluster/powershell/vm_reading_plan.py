@@ -17,7 +17,7 @@ _MAX_NEW_VMS = 20
 class VmReadingPlan:
     """Decides when single VMs are read.
 
-    Each node reads what is wanted of it in one run. Whatever that doesn't settle is left to a full reading.
+    One run of the collector reads all wanted VMs of a node. Whatever it doesn't find is left to a full reading.
     """
 
     def __init__(self, full_plan: FullReadingPlan) -> None:
@@ -34,8 +34,8 @@ class VmReadingPlan:
         urgency_by_vm = self._wanted.setdefault(node, {})
         urgency_by_vm[vm] = is_urgent or urgency_by_vm.get(vm, False)
 
-    def notice_news(self, reading: LightReading, unknown_roles: Mapping[str, str], names: KnownNames) -> None:
-        """Ask once for each VM and role that no reading has. `unknown_roles` has the owner of each."""
+    def request_new_vms(self, reading: LightReading, unknown_roles: Mapping[str, str], names: KnownNames) -> None:
+        """Request a reading, once, of each VM and role that is new. `unknown_roles` has the owner of each role."""
         unread = {vm.id: vm for vm in reading.vms if vm.name and vm.id not in names.disks_of_vm}
         wanted = {unread[vm] for vm in unread.keys() - self._noticed_vms}
         self._noticed_vms.update(unread)

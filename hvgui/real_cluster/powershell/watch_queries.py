@@ -19,9 +19,9 @@ class WatchQuery(NamedTuple):
     wmi_class: str
     title: str
     shows: str
-    """Completes "hvgui can't show"."""
+    """What is lost if the query fails. It completes the sentence "hvgui can't show ..."."""
     is_optional: bool = False
-    """Whether a sound node may lack its class."""
+    """Whether a healthy node may lack its class."""
 
 
 WATCH_QUERIES = {

@@ -1,4 +1,7 @@
-"""Decides the state of nodes, VMs and volumes from rows of WMI. A VM has two: its role's, and its summary."""
+"""Derives the states of nodes, VMs and volumes from WMI's numbers.
+
+A clustered VM has two states that can disagree: that of its cluster role, and that in Hyper-V's summary of the VM.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +30,7 @@ _VOLUME_STATES = {
     8: VolumeState.OFFLINE,
 }
 _RESOURCE_IS_ONLINE = {2: True, 3: False, 4: False}
-"""The other states pass, such as while a resource moves."""
+"""By the State of a resource. The other states are transient, such as while it moves."""
 _VM_STATES = {
     **dict.fromkeys((2, 11, 32776, 32777), VmState.RUNNING),
     3: VmState.OFF,
@@ -107,7 +110,7 @@ def vm_state(vm: VmEvidence) -> VmState | None:
 
 
 def _role_state(vm: VmEvidence, role: RoleRow) -> VmState | None:
-    """Return what a role alone tells. It's online for a paused VM too, and offline for a saved one."""
+    """Return a VM's state from its role alone, which is online for a paused VM too, and offline for a saved one."""
     is_unmonitored = vm.owner_state is NodeState.ISOLATED or role.status_information & _ROLE_IS_UNMONITORED
     if is_unmonitored or role.state not in range(ROLE_PENDING + 1):
         return None
@@ -158,7 +161,7 @@ def volume_readings(rows: Rows, names: KnownNames, nodes: Mapping[str, str]) -> 
 
 
 def _volume_state(volume: VolumeRow | None) -> VolumeState | None:
-    """FaultState omits a node that has lost its own path to the disk. Only a full reading tells that."""
+    """Return a volume's state. FaultState doesn't show that one node has lost its path: only a full reading does."""
     if volume is None or volume.fault_state is None:
         return None
     state = _VOLUME_STATES.get(volume.fault_state)

@@ -1,4 +1,7 @@
-"""What the practice cluster consists of: four nodes on a SAN with 48 VMs, and speeds that no inventory tells."""
+"""What the practice cluster consists of: four nodes on a SAN with 48 VMs.
+
+Its true speeds differ from those that forecasts assume, as on a real cluster, so that calibration has an effect.
+"""
 
 from __future__ import annotations
 

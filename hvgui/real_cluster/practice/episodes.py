@@ -1,7 +1,7 @@
 """What other administrators, a backup and bad luck do on the practice cluster, round after round.
 
-Each episode is a generator that yields the seconds to wait. It chooses among what it finds, gives up when a request is
-refused, and takes back what it has changed.
+Each episode is a generator that yields the seconds to wait. It picks a VM or a node at random, gives up when a request
+is refused, and reverts its changes at the end.
 """
 
 from __future__ import annotations

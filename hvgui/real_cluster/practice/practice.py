@@ -45,20 +45,20 @@ class PracticeSource:
 
     @property
     def origin(self) -> ReadingOrigin:
-        """See ReadingSource.origin."""
+        """Return the practice cluster's name and UTC offset."""
         return self._origin
 
     def now_ms(self) -> int:
-        """See ReadingSource.now_ms."""
+        """Return the present moment by the clock of the readings."""
         return self._clock_ms()
 
     def start(self, deliver: Callable[[SourceMessage], None]) -> None:
-        """See ReadingSource.start."""
+        """Start the thread that simulates and delivers readings."""
         self._thread = threading.Thread(target=self._run, args=(deliver,), name="hvgui-practice", daemon=True)
         self._thread.start()
 
     def read_fully(self, *, is_urgent: bool = False) -> None:
-        """See ReadingSource.read_fully."""
+        """Ask for a full reading with the next light one."""
         self._wants_full = True
 
     def apply(self, request_for: Callable[[Cluster], Request]) -> Future[Outcome]:
@@ -70,7 +70,7 @@ class PracticeSource:
         return outcome
 
     def close(self) -> None:
-        """See ReadingSource.close."""
+        """Stop the thread, and cancel the requests that are waiting."""
         self._closed.set()
         if self._thread is not None and self._thread is not threading.current_thread():
             self._thread.join()

@@ -221,7 +221,7 @@ class SimulatedCluster:
             volumes=self._volumes() if has_roles else (),
             witness_is_online=not has_lost_witness(cluster) if has_witness else None,
             jobs=self._jobs.listed(answering),
-            logged=self._jobs.take_logged(answering),
+            logged=self._jobs.pop_logged(answering),
             disks=_disk_loads(sample, running),
             vm_latency_seconds={vm: seconds for vm, seconds in latencies.items() if seconds is not None},
         )

@@ -25,7 +25,7 @@ _WITHOUT_JOB = (TaskKind.FAILOVER, TaskKind.MOVE)
 
 
 class SimulatedJobs(Silent):
-    """The sink of the simulation, which keeps the tasks that have ended."""
+    """The event sink of the simulation. It lists running and recently ended tasks as Hyper-V lists its jobs."""
 
     every_seconds = 0
     ignores_progress = True
@@ -34,12 +34,12 @@ class SimulatedJobs(Silent):
         self.start_ms = start_ms
         """The moment of the simulation's time 0."""
         self.new_events: list[Event] = []
-        """Those that Windows' logs don't have yet."""
+        """The events that haven't been written to the simulated Windows logs yet."""
         self._world = world
         self._instant_ids = count(-1, -1)
         self._finished: list[tuple[Task, JobReading]] = []
         self._unlogged: dict[str, bool] = {}
-        """The live migrations whose pause hasn't been told, by key, and whether a reading has shown their end."""
+        """The live migrations whose blackout isn't logged yet, by key, and whether a reading has shown their end."""
         self._guids: dict[VmId, str] = {}
         """The GUIDs of the VMs of running tasks. They are kept because a canceled import removes its VM."""
 
@@ -48,11 +48,11 @@ class SimulatedJobs(Silent):
         return self.start_ms + time_ns // _NS_PER_MS
 
     def event(self, event: Event) -> None:
-        """See Sink.event."""
+        """Keep an event for the simulated Windows logs."""
         self.new_events.append(event)
 
     def task_ended(self, task: Task) -> None:
-        """See Sink.task_ended."""
+        """Keep the job of a task that has ended, unless its node has lost power."""
         if _has_job(task) and self._world.cluster.nodes[task.source].has_power:
             job = self._job(task)
             self._finished.append((task, job))
@@ -92,8 +92,8 @@ class SimulatedJobs(Silent):
         running = (self._job(task) for task in tasks if _has_job(task) and task.source in answering)
         return (*finished, *running)
 
-    def take_logged(self, answering: Container[NodeId]) -> tuple[LoggedMigration, ...]:
-        """Return each pause once, a reading after the one that has shown the end of its job."""
+    def pop_logged(self, answering: Container[NodeId]) -> tuple[LoggedMigration, ...]:
+        """Return each blackout once, one reading after the end of its job, as a real event log lags behind."""
         logged = []
         for task, job in self._finished:
             if job.key not in self._unlogged or task.source not in answering or task.result is None:

@@ -22,6 +22,7 @@ from hvgui.requests.vms.import_script import REMOVE_PLANNED_VM
 MAX_STEPS_AT_ONCE = 20
 """Each has a PowerShell of its own, and all have to reach their commands within two minutes."""
 _COMMAND = re.compile(r"\b(?!(?:Get|Where|ForEach|Select|Confirm)-)[a-z]+-[a-z]\w+", re.IGNORECASE)
+"""Matches the commands that may change something: all but those with a verb that is known to be harmless."""
 _FORCING = re.compile(r" -(?:TurnOff|Force|Save)", re.IGNORECASE)
 
 
@@ -31,11 +32,18 @@ def objections(request: Request, cluster: Cluster) -> tuple[Problem, ...]:
         return (only_as_runbook("do this"),)
     problems = request.check(cluster)
     # Nothing on a VM shows whether Azure Arc manages it.
-    arc = tuple(Problem(ARC_CODE, problem.message, problem.remedy) for problem in problems if problem.code == ARC_CODE)
+    arc_problems = tuple(
+        Problem(ARC_CODE, problem.message, problem.remedy) for problem in problems if problem.code == ARC_CODE
+    )
     if refused := blockers(problems):
         return refused
     limits = kind_for(request).limits(request, cluster)
-    return (*arc, *limits, *_unanswered(request, cluster), *_unread(request, cluster))
+    return (
+        *arc_problems,
+        *limits,
+        *_silent_node_problems(request, cluster),
+        *_unread_settings_problems(request, cluster),
+    )
 
 
 def why_not_together(requests: Sequence[Request], cluster: Cluster) -> str:
@@ -57,7 +65,7 @@ def why_not_together(requests: Sequence[Request], cluster: Cluster) -> str:
     return ""
 
 
-def _unanswered(request: Request, cluster: Cluster) -> Iterator[Problem]:
+def _silent_node_problems(request: Request, cluster: Cluster) -> Iterator[Problem]:
     involved = kind_for(request).nodes_of(request, cluster)
     for node_id in sorted(involved):
         node = cluster.nodes.get(node_id)
@@ -67,7 +75,7 @@ def _unanswered(request: Request, cluster: Cluster) -> Iterator[Problem]:
             yield Problem("no-answer", f"{node.name} doesn't answer, or isn't up.", "Wait until it's back.")
 
 
-def _unread(request: Request, cluster: Cluster) -> Iterator[Problem]:
+def _unread_settings_problems(request: Request, cluster: Cluster) -> Iterator[Problem]:
     vm = kind_for(request).vm_of(request, cluster)
     if vm is None:
         return

@@ -1,4 +1,4 @@
-"""What speaks against a step although its own checks pass. Its dialog and its confirmation both ask here."""
+"""Warnings about a step that passes its own checks, shared by its dialog and its confirmation."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ def migrations_on(nodes: set[NodeId], cluster: Cluster) -> set[TaskId]:
 
 
 def other_migrations_warning(requests: Iterable[Request], cluster: Cluster) -> str:
-    """Return that the forecast leaves out migrations for which these steps may wait, or nothing."""
+    """Return a warning if these steps may wait for migrations that their forecast leaves out, or an empty text."""
     nodes: set[NodeId] = set()
     for request in requests:
         kind = kind_for(request)
@@ -63,14 +63,14 @@ def earlier_step_warning(earlier: CarriedStep) -> str:
 
 
 def before_a_step(rating: Rating) -> Rating:
-    """Elsewhere, what isn't known is gray. Right before a real change, that would look harmless."""
+    """Return the rating to show before a real change. Unknown becomes a warning, because gray would look harmless."""
     if rating is Rating.UNKNOWN:
         return Rating.WARNING
     return rating
 
 
 def no_better_than_afterward(brief: Brief, afterward: StatedVerdict | None) -> Brief:
-    """Return an answer whose color is no better than the verdict on the failure of a node after the step."""
+    """Return a summary that adds the verdict on a node failure after the step, if that is rated worse."""
     if afterward is None:
         return brief
     rating = before_a_step(afterward.rating)

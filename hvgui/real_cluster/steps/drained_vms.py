@@ -19,8 +19,8 @@ class DrainedVms:
         self._last = ClusterRecord()
         self._last_ms = 0
 
-    def take(self, record: ClusterRecord, time_ms: int) -> None:
-        """Note the cluster after a reading that it has answered."""
+    def on_reading(self, record: ClusterRecord, time_ms: int) -> None:
+        """Update the paused nodes from a reading in which the cluster has answered."""
         if time_ms - self._last_ms > _MAX_GAP_MS:
             # A node may have been resumed and drained again meanwhile.
             self.by_node.clear()

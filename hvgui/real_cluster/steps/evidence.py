@@ -40,7 +40,7 @@ def reached_if(is_reached: bool) -> StepEvidence:
 
 
 class GoalInReading:
-    """The objects of a goal, as a completed light reading and the known configuration have them."""
+    """A step's goal, with its VM and node looked up in a completed light reading, and the known configuration."""
 
     def __init__(self, goal: StepGoal, reading: LightReading, configuration: ClusterRecord) -> None:
         self.goal = goal

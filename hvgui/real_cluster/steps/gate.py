@@ -1,4 +1,9 @@
-"""The one way by which a step reaches a cluster: allowed by name, freshly checked, recorded first, and sent once."""
+"""The only way by which a step reaches a real cluster.
+
+1. `allow`: the user types the cluster's name, once in a session.
+2. `prepare`: the request is checked and forecast on a fresh reading. That gives a proposal for the user to confirm.
+3. `send`: the checks are repeated on the newest reading. The step is written to the recording, and then sent once.
+"""
 
 from __future__ import annotations
 
@@ -28,10 +33,10 @@ from hvgui.real_cluster.steps.kinds.catalogue import kind_for, kind_of
 from hvgui.real_cluster.steps.outdating import ForecastBasis, is_no_worse
 from hvgui.real_cluster.steps.proposal import (
     StepProposal,
-    as_read,
     proposal_from_state,
     proposal_without_forecast,
     requests_in,
+    with_live_facts,
 )
 from hvgui.real_cluster.steps.senders import StepSender, signed_in_user
 from hvgui.real_cluster.steps.step_list import CarriedStep
@@ -44,7 +49,7 @@ MAX_FORECAST_AGE_MS = 120_000
 NOT_ALLOWED = "Changes aren't allowed on this cluster. Select Allow changes first."
 
 
-class _Basis(NamedTuple):
+class _ProposalBasis(NamedTuple):
     """What a proposal was made from."""
 
     proposal: StepProposal
@@ -64,7 +69,7 @@ class _ProposalQuery(NamedTuple):
 
 
 class ChangeGate:
-    """Create it before its session starts.
+    """Checks and sends the steps of a followed session. Create it before the session starts.
 
     Public methods may be called from any thread, and their futures may hold a LabError with the reason. Only the window
     creates one, so that commands and programs can't change a cluster.
@@ -80,9 +85,10 @@ class ChangeGate:
         self._journal = StepJournal(session, sender.find)
         self._drained_vms = DrainedVms()
         self._preparing: list[tuple[int, _ProposalQuery]] = []
+        """The queries that wait for the next reading, each with the time at which it was made."""
         self._newest: Future[StepProposal] | None = None
-        self._unsent: _Basis | None = None
-        """Only the newest proposal can be sent."""
+        self._unsent: _ProposalBasis | None = None
+        """The newest proposal, which is the only one that can be sent."""
         session.on_update = self._on_update
         session.on_end = self._close
 
@@ -123,7 +129,7 @@ class ChangeGate:
         return self._post(answer, partial(self._confirm, proposal, answer))
 
     def stop_waiting(self, step_id: str) -> None:
-        """Call an open step unknown, so that its object takes others again. Nothing is sent, and its script goes on."""
+        """Mark an open step as unknown, so that it no longer blocks others. Nothing is sent, and its script goes on."""
         self._session.post(partial(self._journal.stop_waiting, step_id))
 
     def _post(self, answer: Future[_T], work: Callable[[], None]) -> Future[_T]:
@@ -140,12 +146,12 @@ class ChangeGate:
         for answer in list(self._unanswered):
             answer.cancel()
         self._sender.close()
-        self._journal.hear_results()
+        self._journal.record_results()
 
     def _on_update(self, update: Update) -> None:
         if update.reading.cluster_answers:
-            self._drained_vms.take(update.record, update.reading.time_ms)
-        self._journal.take(update)
+            self._drained_vms.on_reading(update.record, update.reading.time_ms)
+        self._journal.on_update(update)
         preparing, self._preparing = self._preparing, []
         for asked_ms, query in preparing:
             if update.reading.time_ms < asked_ms:
@@ -167,10 +173,10 @@ class ChangeGate:
         if why_not := why_not_together(requests, cluster):
             raise LabError(why_not)
         for request in requests:
-            self._require_read(request, cluster)
+            self._require_settings_read(request, cluster)
         return last, cluster
 
-    def _require_read(self, request: Request, cluster: Cluster) -> None:
+    def _require_settings_read(self, request: Request, cluster: Cluster) -> None:
         # The window opens before the settings are read. Until then, they are assumed or those of a recording.
         kind = kind_for(request)
         if not kind.is_forecast:
@@ -194,7 +200,7 @@ class ChangeGate:
             return sys.maxsize
         return abs(self._session.now_ms() - time_ms)
 
-    def _require_free(self, proposal: StepProposal, cluster: Cluster) -> None:
+    def _require_no_step_in_the_way(self, proposal: StepProposal, cluster: Cluster) -> None:
         for earlier in steps_in_the_way(proposal.requests, cluster, self.steps):
             title = earlier.sent.title
             if earlier.is_open:
@@ -217,11 +223,11 @@ class ChangeGate:
         if kind.is_forecast:
             self._preparing.append((self._session.now_ms(), query))
         else:
-            self._offer(query, last, cluster, proposal_without_forecast(query.requests, cluster))
+            self._finish_proposal(query, last, cluster, proposal_without_forecast(query.requests, cluster))
 
     def _forecast(self, query: _ProposalQuery) -> None:
         last, cluster = self._checked_reading(query.requests, is_preview=query.is_preview)
-        self._simulate(query.requests, query.values, query.answer, partial(self._offer, query, last, cluster))
+        self._simulate(query.requests, query.values, query.answer, partial(self._finish_proposal, query, last, cluster))
 
     def _simulate(
         self,
@@ -243,13 +249,14 @@ class ChangeGate:
 
         calculation.add_done_callback(lambda _: self._session.post(on_calculated))
 
-    def _offer(self, query: _ProposalQuery, last: Update, cluster: Cluster, proposal: StepProposal) -> None:
-        self._require_free(proposal, cluster)
-        proposal = as_read(proposal, cluster)
+    def _finish_proposal(self, query: _ProposalQuery, last: Update, cluster: Cluster, proposal: StepProposal) -> None:
+        """Answer a query with its finished proposal, and make that the one that can be sent, unless it's a preview."""
+        self._require_no_step_in_the_way(proposal, cluster)
+        proposal = with_live_facts(proposal, cluster)
         remarks = (*self._warnings(proposal, cluster), *proposal.step.remarks)
         proposal = replace(proposal, step=replace(proposal.step, remarks=remarks))
         if not query.is_preview and query.answer is self._newest and not query.answer.cancelled():
-            self._unsent = _Basis(proposal, last.reading.time_ms, cluster, query.values, last.configuration)
+            self._unsent = _ProposalBasis(proposal, last.reading.time_ms, cluster, query.values, last.configuration)
         resolve_future(query.answer, proposal)
 
     def _warnings(self, proposal: StepProposal, cluster: Cluster) -> Iterator[str]:
@@ -263,7 +270,7 @@ class ChangeGate:
             yield earlier_step_warning(earlier)
 
     def _has_begun_present_pause(self, step: CarriedStep) -> bool:
-        """Since an earlier drain, somebody else may have resumed the node and drained it again."""
+        """Return whether this step caused its node's present pause. Somebody else may have drained it again since."""
         paused_ms = self._drained_vms.paused_since_ms.get(step.sent.goal.node)
         if paused_ms is None or step.end is None or step.state is not RealStepState.DONE:
             return False
@@ -272,6 +279,7 @@ class ChangeGate:
     # Sending
 
     def _confirm(self, proposal: StepProposal, answer: Future[str]) -> None:
+        """Send a proposal. If the cluster has changed in a way that may be harmless, forecast it again first."""
         basis = self._unsent
         if basis is None or basis.proposal is not proposal:
             raise LabError("Nothing was sent, because this step has been sent or replaced. Prepare it again.")
@@ -279,7 +287,7 @@ class ChangeGate:
         last, cluster, change = self._recheck(basis)
 
         def send_if_harmless(fresh: StepProposal) -> None:
-            if not is_no_worse(as_read(fresh, cluster), proposal):
+            if not is_no_worse(with_live_facts(fresh, cluster), proposal):
                 raise _outdated_by(change)
             newest, _, _ = self._recheck(basis)  # The forecast has taken a moment.
             self._send(proposal, newest.record, answer)
@@ -289,8 +297,8 @@ class ChangeGate:
         else:
             self._send(proposal, last.record, answer)
 
-    def _recheck(self, basis: _Basis) -> tuple[Update, Cluster, str]:
-        """Go through all guards. Return the last reading, and a clause on a change that may be harmless."""
+    def _recheck(self, basis: _ProposalBasis) -> tuple[Update, Cluster, str]:
+        """Repeat all checks. Returns the last reading, its cluster, and any change that calls for a new forecast."""
         last, cluster = self._checked_reading(basis.proposal.requests)
         if self._age_ms(basis.read_ms) > MAX_FORECAST_AGE_MS:
             raise LabError("Nothing was sent, because the forecast is more than two minutes old. Check again.")
@@ -304,7 +312,7 @@ class ChangeGate:
         if last.configuration is not basis.configuration and kind_of(basis.proposal.goal).is_forecast:
             # Any setting may matter, such as a new rule on another VM.
             other_change = other_change or "other settings have been read"
-        self._require_free(basis.proposal, cluster)
+        self._require_no_step_in_the_way(basis.proposal, cluster)
         return last, cluster, other_change
 
     def _send(self, proposal: StepProposal, record: ClusterRecord, answer: Future[str]) -> None:

@@ -29,7 +29,7 @@ _CLOCKS_DIFFER_MS = 5_000
 
 
 class StepJournal:
-    """Belongs to the gate, and sends nothing. Only `steps` may be used outside the session's thread."""
+    """The sent steps and their results. It sends nothing. Only `steps` may be used outside the session's thread."""
 
     def __init__(self, session: FollowedSession, find_script: Callable[[str, OnResult], None]) -> None:
         self.steps: tuple[CarriedStep, ...] = ()
@@ -58,7 +58,7 @@ class StepJournal:
             self._end(self._open[step_id], StepCause.STOPPED_WAITING)
 
     def _record(self, record: StepRecord) -> str:
-        """Return why the record isn't on the disk, or nothing."""
+        """Apply a record to its step and write it to the disk. Returns why the write has failed, or an empty text."""
         if isinstance(record, SentStep):
             self._by_id[record.id] = CarriedStep(record)
         else:
@@ -83,23 +83,23 @@ class StepJournal:
     # What the scripts say
 
     def listener_for(self, step_id: str) -> OnResult:
-        """Return what takes the result of a step's script, on any thread."""
+        """Return the callback for the result of a step's script. It may be called on any thread."""
 
         def pass_on(result: ScriptResult) -> None:
             self._results.put((step_id, result))
-            self._session.post(self.hear_results)
+            self._session.post(self.record_results)
 
         return pass_on
 
-    def hear_results(self) -> None:
-        """Record what has arrived. The scripts' own output is gone by now."""
+    def record_results(self) -> None:
+        """Record the results that scripts have reported. Their output files have been deleted by now."""
         while not self._results.empty():
             self._on_result(*self._results.get())
 
     def _on_result(self, step_id: str, result: ScriptResult) -> None:
         known = self._by_id[step_id]
         if result.end is ScriptEnd.LOST and known.answer is not None:
-            return  # An earlier hvgui has heard it.
+            return  # An earlier run of hvgui has recorded its result.
         self._record(StepAnswer(self._next_time_ms(step_id), step_id, result.end, result.error, result.output))
         if known.is_abandoned and result.end is ScriptEnd.REFUSED:
             self._end(OpenStep(known.sent, result), StepCause.NOT_SENT)
@@ -120,8 +120,8 @@ class StepJournal:
 
     # What the readings say
 
-    def take(self, update: Update) -> None:
-        """Settle what a light reading can settle."""
+    def on_update(self, update: Update) -> None:
+        """Check each open step against a light reading, and end those whose result is now known."""
         if not self.has_earlier_steps:
             self._load_earlier_steps(self._session.recorded_steps())
         for step in list(self._open.values()):
@@ -168,7 +168,7 @@ class StepJournal:
                 step.job_error = job.error
 
     def _load_earlier_steps(self, records: Iterable[StepRecord]) -> None:
-        """Steps that an earlier hvgui has left open are only settled, and never sent again."""
+        """Load the recorded steps. Those that an earlier run has left open are watched, but never sent again."""
         self._by_id = carried_steps(records)
         self.steps = tuple(self._by_id.values())
         self.has_earlier_steps = True
@@ -177,7 +177,7 @@ class StepJournal:
                 self._reopen(known)
             if known.is_open or known.is_abandoned:
                 self._find_script(known.sent.id, self.listener_for(known.sent.id))
-        self.hear_results()
+        self.record_results()
 
     def _reopen(self, known: CarriedStep) -> None:
         step = OpenStep(known.sent, quiet_from_ms=self._session.now_ms())

@@ -73,7 +73,7 @@ class ForecastBasis:
         if now._settings != self._settings:
             return "the VM's memory, disks or checkpoints have changed"
         if arrived := now._moved_vms - self._moved_vms:
-            return f"{now._names(arrived)} began to run on the node"
+            return f"{now._vm_names(arrived)} began to run on the node"
         return self._new_fault(now)
 
     def _new_fault(self, now: ForecastBasis) -> str:
@@ -86,9 +86,9 @@ class ForecastBasis:
     def other_change(self, now: ForecastBasis) -> str:
         """Return a clause on a change of which only a new forecast can tell whether it's harmless, or nothing."""
         if migrations := now._migrations ^ self._migrations:
-            return f"a migration of {now._names(vm for vm, _ in migrations)} has begun or ended"
+            return f"a migration of {now._vm_names(vm for vm, _ in migrations)} has begun or ended"
         if neighbors := now._neighbors ^ self._neighbors:
-            return f"{now._names(vm for vm, _, _ in neighbors)} moved, started or stopped"
+            return f"{now._vm_names(vm for vm, _, _ in neighbors)} moved, started or stopped"
         if now._gaps - self._gaps:
             return "a part of the cluster has become unknown"
         if now._node_troubles != self._node_troubles or now._storage_troubles != self._storage_troubles:
@@ -98,7 +98,7 @@ class ForecastBasis:
     def _node_names(self, nodes: Iterable[NodeId]) -> str:
         return list_names(sorted({self._cluster.nodes[node].name for node in nodes}), 3)
 
-    def _names(self, vms: Iterable[VmId]) -> str:
+    def _vm_names(self, vms: Iterable[VmId]) -> str:
         known = sorted({vm for vm in vms if vm in self._cluster.vms})
         if not known:
             return "a VM"
@@ -151,5 +151,5 @@ def _warnings(proposal: StepProposal) -> Iterator[object]:
 
 
 def _up_to(subject: object, worst: Rating) -> Iterator[object]:
-    """Whoever has accepted a rating has also accepted the better ones."""
+    """Return a rating and all better ones, because whoever has accepted a rating has also accepted those."""
     return ((subject, rating) for rating in Rating if rating.rank <= worst.rank)

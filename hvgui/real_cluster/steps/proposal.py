@@ -50,7 +50,7 @@ class StepProposal(msgspec.Struct, frozen=True, eq=False):
     way_back: str
     forecast: Forecast | None = None
     afterward: StatedVerdict | None = None
-    """Whether a node can fail after it. Neither this nor a forecast holds up a cancellation."""
+    """The verdict on whether a node can fail after the step. A cancellation has neither this nor a forecast."""
     left_out: str = ""
     """A warning that the forecast doesn't include migrations which are in progress on the nodes involved."""
     change: str = ""
@@ -100,7 +100,7 @@ def proposal_from_state(
     """Try allowed requests together on a saved state. `values` answer their steps' questions. Raises LabError."""
     requests = requests_in(requested)
     if len(requests) == 1:
-        requested = requests[0]  # Alone, it gets a range.
+        requested = requests[0]  # Only the forecast of a single request has a range.
     world = saved_world.restore(data)
     before = world.cluster.fork()
     expected = forecast(world, requested)
@@ -118,7 +118,7 @@ def proposal_from_state(
     for request, step in zip(requests, steps, strict=True):
         trial = StepTrial(step, before, world.cluster, drained_vms or {})
         proposals.append(_proposal(request, trial, values))
-    return replace(_together(proposals), forecast=expected, afterward=assess(world.cluster).node_failure)
+    return replace(_combined(proposals), forecast=expected, afterward=assess(world.cluster).node_failure)
 
 
 def proposal_without_forecast(requests: Sequence[Request], cluster: Cluster) -> StepProposal:
@@ -129,13 +129,13 @@ def proposal_without_forecast(requests: Sequence[Request], cluster: Cluster) -> 
         vm_id = None if vm is None else vm.id
         step = with_result_checks(step_of(request, cluster), request, cluster, cluster, vm_id)
         proposals.append(_proposal(request, StepTrial(replace(step, number=1), cluster, cluster, {}), {}))
-    return _together(proposals)
+    return _combined(proposals)
 
 
 def _proposal(request: Request, trial: StepTrial, values: Mapping[str, str]) -> StepProposal:
     kind = kind_for(request)
     before = trial.before
-    step = kind.on_its_own(request, trial)
+    step = kind.standalone_step(request, trial)
     if problems := objections_to_step(step, request, before):
         raise LabError(str(problems[0]))
     for parameter in step.parameters:
@@ -157,7 +157,7 @@ def _proposal(request: Request, trial: StepTrial, values: Mapping[str, str]) -> 
     )
 
 
-def _together(proposals: Sequence[StepProposal]) -> StepProposal:
+def _combined(proposals: Sequence[StepProposal]) -> StepProposal:
     first, *companions = proposals
     if not companions:
         return first
@@ -166,7 +166,7 @@ def _together(proposals: Sequence[StepProposal]) -> StepProposal:
     return replace(first, companions=tuple(companions), change=change, way_back=way_back)
 
 
-def as_read(proposal: StepProposal, cluster: Cluster) -> StepProposal:
+def with_live_facts(proposal: StepProposal, cluster: Cluster) -> StepProposal:
     """Return a proposal with what only the reading has: a simulation begins without the real migrations and drains."""
     kind = kind_of(proposal.goal)
     left_out = other_migrations_warning(proposal.requests, cluster)

@@ -25,13 +25,13 @@ from hvgui.requests.migration.live_migration import CancelMigration
 
 
 class StepSender(Protocol):
-    """Sends each step once, and never by itself."""
+    """Carries out steps. It sends each one once, and never retries."""
 
     def send(self, proposal: StepProposal, record: ClusterRecord, on_result: OnResult) -> None:
         """Begin a step whose request has the IDs of `record`. `on_result` is called on any thread."""
 
     def find(self, step_id: str, on_result: OnResult) -> None:
-        """Tell how the script of a step ends that an earlier hvgui has sent. Nothing is sent."""
+        """Report the result of a step that an earlier run of hvgui has sent. Nothing is sent."""
 
     def close(self) -> None:
         """Stop waiting for results. Steps go on."""
@@ -49,22 +49,22 @@ def signed_in_user() -> str:
 
 
 class PowerShellSender:
-    """Runs the step's script. Tests give it other processes."""
+    """The `StepSender` for a real cluster, which runs each step's script. Tests pass their own `processes`."""
 
     def __init__(self, cluster: str, processes: StepProcesses | None = None) -> None:
         self._processes = processes or StepProcesses(partial(powershell_command, cluster))
 
     def send(self, proposal: StepProposal, record: ClusterRecord, on_result: OnResult) -> None:
-        """See StepSender."""
+        """Start the step's script."""
         del record
         self._processes.run(proposal.id, proposal.script, on_result)
 
     def find(self, step_id: str, on_result: OnResult) -> None:
-        """See StepSender."""
+        """Wait for a script that an earlier run of hvgui has started."""
         self._processes.find(step_id, on_result)
 
     def close(self) -> None:
-        """See StepSender."""
+        """Stop waiting for the scripts, which go on."""
         self._processes.close()
 
 
@@ -75,17 +75,17 @@ class PracticeSender:
         self._apply = apply
 
     def send(self, proposal: StepProposal, record: ClusterRecord, on_result: OnResult) -> None:
-        """See StepSender."""
+        """Make the request before the simulation's next reading."""
         outcome = self._apply(partial(_request_in, proposal, record))
         outcome.add_done_callback(lambda done: on_result(_result(done)))
 
     def find(self, step_id: str, on_result: OnResult) -> None:
-        """See StepSender. The simulation that got the step is gone, so no reading of this one may confirm it."""
+        """Report the step as refused. The simulation that got it is gone, so no reading of this one may confirm it."""
         del step_id
         on_result(ScriptResult(ScriptEnd.REFUSED, "The practice cluster started over before the step had ended."))
 
     def close(self) -> None:
-        """See StepSender."""
+        """Do nothing, because the simulation ends with its source."""
 
 
 def _request_in(proposal: StepProposal, record: ClusterRecord, simulated: Cluster) -> Request:

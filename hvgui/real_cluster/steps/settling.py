@@ -10,15 +10,16 @@ from hvgui.real_cluster.steps.kinds.catalogue import kind_of
 from hvgui.real_cluster.steps.step_process import SEND_WITHIN_MS, ScriptResult
 
 ANSWER_AGE_MS = 15_000
-"""A light reading can hold answers that are this old, so an earlier one can't show that a step had no effect."""
+"""The age that the answers in a light reading can have. A step only counts as without effect after this long."""
 SLOW_ANSWER_AGE_MS = 90_000
-"""The same for the slowest nodes. Only a script whose own checks have passed is worth such a wait."""
+"""That age on the slowest nodes. It applies if the script has reported success, so that a result is expected."""
 SILENCE_MS = 30_000
+"""After this long without an answer about a step's objects, the step is shown as unknown."""
 _QUIET_MS = 60_000
 """After the last sign of a step whose script is lost, something may still follow for so long."""
 _FAILURES = {ScriptEnd.ERROR: StepCause.ERROR, ScriptEnd.UNVERIFIED: StepCause.WRONG_RESULT}
 TOO_LATE_MS = 3_600_000
-"""After so long without a look, anybody may have changed the object, so its state says nothing about the step."""
+"""After this long without a reading, anybody may have changed the object, so its state proves nothing."""
 
 
 @dataclass(eq=False)
@@ -44,8 +45,8 @@ class OpenStep:
         """Return whether only a reading of its VM's settings shows its result."""
         return bool(kind_of(self.sent.goal).settings_topics)
 
-    def given_up_ms(self, end: ScriptEnd) -> int:
-        """Return from when a reading without its result means that it has none."""
+    def deadline_ms(self, end: ScriptEnd) -> int:
+        """Return the time from which a reading that lacks the step's result means that the step has failed."""
         if end is ScriptEnd.LOST:
             # A script that can't be found may still send its command, and not all work shows as a job.
             latest_ms = self.sent.time_ms + SEND_WITHIN_MS + round(3_000 * self.sent.forecast_seconds)
@@ -54,7 +55,7 @@ class OpenStep:
         return self.quiet_from_ms + (SLOW_ANSWER_AGE_MS if is_expected else ANSWER_AGE_MS)
 
     def cause_after(self, evidence: StepEvidence, read_ms: int, settings_read_ms: int) -> StepCause | None:
-        """Note what a reading shows, and return how the step has ended. None: it hasn't, or is as unknown as before."""
+        """Note what a reading shows, and return how the step has ended, or None if there is nothing new to record."""
         if evidence in (StepEvidence.NO_ANSWER, StepEvidence.IN_PROGRESS):
             self.quiet_from_ms = read_ms
         if evidence is StepEvidence.NO_ANSWER:
@@ -65,7 +66,7 @@ class OpenStep:
         self._note_answer(read_ms)
         if self.result is None:
             return self._cause_while_script_runs(evidence, read_ms)
-        if self.watched_again_ms is not None or read_ms - self.given_up_ms(self.result.end) > TOO_LATE_MS:
+        if self.watched_again_ms is not None or read_ms - self.deadline_ms(self.result.end) > TOO_LATE_MS:
             return StepCause.READ_TOO_LATE
         seen_ms = settings_read_ms if self.shows_in_settings else read_ms
         if seen_ms <= self.quiet_from_ms:
@@ -96,7 +97,7 @@ class OpenStep:
             return StepCause.LOST_RACE
         if self._is_done(evidence, end):
             return StepCause.CONFIRMED
-        if seen_ms < self.given_up_ms(end):
+        if seen_ms < self.deadline_ms(end):
             return None
         return self._failure_cause(evidence, end)
 
@@ -112,10 +113,10 @@ class OpenStep:
             return evidence is not StepEvidence.NOT_REACHED
         if evidence is not StepEvidence.REACHED:
             return False
-        return self.has_lost_contact or not kind_of(self.sent.goal).script_knows_better(self.sent.goal, end)
+        return self.has_lost_contact or not kind_of(self.sent.goal).trusts_script_failure(self.sent.goal, end)
 
     def needs_settings(self, read_ms: int, settings_read_ms: int) -> bool:
         """Return whether only another reading of its VM's settings can settle it now."""
         if self.result is None or not self.shows_in_settings or read_ms <= self.quiet_from_ms:
             return False
-        return settings_read_ms <= self.quiet_from_ms or settings_read_ms < self.given_up_ms(self.result.end) <= read_ms
+        return settings_read_ms <= self.quiet_from_ms or settings_read_ms < self.deadline_ms(self.result.end) <= read_ms

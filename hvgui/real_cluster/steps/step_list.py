@@ -39,7 +39,7 @@ _MAY_BE_HALF_DONE = (StepCause.ERROR, StepCause.WRONG_RESULT, StepCause.NO_EFFEC
 
 
 class CarriedStep(msgspec.Struct, frozen=True):
-    """A step with its latest end."""
+    """A step that was sent, with the latest answer of its script and the latest record of its end."""
 
     sent: SentStep
     end: StepEnd | None = None

@@ -25,8 +25,8 @@ from hvgui.exchange.runbook.script import MARK
 
 if sys.platform == "win32":
 
-    def _hold(_output: IO[bytes]) -> None:
-        """Windows doesn't rename a file that a process has open."""
+    def _lock_output(_output: IO[bytes]) -> None:
+        """Do nothing, because an open file is already locked against renaming on Windows."""
 
     def _probe_lock(path: Path) -> None:
         path.rename(path)
@@ -34,7 +34,7 @@ if sys.platform == "win32":
 else:
     import fcntl
 
-    def _hold(output: IO[bytes]) -> None:
+    def _lock_output(output: IO[bytes]) -> None:
         # A process that inherits the file keeps this lock until it ends.
         fcntl.flock(output, fcntl.LOCK_EX)
 
@@ -53,7 +53,7 @@ _ESCAPE = re.compile(r"\\u([0-9a-f]{4})")
 
 
 class ScriptResult(msgspec.Struct, frozen=True):
-    """What a script has said."""
+    """How a step's script has ended, with its error and its output."""
 
     end: ScriptEnd
     error: str = ""
@@ -104,7 +104,7 @@ class StepProcesses:
             send_by_ms = time.time_ns() // 1_000_000 + SEND_WITHIN_MS
             arguments = [*self._powershell(), "-File", str(folder / "step.ps1"), "-SendBy", str(send_by_ms)]
             with (folder / "output").open("wb") as output:
-                _hold(output)
+                _lock_output(output)
                 process = start_process(arguments, subprocess.DEVNULL, output, subprocess.STDOUT)
         except (OSError, UnicodeError, InventoryError) as error:
             if folder is not None:

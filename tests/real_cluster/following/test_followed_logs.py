@@ -95,16 +95,16 @@ def test_log_that_hangs_holds_up_no_reading_and_no_other_node(cluster) -> None:
 
 def test_quiet_readings_are_no_news_and_are_recorded_together() -> None:
     logs = FollowedLogs()
-    recorded = [excerpt for number in range(1, 21) for excerpt in logs.take(minute(number)).excerpts]
-    recorded += logs.take_unrecorded().excerpts
+    recorded = [excerpt for number in range(1, 21) for excerpt in logs.add(minute(number)).excerpts]
+    recorded += logs.pop_unrecorded().excerpts
     assert [(excerpt.until_ms - excerpt.from_ms) // 60_000 for excerpt in recorded] == [1, 15, 4]
     assert (logs.revision, len(logs.excerpts())) == (1, 1)
-    assert (logs.take(minute(21, LOST)), logs.revision) == (minute(21, LOST), 2)
+    assert (logs.add(minute(21, LOST)), logs.revision) == (minute(21, LOST), 2)
 
 
 def test_clock_of_a_node_is_compared_with_that_of_the_recording() -> None:
     clock = RecordingClock(lambda: START_MS, ClockHistory.constant(0), START_MS, end_ms=START_MS + HOUR_MS)
-    reading = clock.take_logs(minute(0))
+    reading = clock.convert_logs(minute(0))
     (excerpt,) = reading.excerpts
     assert excerpt.until_ms - excerpt.clock_ahead_ms == reading.time_ms > START_MS + HOUR_MS
 

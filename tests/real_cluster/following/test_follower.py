@@ -48,7 +48,7 @@ class Watched:
     def __init__(self, record=None):
         record = record or small_record(tuple(small_vm(number, number) for number in range(3)), nodes=3)
         self.follower = Follower(WindowClock.from_day_of(START_MS, 60), StableIds())
-        self.follower.take_full(record, START_MS)
+        self.follower.on_full_reading(record, START_MS)
         names = {node.id: node.name for node in record.nodes}
         self.nodes = [NodeReading(node.name, node.state) for node in record.nodes]
         self.vms = [VmReading(vm.guid.lower(), vm.name, names[vm.owner], vm.state) for vm in record.vms]
@@ -71,7 +71,7 @@ class Watched:
 
     def take(self, reading):
         before = self.follower.last
-        update = self.follower.take_light(reading)
+        update = self.follower.on_light_reading(reading)
         if before is None:
             self.mirror = Cluster(update.record)
         else:

@@ -228,5 +228,5 @@ def test_latency_is_unknown_if_its_counter_may_have_gone_around(queue: int, is_k
     after = replace(before, ticks=1e8, latency_ticks=5e6, timed_operations=100, queue=queue)
     counters = NodeCounters()
     for row in (before, after):
-        counters.take_loads(Rows(disks=(row,)))
+        counters.on_loads(Rows(disks=(row,)))
     assert isnan(counters.latency_seconds_of(["a"])) is not is_known

@@ -15,7 +15,7 @@ from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, Wind
 from hvgui.real_cluster.checking.query_checks import query_checks
 from hvgui.real_cluster.powershell.event_watch import EventWatch
 from hvgui.real_cluster.powershell.lines import Part, ScriptQuestion, decoded
-from hvgui.real_cluster.powershell.script_questions import Heard
+from hvgui.real_cluster.powershell.script_questions import TimedAnswer
 from scripted_cluster import SCRIPT, ImitatedScript, RealScript
 
 DAY_MS = 86_400_000
@@ -43,12 +43,12 @@ def logged(record_id, second, number=1135, *fields, provider=EventProvider.CLUST
 def read(script, events, *known, log=WindowsLog.SYSTEM, **settings) -> LogExcerpt:
     watch = EventWatch()
     watch.begin_after(known)
-    question = ScriptQuestion(1, "HV01", Part.EVENTS, watch.marks_of("HV01"))
+    question = ScriptQuestion(1, "HV01", Part.EVENTS, watch.bookmarks_of("HV01"))
     table = {"LogName": log.value, "CompleteUntil": datetime.now(UTC).isoformat(), "Events": events, **settings}
     (answer,) = map(decoded, script.answers([question], lambda *_: [table]))
     assert answer.failures == {}
-    watch.take(Heard("HV01", Part.EVENTS, 0, 0, answer.rows, None))
-    return next(excerpt for excerpt in watch.take_excerpts() if excerpt.log is log)
+    watch.on_answer(TimedAnswer("HV01", Part.EVENTS, 0, 0, answer.rows, None))
+    return next(excerpt for excerpt in watch.pop_excerpts() if excerpt.log is log)
 
 
 @pytest.mark.thorough

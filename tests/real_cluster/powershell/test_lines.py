@@ -46,7 +46,7 @@ def traffic(*counts: tuple[str, int, int, int]) -> tuple[float, float]:
     """Return the rates of the disk after counts of its instance's bytes and operations, each with its second."""
     counters = NodeCounters()
     for name, read_bytes, reads, second in counts:
-        counters.take_loads(Rows(disks=(DiskCountersRow(name, read_bytes, 0, reads, 0, 100 * second, 100),)))
+        counters.on_loads(Rows(disks=(DiskCountersRow(name, read_bytes, 0, reads, 0, 100 * second, 100),)))
     return counters.traffic_of([disk_family(PATH)])
 
 

@@ -14,7 +14,7 @@ def test_counters_go_by_the_name_unless_two_vms_have_it():
     counters = NodeCounters()
     for step in (1, 2):
         rows = tuple(ProcessorRow(name, step * percent, step * 100) for name, percent in busy.items())
-        counters.take_loads(Rows(virtual_processors=rows))
+        counters.on_loads(Rows(virtual_processors=rows))
     assert counters.cpu_share_of("a:b (1)") == 0.75
     assert isnan(counters.cpu_share_of("Twin"))
 

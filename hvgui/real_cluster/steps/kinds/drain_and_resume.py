@@ -30,7 +30,7 @@ _NAMED_BY_FORECAST = 3
 
 
 class DrainStep(KindOfStep[DrainNode]):
-    """Done when the node is paused, and the cluster calls its drain complete."""
+    """Drains a node. It's done when the node is paused, and the cluster calls its drain complete."""
 
     recorded_as = RealStepKind.DRAIN
     request_type = DrainNode
@@ -55,14 +55,14 @@ class DrainStep(KindOfStep[DrainNode]):
     def waits_for(self, goal: StepGoal, vm_name: str, earlier: StepGoal) -> bool:
         return earlier.kind is goal.kind or super().waits_for(goal, vm_name, earlier)
 
-    def on_its_own(self, request: DrainNode, trial: StepTrial) -> RunbookStep:
+    def standalone_step(self, request: DrainNode, trial: StepTrial) -> RunbookStep:
         step = trial.step
         cluster = trial.before
         node = quoted(cluster.nodes[request.node].name)
-        saves_no_other = _saves_no_other(cluster, still_there(cluster, request.node))
+        saved_check = _no_other_saved_check(cluster, still_there(cluster, request.node))
         return replace(
             step,
-            before=(node_is(cluster, request.node, "Up"), *step.before, f"{saves_no_other} -On {node}"),
+            before=(node_is(cluster, request.node, "Up"), *step.before, f"{saved_check} -On {node}"),
             run=tuple(line for line in step.run if not line.startswith(UNDO_DRAIN)),
             after=(f"Assert-NotResumed {node}", *step.after),
             nodes=(cluster.nodes[request.node].name,),
@@ -82,7 +82,7 @@ class DrainStep(KindOfStep[DrainNode]):
             return ""
         return f"The VMs that will be saved are {vm_names(trial.before, saved, _MAX_NAMED_VMS)}."
 
-    def is_worked_on(self, seen: GoalInReading) -> bool:
+    def is_in_progress(self, seen: GoalInReading) -> bool:
         if seen.node is None or seen.node.state in (None, NodeState.DOWN):
             return False
         return seen.node.drain is DrainState.IN_PROGRESS
@@ -94,13 +94,13 @@ class DrainStep(KindOfStep[DrainNode]):
             return StepEvidence.NO_ANSWER
         return reached_if(seen.node.state is NodeState.PAUSED and seen.node.drain is DrainState.COMPLETED)
 
-    def script_knows_better(self, goal: StepGoal, end: ScriptEnd) -> bool:
-        """Its script also checks that the VMs run."""
+    def trusts_script_failure(self, goal: StepGoal, end: ScriptEnd) -> bool:
+        """Trust a failed check, because the script also checks that the VMs run."""
         return end is ScriptEnd.UNVERIFIED
 
 
 class ResumeStep(KindOfStep[ResumeNode]):
-    """Done when the node is up, and no VM is on its way there."""
+    """Resumes a node, which also stops its drain. It's done when the node is up, and no VM is on its way there."""
 
     recorded_as = RealStepKind.RESUME
     request_type = ResumeNode
@@ -117,10 +117,10 @@ class ResumeStep(KindOfStep[ResumeNode]):
         return earlier.kind is RealStepKind.DRAIN and earlier.node == goal.node
 
     def waits_for(self, goal: StepGoal, vm_name: str, earlier: StepGoal) -> bool:
-        """Whoever stops a drain may have canceled one of its migrations first."""
+        """Don't wait for a cancellation: whoever stops a drain may have canceled one of its migrations first."""
         return earlier.kind is not RealStepKind.CANCEL_MIGRATION and super().waits_for(goal, vm_name, earlier)
 
-    def on_its_own(self, request: ResumeNode, trial: StepTrial) -> RunbookStep:
+    def standalone_step(self, request: ResumeNode, trial: StepTrial) -> RunbookStep:
         step = trial.step
         cluster = trial.before
         if not request.failback:
@@ -130,7 +130,7 @@ class ResumeStep(KindOfStep[ResumeNode]):
         returning = self._may_return(request, trial)
         if not returning:
             return step
-        check = f"{_saves_no_other(cluster, returning)} -Among {quoted_list(vm.role_name for vm in returning)}"
+        check = f"{_no_other_saved_check(cluster, returning)} -Among {quoted_list(vm.role_name for vm in returning)}"
         return replace(
             step, before=(*step.before, check), remarks=(*step.remarks, *self._saving_warnings(request, trial))
         )
@@ -192,7 +192,7 @@ class ResumeStep(KindOfStep[ResumeNode]):
             )
         yield f"The drain stops, and {node.name} takes roles again. Migrations that are running or queued may go on."
 
-    def is_worked_on(self, seen: GoalInReading) -> bool:
+    def is_in_progress(self, seen: GoalInReading) -> bool:
         return any(seen.is_own_node(job.target) for job in seen.running_jobs)
 
     def result_in(self, seen: GoalInReading) -> StepEvidence:
@@ -202,8 +202,8 @@ class ResumeStep(KindOfStep[ResumeNode]):
             return StepEvidence.NO_ANSWER
         return reached_if(seen.node.state is NodeState.UP)
 
-    def script_knows_better(self, goal: StepGoal, end: ScriptEnd) -> bool:
-        """Its script also checks the VMs that return, and no light reading shows drives."""
+    def trusts_script_failure(self, goal: StepGoal, end: ScriptEnd) -> bool:
+        """Trust a failed check of the returning VMs, and an error about the drives, which no light reading shows."""
         if end is ScriptEnd.ERROR:
             return goal.ends_storage_maintenance
         return end is ScriptEnd.UNVERIFIED
@@ -213,7 +213,7 @@ def _running_nodes(cluster: Cluster) -> set[NodeId]:
     return {node.id for node in cluster.nodes.values() if node.is_up}
 
 
-def _saves_no_other(cluster: Cluster, moving: Iterable[VirtualMachine]) -> str:
+def _no_other_saved_check(cluster: Cluster, moving: Iterable[VirtualMachine]) -> str:
     """Return the check for priorities and move types that have changed, because their reading can be an hour old."""
     expected = (vm.role_name for vm in moving if is_saved_by_drains(cluster, vm) or restarts_to_move(vm))
     return f"Assert-NoneSaved -Except @({quoted_list(expected)}) -UsualThreshold {move_type_threshold(cluster)}"

@@ -20,7 +20,7 @@ from hvgui.requests.vms.import_and_clone import ImportVm
 
 
 class ImportStep(KindOfStep[ImportVm]):
-    """Done when the new VM has what all of its commands set."""
+    """Imports a copy of a VM. It's done when the new VM has all the settings that the commands give it."""
 
     recorded_as = RealStepKind.IMPORT
     request_type = ImportVm
@@ -56,7 +56,7 @@ class ImportStep(KindOfStep[ImportVm]):
             settings=imported_settings(before, new, is_started=request.then_start),
         )
 
-    def is_worked_on(self, seen: GoalInReading) -> bool:
+    def is_in_progress(self, seen: GoalInReading) -> bool:
         name = seen.goal.name.strip()
         is_starting = any(vm.name == name and vm.state in ON_THE_WAY for vm in seen.reading.vms)
         return is_starting or bool(seen.jobs_on_node(TaskKind.IMPORT))
@@ -72,8 +72,8 @@ class ImportStep(KindOfStep[ImportVm]):
             return StepEvidence.PARTLY_REACHED
         return StepEvidence.REACHED
 
-    def script_knows_better(self, goal: StepGoal, end: ScriptEnd) -> bool:
-        """Its script also checks the files, which no reading shows."""
+    def trusts_script_failure(self, goal: StepGoal, end: ScriptEnd) -> bool:
+        """Trust a failed check, because the script also checks the files, which no reading shows."""
         return end is ScriptEnd.UNVERIFIED
 
 
@@ -87,7 +87,7 @@ def imported_settings(cluster: Cluster, vm: VirtualMachine, *, is_started: bool)
 
 
 def _is_imported(goal: StepGoal, vm: VirtualMachine) -> bool:
-    """Hyper-V chooses the ID, and somebody else may create a VM of this name meanwhile."""
+    """Return whether this is the imported VM. Its ID isn't known in advance, and its name alone could be another's."""
     if vm.name != goal.name.strip():
         return False
     return all(_has_disk_in(folder, vm) for folder in goal.paths)

@@ -1,4 +1,4 @@
-"""What each kind of real step has to answer: its commands, its goal, its evidence, its way back and its label."""
+"""The base classes for the kinds of real steps: when one may be sent, what it sends, and how its result is judged."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ class KindOfStep(abc.ABC, Generic[R]):
     request_type: ClassVar[type[Request]]
     verb: ClassVar[str]
     changing_commands: ClassVar[str]
-    """All that it may send: a second line of defense, in case its runbook step comes to do more."""
+    """The only changing cmdlets that it may send, with spaces between. This guards against changes to runbooks."""
     usual_way_back: ClassVar[str]
     leftovers: ClassVar[str] = ""
     """What may remain if it fails."""
@@ -65,7 +65,7 @@ class KindOfStep(abc.ABC, Generic[R]):
     decline_text: ClassVar[str] = "Cancel"
     question: ClassVar[StepQuestion | None] = None
     title_of_several: ClassVar[str] = ""
-    """Empty: each needs a confirmation of its own."""
+    """The title for several in one confirmation. If it's empty, each needs a confirmation of its own."""
     settings_topics: ClassVar[tuple[Topic, ...]] = ()
     """What has to be read of its VM's settings, if no light reading shows its result."""
     is_forecast: ClassVar[bool] = True
@@ -110,11 +110,14 @@ class KindOfStep(abc.ABC, Generic[R]):
         return request
 
     def completed(self, request: R, cluster: Cluster, now: datetime) -> R:
-        """Return the request with what it leaves open and a reading needs."""
+        """Return the request with defaults for the values that are needed to recognize its result, such as a name."""
         return request
 
-    def on_its_own(self, request: R, trial: StepTrial) -> RunbookStep:
-        """Return the runbook's step for one try. It never picks up after an earlier one, which may be another's."""
+    def standalone_step(self, request: R, trial: StepTrial) -> RunbookStep:
+        """Return the runbook's step, adapted to be sent alone.
+
+        Unlike a runbook, it never continues an earlier attempt, because that may be another administrator's.
+        """
         return trial.step
 
     @abc.abstractmethod
@@ -128,7 +131,7 @@ class KindOfStep(abc.ABC, Generic[R]):
         return request.title(cluster)
 
     def outlook(self, request: R, trial: StepTrial) -> Remark | None:
-        """Return the sentence that takes the place of the forecast's own."""
+        """Return a summary to show in place of the forecast's, if that would be misleading."""
         return None
 
     def change(self, request: R, trial: StepTrial) -> str:
@@ -161,19 +164,19 @@ class KindOfStep(abc.ABC, Generic[R]):
         seen = GoalInReading(goal, reading, configuration)
         if not seen.is_answered:
             return StepEvidence.NO_ANSWER
-        if self.is_worked_on(seen):
+        if self.is_in_progress(seen):
             return StepEvidence.IN_PROGRESS
         return self.result_in(seen)
 
     @abc.abstractmethod
-    def is_worked_on(self, seen: GoalInReading) -> bool:
+    def is_in_progress(self, seen: GoalInReading) -> bool:
         """Return whether the cluster is still busy with it."""
 
     @abc.abstractmethod
     def result_in(self, seen: GoalInReading) -> StepEvidence:
         """Judge the goal once nothing works on it."""
 
-    def script_knows_better(self, goal: StepGoal, end: ScriptEnd) -> bool:
+    def trusts_script_failure(self, goal: StepGoal, end: ScriptEnd) -> bool:
         """Return whether its script's failure counts although a reading shows the goal.
 
         Usually it doesn't, because an error can be that of a lost connection to work that has succeeded.
@@ -216,7 +219,7 @@ class KindOfVmStep(KindOfStep[R]):
             return f"{where}."
         return f"{where}, and {cluster.nodes[node].name} has {format_bytes(cluster.free_bytes()[node])} of memory free."
 
-    def is_worked_on(self, seen: GoalInReading) -> bool:
+    def is_in_progress(self, seen: GoalInReading) -> bool:
         if seen.vm is None:
             return False
         has_job = any(job.vm == seen.goal.vm for job in seen.running_jobs)

@@ -23,7 +23,7 @@ _NOT_CLUSTERED = only_as_runbook("start or cancel the migration of a VM that isn
 
 
 class MigrateStep(KindOfVmStep[LiveMigrate]):
-    """Done when the VM runs on the target, and no failover can have put it there."""
+    """Live migrates a VM. It's done when the VM runs on the target, and no failover can have put it there."""
 
     recorded_as = RealStepKind.MIGRATE
     request_type = LiveMigrate
@@ -58,7 +58,7 @@ class MigrateStep(KindOfVmStep[LiveMigrate]):
 
 
 class CancelMigrationStep(KindOfVmStep[CancelMigration]):
-    """Done when the VM runs on its old node. A simulation doesn't have the real migration, so nothing is tried."""
+    """Cancels a live migration. It has no forecast, because a simulation doesn't have the real migration."""
 
     recorded_as = RealStepKind.CANCEL_MIGRATION
     request_type = CancelMigration

@@ -32,9 +32,9 @@ _NAMED_CHARACTERS = 60
 
 
 class KindOfSettingsStep(KindOfVmStep[R]):
-    """Done when a reading of the VM's settings has the change."""
+    """A step that changes a VM's settings. It's done when a reading of those has the change."""
 
-    def on_its_own(self, request: R, trial: StepTrial) -> RunbookStep:
+    def standalone_step(self, request: R, trial: StepTrial) -> RunbookStep:
         # The last reading of the settings can be an hour old.
         unchanged = is_as_it_was_read(request, trial.before, self.known_vm(request, trial.before), trial.after)
         return replace(trial.step, before=(*trial.step.before, *unchanged))
@@ -89,7 +89,7 @@ class MemoryStep(KindOfSettingsStep[SetMemory]):
 
 
 def _memory_texts(memory: MemorySettings) -> dict[str, str]:
-    """Sizes are in MB, as in the form and the command. Rounding to GB could hide a change."""
+    """Return the settings as text. Sizes are in MB, as in the form and the command, because GB could hide a change."""
     return {
         "Dynamic Memory": "on" if memory.dynamic else "off",
         "Startup memory": f"{memory.startup_bytes // MIB:,} MB",
@@ -108,7 +108,7 @@ def _memory_values(memory: MemorySettings) -> tuple[int | None, ...]:
 
 
 class CheckpointStep(KindOfSettingsStep[TakeSnapshot]):
-    """A reading finds the checkpoint by its name, so it needs one that no other has."""
+    """Takes a checkpoint. A reading finds it by its name, so that has to be unique."""
 
     recorded_as = RealStepKind.CHECKPOINT
     request_type = TakeSnapshot
@@ -136,10 +136,10 @@ class CheckpointStep(KindOfSettingsStep[TakeSnapshot]):
     def goal(self, request: TakeSnapshot, before: Cluster, after: Cluster) -> StepGoal:
         return replace(super().goal(request, before, after), name=request.name.strip())
 
-    def is_worked_on(self, seen: GoalInReading) -> bool:
+    def is_in_progress(self, seen: GoalInReading) -> bool:
         # It takes another question to learn whose checkpoint a job is taking.
         may_be_its_job = any(not job.vm for job in seen.jobs_on_node(TaskKind.SNAPSHOT))
-        return may_be_its_job or super().is_worked_on(seen)
+        return may_be_its_job or super().is_in_progress(seen)
 
     def is_configured(self, goal: StepGoal, vm: VirtualMachine) -> bool:
         return any(checkpoint.name == goal.name for checkpoint in shown(vm.snapshots))
