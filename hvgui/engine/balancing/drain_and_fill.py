@@ -1,4 +1,7 @@
-"""Plans moves that drain nodes, for maintenance or to save power, and that fill nodes that were turned on."""
+"""Plans moves that drain nodes, for maintenance or to save power, and that fill nodes that were turned on.
+
+VMs and nodes are given by their rows in the `Population`, which is `placement.of`. No real VM is moved here.
+"""
 
 from __future__ import annotations
 
@@ -10,8 +13,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import Column
-from hvgui.engine.balancing.population import Mask, Rows
-from hvgui.engine.balancing.score import MEASURES, BalancedColumns, spread_score
+from hvgui.engine.balancing.score import MEASURES, BalancedColumns, Mask, Rows, spread_score
 from hvgui.engine.balancing.search import BalancingMove, ChangingOwners
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.requests.checks.migration_checks import neighbours
@@ -114,23 +116,25 @@ def _score_after_move(placement: ChangingOwners, vm: int, target: int) -> float:
 def pack(
     placement: ChangingOwners, least_nodes: int = MIN_NODES, on_progress: Callable[[float], None] = lambda _: None
 ) -> tuple[list[BalancingMove], list[int]]:
-    """Empty as many nodes as possible, the least used first. The others must be able to host their VMs and still have
-    N-1 capacity. Empty nodes come first, so that they stay empty.
+    """Empty as many nodes as possible, the least used first.
+
+    The other nodes must be able to host their VMs and still have N-1 capacity. Empty nodes come first, so that they
+    stay empty.
 
     Returns the moves and the nodes. Changes the placement, whose population has these nodes out of service afterwards.
     `on_progress` is called with the share of nodes examined so far (0..1).
     """
-    steps: list[BalancingMove] = []
+    moves: list[BalancingMove] = []
     emptied: list[int] = []
     for examined, node in enumerate(_nodes_by_memory_use(placement)):
         on_progress(examined / placement.of.nodes)
         if int(placement.of.serves.sum()) <= least_nodes:
             break
         if placement.of.serves[node] and placement.of.can_be_emptied[node]:
-            steps += _try_to_empty(placement, node)
+            moves += _try_to_empty(placement, node)
             if not placement.of.serves[node]:
                 emptied.append(node)
-    return steps, emptied
+    return moves, emptied
 
 
 def emptiest(placement: ChangingOwners, able: Mask, ceilings: Column) -> tuple[int, list[BalancingMove]] | None:
@@ -141,7 +145,8 @@ def emptiest(placement: ChangingOwners, able: Mask, ceilings: Column) -> tuple[i
     if not (NMinus1Capacity(placement).covered() | ~placement.of.serves).all():
         return None
     suited = able & placement.of.serves & placement.of.can_be_emptied
-    for node in [node for node in _nodes_by_memory_use(placement) if suited[node]][:MAX_EXAMINED_NODES]:
+    candidates = [node for node in _nodes_by_memory_use(placement) if suited[node]]
+    for node in candidates[:MAX_EXAMINED_NODES]:
         moves = _try_to_empty(placement, node, ceilings, evenly=True)
         if not placement.of.serves[node]:
             return node, moves
@@ -161,7 +166,7 @@ def _try_to_empty(
     `evenly`: use the least full nodes instead of the fullest suitable ones.
     """
     population = placement.of
-    before = NMinus1Capacity(placement).covered()
+    was_covered = NMinus1Capacity(placement).covered()
     serves = population.serves.copy()
     serves[node] = False
     placement.of = replace(population, serves=serves)
@@ -174,9 +179,10 @@ def _try_to_empty(
         steps.append(BalancingMove(vm, node, target))
         placement.move(steps[-1])
     if not placement.on[node]:
-        loses_cover = before & serves & ~NMinus1Capacity(placement).covered()
+        loses_cover = was_covered & serves & ~NMinus1Capacity(placement).covered()
         if not loses_cover.any():
             return steps
+    # The attempt has failed, so it is rolled back.
     for step in reversed(steps):
         placement.move(BalancingMove(step.vm, step.target, step.source))
     placement.stranded -= len(placement.on[node])
@@ -204,6 +210,7 @@ def fill(placement: ChangingOwners, empty: list[int], most_moves: int) -> list[B
     guard = NMinus1Capacity(placement)
     moved = set[int]()
     steps = list[BalancingMove]()
+    # Nodes that give no VMs: those to be filled, and those from which no move is worthwhile any more.
     closed: Mask = np.zeros(placement.of.nodes, dtype=np.bool_)
     closed[empty] = True
     while len(steps) < most_moves:
@@ -232,7 +239,7 @@ def _best_filling_move(
 ) -> BalancingMove | None:
     """Return the move from a node to an empty one after which the fuller of the two has the least load."""
     tables = placement.of
-    before = float(_fullness(placement)[source])
+    load_before = float(_fullness(placement)[source])
     movable = [vm for vm in placement.on[source] if vm not in moved]
     vms = np.repeat(np.array(movable, dtype=np.int64), len(empty))
     nodes = np.tile(np.array(empty, np.int64), len(movable))
@@ -240,12 +247,11 @@ def _best_filling_move(
     vms, nodes = vms[fits], nodes[fits]
     use = tables.use[:, vms]
     target_load = (placement.share[:, nodes] + use * tables.scale[:, nodes])[_LOAD_MEASURES].max(axis=0)
-    source_load = (placement.share[:, source, np.newaxis] - use * tables.scale[:, source, np.newaxis])[
-        _LOAD_MEASURES
-    ].max(axis=0)
+    source_shares = placement.share[:, source, np.newaxis] - use * tables.scale[:, source, np.newaxis]
+    source_load = source_shares[_LOAD_MEASURES].max(axis=0)
     higher_load = np.maximum(target_load, source_load)
     for candidate in np.lexsort((nodes, vms, higher_load)).tolist():
-        if higher_load[candidate] > before - _MIN_GAIN:
+        if higher_load[candidate] > load_before - _MIN_GAIN:
             return None
         step = BalancingMove(int(vms[candidate]), source, int(nodes[candidate]))
         if guard.keeps(step):

@@ -1,20 +1,16 @@
-"""Plans rounds of load balancing moves for a whole cluster, and finds the single move that relieves a node.
+"""Makes a load balancing plan for a whole cluster: which VMs to live migrate, to which nodes and in which order.
 
-While a move runs, its VM counts on both nodes: the target reserves memory for it from the beginning, and the source
-keeps it to the end. If VMs wait for each other's memory, one of them moves to a third node first. If that isn't
-possible either, moves are left out.
+`plan` is the entry point. It searches for the best owners (`arranged`), orders the migrations (`rounds.py`), forecasts
+their times (`migration_timing.py`), and adds warnings. The cluster itself is never changed.
 
-When a single move relieves a node, its target must stay below every limit by a margin. At steady load, targets
-therefore never become overloaded, no VM is moved back, and each move reduces the number of overloaded nodes or the load
-of one of them.
+The search works on a `Population`, the cluster as tables, in which VMs and nodes are row numbers. A node is *covered*
+if the other nodes could host its VMs after it has failed (N-1 capacity).
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from functools import cached_property
 from itertools import groupby
-from typing import NamedTuple
 
 import msgspec
 import numpy as np
@@ -33,15 +29,26 @@ from hvgui.cluster.results.verdict import (
     VerdictValue,
 )
 from hvgui.cluster.rules.effects import Effect, moving
-from hvgui.cluster.rules.live_migration import cores_to_compress, migration_timings, uncompressed
+from hvgui.cluster.rules.live_migration import migration_timings
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names
 from hvgui.engine.balancing.drain_and_fill import DAMAGED_CHAIN, MIN_NODES, drain, pack, why_it_stays
-from hvgui.engine.balancing.population import Mask, Population, Rows, population
-from hvgui.engine.balancing.score import N1_WEIGHT, BalancedColumns, Loads
+from hvgui.engine.balancing.migration_timing import Timing
+from hvgui.engine.balancing.population import Population, population
+from hvgui.engine.balancing.relief import (  # noqa: F401  released names of this module
+    MEASURES_WATCHED,
+    MIN_RELIEF,
+    Relief,
+    ReliefFinder,
+)
+from hvgui.engine.balancing.rounds import (  # noqa: F401  released names of this module
+    Order,
+    Timed,
+    in_rounds,
+)
+from hvgui.engine.balancing.score import N1_WEIGHT, BalancedColumns, Loads, Mask
 from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent, Guard, cheaper
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity
-from hvgui.engine.physics.migration_time import guests_of, predicted
 from hvgui.requests.checks.move_warnings import assumed_target_problems
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.findings.join import endangering, warnings_of
@@ -54,16 +61,8 @@ _PROGRESS_AFTER_SEARCH = 0.7
 _PROGRESS_AFTER_SWAPS = 0.9
 """Shares of a large plan's time: the search for moves alone, and together with the swaps for cheaper moves."""
 _PLANNED_FOR = (Aspect.N_MINUS_1, Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES, Aspect.POOL)
+"""The aspects of an assessment that a plan reports on."""
 
-MEASURES_WATCHED = (
-    BalancedColumns.PROCESSOR_LOAD,
-    BalancedColumns.MEMORY_LOAD,
-    BalancedColumns.DISK_LOAD,
-    BalancedColumns.NETWORK_LOAD,
-)
-"""The order of `WatchedResource`."""
-_MIN_RELIEF = 0.005
-"""A move that takes less than this share off the node is not worth a migration."""
 _MIN_CHANGE = 0.05
 """A plan that changes no node's load by this share isn't worth its migrations."""
 _BUSY_SHARE = 0.7
@@ -126,14 +125,85 @@ def plan(
     balance_plan = _with_findings(cluster, balance_plan)
     balance_plan = _with_assumed_targets(cluster, balance_plan)
     if wish.policy is Policy.SPREAD and not wish.emptied and not balance_plan.moves:
-        balance_plan = replace(
-            balance_plan, left_out=(*balance_plan.left_out, *_damaged_on_full_nodes(cluster, balance_plan))
+        damaged = _damaged_on_full_nodes(cluster, balance_plan)
+        balance_plan = replace(balance_plan, left_out=(*balance_plan.left_out, *damaged))
+    balance_plan = _with_remaining_vms(cluster, balance_plan, wish, placement)
+    return _with_assessed_cover(cluster, balance_plan)
+
+
+# The search for better owners
+
+
+def arranged(
+    of: Population, wish: Wish, seconds: Column, on_progress: ProgressCallback = _ignore_progress
+) -> tuple[ChangingOwners, list[int]]:
+    """Return the best placement, and the nodes that are empty in it. `seconds`: how long each VM's migration takes."""
+    if len(of.vm_ids) == 0:
+        return ChangingOwners(of), []
+    placement = _drained_placement(of)
+    if wish.policy is Policy.PACK:
+        return placement, pack(placement, wish.least_nodes, on_progress)[1]
+    # Checking N-1 capacity before each move is slow on a full cluster, and only the final placement counts. So the
+    # search first runs without that check, and is only repeated with it if a node has lost its cover.
+    cover = NMinus1Capacity(placement)
+    to_keep = cover.covered() if wish.keep_covered else np.zeros(of.nodes, dtype=np.bool_)
+    _spread(placement, wish, seconds, None, lambda fraction: on_progress(_PROGRESS_AFTER_SEARCH * fraction / 2))
+    if to_keep.any() and (to_keep & ~cover.covered()).any():
+        placement = _drained_placement(of)
+        guard = NMinus1Capacity(placement).keeps
+        _spread(
+            placement, wish, seconds, guard, lambda fraction: on_progress(_PROGRESS_AFTER_SEARCH * (1 + fraction) / 2)
         )
-    return _with_assessed_cover(cluster, _with_remaining_vms(cluster, balance_plan, wish, placement))
+    on_progress(_PROGRESS_AFTER_SEARCH)
+    return placement, []
+
+
+def _drained_placement(tables: Population) -> ChangingOwners:
+    placement = ChangingOwners(tables)
+    drain(placement)
+    return placement
+
+
+def _spread(
+    placement: ChangingOwners, wish: Wish, seconds: Column, guard: Guard | None, on_progress: ProgressCallback
+) -> None:
+    """Even out the load: separate VMs that must be apart, search for better owners, and prefer quick migrations."""
+    cost = wish.score_per_second * seconds if wish.score_per_second > 0.0 else None
+    if wish.most_moves is None:
+        _separate(placement, guard)
+    Descent(placement, cost, guard, wish.most_moves, on_progress).run()
+    cheaper(placement, seconds, guard)
+
+
+def _separate(placement: ChangingOwners, guard: Guard | None) -> None:
+    """Separate VMs that share a node in violation of their class or rule: smallest first, each to the emptiest node."""
+    tables = placement.of
+    nodes = np.arange(placement.of.nodes)
+    for vm in sorted(tables.apart, key=lambda row: (tables.memory_bytes[row], row)):
+        source = int(placement.owner[vm])
+        if not placement.meets(vm, source):
+            continue
+        fits = placement.fits(np.full(tables.nodes, vm), nodes)
+        if tables.ceiling is not None:
+            fits &= (placement.share + tables.use[:, [vm]] * tables.scale <= tables.ceiling).all(axis=0)
+        targets = sorted(nodes[fits].tolist(), key=lambda node: placement.share[BalancedColumns.MEMORY, node])
+        steps = [BalancingMove(vm, source, target) for target in targets]
+        step = next((move for move in steps if guard is None or guard(move)), None)
+        if step is None and steps and _is_in_a_rule(tables, vm):
+            # With as many VMs in a rule as there are nodes, keeping the rule is what costs N-1 capacity.
+            step = steps[0]
+        if step is not None:
+            placement.move(step)
+
+
+def _is_in_a_rule(tables: Population, vm: int) -> bool:
+    """Return whether an affinity rule binds a VM. The cluster enforces those itself, unlike classes."""
+    rules = () if tables.restarts is None else tables.restarts.spare.cluster.affinity.in_force
+    return any(tables.vm_ids[vm] in rule.vms for rule in rules)
 
 
 def _skips_small_gains(wish: Wish) -> bool:
-    """Whoever limits the number of moves expects a small gain."""
+    """Return whether a small gain is to be ignored. Not if the moves are limited, because it's expected then."""
     is_only_for_even_load = wish.policy is Policy.SPREAD and not wish.emptied
     return wish.skips_small_gains and is_only_for_even_load and wish.most_moves is None
 
@@ -145,7 +215,7 @@ def _is_worth_migrating(before: ChangingOwners, after: ChangingOwners) -> bool:
     if (np.abs(relief) >= _MIN_CHANGE).any():
         return True
     is_busy = before.share[measures] > _BUSY_SHARE
-    if (relief[is_busy] >= _MIN_RELIEF).any():
+    if (relief[is_busy] >= MIN_RELIEF).any():
         return True
     for vm in np.flatnonzero(before.owner != after.owner).tolist():
         source = int(before.owner[vm])
@@ -156,20 +226,165 @@ def _is_worth_migrating(before: ChangingOwners, after: ChangingOwners) -> bool:
     return bool(gains_capacity.any())
 
 
+# The plan and its forecasts
+
+
+def _as_plan(
+    cluster: Cluster, tables: Population, wish: Wish, order: Order, timing: Timing, emptied: list[int], present: Loads
+) -> BalancePlan:
+    """Return the ordered moves as a plan with forecasts."""
+    steps = [timed.step for timed in order.timed]
+    busy = _source_loads(cluster, tables, order, present)
+    seconds, blackouts = timing.of_steps(steps, _migrations_per_link(tables, order), busy)
+    moves = tuple(
+        PlannedMove(
+            vm=tables.vm_ids[timed.step.vm],
+            source=tables.node_ids[timed.step.source],
+            target=tables.node_ids[timed.step.target],
+            round=timed.round,
+            seconds=float(seconds[row]),
+            blackout_seconds=float(blackouts[row]),
+            memory_bytes=int(tables.memory_bytes[timed.step.vm]),
+            on_the_way=timed.on_the_way,
+        )
+        for row, timed in enumerate(order.timed)
+    )
+    seconds_by_round: dict[int, float] = {}
+    for move in moves:
+        seconds_by_round[move.round] = max(seconds_by_round.get(move.round, 0.0), move.seconds)
+    before = ChangingOwners(tables)
+    after = ChangingOwners(tables)
+    for step in steps:
+        after.move(step)
+    covers = (NMinus1Capacity(before).covered(), NMinus1Capacity(after).covered())
+    return BalancePlan(
+        policy=wish.policy,
+        moves=moves,
+        left_out=tuple(
+            LeftOut(tables.vm_ids[step.vm], tables.node_ids[step.source], tables.node_ids[step.target], reason)
+            for step, reason in order.left_out
+        ),
+        score_before=_score(before, covers[0]),
+        score_after=_score(after, covers[1]),
+        nodes=_node_balances(cluster, before, after, covers),
+        seconds=float(sum(seconds_by_round.values())),
+        emptied=tuple(tables.node_ids[node] for node in emptied if not after.on[node]),
+        assessment=_assessment_after(
+            cluster, moves, after, _timing_assumptions(cluster, moves, timing.cores(steps, busy))
+        ),
+    )
+
+
+def _timing_assumptions(cluster: Cluster, moves: tuple[PlannedMove, ...], cores: Column) -> tuple[str, ...]:
+    """Return the assumptions behind the move forecasts. `cores`: the processors used for compression in each move."""
+    assumptions = ("guests change their memory at their average rate",) if moves else ()
+    if not moves or migration_timings(cluster).idle_compression <= 1.0:
+        return assumptions
+    slow = [move.vm for move, count in zip(moves, cores, strict=True) if not count]
+    if slow:
+        return (
+            *assumptions,
+            f"nodes stay too busy to compress the memory of {vm_names(cluster, slow)}, which takes longer",
+        )
+    return (*assumptions, "nodes keep enough idle processors to compress memory")
+
+
+def _assessment_after(
+    cluster: Cluster, moves: tuple[PlannedMove, ...], after: ChangingOwners, assumed: tuple[str, ...]
+) -> Assessment:
+    """Return the remaining placement problems after the plan."""
+    moved = _cluster_after(cluster, moves)
+    # Like the search, the verdict doesn't count on a node that is being emptied.
+    idle = (cluster.nodes[node] for node, serves in zip(after.of.node_ids, after.of.serves, strict=True) if not serves)
+    emptied = [node for node in idle if node.takes_vms]
+    for node in emptied:
+        moved.put(replace(node, state=NodeState.PAUSED))
+        assumed += (f"{node.name} takes no VMs if another node fails",)
+    assessment = assess(
+        moved, dict(zip(after.of.node_ids, after.share[BalancedColumns.PROCESSOR_LOAD].tolist(), strict=True))
+    )
+    statements = []
+    for statement in assessment.about(*_PLANNED_FOR):
+        adjusted = statement
+        if not moves:
+            adjusted = replace(adjusted, forecast=adjusted.sentence)
+        if emptied and adjusted.rating is Rating.BAD:
+            adjusted = as_side_effect(adjusted)
+        statements.append(adjusted)
+    assessment = replace(assessment, statements=tuple(statements), assumed=(*assessment.assumed, *assumed))
+    return with_statements(assessment, undone(cluster, after))
+
+
+def _migrations_per_link(tables: Population, order: Order) -> Column:
+    """Return, for each migration, how many migrations in the same round share its links."""
+    last_round = max((timed.round for timed in order.timed), default=0)
+    outgoing = np.zeros((last_round + 1, tables.nodes))
+    incoming = np.zeros((last_round + 1, tables.nodes))
+    for timed in order.timed:
+        outgoing[timed.round, timed.step.source] += 1
+        incoming[timed.round, timed.step.target] += 1
+    shared = [
+        max(outgoing[timed.round, timed.step.source], incoming[timed.round, timed.step.target]) for timed in order.timed
+    ]
+    return np.array(shared, dtype=np.float64)
+
+
+def _source_loads(cluster: Cluster, tables: Population, order: Order, present: Loads) -> Column:
+    """Return the processor load of each move's source at the beginning of its round."""
+    demands = [float(present.processors[sorted(cluster.vms_on(node))].sum()) for node in tables.node_ids]
+    loads: list[float] = []
+    for _, moves_of_round in groupby(order.timed, key=lambda timed: timed.round):
+        steps = [timed.step for timed in moves_of_round]
+        loads += [demands[step.source] * tables.scale[BalancedColumns.PROCESSOR_LOAD, step.source] for step in steps]
+        for step in steps:
+            demands[step.source] -= present.processors[tables.vm_ids[step.vm]]
+            demands[step.target] += present.processors[tables.vm_ids[step.vm]]
+    return np.array(loads, dtype=np.float64)
+
+
+def _score(placement: ChangingOwners, covered: Mask) -> float:
+    return placement.score() + N1_WEIGHT * float((~covered & placement.of.serves).sum())
+
+
+def _node_balances(
+    cluster: Cluster, before: ChangingOwners, after: ChangingOwners, covers: tuple[Mask, Mask]
+) -> tuple[NodeBalance, ...]:
+    rows = []
+    for row, node in enumerate(before.of.node_ids):
+        fixed_vms = len(cluster.vms_on(node)) - len(before.on[row])
+        rows.append(
+            NodeBalance(
+                node=node,
+                vms_before=fixed_vms + len(before.on[row]),
+                vms_after=fixed_vms + len(after.on[row]),
+                memory_before=float(before.share[BalancedColumns.MEMORY, row]),
+                memory_after=float(after.share[BalancedColumns.MEMORY, row]),
+                processor_before=float(before.share[BalancedColumns.PROCESSOR_LOAD, row]),
+                processor_after=float(after.share[BalancedColumns.PROCESSOR_LOAD, row]),
+                covered_before=bool(covers[0][row]),
+                covered_after=bool(covers[1][row]),
+            )
+        )
+    return tuple(rows)
+
+
+# Warnings and corrections
+
+
 def _with_remaining_vms(cluster: Cluster, plan: BalancePlan, wish: Wish, placement: ChangingOwners) -> BalancePlan:
     """Return the plan with a reason for each VM that stays on a node that was to be emptied, and a warning."""
     left_out = list(plan.left_out)
     warnings = []
-    ends = {move.vm: move.target for move in plan.moves}
+    final_owners = {move.vm: move.target for move in plan.moves}
     explained = {unmoved.vm for unmoved in left_out}
     for node in sorted(wish.emptied.intersection(placement.of.node_ids)):
-        stay = [cluster.vms[vm] for vm in sorted(cluster.vms_on(node)) if ends.get(vm, node) == node]
-        for vm in (vm for vm in stay if vm.id not in explained):
+        remaining = [cluster.vms[vm] for vm in sorted(cluster.vms_on(node)) if final_owners.get(vm, node) == node]
+        for vm in (vm for vm in remaining if vm.id not in explained):
             why = "it was selected to stay"
             if vm.id not in wish.stay:
                 why = why_it_stays(cluster, placement, vm)
             left_out.append(LeftOut(vm.id, node, node, why))
-        running = [vm.id for vm in stay if vm.state.holds_memory]
+        running = [vm.id for vm in remaining if vm.state.holds_memory]
         if running:
             name = cluster.nodes[node].name
             title = f"{name} won't be empty"
@@ -257,404 +472,7 @@ def _with_present_cover(plan: BalancePlan, now: Population) -> BalancePlan:
     return replace(plan, nodes=tuple(rows))
 
 
-def arranged(
-    of: Population, wish: Wish, seconds: Column, on_progress: ProgressCallback = _ignore_progress
-) -> tuple[ChangingOwners, list[int]]:
-    """Return the best placement, and the nodes that are empty in it. `seconds`: how long each VM's migration takes."""
-    if len(of.vm_ids) == 0:
-        return ChangingOwners(of), []
-    placement = _drained_placement(of)
-    if wish.policy is Policy.PACK:
-        return placement, pack(placement, wish.least_nodes, on_progress)[1]
-    # Asking the N-1 rule before each move is slow on a full cluster, and only the end counts. So it is tried without.
-    cover = NMinus1Capacity(placement)
-    to_keep = cover.covered() if wish.keep_covered else np.zeros(of.nodes, dtype=np.bool_)
-    _spread(placement, wish, seconds, None, lambda fraction: on_progress(_PROGRESS_AFTER_SEARCH * fraction / 2))
-    if to_keep.any() and (to_keep & ~cover.covered()).any():
-        placement = _drained_placement(of)
-        guard = NMinus1Capacity(placement).keeps
-        _spread(
-            placement, wish, seconds, guard, lambda fraction: on_progress(_PROGRESS_AFTER_SEARCH * (1 + fraction) / 2)
-        )
-    on_progress(_PROGRESS_AFTER_SEARCH)
-    return placement, []
-
-
-def _drained_placement(tables: Population) -> ChangingOwners:
-    placement = ChangingOwners(tables)
-    drain(placement)
-    return placement
-
-
-def _spread(
-    placement: ChangingOwners, wish: Wish, seconds: Column, guard: Guard | None, on_progress: ProgressCallback
-) -> None:
-    cost = wish.score_per_second * seconds if wish.score_per_second > 0.0 else None
-    if wish.most_moves is None:
-        _separate(placement, guard)
-    Descent(placement, cost, guard, wish.most_moves, on_progress).run()
-    cheaper(placement, seconds, guard)
-
-
-def _separate(placement: ChangingOwners, guard: Guard | None) -> None:
-    """Separate VMs that share a node in violation of their class or rule: smallest first, each to the emptiest node."""
-    tables = placement.of
-    nodes = np.arange(placement.of.nodes)
-    for vm in sorted(tables.apart, key=lambda row: (tables.memory_bytes[row], row)):
-        source = int(placement.owner[vm])
-        if not placement.meets(vm, source):
-            continue
-        fits = placement.fits(np.full(tables.nodes, vm), nodes)
-        if tables.ceiling is not None:
-            fits &= (placement.share + tables.use[:, [vm]] * tables.scale <= tables.ceiling).all(axis=0)
-        targets = sorted(nodes[fits].tolist(), key=lambda node: placement.share[BalancedColumns.MEMORY, node])
-        steps = [BalancingMove(vm, source, target) for target in targets]
-        step = next((move for move in steps if guard is None or guard(move)), None)
-        if step is None and steps and _is_in_a_rule(tables, vm):
-            # With as many VMs in a rule as there are nodes, keeping the rule is what costs N-1 capacity.
-            step = steps[0]
-        if step is not None:
-            placement.move(step)
-
-
-def _is_in_a_rule(tables: Population, vm: int) -> bool:
-    """Return whether an affinity rule binds a VM. The cluster enforces those itself, unlike classes."""
-    rules = () if tables.restarts is None else tables.restarts.spare.cluster.affinity.in_force
-    return any(tables.vm_ids[vm] in rule.vms for rule in rules)
-
-
-class Timing:
-    """The durations of live migrations."""
-
-    def __init__(self, cluster: Cluster, of: Population) -> None:
-        self._cluster = cluster
-        self._tables = of
-        self._vms = [cluster.vms[vm] for vm in of.vm_ids]
-        self._timings = migration_timings(cluster)
-
-    @cached_property
-    def usual_seconds(self) -> Column:
-        """Return by VM the duration of a single migration on the fastest network from its node."""
-        return self.usual_seconds_of(np.arange(len(self._vms)))
-
-    def usual_seconds_of(self, rows: Rows) -> Column:
-        """Return `usual_seconds` of some VMs."""
-        tables = self._tables
-        memories = [self._vms[row].memory for row in rows.tolist()]
-        guests = guests_of(memories, tables.memory_bytes[rows].astype(np.int64).tolist(), self._timings)
-        best = tables.rate.max(axis=2) if tables.rate.size else np.zeros((1, tables.nodes))
-        line = best[tables.network[rows], tables.owner[rows]]
-        pass_rule = self._cluster.profile.pass_rule
-        return predicted(guests, pass_rule, self._timings, line, tables.handover_seconds[rows]).seconds
-
-    def of_steps(
-        self, steps: list[BalancingMove], sharing: Column, busy: Column | None = None
-    ) -> tuple[Column, Column]:
-        """Return the durations and blackouts of moves.
-
-        `sharing`: how many migrations share the links of each one. `busy`: the processor load of each one's source,
-        which decides how fast it can compress.
-        """
-        tables = self._tables
-        timings = self._timings
-        rows = np.array([step.vm for step in steps], dtype=np.int64)
-        rates = np.array(
-            [tables.rate[tables.network[step.vm], step.source, step.target] for step in steps], dtype=np.float64
-        )
-        cores = self.cores(steps, np.zeros(len(steps)) if busy is None else busy)
-        compressing = cores * timings.compression_core_bytes_per_second / timings.idle_compression
-        rates = np.minimum(rates / sharing, np.where(cores > 0.0, compressing, np.inf))
-        seconds, blackouts = np.zeros((2, len(steps)))
-        for chosen, applied_timings in ((cores > 0.0, timings), (cores <= 0.0, uncompressed(timings))):
-            vms = [self._vms[row] for row in rows[chosen].tolist()]
-            if not vms:
-                continue
-            guests = guests_of([vm.memory for vm in vms], [vm.memory_bytes for vm in vms], applied_timings)
-            handovers = tables.handover_seconds[rows[chosen]]
-            forecast = predicted(guests, self._cluster.profile.pass_rule, applied_timings, rates[chosen], handovers)
-            seconds[chosen], blackouts[chosen] = forecast.seconds, forecast.blackout_seconds
-        return seconds, blackouts
-
-    def cores(self, steps: list[BalancingMove], busy: Column) -> Column:
-        """Return how many logical processors each move uses for compression. 0: its memory is sent uncompressed."""
-        tables = self._tables
-        core_counts = np.zeros(len(steps))
-        if self._timings.idle_compression <= 1.0:
-            return core_counts
-        for row, step in enumerate(steps):
-            source = tables.node_ids[step.source]
-            idle = max(0.0, 1.0 - busy[row]) * self._cluster.logical_processors_of(source)
-            line = float(tables.rate[tables.network[step.vm], step.source, step.target])
-            core_counts[row] = cores_to_compress(self._cluster, replace(self._vms[step.vm], owner=source), idle, line)
-        return core_counts
-
-
-def _as_plan(
-    cluster: Cluster, tables: Population, wish: Wish, order: Order, timing: Timing, emptied: list[int], present: Loads
-) -> BalancePlan:
-    """Return the ordered moves as a plan with forecasts."""
-    steps = [timed.step for timed in order.timed]
-    busy = _source_loads(cluster, tables, order, present)
-    seconds, blackouts = timing.of_steps(steps, _migrations_per_link(tables, order), busy)
-    moves = tuple(
-        PlannedMove(
-            vm=tables.vm_ids[timed.step.vm],
-            source=tables.node_ids[timed.step.source],
-            target=tables.node_ids[timed.step.target],
-            round=timed.round,
-            seconds=float(seconds[row]),
-            blackout_seconds=float(blackouts[row]),
-            memory_bytes=int(tables.memory_bytes[timed.step.vm]),
-            on_the_way=timed.on_the_way,
-        )
-        for row, timed in enumerate(order.timed)
-    )
-    longest: dict[int, float] = {}
-    for move in moves:
-        longest[move.round] = max(longest.get(move.round, 0.0), move.seconds)
-    before = ChangingOwners(tables)
-    after = ChangingOwners(tables)
-    for step in steps:
-        after.move(step)
-    covers = (NMinus1Capacity(before).covered(), NMinus1Capacity(after).covered())
-    return BalancePlan(
-        policy=wish.policy,
-        moves=moves,
-        left_out=tuple(
-            LeftOut(tables.vm_ids[step.vm], tables.node_ids[step.source], tables.node_ids[step.target], reason)
-            for step, reason in order.left_out
-        ),
-        score_before=_score(before, covers[0]),
-        score_after=_score(after, covers[1]),
-        nodes=_node_balances(cluster, before, after, covers),
-        seconds=float(sum(longest.values())),
-        emptied=tuple(tables.node_ids[node] for node in emptied if not after.on[node]),
-        assessment=_assessment_after(
-            cluster, moves, after, _timing_assumptions(cluster, moves, timing.cores(steps, busy))
-        ),
-    )
-
-
-def _timing_assumptions(cluster: Cluster, moves: tuple[PlannedMove, ...], cores: Column) -> tuple[str, ...]:
-    """Return the assumptions behind the move forecasts. `cores`: the processors used for compression in each move."""
-    steady = ("guests change their memory at their average rate",) if moves else ()
-    if not moves or migration_timings(cluster).idle_compression <= 1.0:
-        return steady
-    slow = [move.vm for move, count in zip(moves, cores, strict=True) if not count]
-    if slow:
-        return (*steady, f"nodes stay too busy to compress the memory of {vm_names(cluster, slow)}, which takes longer")
-    return (*steady, "nodes keep enough idle processors to compress memory")
-
-
-def _assessment_after(
-    cluster: Cluster, moves: tuple[PlannedMove, ...], after: ChangingOwners, assumed: tuple[str, ...]
-) -> Assessment:
-    """Return the remaining placement problems after the plan."""
-    moved = _cluster_after(cluster, moves)
-    # Like the search, the verdict doesn't count on a node that is being emptied.
-    idle = (cluster.nodes[node] for node, serves in zip(after.of.node_ids, after.of.serves, strict=True) if not serves)
-    emptied = [node for node in idle if node.takes_vms]
-    for node in emptied:
-        moved.put(replace(node, state=NodeState.PAUSED))
-        assumed += (f"{node.name} takes no VMs if another node fails",)
-    assessment = assess(
-        moved, dict(zip(after.of.node_ids, after.share[BalancedColumns.PROCESSOR_LOAD].tolist(), strict=True))
-    )
-    statements = []
-    for statement in assessment.about(*_PLANNED_FOR):
-        adjusted = statement
-        if not moves:
-            adjusted = replace(adjusted, forecast=adjusted.sentence)
-        if emptied and adjusted.rating is Rating.BAD:
-            adjusted = as_side_effect(adjusted)
-        statements.append(adjusted)
-    assessment = replace(assessment, statements=tuple(statements), assumed=(*assessment.assumed, *assumed))
-    return with_statements(assessment, undone(cluster, after))
-
-
-def _migrations_per_link(tables: Population, order: Order) -> Column:
-    """Return, for each migration, how many migrations in the same round share its links."""
-    last_round = max((timed.round for timed in order.timed), default=0)
-    outgoing = np.zeros((last_round + 1, tables.nodes))
-    incoming = np.zeros((last_round + 1, tables.nodes))
-    for timed in order.timed:
-        outgoing[timed.round, timed.step.source] += 1
-        incoming[timed.round, timed.step.target] += 1
-    shared = [
-        max(outgoing[timed.round, timed.step.source], incoming[timed.round, timed.step.target]) for timed in order.timed
-    ]
-    return np.array(shared, dtype=np.float64)
-
-
-def _source_loads(cluster: Cluster, tables: Population, order: Order, present: Loads) -> Column:
-    """Return the processor load of each move's source at the beginning of its round."""
-    wanted = [float(present.processors[sorted(cluster.vms_on(node))].sum()) for node in tables.node_ids]
-    loads: list[float] = []
-    for _, of_round in groupby(order.timed, key=lambda timed: timed.round):
-        steps = [timed.step for timed in of_round]
-        loads += [wanted[step.source] * tables.scale[BalancedColumns.PROCESSOR_LOAD, step.source] for step in steps]
-        for step in steps:
-            wanted[step.source] -= present.processors[tables.vm_ids[step.vm]]
-            wanted[step.target] += present.processors[tables.vm_ids[step.vm]]
-    return np.array(loads, dtype=np.float64)
-
-
-def _score(placement: ChangingOwners, covered: Mask) -> float:
-    return placement.score() + N1_WEIGHT * float((~covered & placement.of.serves).sum())
-
-
-def _node_balances(
-    cluster: Cluster, before: ChangingOwners, after: ChangingOwners, covers: tuple[Mask, Mask]
-) -> tuple[NodeBalance, ...]:
-    rows = []
-    for row, node in enumerate(before.of.node_ids):
-        fixed_vms = len(cluster.vms_on(node)) - len(before.on[row])
-        rows.append(
-            NodeBalance(
-                node=node,
-                vms_before=fixed_vms + len(before.on[row]),
-                vms_after=fixed_vms + len(after.on[row]),
-                memory_before=float(before.share[BalancedColumns.MEMORY, row]),
-                memory_after=float(after.share[BalancedColumns.MEMORY, row]),
-                processor_before=float(before.share[BalancedColumns.PROCESSOR_LOAD, row]),
-                processor_after=float(after.share[BalancedColumns.PROCESSOR_LOAD, row]),
-                covered_before=bool(covers[0][row]),
-                covered_after=bool(covers[1][row]),
-            )
-        )
-    return tuple(rows)
-
-
-class Timed(NamedTuple):
-    """A move and its round number, starting at 1."""
-
-    step: BalancingMove
-    round: int
-    on_the_way: bool
-
-
-class Order(NamedTuple):
-    """The rounds, and the moves that don't fit into any, with the reasons."""
-
-    timed: list[Timed]
-    left_out: list[tuple[BalancingMove, str]]
-
-
-def in_rounds(of: Population, steps: list[BalancingMove], seconds: Column) -> Order:
-    """Order moves into rounds. `seconds`: how long each VM's migration takes; similar ones run together."""
-    waiting = sorted(steps, key=lambda step: (-seconds[step.vm], step.vm))
-    rounds = _Rounds(of)
-    while waiting:
-        waiting = rounds.fill(waiting)
-        if rounds.is_empty() and waiting:
-            waiting = rounds.make_way(waiting)
-        if rounds.is_empty():
-            break
-        rounds.end()
-    return Order(rounds.timed, [(step, rounds.reason(step)) for step in waiting])
-
-
-class _Rounds:
-    """Tracks the placement from round to round."""
-
-    def __init__(self, tables: Population) -> None:
-        self.timed: list[Timed] = []
-        self._tables = tables
-        self._placement = ChangingOwners(tables)
-        self._number = 1
-        self._running: list[BalancingMove] = []
-        self._slots = tables.slots.copy()
-        self._have_stopped_over: set[int] = set()
-        """VMs that have already moved to a third node, which each may do only once."""
-
-    def is_empty(self) -> bool:
-        """Return whether the current round has no moves."""
-        return not self._running
-
-    def fill(self, waiting: list[BalancingMove]) -> list[BalancingMove]:
-        """Start all moves that are possible in this round, and return the others."""
-        return [step for step in waiting if not self._begin(step, on_the_way=False)]
-
-    def _begin(self, step: BalancingMove, *, on_the_way: bool) -> bool:
-        if self._slots[step.source] <= 0 or self._slots[step.target] <= 0 or self.reason(step):
-            return False
-        # The target reserves everything from now on, and the source frees it at the end of the round.
-        self._count_room(step, -1.0)
-        self._slots[[step.source, step.target]] -= 1
-        self._running.append(step)
-        self.timed.append(Timed(step, self._number, on_the_way))
-        return True
-
-    def _count_room(self, step: BalancingMove, sign: float) -> None:
-        placement = self._placement
-        tables = self._tables
-        placement.free[step.target] += sign * (tables.memory_bytes[step.vm] + tables.shadow_bytes[step.target])
-        placement.free_vcpus[step.target] += sign * tables.vcpus[step.vm]
-        placement.free_places[step.target] += sign
-        if tables.reserves is not None:
-            placement.free_reserves[step.target] += sign * tables.reserves[step.vm]
-
-    def end(self) -> None:
-        """End the round: its VMs are on their new nodes."""
-        for step in self._running:
-            self._count_room(step, +1.0)
-            self._placement.move(step)
-        self._running = []
-        self._slots = self._tables.slots.copy()
-        self._number += 1
-
-    def make_way(self, waiting: list[BalancingMove]) -> list[BalancingMove]:
-        """Temporarily move the smallest possible VM to a third node, when no other move is possible."""
-        for step in sorted(waiting, key=lambda move: (self._tables.memory_bytes[move.vm], move.vm)):
-            third = self._stopover_node(step)
-            if third is not None:
-                way = BalancingMove(step.vm, step.source, third)
-                if self._begin(way, on_the_way=True):
-                    self._have_stopped_over.add(step.vm)
-                    rest = [other for other in waiting if other is not step]
-                    return [*rest, BalancingMove(step.vm, third, step.target)]
-        return waiting
-
-    def _stopover_node(self, step: BalancingMove) -> int | None:
-        """Return the node with the most capacity from which the VM could move on later."""
-        tables = self._tables
-        placement = self._placement
-        if step.vm in self._have_stopped_over:
-            return None
-        all_nodes = np.arange(tables.nodes)
-        fits = placement.fits(np.full(len(all_nodes), step.vm), all_nodes)
-        fits &= tables.rate[tables.network[step.vm], :, step.target] > 0.0
-        fits[step.target] = False
-        places = all_nodes[fits]
-        return int(places[np.argmax(placement.free[places])]) if len(places) else None
-
-    def reason(self, step: BalancingMove) -> str:
-        """Return why a move can't begin. Empty: it can."""
-        tables = self._tables
-        placement = self._placement
-        vm, source, target = step
-        met = placement.meets(vm, target) or self._meets_arriving_vm(vm, target)
-        is_reserved = tables.reserves is not None and not placement.can_reserve(tables.reserves[vm], target)
-        reasons = (
-            (tables.rate[tables.network[vm], source, target] <= 0.0, "no network connects the two nodes"),
-            (
-                tables.memory_bytes[vm] > placement.free[target],
-                "the target node doesn't have enough memory at that time",
-            ),
-            (tables.vcpus[vm] > placement.free_vcpus[target], "the target node can't run more virtual processors"),
-            (is_reserved, "other virtual machines have reserved the processors of the target node"),
-            (placement.free_places[target] < 1.0, "the target node can't run more virtual machines"),
-            (met, "the target node hosts a virtual machine with the same anti-affinity class"),
-            (
-                tables.slots[source] <= 0 or tables.slots[target] <= 0,
-                "one of the two nodes doesn't allow live migrations",
-            ),
-        )
-        return next((reason for applies, reason in reasons if applies), "")
-
-    def _meets_arriving_vm(self, vm: int, target: int) -> bool:
-        others = self._tables.apart.get(vm, ())
-        return any(running.target == target and running.vm in others for running in self._running)
+# The limits of automatic load balancing, which a plan should stay within
 
 
 def ceilings(cluster: Cluster, place: ChangingOwners) -> Column | None:
@@ -672,7 +490,7 @@ def ceilings(cluster: Cluster, place: ChangingOwners) -> Column | None:
 
 
 def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
-    """Return a warning if load balancing will move VMs again after the plan.
+    """Yield a warning if automatic load balancing will move VMs again after the plan.
 
     That happens if one node is overloaded and another has capacity for one of its VMs.
     """
@@ -682,11 +500,11 @@ def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
         return
     room = limits - after.share
     is_full = np.asarray((room < 0.0).any(axis=0))
-    takers = [row for row, node in enumerate(tables.node_ids) if cluster.nodes[node].takes_vms and not is_full[row]]
+    targets = [row for row, node in enumerate(tables.node_ids) if cluster.nodes[node].takes_vms and not is_full[row]]
 
     def can_give(row: int) -> bool:
         use = tables.use[:, after.on[row]]
-        return any((use * tables.scale[:, [to]] <= room[:, [to]]).all(axis=0).any() for to in takers)
+        return any((use * tables.scale[:, [to]] <= room[:, [to]]).all(axis=0).any() for to in targets)
 
     names = [cluster.nodes[tables.node_ids[row]].name for row in np.flatnonzero(is_full).tolist() if can_give(row)]
     if names:
@@ -717,99 +535,3 @@ def _balancer_limits(cluster: Cluster, placement: ChangingOwners) -> Column | No
     for measure, unit in ((BalancedColumns.PROCESSOR_LOAD, 1.0), (BalancedColumns.MEMORY, for_vms)):
         limits[measure] = unit * LIMITS.get(balancer.level, (placement.share[measure] / unit).mean() + ABOVE_AVERAGE)
     return limits
-
-
-class Relief(msgspec.Struct, frozen=True):
-    """The migration with its forecast. Shares are of the overloaded resource."""
-
-    step: BalancingMove
-    seconds: float
-    blackout_seconds: float
-    source_after: float
-    target_before: float
-    target_after: float
-
-
-class ReliefFinder:
-    """Finds the best migration for each overloaded node in turn. Shared values are calculated once."""
-
-    def __init__(self, cluster: Cluster, of: Population) -> None:
-        self._cluster = cluster
-        self._tables = of
-        self._placement = ChangingOwners(of)
-
-    @cached_property
-    def _timing(self) -> Timing:
-        return Timing(self._cluster, self._tables)
-
-    @cached_property
-    def _guard(self) -> NMinus1Capacity:
-        return NMinus1Capacity(self._placement)
-
-    def find(self, source: int, watched: int, limits: Column, margin: float, targets: Mask) -> Relief | None:
-        """Return the result of `choose` with the forecast of its duration and blackout."""
-        relief = self.choose(source, watched, limits, margin, targets)
-        if relief is None:
-            return None
-        busy = self._placement.share[BalancedColumns.PROCESSOR_LOAD, [source]]
-        took, blackout = self._timing.of_steps([relief.step], np.ones(1), busy)
-        return replace(relief, seconds=float(took[0]), blackout_seconds=float(blackout[0]))
-
-    def choose(self, source: int, watched: int, limits: Column, margin: float, targets: Mask) -> Relief | None:
-        """Return the best migration for a node that is overloaded in resource number `watched`. Its times are NaN.
-
-        None if no migration helps.
-
-        It is the quickest migration that brings the node below its limit. If no single one does, it is the one that
-        helps most. `limits`: by watched resource. `targets`: nodes that may be given VMs.
-        """
-        placement = self._placement
-        tables = self._tables
-        vms, nodes = _possible_moves(placement, source, targets)
-        after = np.array(
-            [
-                placement.share[measure, nodes] + tables.use[measure, vms] * tables.scale[measure, nodes]
-                for measure in MEASURES_WATCHED
-            ]
-        )
-        measure = MEASURES_WATCHED[watched]
-        relieved = tables.use[measure, vms] * tables.scale[measure, source]
-        stays_below = (after <= (limits - margin)[:, np.newaxis]).all(axis=0) & (relieved >= _MIN_RELIEF)
-        vms = vms[stays_below]
-        nodes = nodes[stays_below]
-        after = after[:, stays_below]
-        relieved = relieved[stays_below]
-        if not len(vms):
-            return None
-        source_after = placement.share[measure, source] - relieved
-        helps = source_after <= limits[watched]
-        seconds = self._timing.usual_seconds_of(vms) if helps.any() else 0.0
-        worst = (after / limits[:, np.newaxis]).max(axis=0)
-        keys = (nodes, vms, worst, np.where(helps, seconds, source_after), ~helps)
-        # The last key counts most: moves that suffice, then the quickest or most helpful, then the emptiest target.
-        for candidate in np.lexsort(keys).tolist():
-            step = BalancingMove(int(vms[candidate]), source, int(nodes[candidate]))
-            if self._guard.keeps(step):
-                return Relief(
-                    step,
-                    np.nan,
-                    np.nan,
-                    float(source_after[candidate]),
-                    float(placement.share[measure, nodes[candidate]]),
-                    float(after[watched, candidate]),
-                )
-        return None
-
-    def begun(self, step: BalancingMove) -> None:
-        """Count a VM on its new node from now on, for the remaining searches."""
-        self._placement.move(step)
-
-
-def _possible_moves(placement: ChangingOwners, source: int, targets: Mask) -> tuple[Rows, Rows]:
-    """Return all possible (VM, target node) pairs for the VMs of this node."""
-    source_vms = np.array(placement.on[source], dtype=np.int64)
-    target_rows = np.flatnonzero(targets)
-    vms = np.repeat(source_vms, len(target_rows))
-    nodes = np.tile(target_rows, len(source_vms))
-    fits = placement.fits(vms, nodes)
-    return vms[fits], nodes[fits]

@@ -1,4 +1,4 @@
-"""What the VMs of a plan need after a failure, as tables for the filter in front of the N-1 rule."""
+"""The resources that each VM needs to restart after a node failure, as tables for the quick test of `spare_guard`."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity
 
 
 class RestartTables(NamedTuple):
-    """The rows are those of a `Population`."""
+    """What VMs need to restart, and which nodes accept them. VMs and nodes are rows of a `Population`."""
 
     sizes: Column
     """By movable VM: the memory, virtual processors and places that it needs to restart."""
@@ -54,8 +54,9 @@ class RestartNeeds:
         spare = self.spare
         movable = set(self._movable)
         row_of = {node: row for row, node in enumerate(self._nodes)}
-        stay = [vm for node in self._nodes for vm in spare.failing_over_from(node) if vm.id not in movable]
-        vms = [*map(spare.cluster.vms.__getitem__, self._movable), *stay]
+        fixed_vms = [vm for node in self._nodes for vm in spare.failing_over_from(node) if vm.id not in movable]
+        vms = [*map(spare.cluster.vms.__getitem__, self._movable), *fixed_vms]
+        # VMs that the same hosts accept are of one kind. `hosts_of` returns these hosts as a bit mask.
         kinds: dict[int, int] = {}
         kind = np.array([kinds.setdefault(spare.hosts_of(vm), len(kinds)) for vm in vms], dtype=np.int64)
         accepted = np.zeros((len(kinds), len(self._nodes)), dtype=np.bool_)
@@ -65,7 +66,7 @@ class RestartNeeds:
         sizes = spare.sizes_of(vms)
         count = len(movable)
         tables = RestartTables(sizes[:count], kind[:count], accepted, {}, {})
-        for row, vm in enumerate(stay, count):
+        for row, vm in enumerate(fixed_vms, count):
             tables.fixed.setdefault(row_of[vm.owner], []).append(sizes[row])
             tables.fixed_kinds.setdefault(row_of[vm.owner], set()).add(int(kind[row]))
         return tables

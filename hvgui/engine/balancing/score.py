@@ -13,6 +13,7 @@ import enum
 
 import msgspec
 import numpy as np
+from numpy.typing import NDArray
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.metrics import Column
@@ -21,6 +22,9 @@ from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.state.world import World
 from hvgui.engine.storage.io import layout_of
 
+Rows = NDArray[np.int64]
+"""Row numbers of VMs or nodes in a `Population`."""
+Mask = NDArray[np.bool_]
 OFFLINE_WEIGHT = 4.0 + 16.0
 """Weight of each VM on a node that is to be emptied."""
 N1_WEIGHT = 1.0

@@ -22,8 +22,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hvgui.cluster.results.metrics import Column
-from hvgui.engine.balancing.population import Mask, Population, Rows
-from hvgui.engine.balancing.score import MEASURES, OFFLINE_WEIGHT, WEIGHTS, spread_score
+from hvgui.engine.balancing.population import Population
+from hvgui.engine.balancing.score import MEASURES, OFFLINE_WEIGHT, WEIGHTS, Mask, Rows, spread_score
 
 MIN_SCORE = 1e-9
 MIN_GAIN, MIN_GAIN_BELOW = 0.01, 0.1
@@ -41,6 +41,7 @@ _MARGIN = 2e-5
 """The maximum error of single precision, as a share of the score."""
 
 _ROUNDING = 1e-12
+"""A swap that worsens the score by no more than this is as good as the move that it replaces."""
 
 
 class BalancingMove(NamedTuple):
@@ -52,7 +53,7 @@ class BalancingMove(NamedTuple):
 
 
 class ChangingOwners:
-    """The planned owners, with the resulting loads of the nodes."""
+    """A placement that is being planned: the owner of each VM, and the resulting load and free room of each node."""
 
     __slots__ = ("free", "free_places", "free_reserves", "free_vcpus", "of", "on", "owner", "share", "stranded")
 
@@ -184,9 +185,11 @@ class Descent:
         while score >= MIN_SCORE and (self._max_moves is None or len(self.steps) < self._max_moves):
             self._on_progress(self._progress)
             best = table.best(score - NOTHING)
-            if best is None or (score < MIN_GAIN_BELOW and score - best[0] < MIN_GAIN):
+            if best is None:
                 return
-            step = best[1]
+            score_after, step = best
+            if score < MIN_GAIN_BELOW and score - score_after < MIN_GAIN:
+                return
             if self._guard is not None and not self._guard(step):
                 table.close(step)
                 continue
@@ -210,7 +213,7 @@ class Descent:
 
 
 class PossibleMoves:
-    """All moves of VMs among some of the nodes."""
+    """The table of the score after each possible move among some nodes, with VMs as rows and targets as columns."""
 
     def __init__(self, placement: ChangingOwners, nodes: Rows, cost: Column | None) -> None:
         tables = placement.of
@@ -297,9 +300,7 @@ class PossibleMoves:
         return squares
 
     def _recalculate(self, rows: Rows, columns: Rows) -> None:
-        """Recalculate a part of the table."""
-        placement = self.placement
-        tables = placement.of
+        """Recalculate a part of the table, by the formula at the top of this file."""
         share = self._share() - self._first_mean[:, np.newaxis]
         home = self._owner_column[rows]
         use = self._use[:, rows]
@@ -308,26 +309,31 @@ class PossibleMoves:
         curvature = source * source + scale * scale - (scale - source) ** 2 / len(self.nodes)
         slope = scale * share[:, columns][:, np.newaxis] - source * share[:, home][:, :, np.newaxis]
         use = use[:, :, np.newaxis]
-        where = np.ix_(rows, columns)
-        self._variance_change[:, where[0], where[1]] = 2.0 * use * slope + use * use * curvature
+        row_index, column_index = np.ix_(rows, columns)
+        self._variance_change[:, row_index, column_index] = 2.0 * use * slope + use * use * curvature
         if len(self._uneven):
             tilt = use[self._uneven] * (scale[self._uneven] - source[self._uneven])
-            self._change_per_drift[:, where[0], where[1]] = 2.0 * tilt
+            self._change_per_drift[:, row_index, column_index] = 2.0 * tilt
+        self._is_possible[row_index, column_index] = self._possible(rows, columns)
+
+    def _possible(self, rows: Rows, columns: Rows) -> Mask:
+        """Return which moves in a part of the table are allowed, and fit on their targets."""
+        placement = self.placement
+        tables = placement.of
         vms = self.vms[rows]
         targets = self.nodes[columns]
-        fits = tables.goes[tables.vm_class[vms]][:, targets] & (home[:, np.newaxis] != columns)
+        fits: Mask = tables.goes[tables.vm_class[vms]][:, targets] & (self._owner_column[rows, np.newaxis] != columns)
         fits &= tables.rate[tables.network[vms][:, np.newaxis], placement.owner[vms][:, np.newaxis], targets] > 0.0
         fits &= tables.memory_bytes[vms][:, np.newaxis] <= placement.free[targets]
-        fits &= (tables.vcpus[vms][:, np.newaxis] <= placement.free_vcpus[targets]) & (
-            placement.free_places[targets] >= 1.0
-        )
+        fits &= tables.vcpus[vms][:, np.newaxis] <= placement.free_vcpus[targets]
+        fits &= placement.free_places[targets] >= 1.0
         if tables.reserves is not None:
             fits &= placement.can_reserve(tables.reserves[vms][:, np.newaxis], targets)
         if tables.ceiling is not None:
             for measure in np.flatnonzero((tables.ceiling < np.inf).any(axis=1)).tolist():
                 room = tables.ceiling[measure, targets] - placement.share[measure, targets]
                 fits &= tables.use[measure, vms][:, np.newaxis] * tables.scale[measure, targets] <= room
-        self._is_possible[where] = fits
+        return fits
 
     def _estimate(self) -> Single:
         """Return the approximate score after each move. Infinite: the move isn't possible."""
@@ -356,6 +362,7 @@ class PossibleMoves:
         return costs
 
     def _exact_scores(self, rows: Rows, columns: Rows) -> Column:
+        """Return the score after each of these moves, in double precision."""
         share = self._share()
         from_mean = share - share.mean(axis=1)[:, np.newaxis]
         home = self._owner_column[rows]
@@ -437,7 +444,7 @@ def _worsening(placement: ChangingOwners, vm: int, others: Rows, source: int, ta
     """Return how much each swap would worsen the score."""
     tables = placement.of
     nodes = np.flatnonzero(tables.serves)
-    worse = np.zeros(len(others))
+    increase = np.zeros(len(others))
     for measure, weight in enumerate(spread_weights(tables).tolist()):
         share = placement.share[measure]
         scale = tables.scale[measure]
@@ -450,5 +457,5 @@ def _worsening(placement: ChangingOwners, vm: int, others: Rows, source: int, ta
         change = 2.0 * (takes * (share[target] - mean) - gives * (share[source] - mean))
         change += gives * gives + takes * takes - (takes - gives) ** 2 / len(nodes)
         after = np.sqrt(np.maximum(variance + change, 0.0) / len(nodes))
-        worse += weight * (after - np.sqrt(variance / len(nodes)))
-    return worse
+        increase += weight * (after - np.sqrt(variance / len(nodes)))
+    return increase

@@ -1,8 +1,10 @@
-"""Tracks N-1 capacity during planning.
+"""Keeps a load balancing plan from costing a node its N-1 capacity.
 
-The answers are those of the N-1 rule (`SpareCapacity`) for the cluster with the planned owners. A search
-asks thousands of times, so a filter stands in front of it: a node is certainly covered if the others have places for as
-many VMs of its largest size as it has VMs.
+A node is *covered* if the other nodes could host its VMs after it has failed. `SpareCapacity` decides that for the
+cluster with the planned owners, but it is too slow for a search that asks thousands of times. So a quick test comes
+first: a node is certainly covered if the others have room for as many VMs of its largest size as it has VMs.
+
+A *room* or a *size* is a row of three numbers: memory, virtual processors and the number of VMs.
 """
 
 from __future__ import annotations
@@ -20,8 +22,9 @@ from hvgui.cluster.results.capacity import LimitedBy
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.balancing import score
-from hvgui.engine.balancing.population import Mask, Population, Rows
+from hvgui.engine.balancing.population import Population
 from hvgui.engine.balancing.restart_needs import RestartTables
+from hvgui.engine.balancing.score import Mask, Rows
 from hvgui.engine.balancing.search import BalancingMove, ChangingOwners
 from hvgui.requests.failover_rules.n_minus_1 import SpareCapacity, surely_fit
 from hvgui.requests.verdicts.vm_room import MAX_COUNTED, RoomCounter
@@ -41,21 +44,22 @@ class NMinus1Capacity:
         tables = self._tables = placement.of
         self._placement = placement
         self._owner = placement.owner.copy()
-        self._needs = (
-            RestartTables.of_tables(tables.memory_bytes, tables.vcpus, tables.allowed, tables.vm_class)
-            if tables.restarts is None
-            else tables.restarts.needs
-        )
+        if tables.restarts is None:
+            self._needs = RestartTables.of_tables(tables.memory_bytes, tables.vcpus, tables.allowed, tables.vm_class)
+        else:
+            self._needs = tables.restarts.needs
         self._room = self._present_room()
         self._largest: Column = np.ones((tables.nodes, 3))
-        self._takers: Mask = np.zeros((tables.nodes, tables.nodes), dtype=np.bool_)
+        """By node: the largest need of its VMs in each resource."""
+        self._accepting_nodes: Mask = np.zeros((tables.nodes, tables.nodes), dtype=np.bool_)
         """By failed node and other node: whether that accepts all VMs of the failed one."""
         self._places: Column = np.zeros(tables.nodes)
         """By failed node: how many VMs of its largest size the others can host."""
         self._counts = np.zeros(tables.nodes, dtype=np.int64)
+        """By node: how many VMs would fail over."""
         for node in range(tables.nodes):
             self._update(node)
-        self._answers: dict[int, bool] = {}
+        self._is_covered_cache: dict[int, bool] = {}
         self._planned: _ClusterAfterMoves | None = None
 
     def keeps(self, step: BalancingMove) -> bool:
@@ -71,9 +75,10 @@ class NMinus1Capacity:
             room[node] += sign * np.array([tables.memory_bytes[vm] + tables.shadow_bytes[node], tables.vcpus[vm], 1.0])
             places += self._places_gained(node, room[node])
             counts[node] -= sign
-        takers = self._takers[target] & needs.accepted[needs.kind[vm]]
-        places[target] = _vms_that_fit(room[takers], np.maximum(self._largest[target], needs.sizes[vm])).sum()
-        doubtful = [node for node in np.flatnonzero(places < counts).tolist() if self._answers.get(node, True)]
+        hosts = self._accepting_nodes[target] & needs.accepted[needs.kind[vm]]
+        places[target] = _vms_that_fit(room[hosts], np.maximum(self._largest[target], needs.sizes[vm])).sum()
+        # Only nodes that would fail the quick test, and may be covered now, need the full check.
+        doubtful = [node for node in np.flatnonzero(places < counts).tolist() if self._is_covered_cache.get(node, True)]
         if not doubtful:
             return True
         owner = self._owner.copy()
@@ -86,29 +91,31 @@ class NMinus1Capacity:
         return np.array([self._is_covered(node) for node in range(self._tables.nodes)], dtype=np.bool_)
 
     def _is_covered(self, node: int) -> bool:
-        if node not in self._answers:
+        if node not in self._is_covered_cache:
             is_sure = bool(self._places[node] >= self._counts[node])
-            self._answers[node] = is_sure or self._has_room(node, self._owner, self._room)
-        return self._answers[node]
+            self._is_covered_cache[node] = is_sure or self._has_room(node, self._owner, self._room)
+        return self._is_covered_cache[node]
 
     def _has_room(self, node: int, owner: Rows, room: Column) -> bool:
         """Return whether a node is covered with these owners, and the room that they leave."""
         tables = self._tables
         needs = self._needs
         vms = np.flatnonzero(owner == node)
-        if surely_fit(np.vstack((needs.sizes[vms], *needs.fixed.get(node, ()))), room[self._takers_of(node, vms)]):
+        if surely_fit(
+            np.vstack((needs.sizes[vms], *needs.fixed.get(node, ()))), room[self._nodes_accepting(node, vms)]
+        ):
             return True
         if tables.restarts is None:
             return False
         self._planned = self._planned or _ClusterAfterMoves(tables, tables.restarts.spare)
         return self._planned.with_owners(owner).has_room_without(tables.node_ids[node])
 
-    def _takers_of(self, node: int, vms: Rows) -> Mask:
+    def _nodes_accepting(self, node: int, vms: Rows) -> Mask:
         needs = self._needs
         kinds = {*needs.kind[vms].tolist(), *needs.fixed_kinds.get(node, ())}
-        takers: Mask = self._tables.serves & needs.accepted[list(kinds)].all(axis=0)
-        takers[node] = False
-        return takers
+        hosts: Mask = self._tables.serves & needs.accepted[list(kinds)].all(axis=0)
+        hosts[node] = False
+        return hosts
 
     def _present_room(self) -> Column:
         placement = self._placement
@@ -117,7 +124,7 @@ class NMinus1Capacity:
     def _places_gained(self, host: int, room: Column) -> Column:
         """Return how many more places the VMs of each node have if a host has this room."""
         more_places = _vms_that_fit(room, self._largest) - _vms_that_fit(self._room[host], self._largest)
-        gained: Column = more_places * self._takers[:, host]
+        gained: Column = more_places * self._accepting_nodes[:, host]
         return gained
 
     def _update(self, node: int) -> None:
@@ -126,8 +133,8 @@ class NMinus1Capacity:
         sizes = np.vstack((self._needs.sizes[vms], *self._needs.fixed.get(node, ())))
         self._counts[node] = len(sizes)
         self._largest[node] = sizes.max(axis=0, initial=1.0)
-        self._takers[node] = self._takers_of(node, vms)
-        self._places[node] = _vms_that_fit(self._room[self._takers[node]], self._largest[node]).sum()
+        self._accepting_nodes[node] = self._nodes_accepting(node, vms)
+        self._places[node] = _vms_that_fit(self._room[self._accepting_nodes[node]], self._largest[node]).sum()
 
     def _apply_moves(self) -> None:
         """Apply the changes to the placement since the last query."""
@@ -141,7 +148,7 @@ class NMinus1Capacity:
             self._places += self._places_gained(node, room[node])
         self._room = room
         self._owner = owner.copy()
-        self._answers = {}
+        self._is_covered_cache = {}
         for node in changed:
             self._update(node)
 

@@ -12,7 +12,7 @@ from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB
-from hvgui.engine.procedures.balancing import load_balancing
+from hvgui.engine.procedures.balancing import auto_balancer
 from hvgui.requests.failover.affinity import AddAffinityRule
 from hvgui.requests.failover.fault_domains import SetFaultDomain
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
@@ -159,9 +159,9 @@ def test_processor_load_is_averaged_over_five_minutes() -> None:
 def test_full_cluster_is_skipped_without_checking_every_vm(monkeypatch: pytest.MonkeyPatch) -> None:
     """With thousands of VMs, a needless check would stall the lab every half hour."""
     looks = []
-    monkeypatch.setattr(load_balancing, "population", lambda *_: looks.append(1))
+    monkeypatch.setattr(auto_balancer, "population", lambda *_: looks.append(1))
     vms = [guest(number, owner=number // 5, gigabytes=5, cpu=LoadCurve(level=0.01)) for number in range(10)]
     full = Lab(lab_record(*vms, nodes=2, profile=PROFILES["2022"]))
     full.until(1.0)
-    load_balancing._balance(full.world, AutoBalancer())
+    auto_balancer._balance(full.world, AutoBalancer())
     assert looks == []

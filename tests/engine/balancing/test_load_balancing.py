@@ -21,7 +21,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.metrics import metrics_sample
-from hvgui.engine.procedures.balancing import load_balancing
+from hvgui.engine.procedures.balancing import node_loads
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.shortcuts import load_samples
@@ -210,18 +210,18 @@ def test_pending_tip_is_updated_every_window() -> None:
 
 def test_metrics_match_the_tip_window_and_change_nothing() -> None:
     lab = Lab(overloaded())
-    off = load_balancing.balancing_metrics(lab.world)
+    off = node_loads.balancing_metrics(lab.world)
     assert off.share(WatchedResource.PROCESSORS, NODE1) == pytest.approx(17 / 16)
     assert off.window(WatchedResource.PROCESSORS, NODE1) == ()
     lab.ask(SetLoadWatch(MANUAL))
     lab.until(20.0)
-    seen = load_balancing.balancing_metrics(lab.world)
+    seen = node_loads.balancing_metrics(lab.world)
     assert (seen.counted(NODE1), len(seen.window(WatchedResource.PROCESSORS, NODE1))) == (10, 10)
     assert seen.share(WatchedResource.PROCESSORS, NODE1) == pytest.approx(17 / 16)
     assert seen.pressure(MANUAL, NODE1) == pytest.approx(17 / 16 / 0.85)
     lab.until(70.0)
     before = snapshot(lab.world)
-    seen = load_balancing.balancing_metrics(lab.world)
+    seen = node_loads.balancing_metrics(lab.world)
     assert seen.window(WatchedResource.PROCESSORS, NODE1) == tips(lab)[0].evidence
     assert snapshot(lab.world) == before
 
@@ -232,7 +232,7 @@ def test_precomputed_samples_always_match_current_loads(monkeypatch: pytest.Monk
     def both_ways(world: World) -> tuple[NDArray[np.float64], NDArray[np.float64]]:
         found = next_sample(world)
         ahead.append(world.samples_ahead is not None and world.guests.tick != world.samples_ahead.ticks[0])
-        for one, other in zip(found, load_balancing.present_shares(world), strict=True):
+        for one, other in zip(found, node_loads.present_shares(world), strict=True):
             assert np.array_equal(one, other)
         return found
 

@@ -14,8 +14,8 @@ from hbal_text import hbal_cluster, population_of
 from hvgui.cluster.records.vm_settings import GuestMemory, MemoryRegion, MemorySettings, WritePattern
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES
 from hvgui.cluster.values.units import GIB, MIB
-from hvgui.engine.balancing.planner import in_rounds
 from hvgui.engine.balancing.population import Population
+from hvgui.engine.balancing.rounds import in_rounds
 from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent, PossibleMoves
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity
 from hvgui.engine.physics import precopy
