@@ -266,8 +266,10 @@ def _is_saved_for_service_stop(world: World, vm: VirtualMachine) -> bool:
 
 
 class _Chances:
-    """Says which failed VMs might find a node: those for which something has `changed`, and those that might fit on the
-    nodes in `freed`."""
+    """Selects the failed VMs that are worth another try.
+
+    These are the VMs for which something has `changed`, and those that might fit on the nodes in `freed`.
+    """
 
     def __init__(self, world: World, changed: dict[VmId, None], freed: list[NodeId], preemption: Preemption) -> None:
         self._world = world

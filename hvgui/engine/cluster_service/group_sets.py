@@ -16,6 +16,7 @@ if TYPE_CHECKING:
 
 _CHECK_SECONDS = 1.0
 _NOT_YET = -1
+"""In `world.sets_since`, in place of a time: the set hasn't started, so its delay hasn't begun."""
 _STARTING = (VmState.STARTING, VmState.RESTORING)
 
 
@@ -44,7 +45,7 @@ class StartOrder:
 
     def _turn_of(self, group_set: GroupSet) -> int:
         if group_set.name not in self._turns:
-            self._turns[group_set.name] = 0
+            self._turns[group_set.name] = 0  # Ends the recursion if sets wait for each other in a circle.
             before = self._world.cluster.group_sets.before_set(group_set)
             failed = (earlier for earlier in before if any(vm in self._world.failed_vms for vm in earlier.vms))
             self._turns[group_set.name] = max((1 + self._turn_of(earlier) for earlier in failed), default=0)

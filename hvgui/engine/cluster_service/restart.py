@@ -44,7 +44,7 @@ MEMORY_CHECK_SECONDS = 120.0
 
 
 class FailoverStep(enum.Enum):
-    """See the table above."""
+    """The steps of a restart, which the table at the top of this file explains."""
 
     WAITING = "waiting"
     MOVING = "moving"

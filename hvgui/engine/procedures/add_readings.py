@@ -1,4 +1,4 @@
-"""Keeps more readings of the real cluster."""
+"""Adds readings of the real cluster (its use at earlier dates) to those that the lab has."""
 
 from __future__ import annotations
 

@@ -1,4 +1,8 @@
-"""Changes an assumed value of an imported cluster if it would block a request, because a guess never refuses."""
+"""Changes the assumed values of an imported cluster that would block an accepted request.
+
+A value that wasn't read from the real cluster is only a guess, so it never refuses a request. The check warns instead,
+and `make_way` then replaces the guess by one with which the request can be carried out.
+"""
 
 from __future__ import annotations
 
@@ -24,7 +28,7 @@ if TYPE_CHECKING:
 
 
 def make_way(world: World, warnings: Iterable[Problem]) -> None:
-    """Assume what the warnings of an accepted request have announced."""
+    """Apply the new assumptions that the warnings of an accepted request have announced."""
     for problem in warnings:
         if isinstance(problem, NotKnown):
             _assume(world, problem.refusal.instead)

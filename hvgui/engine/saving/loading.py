@@ -1,5 +1,4 @@
-"""Converts saved data of older formats, and checks that its references exist and its numbers are valid.
-
+"""Upgrades a saved simulation to today's format, and checks it before `saved_world.restore` builds a world from it.
 A field with a default can be added without any of this, because older saved states simply get the default. Any other
 change to a saved state's contents (a field's name, type or meaning, or a new field without a default) needs a step, or
 existing labs would no longer open:
@@ -48,6 +47,7 @@ STEPS: dict[int, Callable[[Plain], None]] = {}
 _MAX_ROWS = 2**22
 _MAX_NS = 2**62
 _MAX_FIGURE = 2.0**50
+"""Limits far above any real value. They keep damaged numbers from overflowing, or from making huge tables."""
 
 
 class _Header(msgspec.Struct):
@@ -100,6 +100,7 @@ class ContradictionError(ValueError):
         super().__init__(f"The saved state contradicts itself: {what}.")
 
 
+# The checks. Each raises `ContradictionError`.
 def check_ids(cluster: ClusterRecord) -> None:
     """Check that IDs aren't too large, because tables have a row for each."""
     ids = [*(vm.id for vm in cluster.vms), *(node.id for node in cluster.nodes)]
@@ -113,7 +114,7 @@ def check_clock(now_ns: int, tick: int, agenda: Iterable[Item]) -> None:
     """Check the clock, and that nothing is scheduled in the past."""
     if not (0 <= now_ns < _MAX_NS and tick * NANOSECONDS <= now_ns <= (tick + 1) * NANOSECONDS):
         raise ContradictionError("its clock doesn't match its seconds")
-    if any(not now_ns <= item[0] < _MAX_NS for item in agenda):
+    if any(not now_ns <= due_ns < _MAX_NS for due_ns, *_ in agenda):
         raise ContradictionError("its agenda contains past events")
 
 
@@ -246,7 +247,7 @@ def _check_migrations(cluster: ClusterRecord, procedures: Sequence[Procedure]) -
 
 
 def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterable[tuple[NodeId, VolumeId]]) -> None:
-    """Check coordinators, owners, paths, detached disks and the pool."""
+    """Check that storage refers to objects that exist, and that its counters and speeds are valid."""
     if inconsistency := next(pool_inconsistencies(cluster), ""):
         raise ContradictionError(inconsistency[0].lower() + inconsistency[1:].removesuffix("."))
     nodes = {node.id for node in cluster.nodes}
@@ -254,6 +255,8 @@ def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterabl
     luns = {lun.id for lun in cluster.luns}
     volumes = {volume.id for volume in cluster.volumes}
     vms = {vm.id for vm in cluster.vms}
+
+    # Owners, paths and detached disks
     owners = [*(volume.coordinator for volume in cluster.volumes), *(volume.moving_to for volume in cluster.volumes)]
     owners += [*(lun.owner for lun in cluster.luns), *(lun.moving_to for lun in cluster.luns)]
     _check_exist("a volume's or LUN's node", (owner for owner in owners if owner is not None), nodes)
@@ -264,6 +267,8 @@ def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterabl
         "a detached disk's volume", (disk.volume for disk in detached_disks if disk.volume is not None), volumes
     )
     _check_exist("a detached disk's LUN", (disk.lun for disk in detached_disks if disk.lun is not None), luns)
+
+    # VMs that wait or boot
     _check_exist("a VM that waits for its disk", [*plain.waiting_for_disk, *plain.pending.changed_vms], vms)
     _check_exist("a VM that makes room", plain.preempted, vms)
     _check_exist("a task that boots a VM", plain.boots, {task.id for task in cluster.tasks})
@@ -272,17 +277,23 @@ def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterabl
     # A Counter treats missing keys as 0, and either side may omit them.
     if on_nodes != Counter(plain.boots_on) or from_sans != Counter(plain.boots_from):
         raise ContradictionError("the VMs that boot are counted wrongly")
+
+    # The pool
     _check_exist("a node that brings drives", plain.bringing_drives, nodes)
     _check_exist(
         "a volume of the pool that is written", plain.pool_writes, {volume.lun for volume in cluster.pool.volumes}
     )
     if not all(0 <= figure < _MAX_FIGURE for written in plain.pool_writes.values() for figure in written):
         raise ContradictionError("what is written to its pool is out of range")
+
+    # Moves and redirected access
     _check_exist("a volume that moves", plain.volume_moves, volumes)
     _check_exist("a LUN that moves", [*plain.lun_moves, *plain.pending.changed_luns], luns)
     ways = list(redirected)
     _check_exist("a redirected node", (node for node, _ in ways), nodes)
     _check_exist("a redirected volume", (volume for _, volume in ways), volumes)
+
+    # Loads and speeds
     if not set(plain.background) <= sans or not all(0 <= figure < _MAX_FIGURE for figure in plain.background.values()):
         raise ContradictionError("the disk load of other guests is out of range")
     figures = [*(path.bytes_per_second for path in cluster.paths)]
@@ -300,7 +311,7 @@ def check_silence(cluster: ClusterRecord, missing: dict[NodeId, int], now_ns: in
 
 
 def check_membership(cluster: ClusterRecord, watched: Iterable[NodeId]) -> None:
-    """Check the settings of heartbeats and failover."""
+    """Check the settings of heartbeats, maintenance, random failures and failover."""
     _check_exist("a node that is watched", watched, {node.id for node in cluster.nodes})
     heartbeat = cluster.heartbeat
     delays = (heartbeat.same_subnet_delay_ms, heartbeat.cross_subnet_delay_ms, heartbeat.cross_site_delay_ms)
@@ -315,9 +326,8 @@ def check_membership(cluster: ClusterRecord, watched: Iterable[NodeId]) -> None:
         raise ContradictionError("a share of lost heartbeats is out of range")
     _check_plan(cluster)
     chaos = cluster.chaos
-    if not (0 <= chaos.faults_per_hour <= _MAX_ROWS and 0 <= chaos.mended_after_seconds < _MAX_ROWS):
-        raise ContradictionError("its random failures are out of range")
-    if not (0 <= chaos.seed < 2**64 and 0 <= chaos.last_fault < _MAX_NS):
+    are_rates_valid = 0 <= chaos.faults_per_hour <= _MAX_ROWS and 0 <= chaos.mended_after_seconds < _MAX_ROWS
+    if not (are_rates_valid and 0 <= chaos.seed < 2**64 and 0 <= chaos.last_fault < _MAX_NS):
         raise ContradictionError("its random failures are out of range")
     figures = [figure for vm in cluster.vms for figure in (vm.start_delay_seconds, vm.failover.period_hours)]
     if not all(0 <= figure < _MAX_ROWS for figure in figures):

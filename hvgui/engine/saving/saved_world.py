@@ -61,6 +61,8 @@ else:
 
 
 class _Flow(msgspec.Struct, frozen=True, array_like=True):
+    """A data transfer: its row in `Flows`, and the links that it uses."""
+
     row: int
     owner: int
     links: FlowLinks
@@ -114,19 +116,20 @@ class _Columns(msgspec.Struct, frozen=True, kw_only=True):
 
 def _saved_field(field: msgspec.structs.FieldInfo) -> tuple[str, Any, Any]:
     """Return the name, type and default with which a field is saved. Sets become lists."""
-    if get_args(field.type)[1:] == (None,):
-        return field.encode_name, list[get_args(field.type)[0]], []  # type: ignore[misc]  # known at run time only
+    type_arguments = get_args(field.type)
+    if type_arguments[1:] == (None,):  # `dict[X, None]`, the engine's ordered set
+        return field.encode_name, list[type_arguments[0]], []  # type: ignore[valid-type]  # known at run time only
     default = field.default if field.default_factory is msgspec.NODEFAULT else {}
     return field.encode_name, field.type, default
 
 
 _FIELDS = [field for field in msgspec.structs.fields(PlainState) if field.name != "pending"]
-_PLAIN = [_saved_field(field) for field in _FIELDS]
-_SETS = {name for name, _, default in _PLAIN if default == []}
+_SAVED_FIELDS = [_saved_field(field) for field in _FIELDS]
+_SETS = {name for name, _, default in _SAVED_FIELDS if default == []}
 
 
 class WatchRecord(msgspec.Struct, frozen=True):
-    """The measurements as bytes."""
+    """The load samples of load balancing (`LoadColumns`), with each array as bytes."""
 
     samples: bytes
     filled: bytes
@@ -135,14 +138,11 @@ class WatchRecord(msgspec.Struct, frozen=True):
     last_tip: int
 
 
-_WorldRecord: Any = msgspec.defstruct("_WorldRecord", _PLAIN, bases=(_Columns,), frozen=True, kw_only=True)
+_WorldRecord: Any = msgspec.defstruct("_WorldRecord", _SAVED_FIELDS, bases=(_Columns,), frozen=True, kw_only=True)
 """The complete state of a world, as plain data."""
 
 
-def _decoded(data: bytes) -> _Columns:
-    # Not with a decoder of this module: msgspec takes 50 ms to read all the types, which a new lab needn't wait for.
-    record: _Columns = msgspec.msgpack.decode(loading.in_our_format(data), type=_WorldRecord)
-    return record
+# Saving
 
 
 def snapshot(world: World) -> bytes:
@@ -176,6 +176,7 @@ def _pieces(world: World, vms_a_piece: int) -> Iterator[bytes]:
 
 
 def _record(world: World, cluster: ClusterRecord) -> _Columns:
+    """Return what is saved of a world. The cluster is passed separately, because `_pieces` encodes it itself."""
     flows = world.flows
     sharing = world.flows.sharing
     guests = world.guests
@@ -225,6 +226,9 @@ def _record(world: World, cluster: ClusterRecord) -> _Columns:
     return record
 
 
+# Loading
+
+
 def restore(data: bytes, *, shortcuts: bool = True) -> World:
     """Load a simulation. It continues exactly like the saved one. Raises ValueError with a message for the user.
 
@@ -244,6 +248,12 @@ def restore(data: bytes, *, shortcuts: bool = True) -> World:
 def record_of(data: bytes) -> msgspec.Struct:
     """Return the saved values by name, for comparison. Raises ValueError or msgspec.DecodeError."""
     return _decoded(data)
+
+
+def _decoded(data: bytes) -> _Columns:
+    # Not with a decoder of this module: msgspec takes 50 ms to read all the types, which a new lab needn't wait for.
+    record: _Columns = msgspec.msgpack.decode(loading.in_our_format(data), type=_WorldRecord)
+    return record
 
 
 def _plain_state(record: _Columns) -> PlainState:
@@ -289,6 +299,7 @@ def _restore_world(record: _Columns) -> World:
 
 
 def _check(record: _Columns, plain: PlainState) -> None:
+    """Raise `ContradictionError` if the saved values aren't consistent."""
     cluster = record.cluster
     loading.check_seed(plain.seed)
     loading.check_ids(cluster)
@@ -296,6 +307,7 @@ def _check(record: _Columns, plain: PlainState) -> None:
     loading.check_references(cluster)
     loading.check_snapshots(cluster)
     loading.check_figures(cluster)
+    # The flows that belong to no procedure and no stream: redirected access, repairs, and additional channels.
     owners = {(row, redirection_owner(node, volume)) for node, volume, row in record.redirected}
     owners |= {(row, repair_owner(node)) for row, node in plain.repair_flows.items()}
     for with_channels in record.channels:
@@ -309,7 +321,7 @@ def _check(record: _Columns, plain: PlainState) -> None:
     loading.check_players((stream.player for stream in plain.streams.values()), plain.now_ns)
     loading.check_membership(cluster, (*plain.silent_nodes, *plain.lossy_nodes, *plain.hung_nodes, *plain.drains))
     loading.check_silence(cluster, plain.silent_nodes, plain.now_ns)
-    loading.check_entries((item[3] for item in record.agenda), cluster, plain)
+    loading.check_entries((entry for *_, entry in record.agenda), cluster, plain)
 
 
 def _check_snapshot_procedure(cluster: ClusterRecord, procedure: AnyProcedure) -> None:
@@ -368,6 +380,7 @@ def _restore_memory(cluster: Cluster, record: _Columns, plain: PlainState) -> Me
 
 
 def _restore_flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
+    """Return the data transfers with their saved rates. Raises ValueError if they don't fit the cluster's links."""
     flows = Flows(rows.capacities(cluster))
     remaining, rate, since, end = record.flow_rows
     size = len(rate) // 8
@@ -395,17 +408,15 @@ def _restore_flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
         raise ValueError("The saved state is damaged: a change refers to a flow or link that is missing.")
     rates = {flow.row: flows.rate[flow.row] for flow in record.flows}
     for with_channels in record.channels:
-        if (
-            not open_rows.issuperset((with_channels.row, *with_channels.channels))
-            or not 0.0 <= with_channels.own_rate < 2.0**50
-        ):
+        have_flows = open_rows.issuperset((with_channels.row, *with_channels.channels))
+        if not have_flows or not 0.0 <= with_channels.own_rate < _MAX_FIGURE:
             raise ValueError("The saved state is damaged: a channel of a flow is missing.")
         flows.set_channels(with_channels.row, with_channels.channels)
         rates[with_channels.row] = with_channels.own_rate
     flows.sharing.restore(levels, rates, record.unsettled)
     shared = rows.shared_with_storage(cluster)
     for row, capacity in record.storage_capacities.items():
-        if not (row in rows.storage or row in shared) or not 0.0 <= capacity < 2.0**50:
+        if not (row in rows.storage or row in shared) or not 0.0 <= capacity < _MAX_FIGURE:
             raise ValueError("The saved state is damaged: the bandwidth of a storage path isn't a number.")
         flows.sharing.capacities[row] = capacity
     return flows
@@ -420,6 +431,9 @@ def _levels(cluster: Cluster, rows: LinkRows, record: _Columns) -> list[float]:
     return [*_floats(record.levels, size, "levels").tolist()]
 
 
+# Arrays as bytes
+
+
 def _column_bytes(column: NDArray[np.float64] | NDArray[np.int64]) -> bytes:
     return column.astype(column.dtype.newbyteorder("<")).tobytes()
 
@@ -431,7 +445,7 @@ def _floats(data: bytes, size: int, name: str) -> NDArray[np.float64]:
 
 def _checked_floats(data: bytes, size: int, name: str) -> NDArray[np.float64]:
     figures = _floats(data, size, name)
-    if not ((figures >= 0.0) & (figures < 2.0**50)).all():
+    if not ((figures >= 0.0) & (figures < _MAX_FIGURE)).all():
         raise ValueError(f"The saved state is damaged: its column '{name}' contains an invalid number.")
     return figures
 
@@ -448,22 +462,25 @@ def _check_size(data: bytes, size: int, name: str) -> None:
         )
 
 
+# The samples of load balancing
+
+
 def watch_record(columns: LoadColumns) -> WatchRecord | None:
     """Return the measurements to save. None: there are none."""
     if not len(columns.filled) and not columns.last_tip:
         return None
     return WatchRecord(
-        columns.samples.astype("<f8").tobytes(),
-        columns.filled.astype("<i8").tobytes(),
-        columns.held.astype("<i8").tobytes(),
-        columns.vm_means.astype("<f8").tobytes(),
+        _column_bytes(columns.samples),
+        _column_bytes(columns.filled),
+        _column_bytes(columns.held),
+        _column_bytes(columns.vm_means),
         columns.last_tip,
     )
 
 
 def restored_watch(record: WatchRecord | None, cluster: ClusterRecord) -> LoadColumns:
     """Load the measurements. Raises ValueError if they are invalid."""
-    _check_settings(cluster)
+    _check_balancing_settings(cluster)
     if record is None:
         return LoadColumns()
     nodes = len(record.filled) // 8
@@ -498,7 +515,7 @@ def _check_figures(columns: LoadColumns) -> None:
         raise ValueError("The saved state is damaged: the measurements of load balancing contain an invalid number.")
 
 
-def _check_settings(cluster: ClusterRecord) -> None:
+def _check_balancing_settings(cluster: ClusterRecord) -> None:
     if cluster.load_watch != LoadWatch() and impossible(cluster.load_watch):
         raise ValueError("The saved state contradicts itself: the settings of load balancing are out of range.")
     nodes = {node.id for node in cluster.nodes}

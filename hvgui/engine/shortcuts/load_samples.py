@@ -15,7 +15,7 @@ from hvgui.cluster.records.balancing import WINDOW_SAMPLES, WatchMode
 from hvgui.cluster.results.metrics import Column
 from hvgui.engine.balancing.score import loads_in
 from hvgui.engine.procedures.balancing import load_balancing
-from hvgui.engine.procedures.balancing.load_balancing import by_resource, node_rows, sums_by_node, unit_shares
+from hvgui.engine.procedures.balancing.node_loads import by_resource, node_rows, sums_by_node, unit_shares
 from hvgui.engine.shortcuts import read_only
 from hvgui.engine.state.world import World
 

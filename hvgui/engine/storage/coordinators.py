@@ -1,17 +1,16 @@
 """Moves the coordinators of Cluster Shared Volumes and the owners of LUNs, and logs lost access to volumes.
 
-=============================  ==================================================================================
-What begins                    What happens to it meanwhile
-=============================  ==================================================================================
-coordinator moves (asked for)  new coordinator fails or loses its path: another one takes over; if none can, the
-                               volume is unavailable until one can
-coordinator takes over         as above. A failed node is noticed once it is removed (`membership`), a lost path at once
-coordinator follows VMs        as above. An affinity rule names the volume with them
-coordinators are spread        as above. From 2012 R2 on, when a node has joined or was resumed
-LUN moves                      new owner fails or loses its path: the LUN stays where it was
-volume leaves (maintenance,    a VM that can't be saved: the volume stays, and an event names the VM
-offline)
-=============================  ==================================================================================
+The coordinator of a volume is the node that owns its LUN. It moves:
+
+- when a user asks for that;
+- when it fails or loses its path. A failed node is noticed once `membership` has removed it, a lost path at once;
+- to follow VMs that an affinity rule keeps together with the volume;
+- from 2012 R2 on, to spread the volumes evenly after a node has joined or was resumed.
+
+If the new coordinator fails or loses its path during the move, another node takes over. If none can, the volume is
+unavailable until one can. A LUN whose new owner fails or loses its path stays where it was.
+
+A volume only goes offline or into maintenance once its VMs are saved. If one can't be, an event names it.
 """
 
 from __future__ import annotations
@@ -146,6 +145,9 @@ def _follow_affinity_rules(world: World, volume: Volume) -> None:
         change_coordinator(world, volume, to, COORDINATOR_MOVE_SECONDS)
 
 
+# Spreading the coordinators
+
+
 class SpreadDue(AgendaEntry, frozen=True, gc=False, tag="spread"):
     """Time to spread the coordinators, because a node has joined or was resumed."""
 
@@ -163,26 +165,31 @@ def spread(world: World, _entry: SpreadDue) -> None:
     They stay in the site of their storage and respect affinity rules.
     """
     cluster = world.cluster
-    count = {node.id: 0 for node in cluster.nodes.values() if node.takes_vms and node.id not in world.silent_nodes}
+    volume_counts = {
+        node.id: 0 for node in cluster.nodes.values() if node.takes_vms and node.id not in world.silent_nodes
+    }
     movable: list[Volume] = []
     for volume in cluster.volumes.values():
         node = _coming_coordinator(volume)
-        if node in count and not volume.share and volume.state is not VolumeState.OFFLINE:
-            count[node] += 1
+        if node in volume_counts and not volume.share and volume.state is not VolumeState.OFFLINE:
+            volume_counts[node] += 1
             if volume.moving_to is None and volume.going is None and volume.state is not VolumeState.MAINTENANCE:
                 movable.append(volume)
-    while movable and max(count.values()) - min(count.values()) > 1:
-        volume = max(movable, key=lambda volume: (count[volume.coordinator], volume.id))
+    while movable and max(volume_counts.values()) - min(volume_counts.values()) > 1:
+        volume = max(movable, key=lambda volume: (volume_counts[volume.coordinator], volume.id))
         movable.remove(volume)
         site = cluster.sans[cluster.luns[volume.lun].san].site
-        is_near = bool(site) and cluster.nodes[volume.coordinator].site == site
-        emptier = sorted((node for node in count if count[node] + 1 < count[volume.coordinator]), key=count.__getitem__)
-        able = (node for node in emptier if not is_near or cluster.nodes[node].site == site)
+        is_in_storage_site = bool(site) and cluster.nodes[volume.coordinator].site == site
+        emptier = sorted(
+            (node for node in volume_counts if volume_counts[node] + 1 < volume_counts[volume.coordinator]),
+            key=volume_counts.__getitem__,
+        )
+        able = (node for node in emptier if not is_in_storage_site or cluster.nodes[node].site == site)
         able = (node for node in able if can_coordinate(cluster, node, volume))
         to = next((node for node in able if coordinator_conflict(cluster, volume.id, node) is None), None)
         if to is not None:
-            count[volume.coordinator] -= 1
-            count[to] += 1
+            volume_counts[volume.coordinator] -= 1
+            volume_counts[to] += 1
             text = f"The coordinator of {volume.name} is being moved to {cluster.nodes[to].name} to spread the volumes"
             world.log_event("coordinator-moves", f"{text} evenly", node=to, details=about_volumes(volume))
             change_coordinator(world, volume, to, COORDINATOR_MOVE_SECONDS)
@@ -203,6 +210,9 @@ def _coming_coordinator(volume: Volume) -> NodeId:
 def can_coordinate(cluster: Cluster, node: NodeId, volume: Volume) -> bool:
     """Return whether a node is up and can access the volume's LUN directly."""
     return is_working(cluster, node) and reaches_lun(cluster, node, cluster.luns[volume.lun])
+
+
+# Moving LUNs
 
 
 def move_lun(world: World, lun: Lun, to: NodeId) -> None:
@@ -243,6 +253,9 @@ def lun_due(world: World, entry: LunDue) -> None:
         node=to,
         details=about_luns(world.cluster, lun.id),
     )
+
+
+# Volumes that become unavailable
 
 
 def finish_leaving(world: World) -> None:

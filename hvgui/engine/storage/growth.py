@@ -77,35 +77,38 @@ def _grow(world: World, vm: VirtualMachine, new_bytes_per_second: float, seconds
     if not growing:
         return
     bytes_per_disk = int(new_bytes_per_second * seconds / len(growing))
-    changed = vm
+    grown_vm = vm
     finds_room = True
     pauses_all = world.cluster.profile.failures.full_volume_pauses_all
     for disk in growing:
-        rewritten = _rewritten_bytes(vm, disk, seconds)
+        rewritten_bytes = _rewritten_bytes(vm, disk, seconds)
+        # Where a full volume pauses all its VMs, files stop growing just past the point at which that happens.
         left_bytes = CRITICAL_FREE_BYTES - 1 if pauses_all else 0
-        grown = with_room(world, disk, bytes_per_disk + rewritten, left_bytes=left_bytes)
-        finds_room = finds_room and grown == min(bytes_per_disk + rewritten, disk.size_bytes - disk.file_bytes)
-        if not grown:
+        grown_bytes = with_room(world, disk, bytes_per_disk + rewritten_bytes, left_bytes=left_bytes)
+        finds_room = finds_room and grown_bytes == min(
+            bytes_per_disk + rewritten_bytes, disk.size_bytes - disk.file_bytes
+        )
+        if not grown_bytes:
             continue
         larger = replace(
             disk,
-            file_bytes=disk.file_bytes + grown,
-            rewritten_bytes=disk.rewritten_bytes + min(rewritten, grown),
+            file_bytes=disk.file_bytes + grown_bytes,
+            rewritten_bytes=disk.rewritten_bytes + min(rewritten_bytes, grown_bytes),
         )
-        disks = tuple(larger if other.slot == disk.slot else other for other in changed.disks)
-        changed = replace(changed, disks=disks)
+        disks = tuple(larger if other.slot == disk.slot else other for other in grown_vm.disks)
+        grown_vm = replace(grown_vm, disks=disks)
         update_shared_disk(world, vm, larger)
         if disk.volume is not None:
-            occupy(world, disk.volume, grown)
+            occupy(world, disk.volume, grown_bytes)
         else:
             # A LUN's free space is derived from the records, so the next disk sees this one's growth.
-            world.cluster.put(changed)
+            world.cluster.put(grown_vm)
             if disk.lun is not None:
-                _watch_lun(world, disk.lun, grown)
-    if changed is not vm:
-        world.cluster.put_alike(changed)
+                _watch_lun(world, disk.lun, grown_bytes)
+    if grown_vm is not vm:
+        world.cluster.put_alike(grown_vm)
     if not finds_room and not pauses_all and vm.state is VmState.RUNNING:
-        register.stop_critical(world, vm.id, without_room(world.cluster, changed), lacks_room=True)
+        register.stop_critical(world, vm.id, without_room(world.cluster, grown_vm), lacks_room=True)
 
 
 def update_shared_disk(world: World, vm: VirtualMachine, disk: VirtualDisk) -> None:
@@ -146,12 +149,12 @@ def occupy(world: World, volume_id: VolumeId, more_bytes: int) -> None:
     """Count the space of files on a volume. A negative size releases it."""
     volume = world.cluster.volumes[volume_id]
     used = book(world, volume, more_bytes)
-    before = volume.size_bytes - volume.used_bytes
-    after = volume.size_bytes - used
-    if (before < CRITICAL_FREE_BYTES) != (after < CRITICAL_FREE_BYTES) or more_bytes < 0:
+    free_before = volume.size_bytes - volume.used_bytes
+    free_after = volume.size_bytes - used
+    if (free_before < CRITICAL_FREE_BYTES) != (free_after < CRITICAL_FREE_BYTES) or more_bytes < 0:
         # A VM may be waiting for the space.
         world.pending.storage_changed(volume.lun)
-    warn_if_low(world, volume.name, volume.size_bytes, before, after, volume.lun)
+    warn_if_low(world, volume.name, volume.size_bytes, free_before, free_after, volume.lun)
 
 
 def _watch_lun(world: World, lun_id: LunId, grown_bytes: int) -> None:
@@ -175,8 +178,10 @@ def reserve_relocation(world: World, going: Relocation, sign: int = 1) -> None:
 def relocated(world: World, vm: VirtualMachine, going: Relocation) -> VirtualMachine:
     """Return the VM with its files in the new location. The old ones are deleted."""
     new_files = dict(going.files)
-    before = {disk.key: disk for disk in (*vm.disks, *(other for snapshot in vm.snapshots for other in snapshot.disks))}
-    for key, disk in before.items():
+    old_files = {
+        disk.key: disk for disk in (*vm.disks, *(other for snapshot in vm.snapshots for other in snapshot.disks))
+    }
+    for key, disk in old_files.items():
         if disk.volume is not None:
             occupy(world, disk.volume, -disk.file_bytes)
         new = new_files[key]

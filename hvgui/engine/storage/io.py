@@ -4,6 +4,10 @@ Direct I/O needs no flow per guest. A task that saves a state or writes a new di
 path minus the guests' demand, but never less than half (the two kinds of traffic share it as two equal parties).
 Redirected I/O is one flow per node and volume over the cluster network, capped at the guests' demand. It shares the
 links with migrations and streams like any other flow.
+
+`tick` and `share` keep the flows up to date, and `io_metrics` calculates the performance data. Links, paths and SANs
+are *rows* of the bandwidth sharing (`world.rows`). Arrays by path have one entry for each node and SAN, at
+`node * number_of_sans + san`.
 """
 
 from __future__ import annotations
@@ -39,9 +43,10 @@ _READ_SHARE = Load().disk_read_share
 FOLLOWED_WITHIN = 0.02
 """A redirected flow is updated once its guests' demand differs by more than this share."""
 POOL_FOLLOWED_SECONDS = 60
-"""A pool's traffic is on every link, and is the sum of all guests. Following it each second would triple a night.
+"""How often the networks are updated with the traffic of a pool. Our own choice.
 
-Our own choice.
+That traffic is on every link and sums up all guests, so an update each second would triple the time to simulate a
+maintenance night.
 """
 
 
@@ -115,9 +120,9 @@ def share(world: World, *, with_repairs: bool = False) -> None:
     if not busy:
         return
     layout = layout_of(world)
-    want = wanted_now(world, layout)
+    demand = wanted_now(world, layout)
     sans = len(layout.san_iops)
-    on_paths = storage.summed(want.path, want.bytes_per_second, len(layout.path_bytes_per_second))
+    on_paths = storage.summed(demand.path, demand.bytes_per_second, len(layout.path_bytes_per_second))
     # Summed node by node, so that an additional idle server doesn't change the last digit.
     on_sans = storage.summed(layout.san_of_paths, on_paths, sans)
     for number, san in enumerate(sorted(world.cluster.sans)):
@@ -145,8 +150,10 @@ def share_networks(world: World, *, with_repairs: bool = False) -> None:
 def disk_traffic(world: World) -> dict[LinkKey, tuple[float, float]]:
     """Return the disk traffic on each link that iSCSI or a pool shares with the cluster, in bytes per second."""
     layout = layout_of(world)
-    want = wanted_now(world, layout)
-    return traffic_on_links(world, storage.summed(want.path, want.bytes_per_second, len(layout.path_bytes_per_second)))
+    demand = wanted_now(world, layout)
+    return traffic_on_links(
+        world, storage.summed(demand.path, demand.bytes_per_second, len(layout.path_bytes_per_second))
+    )
 
 
 def traffic_on_links(world: World, on_paths: Column) -> dict[LinkKey, tuple[float, float]]:
@@ -177,11 +184,13 @@ def _add_pool_traffic(cluster: Cluster, by_node: list[float], traffic: dict[Link
     everything = sum(by_node)
     writes = (1.0 - _READ_SHARE) * written_copies(cluster)
     for key, part in links.items():
-        own = by_node[key[0]] * (1.0 - 1.0 / nodes)
-        others = (everything - by_node[key[0]]) / nodes
+        node, _ = key
+        # Data is spread evenly, so of each guest's traffic, every node's drives get the same share.
+        own_remote = by_node[node] * (1.0 - 1.0 / nodes)
+        from_others = (everything - by_node[node]) / nodes
         sent, received = traffic.get(key, (0.0, 0.0))
-        sent += part * (own * writes + others * _READ_SHARE)
-        traffic[key] = (sent, received + part * (own * _READ_SHARE + others * writes))
+        sent += part * (own_remote * writes + from_others * _READ_SHARE)
+        traffic[key] = (sent, received + part * (own_remote * _READ_SHARE + from_others * writes))
 
 
 def _reduce_capacity(world: World, row: int, capacity: float, taken: float) -> None:
@@ -199,8 +208,8 @@ def wanted_now(world: World, layout: StorageLayout) -> Wanted:
 def background_of(world: World) -> dict[SanId, float]:
     """Return what guests need of each SAN, in bytes per second."""
     layout = layout_of(world)
-    want = wanted_now(world, layout)
-    on_san = storage.summed(layout.san_of_entries, want.bytes_per_second, len(layout.san_iops))
+    demand = wanted_now(world, layout)
+    on_san = storage.summed(layout.san_of_entries, demand.bytes_per_second, len(layout.san_iops))
     return {
         san: float(on_san[number]) + world.background.get(san, 0.0)
         for number, san in enumerate(sorted(world.cluster.sans))
@@ -271,21 +280,21 @@ def io_metrics(world: World, new_bytes_per_second: dict[tuple[VmId, Slot], float
     active = world.guests.running
     vm_wanted = world.guests.wanted_now(Use.DISK, world.cluster, world.random_key) * active
     possible_iops = np.minimum(vm_wanted, world.guests.most_iops)
-    want = storage.wanted(layout, possible_iops, owner)
-    served = storage.serve(layout, want, *taken_by_transfers(world, layout), _network_part(world, layout, want))
+    demand = storage.wanted(layout, possible_iops, owner)
+    served = storage.serve(layout, demand, *taken_by_transfers(world, layout), _network_part(world, layout, demand))
     local_share = 1.0 - storage.summed(layout.vm, layout.share, len(vm_wanted))
-    iops = want.iops * served.part
-    moved = want.bytes_per_second * served.part
+    iops = demand.iops * served.part
+    moved = demand.bytes_per_second * served.part
     local_iops = possible_iops * np.maximum(local_share, 0.0)
     vm_iops = storage.summed(layout.vm, iops, len(vm_wanted)) + local_iops
     rows = len(layout.san)
     lun_iops = storage.summed(layout.lun, iops, rows)
-    detour = want.way == REDIRECTED
-    redirected = storage.summed(layout.lun[detour], moved[detour], rows)
+    is_redirected = demand.way == REDIRECTED
+    redirected = storage.summed(layout.lun[is_redirected], moved[is_redirected], rows)
     lun_bytes = storage.summed(layout.lun, moved, rows)
     latency = storage.latency_seconds(layout.san_latency_seconds, served.utilisation)[layout.san]
     latency = np.where((layout.way > 0).any(axis=0), latency, 0.0) if rows else latency
-    volume_latency = latency + _detour_seconds(world, layout, want, served, rows)
+    volume_latency = latency + _detour_seconds(world, layout, demand, served, rows)
     volumes = _Volumes(world, layout)
     return IoMetrics(
         vm_iops=vm_iops,
@@ -427,14 +436,16 @@ def volumes_free_bytes(cluster: Cluster) -> Column:
     return free
 
 
+# The layout, and the rows that a transfer uses
+
+
 def layout_of(world: World) -> StorageLayout:
     """Return the present layout."""
     return world.layouts.layout(world.cluster)
 
 
 def san_rows(world: World, node: NodeId, san: SanId, *, reads: bool = False) -> tuple[int, int]:
-    """Return the two links that limit a node's access to a SAN: its path (or its network link for iSCSI), and the SAN
-    itself."""
+    """Return the two rows that limit a node's access to a SAN: its path (for iSCSI, its network link) and the SAN."""
     network = world.cluster.sans[san].network
     if network is not None:
         link = world.rows.down((node, network)) if reads else world.rows.up((node, network))

@@ -1,20 +1,14 @@
 """Pauses VMs that lose access to their disks, detaches lost shared disks, and resumes when access is restored.
 
-=====================================  ============================================================================
-What a running VM meets                What follows
-=====================================  ============================================================================
-a disk inaccessible (SAN, LUN, path,   paused-critical at once; back within 60 s: it continues unharmed;
-volume gone)                           later: its guest has given up its disk, the VM is lost (critical). From 2016 on
-                                       it waits for 30 minutes, or as long as it is set to; or it isn't paused, and
-                                       fails after a minute
-a disk that it shares with other VMs   as above; from 2016 on the disk is detached, and the VM runs on
-is inaccessible
-its volume or LUN is nearly full, and  paused-critical; it runs on as soon as there is room again, however long that
-it has a disk that grows               takes. From 2016 on see `growth`: a VM that finds no room waits to be resumed
-coordinator or owner just changing     it runs on; reads and writes wait for that moment
-=====================================  ============================================================================
+- A running VM whose disk becomes inaccessible (its SAN, LUN, path or volume is gone) is paused-critical at once. If the
+  disk is back within 60 seconds, the VM continues unharmed. Otherwise its guest gives up the disk, and the VM fails.
+  From 2016 on, it waits for 30 minutes or as long as it is set to; if it's set not to pause, it fails after a minute.
+- The same goes for a disk that it shares with other VMs. From 2016 on, that disk is detached, and the VM keeps running.
+- A VM with a growing disk is paused-critical when its volume or LUN is nearly full, and continues as soon as there is
+  room, however long that takes. From 2016 on, `growth` pauses a VM that finds no room, and it waits to be resumed.
+- While a coordinator or owner changes, a VM keeps running, and its reads and writes wait for that moment.
 
-The tables of the procedures describe the effect on a VM with a task in progress.
+For a VM with a task in progress, the task's procedure decides what happens.
 
 A detached shared disk is looked for again every 10 minutes, as Hyper-V does from 2016 on. A VM that starts has all of
 its disks.
@@ -58,6 +52,7 @@ if TYPE_CHECKING:
 MAX_AT_ONCE = 500
 """Maximum VMs examined in one step. The others follow in the next step, at the same instant."""
 _Home = tuple[NodeId, VolumeId | None, LunId | None]
+"""A node and the storage that it accesses. All disks with the same one are accessible or not for the same reason."""
 
 REATTACH_SECONDS = 600.0
 """How often a detached shared disk is looked for, as published for 2016."""
@@ -77,7 +72,7 @@ def reevaluate(world: World) -> None:
     if luns:
         concerned.update(*(vms_above(world.cluster, lun) for lun in luns))
         concerned.update(procedure.vm for procedure in world.procedures.values() if procedure.writes_elsewhere)
-    known: dict[_Home, str] = {}
+    reasons: dict[_Home, str] = {}
     in_turn = sorted(concerned)
     later = in_turn[MAX_AT_ONCE:]
     # Sifting examines every node and volume, which doesn't pay for a few VMs.
@@ -85,7 +80,7 @@ def reevaluate(world: World) -> None:
     batch = in_turn[:MAX_AT_ONCE]
     to_check = _possibly_affected(world, batch) if are_many else batch
     for vm in to_check:
-        _check_access(world, vm, known)
+        _check_access(world, vm, reasons)
     if later:
         world.pending.vm_changed(*later)
     else:
@@ -120,7 +115,7 @@ def _possibly_affected(world: World, vms: list[VmId]) -> Iterator[VmId]:
     """Leave out the VMs that are down or sure to run on. That's nearly all of them when a node leaves or joins."""
     cluster, running = world.cluster, VmState.RUNNING
     working = {node.id for node in cluster.nodes.values() if node.is_up}
-    sound = {volume.id for volume in cluster.volumes.values() if _is_sound(cluster, volume)}
+    sound = {volume.id for volume in cluster.volumes.values() if _is_healthy(cluster, volume)}
     for vm in map(cluster.vms.__getitem__, vms):
         if vm.state is not running and vm.task is None and not vm.state.holds_memory:
             continue
@@ -175,29 +170,30 @@ def plan_end(world: World, vm: VirtualMachine) -> None:
         )
 
 
-def _runs_on(world: World, vm: VirtualMachine) -> bool:
+def _surely_keeps_running(world: World, vm: VirtualMachine) -> bool:
     """Return whether a VM is sure to run on, as nearly all do after a task. `_possibly_affected` asks this for many."""
     cluster = world.cluster
     if vm.state is not VmState.RUNNING or vm.task is not None or vm.lacks_room or vm.id in world.waiting_for_disk:
         return False
     for disk in vm.disks:
-        if disk.shared or disk.volume is None or not _is_sound(cluster, cluster.volumes.get(disk.volume)):
+        if disk.shared or disk.volume is None or not _is_healthy(cluster, cluster.volumes.get(disk.volume)):
             return False
     return cluster.nodes[vm.owner].is_up
 
 
-def _is_sound(cluster: Cluster, volume: Volume | None) -> bool:
+def _is_healthy(cluster: Cluster, volume: Volume | None) -> bool:
     """Return whether a volume has room, and every node that is up can access it."""
     if volume is None or volume.size_bytes - volume.used_bytes < CRITICAL_FREE_BYTES:
         return False
     return is_open_to_all(cluster, volume)
 
 
-def _check_access(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
+def _check_access(world: World, vm_id: VmId, reasons: dict[_Home, str]) -> None:
+    """Tell a VM's task about the state of its storage, and pause or resume the VM. `reasons` is a cache."""
     vm = world.cluster.vms[vm_id]
-    if vm.task is None and (not vm.state.holds_memory or _runs_on(world, vm)):
+    if vm.task is None and (not vm.state.holds_memory or _surely_keeps_running(world, vm)):
         return
-    lost = _lost_disk_reason(world.cluster, vm, known)
+    lost = _lost_disk_reason(world.cluster, vm, reasons)
     if vm.task is not None:
         procedure = world.procedures[vm.task]
         elsewhere = procedure.elsewhere_lost(world)
@@ -208,8 +204,13 @@ def _check_access(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
         if vm_id not in world.cluster.vms:
             return  # a VM that was being imported is lost with its storage
         vm = world.cluster.vms[vm_id]
-    if not vm.state.holds_memory or vm_id in world.halted:
-        return
+    if vm.state.holds_memory and vm_id not in world.halted:
+        _pause_or_resume(world, vm, lost)
+
+
+def _pause_or_resume(world: World, vm: VirtualMachine, lost: str) -> None:
+    """Pause a VM without disks or space, or resume one with both. `lost`: why a disk is inaccessible, or empty."""
+    vm_id = vm.id
     cause = lost or full_storage(world.cluster, vm)
     runs_without = bool(lost) and vm.state is VmState.RUNNING and not pauses_without_storage(world.cluster, vm)
     if cause and vm.state is VmState.RUNNING and not runs_without:
@@ -246,15 +247,18 @@ def _runs_vms(node: Node) -> bool:
     return node.is_up or (node.isolated_since_ns is not None and node.has_power)
 
 
-def _lost_disk_reason(cluster: Cluster, vm: VirtualMachine, known: dict[_Home, str]) -> str:
+def _lost_disk_reason(cluster: Cluster, vm: VirtualMachine, reasons: dict[_Home, str]) -> str:
     """Return why one of the VM's required disks is inaccessible, or an empty string."""
     for disk in needed_disks(cluster, vm):
         home = (vm.owner, disk.volume, disk.lun)
-        if home not in known:
-            known[home] = lost_disk(cluster, vm.owner, disk)
-        if known[home]:
-            return known[home]
+        if home not in reasons:
+            reasons[home] = lost_disk(cluster, vm.owner, disk)
+        if reasons[home]:
+            return reasons[home]
     return ""
+
+
+# Shared disks
 
 
 class SharedDisksDue(AgendaEntry, frozen=True, gc=False, tag="shared-disks"):

@@ -70,7 +70,10 @@ def is_busy(world: World) -> bool:
 
 
 def reevaluate(world: World, before: StoragePool | None = None) -> None:
-    """Work out what follows from the present nodes, drives and networks. `before`: the pool before a count just now."""
+    """Update the volumes, speeds and repairs after nodes, drives or networks have changed.
+
+    `before`: the pool as it was before the caller counted the repaired bytes, if it has done that.
+    """
     cluster = world.cluster
     before = cluster.pool if before is None else before
     pool_repair.count_bytes(world)
@@ -80,7 +83,7 @@ def reevaluate(world: World, before: StoragePool | None = None) -> None:
     _update_volumes(world)
     pool_repair.track_missing_copies(world, outage)
     world.retire_ns = _retire_drives(world, outage)
-    outage = present_outage(cluster)
+    outage = present_outage(cluster)  # Again, because drives may just have been retired.
     _update_speeds(world, outage)
     pool_repair.update_repairs(world, pool_repair.able_to_copy(cluster, outage), outage, before)
 
@@ -92,11 +95,11 @@ def _update_volumes(world: World) -> None:
     if not changed:
         return
     world.pending.storage_changed(*changed)
-    if back := [lun for lun in changed if cluster.luns[lun].up]:
+    if online := [lun for lun in changed if cluster.luns[lun].up]:
         world.log_event(
             "pool-volume-online",
-            f"{pool_repair.volumes_are(cluster, back)} online again",
-            details=about_pool(cluster, *back),
+            f"{pool_repair.volumes_are(cluster, online)} online again",
+            details=about_pool(cluster, *online),
         )
     offline = [lun for lun in changed if not cluster.luns[lun].up]
     if offline and any(node.is_up for node in cluster.nodes.values()):
@@ -243,9 +246,8 @@ def _count_and_follow_up(world: World) -> bool:
     """Count the bytes, and follow up on a finished repair or a drive to retire. Returns True if there was neither."""
     before = world.cluster.pool
     pool_repair.count_bytes(world)
-    repairs_before, repairs_now = (
-        sum(len(volume.repairs) for volume in pool.volumes) for pool in (before, world.cluster.pool)
-    )
+    repairs_before = sum(len(volume.repairs) for volume in before.volumes)
+    repairs_now = sum(len(volume.repairs) for volume in world.cluster.pool.volumes)
     if world.retire_ns == world.now_ns or rebalance.is_due(world, before):
         reevaluate(world, before)
     elif repairs_before != repairs_now:

@@ -72,7 +72,7 @@ UNWRITTEN_CACHE_SHARE = 0.1
 _MEDIUM_QUEUE_DEPTH = 4
 
 RepairKey = tuple[LunId, NodeId, int]
-"""A repair: its volume, its node and its drive."""
+"""Identifies a repair by its volume, its node and the number of its drive. Drive 0 stands for the whole node."""
 
 
 class PoolDue(AgendaEntry, frozen=True, gc=False, tag="pool"):
@@ -85,7 +85,7 @@ class PoolDue(AgendaEntry, frozen=True, gc=False, tag="pool"):
 
 
 class RepairSpeedDue(AgendaEntry, frozen=True, gc=False, tag="repair-speed"):
-    """Time to take over the speeds of the repairs' data transfers, once those of this moment are known."""
+    """Timer for updating the repairs with the speeds of their data transfers, once those are known."""
 
 
 def update_repairs(world: World, running: set[RepairKey], outage: PoolOutage, before: StoragePool) -> None:
@@ -158,9 +158,10 @@ def count_bytes(world: World) -> None:
     seconds = in_seconds(world.now_ns - pool.counted_ns)
     used = used_bytes_by_lun(world.cluster) if world.pool_writes else {}
     raw_shares = _raw_shares(pool) if world.pool_writes else {}
-    spread = resync_per_written_byte(world.cluster.profile) if pool.fit is None else pool.fit.factor
+    region_factor = resync_per_written_byte(world.cluster.profile) if pool.fit is None else pool.fit.factor
 
     def counted(volume: PoolVolume, repair: Repair) -> Repair:
+        """Return a repair that has made progress, or one that still waits with what it has missed since."""
         if repair.bytes_per_second:
             return replace(repair, left_bytes=max(0.0, repair.left_bytes - repair.bytes_per_second * seconds))
         if repair.is_rebuild or volume.lun not in world.pool_writes:
@@ -171,7 +172,8 @@ def count_bytes(world: World) -> None:
         hot_bytes = HOT_SHARE * used[volume.lun]
         # How much of each byte of the volume belongs on the missing drives.
         share = volume.full_bytes(size_bytes) * raw_share / size_bytes
-        rewritten_share = -expm1(-spread * written_per_second * seconds / hot_bytes) if hot_bytes else 0.0
+        # The formula at the top of this file, for the hot bytes that aren't to be copied yet.
+        rewritten_share = -expm1(-region_factor * written_per_second * seconds / hot_bytes) if hot_bytes else 0.0
         rewritten_bytes = max(0.0, hot_bytes * share - repair.left_bytes) * rewritten_share
         new_bytes = max(0, used[volume.lun] - used_before) * share
         max_bytes = max(0.0, volume.footprint_bytes * raw_share - repair.left_bytes)
@@ -222,7 +224,9 @@ def sample_writes(world: World) -> None:
         owner = world.guests.owner
         is_active = world.guests.running
         wanted = storage_io.wanted_now(world, layout).bytes_per_second
-        if (assumed_iops := ASSUMED_IOPS * is_active * (world.guests.usual_of(Use.DISK, cluster) == 0.0)).any():
+        # A running VM without a known disk load is assumed to write a little.
+        assumed_iops = ASSUMED_IOPS * is_active * (world.guests.usual_of(Use.DISK, cluster) == 0.0)
+        if assumed_iops.any():
             wanted = wanted + storage.wanted(layout, assumed_iops, owner).bytes_per_second
         by_lun = storage.summed(layout.lun, wanted, len(cluster.luns))
         world.pool_writes = {lun: (float(by_lun[lun]) * (1.0 - READ_SHARE), used[lun]) for lun in luns}
@@ -272,13 +276,12 @@ def copying(pool: StoragePool) -> set[RepairKey]:
 def _update_flows(world: World, running: set[RepairKey], outage: PoolOutage) -> None:
     """Open and close the data transfers of repairs, or those of a rebalance."""
     wanted: dict[tuple[NodeId, FlowLinks], float] = {}
-    for node in sorted({key[1] for key in running}):
-        drives = {key[2] for key in running if key[1] == node}
+    for node in sorted({node for _, node, _ in running}):
+        drives = {drive for _, owner, drive in running if owner == node}
         wanted.update(((node, links), cap) for links, cap in _transfers(world, node, drives, outage))
     for node in rebalance.filled_nodes(world):
-        wanted.update(
-            ((node, links), rebalance.SPEED_SHARE * cap) for links, cap in _transfers(world, node, {0}, outage)
-        )
+        for links, max_speed in _transfers(world, node, {0}, outage):
+            wanted[node, links] = rebalance.SPEED_SHARE * max_speed
     flows = world.flows
     for row, node in sorted(world.repair_flows.items()):
         cap = wanted.pop((node, flows.sharing.links_of[row]), None)
@@ -299,7 +302,7 @@ def _transfers(world: World, node: NodeId, drives: set[int], outage: PoolOutage)
     present = [other for other in pool.nodes if other not in outage.nodes]
     target = node if node in present else present[0]
     others = [other for other in present if other != target]
-    most = repair_bytes_per_second(pool, target, drives)
+    max_speed = repair_bytes_per_second(pool, target, drives)
     speeds: dict[int, float] = {}
     for networks in (storage_networks(cluster, target), redirection_networks(cluster)):
         if speeds:
@@ -313,8 +316,8 @@ def _transfers(world: World, node: NodeId, drives: set[int], outage: PoolOutage)
     san = world.rows.san(pool.san)
     together = sum(speeds.values())
     if not speeds:
-        return [((san,), most)]
-    return [((row, san), min(speed, most * speed / together)) for row, speed in speeds.items()]
+        return [((san,), max_speed)]
+    return [((row, san), min(speed, max_speed * speed / together)) for row, speed in speeds.items()]
 
 
 def repair_bytes_per_second(pool: StoragePool, node: NodeId, repaired: set[int]) -> float:
@@ -323,13 +326,13 @@ def repair_bytes_per_second(pool: StoragePool, node: NodeId, repaired: set[int])
     working = [drive for drive in drives if drive.state is DriveState.OK]
     factor = pool.repair_speed.queue_depth / _MEDIUM_QUEUE_DEPTH
     speeds = [SPEEDS[drive.media] for drive in working or drives]
-    most = sum(min(speed.bytes_per_second, factor * speed.repair_bytes_per_second) for speed in speeds)
-    most *= 1.0 if pool.fit is None else pool.fit.speed_ratio
+    max_speed = sum(min(speed.bytes_per_second, factor * speed.repair_bytes_per_second) for speed in speeds)
+    max_speed *= 1.0 if pool.fit is None else pool.fit.speed_ratio
     new = [drive for drive in working if drive.number in repaired]
     if len(new) == len(repaired) and not has_room_for_repair(pool, without=[drive.key for drive in new]):
         # Without a reserve, everything has to go onto the replacements.
-        return min(most, sum(SPEEDS[drive.media].bytes_per_second for drive in new))
-    return most
+        return min(max_speed, sum(SPEEDS[drive.media].bytes_per_second for drive in new))
+    return max_speed
 
 
 def set_rates(world: World, running: set[RepairKey]) -> None:
@@ -342,7 +345,7 @@ def set_rates(world: World, running: set[RepairKey]) -> None:
     if not (running or pool.is_repairing or pool.rebalance):
         return
     rates = dict.fromkeys(world.repair_flows.values(), 0.0)
-    counts = Counter(key[1] for key in running)
+    counts = Counter(node for _, node, _ in running)
     for row, node in sorted(world.repair_flows.items()):
         rates[node] += sharing.rates[row] or sharing.caps[row]
 
@@ -361,7 +364,7 @@ def set_rates(world: World, running: set[RepairKey]) -> None:
 
 
 def rates_changed(world: World) -> None:
-    """Take over the speeds of the repairs' transfers, which other transfers have changed at this moment."""
+    """Schedule an update of the repairs' speeds, because other transfers have just changed them."""
     world.agenda.add(world.now_ns, Class.SETTLED, RepairSpeedDue())
 
 
@@ -378,8 +381,10 @@ def set_timer(world: World) -> None:
     repairs = (repair for volume in world.cluster.pool.volumes for repair in volume.repairs if repair.bytes_per_second)
     if (begins_ns := rebalance.begins_ns(world)) is not None:
         moments.append(begins_ns)
-    if left := [*(repair.left_bytes / repair.bytes_per_second for repair in repairs), *rebalance.seconds_left(world)]:
-        seconds = min(max(MIN_COUNT_SECONDS, COUNT_SHARE * max(left)), WRITES_SAMPLED_SECONDS, *left)
+    seconds_left = [repair.left_bytes / repair.bytes_per_second for repair in repairs] + rebalance.seconds_left(world)
+    if seconds_left:
+        count_seconds = max(MIN_COUNT_SECONDS, COUNT_SHARE * max(seconds_left))
+        seconds = min(count_seconds, WRITES_SAMPLED_SECONDS, *seconds_left)
         # Dozens of volumes finish at almost the same moment. Those within a second are ended together.
         moments.append(world.now_ns + math.ceil(max(1.0, seconds) * NANOSECONDS))
     if world.pool_writes:
@@ -410,13 +415,13 @@ def _report(world: World, before: StoragePool, outage: PoolOutage) -> None:
     }
     began = list[LunId]()
     healed = list[LunId]()
-    repairing = {key[0] for key in copying(pool)}
+    repairing = {lun for lun, _, _ in copying(pool)}
     for volume in pool.volumes:
         if volume.lun in repairing and volume.lun not in operations_by_lun:
             began.append(volume.lun)
-            _begin(world, volume.lun)
+            _begin_operation(world, volume.lun)
         elif volume.lun not in repairing and volume.lun in operations_by_lun:
-            _end(world, operations_by_lun[volume.lun], volume, volumes_before[volume.lun], outage)
+            _end_operation(world, operations_by_lun[volume.lun], volume, volumes_before[volume.lun], outage)
             if not volume.repairs:
                 healed.append(volume.lun)
     if began:
@@ -445,7 +450,7 @@ def _log_begun_repairs(world: World, luns: list[LunId]) -> None:
     world.log_event("repair-began", text, details=about_pool(cluster, *luns))
 
 
-def _begin(world: World, lun: LunId) -> None:
+def _begin_operation(world: World, lun: LunId) -> None:
     cluster = world.cluster
     world.last_task += 1
     volume = next((volume.id for volume in cluster.volumes.values() if volume.lun == lun), None)
@@ -454,7 +459,9 @@ def _begin(world: World, lun: LunId) -> None:
     cluster.put(cluster.operations.begun(operation))
 
 
-def _end(world: World, operation: Operation, volume: PoolVolume, before: PoolVolume, outage: PoolOutage) -> None:
+def _end_operation(
+    world: World, operation: Operation, volume: PoolVolume, before: PoolVolume, outage: PoolOutage
+) -> None:
     left = {(repair.node, repair.drive) for repair in volume.repairs}
     why_degraded = why_unhealthy(world.cluster, volume.lun) if left or outage else ""
     if any(repair.bytes_per_second and (repair.node, repair.drive) in left for repair in before.repairs):

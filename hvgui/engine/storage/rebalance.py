@@ -48,7 +48,7 @@ def filled_nodes(world: World) -> list[NodeId]:
 
 
 def seconds_left(world: World) -> list[float]:
-    """Return the time that it still takes, if data is moving."""
+    """Return the remaining seconds as a list of one, or an empty list if no data is moving."""
     moving = world.cluster.pool.rebalance
     if moving is not None and moving.bytes_per_second:
         return [moving.left_bytes / moving.bytes_per_second]
@@ -85,7 +85,7 @@ def without(pool: StoragePool, node: NodeId) -> StoragePool:
 
 
 def report(world: World) -> None:
-    """Keep one operation from the first byte that moves to the last."""
+    """Begin the rebalance's operation when the first data moves, and end it when all has moved. Both are logged."""
     cluster = world.cluster
     moving = world.cluster.pool.rebalance
     operation = next((operation for operation in cluster.operations.running if operation.request == REBALANCE), None)

@@ -1,4 +1,9 @@
-"""Writes files, and saves and restores the memory of VMs, at the speed of the storage."""
+"""Writes files, and saves and restores the memory of VMs, at the speed of the storage.
+
+`FileWriting` is the base of the procedures that create or copy disks. `open_state_flow` serves saved states,
+checkpoints and merges. A transfer on shared storage is a *flow*, which shares bandwidth with all others. One on a
+node's own disk only takes a fixed time.
+"""
 
 from __future__ import annotations
 
@@ -32,7 +37,7 @@ LOCAL_DISK_BYTES_PER_SECOND = 100_000_000.0
 
 
 class FileWriting(Procedure, frozen=True, kw_only=True):
-    """The state of writing several files. Number `written` is in progress."""
+    """A procedure that writes files one after the other. `written` counts the finished ones."""
 
     files: tuple[VirtualDisk, ...]
     """The files that have to be written in full, in order."""
@@ -248,6 +253,9 @@ def links_to(world: World, node: NodeId, disk: VirtualDisk) -> tuple[int, int] |
     return san_rows(world, node, san)
 
 
+# Saved states and merges
+
+
 def saved_state_plan(cluster: Cluster, vm: VirtualMachine) -> QuickPlan:
     """Return the cost of saving and restoring a VM."""
     timings = cluster.profile.timings
@@ -322,5 +330,5 @@ def _state_links(world: World, vm: VirtualMachine, offload: Offload) -> FlowLink
 
 
 def local_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
-    """Return how long it takes on the node's own disk."""
+    """Return how long it takes to write or read a VM's saved state on the node's own disk."""
     return saved_state_plan(cluster, vm).state_bytes / LOCAL_DISK_BYTES_PER_SECOND

@@ -1,4 +1,5 @@
 """Load balancing and power optimization of a running cluster. `engine.balancing` calculates their moves.
 
-Begin with `load_balancing.py`: `power_optimization.py` builds on its measurements.
+`load_balancing.py` recommends migrations for overloaded nodes, from the loads of `node_loads.py`, and
+`power_optimization.py` builds on its samples. `auto_balancer.py` is the VM load balancing of Windows Server itself.
 """

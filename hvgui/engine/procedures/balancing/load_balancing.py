@@ -1,45 +1,35 @@
-"""Load balancing over time: measures the nodes, recommends migrations, and balances VMs as 2016 and later do.
+"""Watches the load of the nodes, and recommends a live migration (a *tip*) for a node that stays overloaded.
 
-==========================  ======================================================================================
-The window's mean           What follows
-==========================  ======================================================================================
-above its limit             after as many samples as the aggressiveness asks for: a tip, with the move that helps
-between limit and           what there is stays
-limit - hysteresis
-below that                  the tip is withdrawn, a dismissed one forgotten
-==========================  ======================================================================================
+`tick` samples the loads at regular intervals. The last samples of a node are its *window*, and `world.watch` keeps
+them. What happens depends on the window's mean for each resource:
+
+- Above the limit, for as many samples as the aggressiveness asks for: a tip is raised, with the migration that helps.
+  In automatic mode it is carried out at once.
+- Below the limit by less than the hysteresis: nothing changes.
+- Lower than that: the tip is withdrawn, and one that the user has dismissed is forgotten.
 
 When a VM moves to or from a node, that node's window restarts, because the earlier samples no longer apply. Until the
 window is full again, the node raises no tip and receives no VM. Nothing here is random, and only whole seconds of the
 clock are used.
 
-From 2016 on, the cluster itself also moves VMs when a node joins, and every half hour. For this, a node's load is the
-memory that its VMs have now, or their processor demand over five minutes. The most loaded node comes first. In each
-round, a node live migrates one VM (`balanced_at_once`) to a node that stays below the limit with all VMs that it
-receives.
+The balancing that Windows Server does by itself is in `auto_balancer.py`. Only its settings are changed here.
 """
 
 from __future__ import annotations
 
 from functools import cached_property
-from math import prod
 from typing import TYPE_CHECKING
 
-import msgspec
 import numpy as np
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.balancing import (
+from hvgui.cluster.records.balancing import (  # noqa: F401  some are released names of this module
     ABOVE_AVERAGE,
     EVERY_SECONDS,
     LIMITS,
     PATIENCE,
     WINDOW_SAMPLES,
-    AutoBalancer,
-    BalancerLevel,
-    BalancerMode,
     LoadWatch,
     Tip,
     Tips,
@@ -48,17 +38,18 @@ from hvgui.cluster.records.balancing import (
     WatchMode,
 )
 from hvgui.cluster.records.events import Level
-from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.results.metrics import BalancingMetrics, Column
-from hvgui.cluster.rules.connectivity import taking_vms
+from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.values.ids import NodeId, TaskId
-from hvgui.engine.balancing.planner import MEASURES_WATCHED, Relief, ReliefFinder
-from hvgui.engine.balancing.population import Mask, Population, population, scales
-from hvgui.engine.balancing.score import Loads, present_loads
-from hvgui.engine.physics.guest_load import Use
-from hvgui.engine.physics.storage import summed
+from hvgui.engine.balancing.population import Population, population
+from hvgui.engine.balancing.relief import MEASURES_WATCHED, Relief, ReliefFinder  # noqa: F401  released here
+from hvgui.engine.balancing.score import Loads, Mask
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.balancing import power_optimization
+from hvgui.engine.procedures.balancing.auto_balancer import MEAN_SECONDS, SAMPLES  # noqa: F401  released here
+from hvgui.engine.procedures.balancing.auto_balancer import auto_balancer_due as auto_balancer_due  # noqa: PLC0414
+from hvgui.engine.procedures.balancing.auto_balancer import tick_auto_balancer as tick_auto_balancer  # noqa: PLC0414
+from hvgui.engine.procedures.balancing.node_loads import balancing_metrics  # noqa: F401  released here
+from hvgui.engine.procedures.balancing.node_loads import present_shares as present_shares  # noqa: PLC0414
 from hvgui.engine.procedures.migration.live_migration import make_optional
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.balancing.load_balancing import DismissTip, ImplementTip, SetAutoBalancer, SetLoadWatch
@@ -69,14 +60,6 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 _RESOURCES = tuple(WatchedResource)
-
-MEAN_SECONDS, SAMPLES = 300, 10
-"""Processor load is averaged over this period, from this many samples. The period is Microsoft's."""
-_JOIN_CHECK_SECONDS = 10
-"""The interval for checking whether a node has joined. Our own choice."""
-_BALANCED_RESOURCES = ("processors", "memory")
-_NO_LIMIT = 1e9
-_ROUNDING = 1e-9
 
 
 def tick(world: World) -> None:
@@ -92,28 +75,31 @@ def takes_sample_now(world: World) -> bool:
     return watch.mode is not WatchMode.OFF and world.guests.tick % watch.sample_seconds == 0
 
 
-def evaluate_sample(world: World, shares: Column, wants: Column) -> None:
-    """Record the loads of the present second, and raise or withdraw recommendations."""
-    record_samples(world, shares[np.newaxis], wants[np.newaxis])
+def evaluate_sample(world: World, shares: Column, vm_demands: Column) -> None:
+    """Record the loads of the present second (see `present_shares`), and raise or withdraw recommendations."""
+    record_samples(world, shares[np.newaxis], vm_demands[np.newaxis])
     _update_tips(world, world.cluster.load_watch)
 
 
-def record_samples(world: World, shares: Column, wants: Column) -> None:
+def record_samples(world: World, shares: Column, vm_demands: Column) -> None:
     """Record samples. The window restarts for nodes that are down or have migrations."""
-    world.watch.add_samples(shares, wants)
+    world.watch.add_samples(shares, vm_demands)
     nodes = world.cluster.nodes.values()
     unsteady = [int(node.id) for node in nodes if not node.is_up or _is_in_migration(world, node.id)]
     if unsteady:
         world.watch.start_anew(unsteady)
 
 
+def _is_in_migration(world: World, node: NodeId) -> bool:
+    return any(task.kind.is_migration for task in world.cluster.tasks_on(node))
+
+
+# Recommendations that have ended
+
+
 def has_tips_that_may_end(world: World) -> bool:
     """Return whether `forget_ended_tips` may have something to do in the next second."""
     return any(tip.state is TipState.UNDER_WAY or _withdrawal_reason(world, tip) for tip in world.cluster.tips.all)
-
-
-def _is_in_migration(world: World, node: NodeId) -> bool:
-    return any(task.kind.is_migration for task in world.cluster.tasks_on(node))
 
 
 def forget_ended_tips(world: World) -> None:
@@ -154,6 +140,43 @@ def _withdrawal_reason(world: World, tip: Tip) -> str:
     return f"The recommendation for {node.name} was withdrawn because {cause}"
 
 
+# Raising, renewing and carrying out recommendations
+
+
+def _update_tips(world: World, watch: LoadWatch) -> None:
+    """Withdraw, raise and renew recommendations after a new sample. The arrays are by resource and node."""
+    windows = world.watch
+    means = windows.means()
+    limits = np.array(watch.limits)
+    has_full_window = windows.filled >= WINDOW_SAMPLES
+    is_above = (means > limits[:, np.newaxis]) & has_full_window
+    if not (is_above.any() or windows.held.any() or world.cluster.tips.all):
+        return  # nearly always
+    is_calm = (means < (limits - watch.hysteresis)[:, np.newaxis]) & has_full_window
+    # `held` counts the samples above the limit since the load was last calm.
+    windows.held = np.where(is_above, windows.held + 1, np.where(is_calm, 0, windows.held))
+    _withdraw(world, is_calm)
+
+    needs_tip = (windows.held >= PATIENCE[watch.aggressiveness].samples) & is_above
+    to_raise = [node for node in np.flatnonzero(needs_tip.any(axis=0)).tolist() if _may_have_tip(world, NodeId(node))]
+    is_automatic = watch.mode is WatchMode.AUTOMATIC and watch.acts_at(world.now_ns)
+    open_tips = [tip for tip in world.cluster.tips.all if tip.state is TipState.OPEN]
+    renews_all = is_automatic or _is_renewal_due(world, watch)
+    to_renew = [tip.node for tip in open_tips if renews_all or _is_impossible(world, tip)]
+    if not to_raise and not to_renew:
+        return
+
+    adviser = _Adviser(world, watch, means, limits)
+    for node in to_raise:
+        # A node has one tip at most, about the resource that is furthest above its limit.
+        excess = np.where(needs_tip[:, node], means[:, node] - limits, -np.inf)
+        adviser.raise_tip(NodeId(node), int(np.argmax(excess)))
+    for node in to_renew:
+        adviser.renew(node)
+    if is_automatic:
+        _implement_open_tips(world)
+
+
 def _is_renewal_due(world: World, watch: LoadWatch) -> bool:
     """Return whether open recommendations are due for an update."""
     return world.guests.tick // watch.sample_seconds % WINDOW_SAMPLES == 0
@@ -166,45 +189,16 @@ def _is_impossible(world: World, tip: Tip) -> bool:
     return bool(obstacles(LiveMigrate(vm=tip.vm, to=tip.target, queue=True).check(world.cluster)))
 
 
-def _update_tips(world: World, watch: LoadWatch) -> None:
-    means = world.watch.means()
-    columns = world.watch
-    limits = np.array(watch.limits)
-    has_full_window = columns.filled >= WINDOW_SAMPLES
-    above = (means > limits[:, np.newaxis]) & has_full_window
-    if not (above.any() or columns.held.any() or world.cluster.tips.all):
-        return  # nearly always
-    calm = (means < (limits - watch.hysteresis)[:, np.newaxis]) & has_full_window
-    columns.held = np.where(above, columns.held + 1, np.where(calm, 0, columns.held))
-    _withdraw(world, calm)
-    needs_tip = (columns.held >= PATIENCE[watch.aggressiveness].samples) & above
-    raised = [node for node in np.flatnonzero(needs_tip.any(axis=0)).tolist() if _may_have_tip(world, NodeId(node))]
-    acts = watch.mode is WatchMode.AUTOMATIC and watch.acts_at(world.now_ns)
-    open_tips = [tip for tip in world.cluster.tips.all if tip.state is TipState.OPEN]
-    acts_or_due = acts or _is_renewal_due(world, watch)
-    to_renew = [tip.node for tip in open_tips if acts_or_due or _is_impossible(world, tip)]
-    if not raised and not to_renew:
-        return
-    adviser = _Adviser(world, watch, means, limits)
-    for node in raised:
-        excess = np.where(needs_tip[:, node], means[:, node] - limits, -np.inf)
-        adviser.raise_tip(NodeId(node), int(np.argmax(excess)))
-    for node in to_renew:
-        adviser.renew(node)
-    if acts:
-        _implement_open_tips(world)
-
-
 def _may_have_tip(world: World, node: NodeId) -> bool:
     return world.cluster.tips.of(node) is None and node in world.cluster.nodes
 
 
-def _withdraw(world: World, calm: Mask) -> None:
+def _withdraw(world: World, is_calm: Mask) -> None:
     """Remove recommendations for nodes that aren't overloaded anymore."""
     withdrawn = [
         tip
         for tip in world.cluster.tips.all
-        if tip.state is not TipState.UNDER_WAY and calm[_RESOURCES.index(tip.resource), tip.node]
+        if tip.state is not TipState.UNDER_WAY and is_calm[_RESOURCES.index(tip.resource), tip.node]
     ]
     for tip in withdrawn:
         if tip.state is TipState.OPEN:
@@ -223,7 +217,7 @@ class _Adviser:
         self._means = means
         self._limits = limits
 
-    # A tip whose node has no full window is left as it is, and then nothing needs to be examined.
+    # The tables are expensive, so they are only made when a migration is first looked for.
 
     @cached_property
     def _tables(self) -> Population:
@@ -233,12 +227,12 @@ class _Adviser:
     def _finder(self) -> ReliefFinder:
         return ReliefFinder(self._world.cluster, self._tables)
 
-    def raise_tip(self, node: NodeId, watched: int) -> None:
+    def raise_tip(self, node: NodeId, resource_row: int) -> None:
         """Create a recommendation for a node."""
         self._world.watch.last_tip += 1
-        resource = _RESOURCES[watched]
-        share = float(self._means[watched, node])
-        limit = float(self._limits[watched])
+        resource = _RESOURCES[resource_row]
+        share = float(self._means[resource_row, node])
+        limit = float(self._limits[resource_row])
         name = self._world.cluster.nodes[node].name
         minutes = self._watch.window_seconds / 60.0
         span = "minute" if minutes == 1.0 else f"{minutes:g} minutes"
@@ -253,7 +247,7 @@ class _Adviser:
                 share=share,
                 limit=limit,
                 reason=text,
-                evidence=self._evidence(node, watched),
+                evidence=self._evidence(node, resource_row),
             )
         )
         self._world.cluster.put(Tips((*self._world.cluster.tips.all, tip)))
@@ -263,22 +257,23 @@ class _Adviser:
         """Update an open recommendation."""
         tip = self._world.cluster.tips.of(node)
         if tip is not None and self._world.watch.filled[node] >= WINDOW_SAMPLES:
-            watched = _RESOURCES.index(tip.resource)
-            share = float(self._means[watched, node])
-            evidence = self._evidence(node, watched)
-            fresh = self._with_move(msgspec.structs.replace(tip, vm=None, target=None, share=share, evidence=evidence))
-            if fresh != tip:
-                _replace_tip(self._world, fresh)
+            resource_row = _RESOURCES.index(tip.resource)
+            share = float(self._means[resource_row, node])
+            evidence = self._evidence(node, resource_row)
+            without_move = replace(tip, vm=None, target=None, share=share, evidence=evidence)
+            renewed = self._with_move(without_move)
+            if renewed != tip:
+                _replace_tip(self._world, renewed)
 
-    def _evidence(self, node: NodeId, watched: int) -> tuple[float, ...]:
-        return tuple(self._world.watch.samples[:, watched, node].tolist())
+    def _evidence(self, node: NodeId, resource_row: int) -> tuple[float, ...]:
+        return tuple(self._world.watch.samples[:, resource_row, node].tolist())
 
     def _with_move(self, tip: Tip) -> Tip:
         relief = self._find_relief(tip)
         if relief is None:
             return tip
         step = relief.step
-        return msgspec.structs.replace(
+        return replace(
             tip,
             vm=self._tables.vm_ids[step.vm],
             target=self._tables.node_ids[step.target],
@@ -294,9 +289,9 @@ class _Adviser:
         if tip.node not in nodes:
             return None
         targets = self._world.watch.filled[list(nodes)] >= WINDOW_SAMPLES
-        watched = _RESOURCES.index(tip.resource)
+        resource_row = _RESOURCES.index(tip.resource)
         margin = PATIENCE[self._watch.aggressiveness].margin
-        return self._finder.find(nodes.index(tip.node), watched, self._limits, margin, targets)
+        return self._finder.find(nodes.index(tip.node), resource_row, self._limits, margin, targets)
 
 
 def _implement_open_tips(world: World) -> None:
@@ -319,11 +314,18 @@ def implement_tip(world: World, tip: Tip | None) -> TaskId | None:
     world.log_event("tip-carried-out", text, vm=tip.vm, node=tip.node)
     task = dispatch.begin(world, LiveMigrate(vm=tip.vm, to=tip.target, queue=True))
     make_optional(world, task)
-    begun = msgspec.structs.replace(tip, state=TipState.UNDER_WAY, task=task)
-    _replace_tip(world, begun)
+    _replace_tip(world, replace(tip, state=TipState.UNDER_WAY, task=task))
     nodes = [int(node) for node in (tip.node, tip.target) if node < len(world.watch.filled)]
     world.watch.start_anew(nodes)
     return task
+
+
+def _replace_tip(world: World, changed: Tip) -> None:
+    tips = (changed if tip.id == changed.id else tip for tip in world.cluster.tips.all)
+    world.cluster.put(Tips(tuple(tips)))
+
+
+# The requests
 
 
 @handles(SetLoadWatch)
@@ -332,7 +334,7 @@ def _set_watch(world: World, request: SetLoadWatch) -> None:
     before = world.cluster.load_watch
     watch = request.load_watch
     world.cluster.put(watch)
-    if msgspec.structs.replace(before, placement=watch.placement, power=watch.power) != watch:
+    if replace(before, placement=watch.placement, power=watch.power) != watch:
         world.watch = world.watch.emptied()
         world.cluster.put(Tips(tuple(tip for tip in world.cluster.tips.all if tip.state is TipState.UNDER_WAY)))
     if before.saves_power and not watch.saves_power:
@@ -347,187 +349,13 @@ def _dismiss(world: World, request: DismissTip) -> None:
     tip = request.found(world.cluster)
     if tip is None:
         raise AssertionError("a tip that is not open is dismissed")
-    dismissed = msgspec.structs.replace(tip, state=TipState.DISMISSED)
-    _replace_tip(world, dismissed)
+    _replace_tip(world, replace(tip, state=TipState.DISMISSED))
     world.log_event("tip-dismissed", f"Recommendation dismissed: {tip.reason}", node=tip.node)
 
 
-def _replace_tip(world: World, changed: Tip) -> None:
-    tips = (changed if tip.id == changed.id else tip for tip in world.cluster.tips.all)
-    world.cluster.put(Tips(tuple(tips)))
-
-
-handles(ImplementTip)(lambda world, request: implement_tip(world, request.found(world.cluster)))
-
-
-def present_shares(world: World) -> tuple[Column, Column]:
-    """Return the present loads by resource and node, and by resource and VM."""
-    wants = by_resource(present_loads(world))
-    return sums_by_node(world, wants) * unit_shares(world.cluster), wants
-
-
-def by_resource(loads: Loads) -> Column:
-    """Return the loads in the order of `WatchedResource`."""
-    return np.array([loads.processors, loads.memory_bytes, loads.disk_bytes_per_second, loads.network_bytes_per_second])
-
-
-def sums_by_node(world: World, wants: Column) -> Column:
-    """Return the total demand of each node's VMs, with nodes instead of VMs as the last axis."""
-    nodes = node_rows(world.cluster)
-    rows = prod(wants.shape[:-1])
-    places = (np.arange(rows)[:, np.newaxis] * nodes + world.guests.owner).ravel()
-    return summed(places, wants.ravel(), rows * nodes).reshape(*wants.shape[:-1], nodes)
-
-
-def node_rows(cluster: Cluster) -> int:
-    """Return the size of a table by node ID."""
-    return max(cluster.nodes, default=-1) + 1
-
-
-def unit_shares(cluster: Cluster) -> Column:
-    """Return one unit of each resource as a share of each node."""
-    return _unit_shares(cluster, cluster.profile.name)
-
-
-@remembered
-def _unit_shares(cluster: Cluster, _release: str) -> Column:
-    """The release decides how many logical processors count, and it changes with a rolling upgrade."""
-    nodes = list(cluster.nodes.values())
-    shares = np.zeros((len(MEASURES_WATCHED), node_rows(cluster)))
-    shares[:, [node.id for node in nodes]] = scales(cluster, nodes)[list(MEASURES_WATCHED)]
-    return shares
-
-
-def balancing_metrics(world: World) -> BalancingMetrics:
-    """Return the loads for display. Without load balancing, these are the present ones."""
-    shares, _ = present_shares(world)
-    return BalancingMetrics(world.now_ns, shares, world.watch.samples, world.watch.filled)
-
-
-def tick_auto_balancer(world: World) -> None:
-    """Check whether balancing is due in this second."""
-    tick = world.guests.tick
-    if tick % _JOIN_CHECK_SECONDS or not world.cluster.profile.features.auto_balancing:
-        return
-    if world.returns or world.shutdowns:
-        return  # Balancing would take the capacity that returning VMs need, or keep moving VMs that are about to stop.
-    settings = world.cluster.auto_balancer
-    if tick % EVERY_SECONDS and tuple(world.balanced_nodes) == taking_vms(world.cluster):
-        return
-    available = dict.fromkeys(taking_vms(world.cluster))
-    has_joined = bool(world.balanced_nodes) and not available.keys() <= world.balanced_nodes.keys()
-    world.balanced_nodes = available
-    is_off = settings.mode is BalancerMode.OFF or world.cluster.load_watch.mode is not WatchMode.OFF
-    is_due = settings.mode is BalancerMode.ALWAYS and tick > 0 and tick % EVERY_SECONDS == 0
-    if not is_off and (has_joined or is_due):
-        _balance(world, settings)
-
-
-def auto_balancer_due(world: World, latest: int) -> int:
-    """Return the next second, up to `latest`, in which the cluster detects a membership change or balances the
-    nodes."""
-    cluster = world.cluster
-    next_check = world.next_multiple(_JOIN_CHECK_SECONDS)
-    if next_check >= latest or not cluster.profile.features.auto_balancing:
-        return latest
-    if tuple(world.balanced_nodes) != taking_vms(cluster):
-        return next_check
-    return min(latest, world.next_multiple(EVERY_SECONDS))
-
-
-def _balance(world: World, settings: AutoBalancer) -> None:
-    """Balance the nodes once."""
-    nodes = [node for node in world.cluster.nodes.values() if node.is_up]
-    if len(nodes) < 2:
-        return
-    loads = _recent_loads(world)
-    scale = scales(world.cluster, nodes)[list(MEASURES_WATCHED)][: len(_BALANCED_RESOURCES)]
-    shares = _loads_of_nodes(world, loads, nodes) * scale
-    if settings.level is BalancerLevel.HIGH:
-        limits = shares.mean(axis=1) + ABOVE_AVERAGE
-    else:
-        limits = np.full(len(_BALANCED_RESOURCES), LIMITS[settings.level])
-    excess = (shares - limits[:, np.newaxis]).max(axis=0)
-    if (excess <= 0.0).all():
-        return  # the common case, which avoids examining every VM
-    if not _can_help(world, loads, nodes, limits[:, np.newaxis] - shares, scale):
-        return
-    overloaded = {nodes[row].id for row in np.flatnonzero(excess > 0.0).tolist()}
-    tables = population(world.cluster, loads, sources=overloaded)
-    row_of = {node.id: row for row, node in enumerate(nodes)}
-    order = [row_of[node] for node in tables.node_ids]
-    shares, excess = shares[:, order], excess[order]
-    takes_vms = np.array([world.cluster.nodes[node].takes_vms for node in tables.node_ids], dtype=np.bool_)
-    all_limits = np.concatenate([limits, np.full(len(MEASURES_WATCHED) - len(_BALANCED_RESOURCES), _NO_LIMIT)])
-    finder = ReliefFinder(world.cluster, tables)
-    for row in np.argsort(-excess, kind="stable").tolist():
-        if excess[row] <= 0.0:
-            return
-        watched = int(np.argmax(shares[:, row] - limits))
-        share = float(shares[watched, row])
-        for _ in range(world.cluster.profile.balanced_at_once):
-            if share <= limits[watched]:
-                break
-            relief = finder.choose(row, watched, all_limits, 0.0, takes_vms & (excess < 0.0))
-            if relief is None:
-                break
-            move = LiveMigrate(tables.vm_ids[relief.step.vm], tables.node_ids[relief.step.target], queue=True)
-            if not _begin_balancing_move(world, move, _BALANCED_RESOURCES[watched], share):
-                break
-            finder.begun(relief.step)
-            share = relief.source_after
-
-
-def _can_help(world: World, loads: Loads, nodes: list[Node], room: Column, scale: Column) -> bool:
-    """Return whether any VM of an overloaded node fits on another node within the limits.
-
-    In a full cluster none does, and this check finds that quickly without evaluating the other conditions for a move.
-    """
-    owner = world.guests.owner
-    active = world.guests.running
-    is_full = (room < 0.0).any(axis=0)
-    overloaded = [int(nodes[row].id) for row in np.flatnonzero(is_full).tolist()]
-    vms = np.flatnonzero(np.isin(owner, overloaded) & (active > 0.0))
-    wants = np.array([loads.processors[vms], loads.memory_bytes[vms]])
-    return any(
-        bool((wants * scale[:, [row]] <= room[:, [row]] + _ROUNDING).all(axis=0).any())
-        for row in np.flatnonzero(~is_full).tolist()
-    )
-
-
-def _begin_balancing_move(world: World, move: LiveMigrate, resource: str, share: float) -> bool:
-    """Start a migration, and return whether it was possible."""
-    if obstacles(move.check(world.cluster)):
-        return False
-    vm = world.cluster.vms[move.vm]
-    source = world.cluster.nodes[vm.owner].name
-    target = world.cluster.nodes[move.to].name
-    # Guests may demand more than the capacity, but a node never uses more.
-    text = f"{source} uses {min(share, 1.0):.0%} of its {resource}, so the cluster moves {vm.name} to {target}"
-    world.log_event("vm-balanced", text, vm=vm.id, node=vm.owner)
-    make_optional(world, dispatch.begin(world, move))
-    return True
-
-
-def _recent_loads(world: World) -> Loads:
-    """Return the processor load of the last minutes and the present memory use of each node."""
-    active = world.guests.running
-    vcpus = world.guests.vcpus
-    assigned = world.guests.assigned_bytes
-    tick = world.guests.tick
-    moments = [max(0, tick - MEAN_SECONDS * number // SAMPLES) for number in range(SAMPLES)]
-    wanted = world.guests.curve_values_at(Use.CPU, moments, world.cluster, world.random_key)
-    nothing = np.zeros(len(active))
-    return Loads(np.minimum(wanted, 1.0).mean(axis=0) * vcpus * active, assigned.copy(), nothing, nothing)
-
-
-def _loads_of_nodes(world: World, loads: Loads, nodes: list[Node]) -> Column:
-    """Return the loads by resource and node."""
-    owner = world.guests.owner
-    size = max(world.cluster.nodes) + 1
-    sums = [np.bincount(owner, weights=load, minlength=size) for load in (loads.processors, loads.memory_bytes)]
-    by_node: Column = np.array(sums, dtype=np.float64)[:, [node.id for node in nodes]]
-    return by_node
+@handles(ImplementTip)
+def _implement(world: World, request: ImplementTip) -> TaskId | None:
+    return implement_tip(world, request.found(world.cluster))
 
 
 @handles(SetAutoBalancer)

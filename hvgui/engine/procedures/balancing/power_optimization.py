@@ -1,24 +1,21 @@
 """Power optimization: drains and turns off nodes that aren't needed, and turns them on again in time.
 
-=========  ==========================================  ================================================================
-What       Begins when                                 Ends, or is canceled, when
-=========  ==========================================  ================================================================
-EMPTYING   the load is low for the whole window, and   it has no VM any more: it is shut down cleanly. A VM
-           the emptiest node's VMs fit elsewhere, so   can't go, a user resumes it, it crashes, load rises, VMs find
-           that any other node's loss is covered       no room, the hours end: it takes VMs again
-off        it is empty                                 VMs find no room, cover or quorum is gone, load nears its limits
-                                                       or will before it could boot, the hours end: it boots
-woken      it boots                                    it has joined: VMs go to it from the fullest nodes
-=========  ==========================================  ================================================================
+`tick` takes a node through three stages:
+
+1. It is emptied when the load has been low for the whole window of `load_balancing`, and its VMs fit elsewhere without
+   costing N-1 capacity. That is called off if a VM can't leave, a user resumes the node, it crashes, the load rises,
+   VMs find no room, or the scheduled hours end.
+2. Once it is empty, it is shut down cleanly. It stays off until VMs find no room, N-1 capacity or quorum is at risk,
+   the load nears its limits or will before the node could boot, or the scheduled hours end.
+3. It boots (it is *woken*). When it has joined, VMs move to it from the fullest nodes.
 
 A node that a user has turned on or resumed stays on until the scheduled hours begin again. A node that a user has
 turned off, or that has failed, is never turned on. After a node was turned on, no node is turned off during the rest
 period. The threshold for turning a node on is above the one for turning it off by the hysteresis and the margin, so
 steady load causes no oscillation.
 
-Each need to turn nodes on again says how many nodes or which nodes it requires, with the reason as a sentence fragment.
-The load at the time a node has booted is extrapolated from the slope over the window, if that slope clearly exceeds the
-noise.
+Each reason to turn nodes on has a function that returns a `Need`. The load at the time a node has booted is
+extrapolated from the slope over the window, if that slope clearly exceeds the noise.
 """
 
 from __future__ import annotations
@@ -43,8 +40,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import NANOSECONDS, hour_of, in_seconds
 from hvgui.engine.balancing.drain_and_fill import FILLED_TO, emptiest, fill
-from hvgui.engine.balancing.planner import MEASURES_WATCHED
 from hvgui.engine.balancing.population import population
+from hvgui.engine.balancing.relief import MEASURES_WATCHED
 from hvgui.engine.balancing.score import Loads, present_loads
 from hvgui.engine.balancing.search import ChangingOwners
 from hvgui.engine.balancing.spare_guard import NMinus1Capacity
@@ -73,7 +70,7 @@ AHEAD_SECONDS = NODE_BOOT_SECONDS + 120.0
 """How far ahead the load is forecast: the time until a node has booted and received its first VMs. An estimate."""
 COVER_SECONDS = 300
 """The interval for checking N-1 capacity if nothing has happened in the meantime. Our own choice."""
-_RECENT = WINDOW_SAMPLES // 3
+_RECENT_SAMPLES = WINDOW_SAMPLES // 3
 _STANDARD_ERRORS_TO_TURN_ON = 6.0
 """Standard errors subtracted from a slope, because it is tested thousands of times a night."""
 
@@ -174,8 +171,8 @@ def _advance_emptying(world: World) -> None:
     if record.state is not NodeState.PAUSED:
         why = "it was resumed" if record.is_up else f"it is {label(record.state)}"
         if record.is_up:
-            kept = tuple(sorted({*world.cluster.power.kept_on, node}))
-            world.cluster.put(replace(world.cluster.power, kept_on=kept))
+            kept_on = tuple(sorted({*world.cluster.power.kept_on, node}))
+            world.cluster.put(replace(world.cluster.power, kept_on=kept_on))
         _end_emptying(world, node, why)
     elif record.drain is DrainState.COMPLETED:
         _turn_off_emptied(world, node)
@@ -235,6 +232,7 @@ def _power_on_if_needed(world: World, off: tuple[NodeId, ...]) -> None:
 
 
 def _needed_nodes(world: World, off: tuple[NodeId, ...]) -> Need:
+    """Return which of the nodes that are off must be turned on, for the first reason that applies."""
     watch = world.cluster.load_watch
     if watch.saves_power and watch.power.seconds_left(world.now_ns) <= NODE_BOOT_SECONDS:
         return off, "the hours for power optimization have ended"
@@ -300,8 +298,8 @@ def _fill_woken_nodes(world: World) -> None:
 
 def _fill(world: World, joined: list[NodeId]) -> None:
     cluster = world.cluster
-    known = world.watch.vm_means.shape[1] >= cluster.vm_rows
-    loads = Loads(*world.watch.vm_means) if known else present_loads(world)
+    has_all_means = world.watch.vm_means.shape[1] >= cluster.vm_rows
+    loads = Loads(*world.watch.vm_means) if has_all_means else present_loads(world)
     tables = population(cluster, loads)
     rows = [row for row, node in enumerate(tables.node_ids) if node in joined]
     steps = fill(ChangingOwners(tables), rows, MAX_FILLING * len(rows))
@@ -315,6 +313,9 @@ def _fill(world: World, joined: list[NodeId]) -> None:
         request = LiveMigrate(tables.vm_ids[step.vm], tables.node_ids[step.target], queue=True)
         if not obstacles(request.check(cluster)):
             make_optional(world, dispatch.begin(world, request))
+
+
+# Choosing the node to turn off
 
 
 class NodeToEmpty(msgspec.Struct, frozen=True):
@@ -373,10 +374,10 @@ def choose_node_to_empty(world: World) -> NodeToEmpty | None:
     if peak_factors is None:
         return None
     tables = population(cluster, Loads(*world.watch.vm_means))
-    most = FILLED_TO.copy()
-    most[list(MEASURES_WATCHED)] = ceilings(watch) / peak_factors
+    max_shares = FILLED_TO.copy()
+    max_shares[list(MEASURES_WATCHED)] = ceilings(watch) / peak_factors
     mask = np.array([node in able for node in tables.node_ids], dtype=np.bool_)
-    choice = emptiest(ChangingOwners(tables), mask, most)
+    choice = emptiest(ChangingOwners(tables), mask, max_shares)
     if choice is None:
         return None
     row, steps = choice
@@ -402,8 +403,10 @@ def _can_be_emptied(world: World, node: NodeId) -> bool:
 
 
 def _peak_factors(world: World, watch: LoadWatch, serving: list[NodeId]) -> Column | None:
-    """Return how far the total load of each resource has recently exceeded its average, or None if a node was or
-    will be overloaded."""
+    """Return by resource how far the total load has recently exceeded its average, as a factor.
+
+    None if a node's window isn't full yet, or a node was or will be close to its limit.
+    """
     columns = world.watch
     if any(node >= len(columns.filled) or columns.filled[node] < WINDOW_SAMPLES for node in serving):
         return None
@@ -411,8 +414,8 @@ def _peak_factors(world: World, watch: LoadWatch, serving: list[NodeId]) -> Colu
     totals = shares.sum(axis=2)
     peak_factors: Column = np.maximum(1.0, totals.max(axis=0) / np.maximum(totals.mean(axis=0), 1e-9))
     safe_limits = near(watch) - watch.hysteresis
-    rest = watch.power.rest_seconds + AHEAD_SECONDS
-    ahead = ahead_of(shares, watch.sample_seconds, rest, _STANDARD_ERRORS_TO_TURN_OFF)
+    seconds_off = watch.power.rest_seconds + AHEAD_SECONDS
+    ahead = ahead_of(shares, watch.sample_seconds, seconds_off, _STANDARD_ERRORS_TO_TURN_OFF)
     if (np.maximum(shares.mean(axis=0) * peak_factors[:, np.newaxis], ahead) > safe_limits[:, np.newaxis]).any():
         return None
     return peak_factors
@@ -427,6 +430,9 @@ def _low_load_text(world: World, serving: list[NodeId]) -> str:
     minutes = world.cluster.load_watch.window_seconds / 60.0
     span = "minute" if minutes == 1.0 else f"{minutes:g} minutes"
     return f"over the last {span}, no node used more than {means.max():.0%} ({label(resource)} of {node.name})"
+
+
+# The reasons to turn nodes on
 
 
 def in_service(world: World) -> tuple[NodeId, ...]:
@@ -513,18 +519,18 @@ def _is_covered(cluster: Cluster) -> bool:
     return bool(NMinus1Capacity(ChangingOwners(population(cluster, loads))).covered().all())
 
 
-# Load
+# Forecasting the load
 
 
 def load_need(world: World, off: tuple[NodeId, ...]) -> Need:
     """Return one additional node for each node that is overloaded or soon will be."""
-    hot = hottest(world, world.cluster.load_watch)
-    if not hot:
+    reasons = hottest(world, world.cluster.load_watch)
+    if not reasons:
         return NOTHING
-    wanted = len(hot) - sum(node in world.booting_nodes for node in world.cluster.power.woken)
+    wanted = len(reasons) - sum(node in world.booting_nodes for node in world.cluster.power.woken)
     if wanted <= 0:
         return NOTHING
-    return off[:wanted], hot[0]
+    return off[:wanted], reasons[0]
 
 
 def hottest(world: World, watch: LoadWatch) -> list[str]:
@@ -532,37 +538,39 @@ def hottest(world: World, watch: LoadWatch) -> list[str]:
     samples = world.watch.samples
     filled = world.watch.filled
     records = world.cluster.nodes
-    nodes = [node for node in in_service(world) if node < len(filled) and filled[node] >= _RECENT]
+    nodes = [node for node in in_service(world) if node < len(filled) and filled[node] >= _RECENT_SAMPLES]
     if not nodes:
         return []
-    most = near(watch)
-    recent = samples[-_RECENT:, :, nodes].mean(axis=0)
+    thresholds = near(watch)
+    recent = samples[-_RECENT_SAMPLES:, :, nodes].mean(axis=0)
     risen = ahead_of(samples[:, :, nodes], watch.sample_seconds, AHEAD_SECONDS, _STANDARD_ERRORS_TO_TURN_ON)
     ahead = np.where(filled[nodes] >= WINDOW_SAMPLES, risen, recent)
     reasons = []
     for column, node in enumerate(nodes):
         for row, resource in enumerate(WatchedResource):
             uses = f"{records[node].name} uses {recent[row, column]:.0%} of its {label(resource)}"
-            if recent[row, column] > most[row]:
+            if recent[row, column] > thresholds[row]:
                 reasons.append(uses)
                 break
-            if ahead[row, column] > most[row]:
+            if ahead[row, column] > thresholds[row]:
                 reasons.append(f"{uses}, and will soon use {min(ahead[row, column], 9.99):.0%}")
                 break
     return reasons
 
 
 def ahead_of(samples: Column, sample_seconds: int, seconds: float, doubt: float) -> Column:
-    """Return the expected loads in this many seconds, by resource and node. A load only counts as rising if the samples
-    show it clearly."""
+    """Return the expected loads in this many seconds, by resource and node.
+
+    A load only counts as rising if the samples show it clearly.
+    """
     count = len(samples)
     # A straight line is fitted by least squares. `doubt` standard errors are taken off its slope.
     times = (np.arange(count) - (count - 1) / 2.0) * sample_seconds
     spread = float((times * times).sum())
     mean: Column = samples.mean(axis=0)
     slope: Column = np.tensordot(times, samples, axes=(0, 0)) / spread
-    rest = samples - mean - times[:, np.newaxis, np.newaxis] * slope
-    error: Column = np.sqrt((rest * rest).sum(axis=0) / (count - 2) / spread)
+    residuals = samples - mean - times[:, np.newaxis, np.newaxis] * slope
+    error: Column = np.sqrt((residuals * residuals).sum(axis=0) / (count - 2) / spread)
     ahead: Column = mean + np.maximum(0.0, slope - doubt * error) * (times[-1] + seconds)
     return ahead
 

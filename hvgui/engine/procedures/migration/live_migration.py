@@ -70,14 +70,8 @@ from hvgui.engine.state import register
 from hvgui.engine.state.agenda import Class, handles
 from hvgui.engine.state.procedure import Procedure, announce_new_port, keep, keep_until, procedure_fields, seconds_since
 from hvgui.engine.storage import growth
-from hvgui.requests.checks.migration_checks import (
-    added_networks,
-    alone_problems,
-    concurrency_problems,
-    migration_network,
-    network_order,
-    storage_problems,
-)
+from hvgui.requests.checks.migration_checks import alone_problems, concurrency_problems, storage_problems
+from hvgui.requests.checks.migration_networks import added_networks, migration_network, network_order
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.storage_migration import Relocation

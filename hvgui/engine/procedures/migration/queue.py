@@ -22,11 +22,10 @@ from hvgui.requests.checks.migration_checks import (
     alone_problems,
     free_places,
     memory_problems,
-    migration_network,
-    network_problems,
     storage_problems,
     target_problems,
 )
+from hvgui.requests.checks.migration_networks import migration_network, network_problems
 from hvgui.requests.core.problems import blockers
 
 if TYPE_CHECKING:

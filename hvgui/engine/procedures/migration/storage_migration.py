@@ -39,7 +39,8 @@ from hvgui.engine.state.event_details import about_disks
 from hvgui.engine.state.procedure import procedure_fields, seconds_since
 from hvgui.engine.storage import growth
 from hvgui.engine.storage.transfers import LOCAL_DISK_BYTES_PER_SECOND, FileWriting, links_to, write
-from hvgui.requests.checks.migration_checks import memory_problems, migration_network, target_problems
+from hvgui.requests.checks.migration_checks import memory_problems, target_problems
+from hvgui.requests.checks.migration_networks import migration_network
 from hvgui.requests.checks.storage_checks import lost_disk
 from hvgui.requests.checks.unread_facts import has_unread_file_size
 from hvgui.requests.core.problems import blockers, lun_name, volume_name

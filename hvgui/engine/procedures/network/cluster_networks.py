@@ -80,20 +80,16 @@ def set_link_latency(world: World, request: SetLinkLatency) -> None:
 
 def cut_link(world: World, key: LinkKey) -> None:
     """Fail a link, and notify the procedures that use it, oldest first."""
+    node, network = key
     _set_link(world, replace(world.cluster.links[key], up=False))
-    world.log_event(
-        "link-cut",
-        f"The link from {_link_name(world, key)} is down",
-        Level.ERROR,
-        node=key[0],
-        details=about_networks(key[1]),
-    )
-    if any(lost_networks(world.cluster, world.cluster.vms[vm], key[0]) for vm in world.cluster.vms_on(key[0])):
-        world.unplugged_nodes[key[0]] = None
+    text = f"The link from {_link_name(world, key)} is down"
+    world.log_event("link-cut", text, Level.ERROR, node=node, details=about_networks(network))
+    if any(lost_networks(world.cluster, world.cluster.vms[vm], node) for vm in world.cluster.vms_on(node)):
+        world.unplugged_nodes[node] = None
     for san in world.cluster.sans.values():
-        if san.network == key[1]:
-            coordinators.log_redirected_volumes(world, key[0], coordinators.volumes_on(world.cluster, san.id))
-    for task in sorted(task.id for task in world.cluster.tasks_on(key[0])):
+        if san.network == network:
+            coordinators.log_redirected_volumes(world, node, coordinators.volumes_on(world.cluster, san.id))
+    for task in sorted(task.id for task in world.cluster.tasks_on(node)):
         procedure = world.procedures.get(task)
         if procedure is not None:
             procedure.link_lost(world, key)
@@ -101,18 +97,19 @@ def cut_link(world: World, key: LinkKey) -> None:
 
 def restore_link(world: World, key: LinkKey) -> None:
     """Restore a link."""
+    node, network = key
     _set_link(world, replace(world.cluster.links[key], up=True))
-    world.log_event(
-        "link-restored", f"The link from {_link_name(world, key)} is up", node=key[0], details=about_networks(key[1])
-    )
-    world.pending.capacity_freed(key[0])
+    text = f"The link from {_link_name(world, key)} is up"
+    world.log_event("link-restored", text, node=node, details=about_networks(network))
+    world.pending.capacity_freed(node)
 
 
 def set_link_speed(world: World, key: LinkKey, bytes_per_second: float) -> None:
     """Change the speed of a link."""
+    node, network = key
     _set_link(world, replace(world.cluster.links[key], bytes_per_second=bytes_per_second))
     text = f"The speed of the link from {_link_name(world, key)} was set to {format_link_speed(bytes_per_second)}"
-    world.log_event("link-speed", text, node=key[0], details=about_networks(key[1]))
+    world.log_event("link-speed", text, node=node, details=about_networks(network))
 
 
 def _set_link(world: World, link: Link) -> None:
@@ -132,7 +129,8 @@ def _set_link(world: World, link: Link) -> None:
 
 
 def _link_name(world: World, key: LinkKey) -> str:
-    return f"{world.cluster.nodes[key[0]].name} to {world.cluster.networks[key[1]].name}"
+    node, network = key
+    return f"{world.cluster.nodes[node].name} to {world.cluster.networks[network].name}"
 
 
 handles(CutLink)(lambda world, request: cut_link(world, (request.node, request.network)))

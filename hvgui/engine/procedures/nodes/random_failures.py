@@ -66,15 +66,10 @@ class MendDue(AgendaEntry, frozen=True, gc=False, tag="mend"):
 
 @handles(StartChaos)
 def _start_chaos(world: World, request: StartChaos) -> None:
-    world.cluster.put(
-        Chaos(
-            request.faults_per_hour,
-            request.kinds,
-            request.chaos_seed,
-            request.mended_after_seconds,
-            since_ns=world.now_ns,
-        )
+    chaos = Chaos(
+        request.faults_per_hour, request.kinds, request.chaos_seed, request.mended_after_seconds, since_ns=world.now_ns
     )
+    world.cluster.put(chaos)
     _plan_next_failure(world)
     world.log_event("chaos-began", f"Random failures were started, {request.faults_per_hour:g} per hour", Level.WARNING)
 
@@ -90,7 +85,7 @@ def _random_key(world: World) -> int:
     chaos_seed = world.cluster.chaos.seed
     if not world.mixes_seeds:
         return chaos_seed
-    # Own seeds are below the bit, so failures that follow the lab's seed 3 aren't those of the own seed 3.
+    # A chaos seed never has this bit, so the lab's seed 3 gives other failures than the chaos seed 3.
     return key_of_seed(chaos_seed or world.seed ^ _LAB_SEED_BIT)
 
 
@@ -98,6 +93,7 @@ def _plan_next_failure(world: World) -> None:
     """Schedule the next failure at a random time."""
     chaos = world.cluster.chaos
     chance = uniform(_random_key(world), RandomStream.CHAOS, chaos.last_fault + 1, 0)
+    # Exponentially distributed, so that failures are independent of each other.
     seconds = -log1p(-chance) * _HOUR_SECONDS / chaos.faults_per_hour
     entry = ChaosDue(chaos.last_fault + 1, chaos.since_ns)
     world.agenda.add(world.now_ns + nanoseconds(seconds), Class.NODE, entry)
@@ -145,6 +141,9 @@ def end_failure(world: World, entry: MendDue) -> None:
         dispatch.begin(world, request)
 
 
+# The kinds of failures
+
+
 def _random_node(cluster: Cluster, draw: Draw) -> NodeId:
     nodes = sorted(cluster.nodes)
     return nodes[draw(len(nodes))]
@@ -181,7 +180,8 @@ def _heartbeat_fault(cluster: Cluster, draw: Draw) -> Fault | None:
     if not networks:
         return None
     network = networks[draw(len(networks))]
-    return SetHeartbeatLoss(network, (50 + draw(51)) / 100), SetHeartbeatLoss(network, 0.0)
+    lost_percent = 50 + draw(51)
+    return SetHeartbeatLoss(network, lost_percent / 100), SetHeartbeatLoss(network, 0.0)
 
 
 def _san_fault(cluster: Cluster, draw: Draw) -> Fault | None:

@@ -56,6 +56,7 @@ if TYPE_CHECKING:
 WINDOWS_SECONDS = 30.0
 """From the end of the Cluster service until the server is off: an estimate."""
 _CLUSTER = -1
+"""The key of the whole cluster's shutdown in `world.shutdowns`. That of a node is its ID."""
 
 _MEANT_TO_RUN = (VmState.RUNNING, VmState.STARTING, VmState.RESTORING, VmState.PAUSED_CRITICAL)
 """The states that count as running for the automatic start action."""
@@ -268,6 +269,9 @@ def _start_later(world: World, vm_id: VmId) -> None:
         register.start_again(world, vm.id)
 
 
+# VMs that aren't clustered, when rolling maintenance restarts their node
+
+
 def save_rest(world: World, node: NodeId) -> bool:
     """Save or stop the VMs on a node that is about to restart. Returns whether some aren't finished yet."""
     cluster = world.cluster
@@ -292,14 +296,14 @@ def stop_of(cluster: Cluster, vm: VirtualMachine, action: StopAction) -> Request
 
     Returns None if it can't be stopped.
     """
-    wanted: tuple[Request, ...] = (SaveVm(vm.id),)
+    candidates: tuple[Request, ...] = (SaveVm(vm.id),)
     if action is StopAction.SAVE and restarts_to_move(vm):
         action = StopAction.SHUT_DOWN
     if action is StopAction.TURN_OFF:
-        wanted = (TurnOffVm(vm.id), *wanted)
+        candidates = (TurnOffVm(vm.id), *candidates)
     elif action is StopAction.SHUT_DOWN:
-        wanted = (ShutDownVm(vm.id), *wanted)
-    return next((request for request in wanted if not obstacles(request.check(cluster))), None)
+        candidates = (ShutDownVm(vm.id), *candidates)
+    return next((request for request in candidates if not obstacles(request.check(cluster))), None)
 
 
 def _stop_action(vm: VirtualMachine) -> StopAction:
@@ -355,6 +359,8 @@ def is_coming_back(world: World, node: NodeId) -> bool:
 
 
 def _are_busy(world: World, node: NodeId) -> bool:
-    """Return whether one of the VMs has a task that has to finish first. Copying a VM that is off doesn't count,
-    because it can take hours."""
+    """Return whether one of the node's VMs that aren't clustered has a task that has to finish first.
+
+    Copying a VM that is off doesn't count, because it can take hours.
+    """
     return any(world.cluster.vms[vm].task is not None for vm in not_clustered(world.cluster, node))

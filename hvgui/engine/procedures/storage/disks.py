@@ -4,17 +4,11 @@ Files are created first (a fixed disk is written in full, as fast as the storage
 once, so a partial result is never visible. A fixed disk takes its space on a volume from the start, so that nothing
 else can use it up meanwhile.
 
-=========  ==========================================  ========================================================
-Step       What happens                                Cancel; node down; VM's or new disks' storage lost;
-                                                       turned off
-=========  ==========================================  ========================================================
-WRITING    a fixed disk's file is written              canceled; fails, VM lost; fails; canceled. No disk is
-                                                       attached, what was written is deleted
-(at once)  the disks are attached, the guest sees      -
-           them
-FORMAT     if requested, the guest initializes and     the same. The disks stay attached, and those that weren't
-           formats one blank disk after the other      formatted yet stay blank
-=========  ==========================================  ========================================================
+If the request asks for it, the guest then initializes and formats one blank disk after the other.
+
+The task is canceled when the VM is turned off. It fails when the node goes down, which the VM is lost with, or when the
+storage of the VM or of a new disk is lost. If that happens while the files are written, they are deleted, and no disk
+is attached. During formatting, the disks stay attached, and those that weren't formatted yet stay blank.
 
 The request's conditions are checked again before the disks are attached. If a location, a file or the free space is
 gone by then, the task fails and says why.
@@ -331,9 +325,9 @@ def _add_disks(world: World, request: AddDisks) -> TaskId | None:
         return None
     task = register.open_task(world, TaskKind.ADD_DISKS, vm, vm.owner, Phase.CREATING_DISKS)
     world.cluster.put(replace(world.cluster.tasks[task], added_disks=plan.summary(formats=request.format)))
-    begun = procedure_fields(world, task, vm, vm.owner)
+    task_fields = procedure_fields(world, task, vm, vm.owner)
     wanted = {"disks": request.disks, "controllers": request.controllers, "format": request.format}
-    add(world, AddDisksProcedure(**begun | wanted, files=files, replicate=request.replicate))
+    add(world, AddDisksProcedure(**task_fields | wanted, files=files, replicate=request.replicate))
     return task
 
 

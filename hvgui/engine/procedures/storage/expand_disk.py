@@ -31,7 +31,7 @@ if TYPE_CHECKING:
 
 
 class ExpandDiskProcedure(FileWriting, frozen=True, kw_only=True, tag="expand-disk"):
-    """The writing of the new part of a fixed disk. Its only file has the new size, and the bytes of that part."""
+    """Writes the new part of a fixed disk. `files` holds one entry, whose `file_bytes` are the bytes to write."""
 
     extend_volume: bool = False
 
@@ -83,8 +83,8 @@ def _begin(world: World, request: ExpandDisk) -> TaskId | None:
         return None
     task = register.open_task(world, TaskKind.EXPAND_DISK, vm, vm.owner, Phase.EXPANDING)
     part = replace(disk, size_bytes=request.new_bytes, file_bytes=request.writing_bytes(disk))
-    begun = procedure_fields(world, task, vm, vm.owner)
-    write(world, ExpandDiskProcedure(**begun, files=(part,), extend_volume=request.extend_volume))
+    task_fields = procedure_fields(world, task, vm, vm.owner)
+    write(world, ExpandDiskProcedure(**task_fields, files=(part,), extend_volume=request.extend_volume))
     return task
 
 

@@ -38,7 +38,7 @@ def _extend(world: World, request: ExtendVolume | ExtendLun) -> None:
 
 def _extend_pass_through_disks(world: World, extension: LunExtension) -> None:
     lun = world.cluster.luns[extension.lun.id]
-    for vm in [world.cluster.vms[vm] for vm in world.cluster.vms_on_lun(lun.id)]:
+    for vm in [world.cluster.vms[vm_id] for vm_id in world.cluster.vms_on_lun(lun.id)]:
         slots = {disk.slot for disk in vm.disks if disk.lun == lun.id and disk.kind is DiskKind.PHYSICAL}
         if slots:
             known = with_known_disks(vm).disks

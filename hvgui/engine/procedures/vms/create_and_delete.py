@@ -1,12 +1,8 @@
 """Creates and deletes VMs.
 
-=========  ==========================================  ========================================================
-Step       What happens                                Cancel; node down; storage lost
-=========  ==========================================  ========================================================
-WRITING    a fixed disk's file is written              canceled; fails; fails. The VM is deleted with its file
-(at once)  the VM is there, off; it is started if      -
-           that was asked for
-=========  ==========================================  ========================================================
+A new VM is added like an imported one (`import_and_clone`). The file of a fixed disk is written first. If that is
+canceled, or the node or the storage is lost meanwhile, the VM is deleted with its file. Otherwise the VM is off
+afterward, or is started if the request says so.
 """
 
 from __future__ import annotations

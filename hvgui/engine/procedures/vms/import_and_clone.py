@@ -3,13 +3,9 @@
 The VM is in the cluster from the start, off and locked by its task, which reserves its name, its IDs and the space for
 its files. If the task doesn't succeed, the VM is removed and all of that is released.
 
-=========  ==========================================  ========================================================
-Step       What happens                                Cancel; node down; original's or new files' storage lost
-=========  ==========================================  ========================================================
-COPYING    its files are copied, one after the other   canceled; fails; fails. The VM is deleted with its files
-(at once)  the VM is there, off or saved; it is        -
-           started if that was asked for
-=========  ==========================================  ========================================================
+The files are copied one after the other. If that is canceled, the node goes down, or the storage of the original or of
+the new files is lost, the VM is deleted with its files. Otherwise it is off or saved afterward, or is started if the
+request says so.
 
 A clone's original isn't locked by any task. Changes to it in the meantime don't affect the copy.
 """
@@ -49,6 +45,7 @@ _VERBS = {
     TaskKind.CLONE: ("copied", "Copying to"),
     TaskKind.CREATE: ("created", "Creating"),
 }
+"""For messages, by kind of task: what is being done to the VM, and the name of that action."""
 
 
 class ImportProcedure(FileWriting, frozen=True, kw_only=True, tag="import-vm"):
@@ -145,12 +142,15 @@ def _originals(world: World, origin: ImportOrigin | None) -> tuple[VirtualDisk, 
 def log_start(world: World, vm: VirtualMachine, task: TaskId) -> None:
     """Report that an import or a clone has begun."""
     kind = world.cluster.tasks[task].kind
-    world.log_event(f"{kind.value}-began", f"{vm.name} is being {_VERBS[kind][0]}", vm=vm.id, node=vm.owner, task=task)
+    participle, _ = _VERBS[kind]
+    world.log_event(f"{kind.value}-began", f"{vm.name} is being {participle}", vm=vm.id, node=vm.owner, task=task)
 
 
 def registered(world: World, machine: VirtualMachine) -> VirtualMachine:
-    """Add a VM's record to the cluster, with an ID, MAC addresses and space for its files. An unused LUN that
-    gets files goes to the VM's node."""
+    """Add a VM to the cluster, and return it with its ID and MAC addresses.
+
+    Space is reserved for its files. An unused LUN that gets some of them goes to the VM's node.
+    """
     cluster = world.cluster
     macs = iter(free_macs(cluster, machine.owner, sum(not adapter.mac for adapter in machine.adapters)))
     adapters = tuple(adapter if adapter.mac else replace(adapter, mac=next(macs)) for adapter in machine.adapters)
@@ -195,8 +195,8 @@ def _mark_original(world: World, machine: VirtualMachine) -> None:
 def _undo_import(world: World, procedure: ImportProcedure, state: TaskState, how: str) -> None:
     procedure.close_flow(world)
     vm = world.cluster.vms[procedure.vm]
-    doing = _VERBS[world.cluster.tasks[procedure.task].kind][1]
-    register.end_task(world, procedure.task, state, f"{doing} {vm.name} {how}")
+    _, action = _VERBS[world.cluster.tasks[procedure.task].kind]
+    register.end_task(world, procedure.task, state, f"{action} {vm.name} {how}")
     remove(world, vm, deletes_files=True)
     for lun in _luns_of(vm):
         if is_unused(world.cluster, lun):
@@ -204,8 +204,7 @@ def _undo_import(world: World, procedure: ImportProcedure, state: TaskState, how
 
 
 def remove(world: World, vm: VirtualMachine, *, deletes_files: bool) -> None:
-    """Delete a VM. Its files are deleted or become detached disks, and its pass-through LUNs become available
-    storage."""
+    """Delete a VM. Its files are deleted or become detached disks, and its pass-through LUNs become available."""
     cluster = world.cluster
     frozen = [disk for snapshot in vm.snapshots for disk in snapshot.disks]
     register.remove_vm(world, vm.id)

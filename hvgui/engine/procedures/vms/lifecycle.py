@@ -1,20 +1,13 @@
 """Starts, shuts down, turns off, saves, pauses, resumes and resets VMs.
 
-=============  ========================  =======================================================================
-Procedure      Step                      Node down; turned off (no cancel: Hyper-V has none either)
-=============  ========================  =======================================================================
-Start          IN_TURN: sets before its  fails, the VM is as it was, and starts again; the VM is as it was
-               own start first
-Start          WAITING for memory that   fails, the VM is as it was, and starts again; refused
-               others give
-Start          QUEUED: its node starts   fails, the VM is as it was, and starts again; the VM is as it was
-               as many VMs as it may
-Start          READING the saved state   fails, the state stays on the disk, and starts again; refused
-Start          BOOTING                   fails, VM lost; the VM is off at once
-ShutDown       the guest stops by itself fails, VM lost; refused
-Save           WRITING memory            fails, VM lost; refused
-Save           FLUSHING                  fails, VM lost; refused
-=============  ========================  =======================================================================
+Starting, shutting down and saving take time, so each has a procedure: `Start`, `ShutDown` and `Save`. As in Hyper-V,
+none of them can be canceled. The other requests take effect at once.
+
+If the node goes down, the task fails. A VM that was booting, shutting down or being saved is lost. One that was still
+waiting to start, or reading its saved state, stays off or saved, and is started again later.
+
+A VM can be turned off while it boots, or while it waits for earlier sets or for other VMs to boot. In the other steps,
+that is refused.
 
 If the VM loses its disks, a start ends (one that is waiting for memory ends when its turn comes). The VM is left off or
 with its saved state, and starts again once its disks are back. A shutdown or save ends too, and the VM is paused
@@ -163,13 +156,20 @@ def _delete_saved_state(world: World, request: DeleteSavedState) -> None:
     world.log_event("saved-state-deleted", f"The saved state of {vm.name} was deleted", vm=vm.id, node=vm.owner)
 
 
+# Starting
+
+
 class StartStep(enum.Enum):
-    """See the table above."""
+    """The steps of a start. It waits in the first three only where necessary, and ends with one of the last two."""
 
     IN_TURN = "in turn"
+    """Waits for the group sets that start before its own."""
     WAITING = "waiting"
+    """Waits for other VMs to release memory."""
     QUEUED = "queued"
+    """Waits because its node is already starting as many VMs as it may."""
     READING = "reading"
+    """Reads the saved state."""
     BOOTING = "booting"
 
 
@@ -213,7 +213,7 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
         self.room_made(world)
 
     def room_made(self, world: World) -> None:
-        """See Procedure.room_made. All other conditions are checked again."""
+        """Start the VM now that its memory is free. The other conditions of a start are checked again."""
         vm = world.cluster.vms[self.vm]
         problems = blockers(start_problems(world.cluster, vm))
         if problems:
@@ -342,6 +342,9 @@ def _finish_start(world: World, procedure: Start) -> None:
     storage_site_timer.check_storage_site(world, vm.id)
 
 
+# Shutting down
+
+
 class ShutDown(Procedure, frozen=True, kw_only=True, tag="shut-down"):
     """The shutdown of a guest."""
 
@@ -364,8 +367,11 @@ def begin_shut_down(world: World, procedure: ShutDown, vm: VirtualMachine) -> No
     keep_until(world, procedure, register.shutdown_seconds(world, vm))
 
 
+# Saving
+
+
 class SaveStep(enum.Enum):
-    """See the table above."""
+    """The steps of a save: the memory is written, and then the file is flushed."""
 
     WRITING = "writing"
     FLUSHING = "flushing"
@@ -410,6 +416,9 @@ def begin_save(world: World, procedure: Save, vm: VirtualMachine) -> None:
     register.keep_vm(world, replace(vm, state=VmState.SAVING))
     _log_step(world, procedure, "save-began", f"{vm.name} is being saved")
     _transfer_state(world, procedure, vm)
+
+
+# Shared by these procedures
 
 
 def _transfer_state(world: World, procedure: Start | Save, vm: VirtualMachine) -> None:

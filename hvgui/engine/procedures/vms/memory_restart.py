@@ -40,7 +40,7 @@ def _restart(world: World, request: RestartWithMemory) -> TaskId:
 
 
 class ShutDownForMemory(lifecycle.ShutDown, frozen=True, kw_only=True, tag="shut-down-for-memory"):
-    """The first half of the task."""
+    """The first half of the task: shuts the VM down, and then changes its memory."""
 
     def cancel(self, world: World) -> None:
         world.cluster.put(replace(world.cluster.tasks[self.task], new_memory=None))
@@ -69,7 +69,7 @@ class ShutDownForMemory(lifecycle.ShutDown, frozen=True, kw_only=True, tag="shut
 
 
 class StartWithMemory(lifecycle.Start, frozen=True, kw_only=True, tag="start-with-memory"):
-    """The second half of the task."""
+    """The second half of the task: starts the VM again."""
 
     def report_running(self, world: World) -> None:
         name = world.cluster.vms[self.vm].name

@@ -1,33 +1,19 @@
 """Takes, applies, renames and deletes checkpoints (snapshots), and merges the files of deleted ones.
 
-==============  =============================================  ======================================================
-Procedure       Step                                           Cancel; node down; VM's disks lost (turned off: not
-                                                               while it is busy)
-==============  =============================================  ======================================================
-Take            WRITING the memory of a VM that runs, while    canceled, it runs on; fails, VM lost; fails, VM
-                it runs on                                     is paused. Nothing is frozen
-(at once)       the disks are frozen, the VM gets new ones     -
-Take and apply  WRITING, as above                              as above; nothing is frozen and nothing applied
-(at once)       frozen, and the other snapshot applied         -
-==============  =============================================  ======================================================
+Taking a snapshot *freezes* the VM's disks: they are no longer written, and the VM gets new differencing disks on top of
+them. That is immediate, unless the memory of a running VM has to be written first (`TakeSnapshotProcedure`). The VM
+keeps running meanwhile. Nothing is frozen if the task is canceled, the node goes down, the VM loses its disks, or the
+space for the memory is gone by the end.
 
-Applying a snapshot takes no time: the VM stops, its newest files are deleted, and it gets new ones based on the
-snapshot's. If the space for the memory is gone by the time it has been written, no snapshot is taken.
+Applying a snapshot is immediate: the VM stops, its newest files are deleted, and it gets new ones based on the
+snapshot's.
 
-The files of a deleted snapshot are merged:
+A deleted snapshot stays in the tree until its files have been merged (`MergeProcedure`). That starts automatically when
+the VM is off or, from 2012 on, also while it runs. The parent file grows while the child still exists. If there isn't
+enough space for that, the merge waits and reports it once.
 
-=========  =============================================  =====================================================
-Procedure  Step                                           Cancel; node down; VM's disks lost; turned off or
-                                                          anything else asked of the VM
-=========  =============================================  =====================================================
-Merge      MERGING one file into the one below it         put off until asked for or until the VM has been
-                                                          stopped again; ends, continues once the VM is off again;
-                                                          ends, continues later; gives way, and continues once the
-                                                          VM is free again. Both files are as they were
-=========  =============================================  =====================================================
-
-Merging starts automatically when the VM is off or, from 2012 on, also while it runs. The parent file grows while the
-child still exists. If there isn't enough space for that, the merge waits and reports it once.
+An interrupted merge leaves both files as they were. After a failure or another request on the VM, it starts again by
+itself. One that the user has canceled waits until it's asked for, or until the VM has been stopped again.
 """
 
 from __future__ import annotations
@@ -91,6 +77,9 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 _DIFFERENCING_EXTENSIONS = {"vhdx": "avhdx", "avhdx": "avhdx"}
+
+
+# Taking snapshots
 
 
 class TakeSnapshotProcedure(Procedure, frozen=True, kw_only=True, tag="take-snapshot"):
@@ -198,6 +187,7 @@ def _finish_snapshot(world: World, procedure: TakeSnapshotProcedure) -> None:
 
 
 def _freeze(world: World, vm: VirtualMachine, name: str, memory_bytes: int) -> None:
+    """Add a snapshot that keeps the VM's present disks, and give the VM new differencing disks on top of them."""
     number = vm.last_snapshot + 1
     if any(not disk.path for disk in vm.disks):
         vm = replace(vm, disks=tuple(disks.with_path(world, vm, disk) for disk in vm.disks))
@@ -302,8 +292,10 @@ def _with_settings(cluster: Cluster, vm: VirtualMachine, held: HeldSettings | No
 def _restored_adapters(
     cluster: Cluster, vm: VirtualMachine, held: tuple[NetworkAdapter, ...]
 ) -> tuple[NetworkAdapter, ...]:
-    """Return the network adapters in the snapshot with their present MAC addresses. Those whose network doesn't exist
-    anymore are disconnected."""
+    """Return the network adapters in the snapshot with their present MAC addresses.
+
+    Those whose network doesn't exist anymore are disconnected.
+    """
     macs = [adapter.mac for adapter in vm.adapters]
     others = {adapter.mac for other in cluster.vms.values() if other.id != vm.id for adapter in other.adapters}
     restored = []
@@ -353,11 +345,11 @@ def delete(world: World, vm_id: VmId, snapshot_id: int, *, subtree: bool) -> Non
         replace(snapshot, is_deleted=True, memory_bytes=0) if snapshot.id in deleted else snapshot
         for snapshot in vm.snapshots
     )
-    left = _without_leaves(world, replace(vm, snapshots=marked))
-    register.keep_vm(world, left)
+    pruned_vm = _without_leaves(world, replace(vm, snapshots=marked))
+    register.keep_vm(world, pruned_vm)
     world.pending.vm_changed(vm_id)
     more = f" and {len(deleted) - 1} below it" if len(deleted) > 1 else ""
-    remark = ". Its files will be merged" if any(snapshot.is_deleted for snapshot in left.snapshots) else ""
+    remark = ". Its files will be merged" if any(snapshot.is_deleted for snapshot in pruned_vm.snapshots) else ""
     world.log_event(
         "snapshot-deleted",
         f"The {in_terms_of(world.cluster.profile, 'snapshot')} '{name}' of {vm.name}{more} was deleted{remark}",
@@ -396,6 +388,9 @@ def _apply(world: World, request: ApplySnapshot) -> TaskId | None:
         return take_snapshot(world, request.vm, "", request.snapshot)
     apply(world, request.vm, request.snapshot)
     return None
+
+
+# Merging
 
 
 class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"):
@@ -621,6 +616,9 @@ def _with_new_parents(snapshot: Snapshot, moved: dict[str, str]) -> Snapshot:
     return snapshot
 
 
+# The files of snapshots
+
+
 def disks_above_snapshot(disk: VirtualDisk, number: int) -> VirtualDisk:
     """Return a new, empty differencing disk based on a disk of a snapshot. `number` becomes a part of its name."""
     ending = _DIFFERENCING_EXTENSIONS.get(disk.path.rpartition(".")[2].lower(), "avhd")
@@ -648,8 +646,10 @@ def occupy_files(world: World, disk: VirtualDisk, more_bytes: int) -> None:
 
 
 def delete_files(world: World, vm: VirtualMachine, disk: VirtualDisk, below: Collection[str]) -> None:
-    """Delete a snapshot's file that no other one depends on. A disk that existed before the snapshot is kept, because
-    it contains more than changes."""
+    """Delete a snapshot's file that no other one depends on. `below`: the paths of the parent snapshot's files.
+
+    A disk that existed before the snapshot is kept as a detached disk, because it contains more than changes.
+    """
     if disk.parent in below:
         occupy_files(world, disk, -disk.file_bytes)
     else:

@@ -1,0 +1,173 @@
+"""The VM load balancing of Windows Server 2016 and later, which moves VMs when a node joins and every half hour.
+
+A node's load is the memory that its VMs have now, or their processor demand over five minutes. The most loaded node
+comes first. In each round, a node live migrates one VM (`balanced_at_once`) to a node that stays below the limit with
+all VMs that it receives.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import numpy as np
+
+from hvgui.cluster.records.balancing import (
+    ABOVE_AVERAGE,
+    EVERY_SECONDS,
+    LIMITS,
+    AutoBalancer,
+    BalancerLevel,
+    BalancerMode,
+    WatchMode,
+)
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.results.metrics import Column
+from hvgui.cluster.rules.connectivity import taking_vms
+from hvgui.engine.balancing.population import population, scales
+from hvgui.engine.balancing.relief import MEASURES_WATCHED, ReliefFinder
+from hvgui.engine.balancing.score import Loads
+from hvgui.engine.physics.guest_load import Use
+from hvgui.engine.procedures import dispatch
+from hvgui.engine.procedures.migration.live_migration import make_optional
+from hvgui.requests.core.guesses import obstacles
+from hvgui.requests.migration.live_migration import LiveMigrate
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+MEAN_SECONDS, SAMPLES = 300, 10
+"""Processor load is averaged over this period, from this many samples. The period is Microsoft's."""
+_JOIN_CHECK_SECONDS = 10
+"""The interval for checking whether a node has joined. Our own choice."""
+_BALANCED_RESOURCES = ("processors", "memory")
+"""The first two of the watched resources, as events name them."""
+_NO_LIMIT = 1e9
+_ROUNDING = 1e-9
+
+
+def tick_auto_balancer(world: World) -> None:
+    """Balance the nodes if that is due in this second: because a node has joined, or every half hour."""
+    tick = world.guests.tick
+    if tick % _JOIN_CHECK_SECONDS or not world.cluster.profile.features.auto_balancing:
+        return
+    if world.returns or world.shutdowns:
+        return  # Balancing would take the capacity that returning VMs need, or keep moving VMs that are about to stop.
+    settings = world.cluster.auto_balancer
+    if tick % EVERY_SECONDS and tuple(world.balanced_nodes) == taking_vms(world.cluster):
+        return
+    available = dict.fromkeys(taking_vms(world.cluster))
+    has_joined = bool(world.balanced_nodes) and not available.keys() <= world.balanced_nodes.keys()
+    world.balanced_nodes = available
+    is_off = settings.mode is BalancerMode.OFF or world.cluster.load_watch.mode is not WatchMode.OFF
+    is_due = settings.mode is BalancerMode.ALWAYS and tick > 0 and tick % EVERY_SECONDS == 0
+    if not is_off and (has_joined or is_due):
+        _balance(world, settings)
+
+
+def auto_balancer_due(world: World, latest: int) -> int:
+    """Return the next second, up to `latest`, in which `tick_auto_balancer` may have something to do."""
+    cluster = world.cluster
+    next_check = world.next_multiple(_JOIN_CHECK_SECONDS)
+    if next_check >= latest or not cluster.profile.features.auto_balancing:
+        return latest
+    if tuple(world.balanced_nodes) != taking_vms(cluster):
+        return next_check
+    return min(latest, world.next_multiple(EVERY_SECONDS))
+
+
+def _balance(world: World, settings: AutoBalancer) -> None:
+    """Balance the nodes once. The arrays are by resource and node."""
+    nodes = [node for node in world.cluster.nodes.values() if node.is_up]
+    if len(nodes) < 2:
+        return
+    loads = _recent_loads(world)
+    scale = scales(world.cluster, nodes)[list(MEASURES_WATCHED)][: len(_BALANCED_RESOURCES)]
+    shares = _loads_of_nodes(world, loads, nodes) * scale
+    if settings.level is BalancerLevel.HIGH:
+        limits = shares.mean(axis=1) + ABOVE_AVERAGE
+    else:
+        limits = np.full(len(_BALANCED_RESOURCES), LIMITS[settings.level])
+    excess = (shares - limits[:, np.newaxis]).max(axis=0)
+    if (excess <= 0.0).all():
+        return  # the common case, which avoids examining every VM
+    if _can_help(world, loads, nodes, limits[:, np.newaxis] - shares, scale):
+        _relieve_nodes(world, loads, nodes, shares, limits)
+
+
+def _relieve_nodes(world: World, loads: Loads, nodes: list[Node], shares: Column, limits: Column) -> None:
+    """Start migrations away from the nodes whose `shares` are above the limits, the most overloaded one first."""
+    excess = (shares - limits[:, np.newaxis]).max(axis=0)
+    overloaded = {nodes[row].id for row in np.flatnonzero(excess > 0.0).tolist()}
+    # The rows of the tables are the nodes that are up, like `nodes`.
+    tables = population(world.cluster, loads, sources=overloaded)
+    targets = np.array([node.takes_vms for node in nodes]) & (excess < 0.0)
+    all_limits = np.concatenate([limits, np.full(len(MEASURES_WATCHED) - len(_BALANCED_RESOURCES), _NO_LIMIT)])
+    finder = ReliefFinder(world.cluster, tables)
+    for row in np.argsort(-excess, kind="stable").tolist():
+        if excess[row] <= 0.0:
+            return
+        resource_row = int(np.argmax(shares[:, row] - limits))
+        share = float(shares[resource_row, row])
+        for _ in range(world.cluster.profile.balanced_at_once):
+            if share <= limits[resource_row]:
+                break
+            relief = finder.choose(row, resource_row, all_limits, margin=0.0, targets=targets)
+            if relief is None:
+                break
+            move = LiveMigrate(tables.vm_ids[relief.step.vm], tables.node_ids[relief.step.target], queue=True)
+            if not _begin_balancing_move(world, move, _BALANCED_RESOURCES[resource_row], share):
+                break
+            finder.begun(relief.step)
+            share = relief.source_after
+
+
+def _can_help(world: World, loads: Loads, nodes: list[Node], room: Column, scale: Column) -> bool:
+    """Return whether any VM of an overloaded node fits on another node within the limits.
+
+    In a full cluster none does, and this check finds that quickly without evaluating the other conditions for a move.
+    """
+    owner = world.guests.owner
+    active = world.guests.running
+    is_full = (room < 0.0).any(axis=0)
+    overloaded = [int(nodes[row].id) for row in np.flatnonzero(is_full).tolist()]
+    vms = np.flatnonzero(np.isin(owner, overloaded) & (active > 0.0))
+    vm_demands = np.array([loads.processors[vms], loads.memory_bytes[vms]])
+    return any(
+        bool((vm_demands * scale[:, [row]] <= room[:, [row]] + _ROUNDING).all(axis=0).any())
+        for row in np.flatnonzero(~is_full).tolist()
+    )
+
+
+def _begin_balancing_move(world: World, move: LiveMigrate, resource: str, share: float) -> bool:
+    """Start a migration, and return whether it was possible."""
+    if obstacles(move.check(world.cluster)):
+        return False
+    vm = world.cluster.vms[move.vm]
+    source = world.cluster.nodes[vm.owner].name
+    target = world.cluster.nodes[move.to].name
+    # Guests may demand more than the capacity, but a node never uses more.
+    text = f"{source} uses {min(share, 1.0):.0%} of its {resource}, so the cluster moves {vm.name} to {target}"
+    world.log_event("vm-balanced", text, vm=vm.id, node=vm.owner)
+    make_optional(world, dispatch.begin(world, move))
+    return True
+
+
+def _recent_loads(world: World) -> Loads:
+    """Return each VM's mean processor demand over the last minutes, and the memory that it has now."""
+    active = world.guests.running
+    vcpus = world.guests.vcpus
+    assigned = world.guests.assigned_bytes
+    tick = world.guests.tick
+    moments = [max(0, tick - MEAN_SECONDS * number // SAMPLES) for number in range(SAMPLES)]
+    wanted = world.guests.curve_values_at(Use.CPU, moments, world.cluster, world.random_key)
+    no_load = np.zeros(len(active))
+    return Loads(np.minimum(wanted, 1.0).mean(axis=0) * vcpus * active, assigned.copy(), no_load, no_load)
+
+
+def _loads_of_nodes(world: World, loads: Loads, nodes: list[Node]) -> Column:
+    """Return the loads by resource and node."""
+    owner = world.guests.owner
+    size = max(world.cluster.nodes) + 1
+    sums = [np.bincount(owner, weights=load, minlength=size) for load in (loads.processors, loads.memory_bytes)]
+    by_node: Column = np.array(sums, dtype=np.float64)[:, [node.id for node in nodes]]
+    return by_node
