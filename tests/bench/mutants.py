@@ -55,7 +55,11 @@ _VERDICTS = (
 )
 SUBJECTS = {
     "verdicts": Subject(
-        (*(f"requests/verdicts/{name}.py" for name in _VERDICTS), "requests/checks/migration_checks.py"),
+        (
+            *(f"requests/verdicts/{name}.py" for name in _VERDICTS),
+            "requests/checks/migration_checks.py",
+            "requests/checks/migration_networks.py",
+        ),
         ("tests/requests/checks", "tests/requests/verdicts"),
     ),
     "n-1": Subject(

@@ -94,7 +94,7 @@ from hvgui.exchange.inventory.sections.witness_and_votes import (
     with_yielded_vote,
     witness_state,
 )
-from hvgui.requests.checks.migration_checks import usual_networks
+from hvgui.requests.checks.migration_networks import usual_networks
 
 FORMAT_NAME = "hvgui-inventory"
 FORMAT_VERSION = 1

@@ -35,7 +35,7 @@ from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.tree_text import volume_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
-from hvgui.requests.checks.disk_plan import slot_text
+from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.verdicts.storage_statements import fullness
 

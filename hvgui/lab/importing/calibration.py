@@ -35,7 +35,7 @@ from hvgui.cluster.rules.live_migration import (
 )
 from hvgui.cluster.rules.sources import sources_with
 from hvgui.engine.physics.migration_time import Column, GuestMemoryColumns, Predicted, guests_of, predicted
-from hvgui.requests.checks.migration_checks import migration_bytes_per_second
+from hvgui.requests.checks.migration_networks import migration_bytes_per_second
 
 _FOLDS = 5
 _SETUP_SECONDS = (0.5, 1.0, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 7.0, 8.0, 10.0, 12.0, 15.0, 20.0, 30.0)

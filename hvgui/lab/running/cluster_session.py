@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING, TypeVar
 
 from hvgui.cluster.results.metrics import BalancingMetrics
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.engine.procedures.balancing.load_balancing import balancing_metrics
+from hvgui.engine.procedures.balancing.node_loads import balancing_metrics
 from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.forecasts.storage import Variant

@@ -64,14 +64,137 @@ MIN_STARS = 0.5
 """Minimum stars for a node that can host the VM."""
 
 
+class Purpose(enum.Enum):
+    """Why nodes are rated: for a migration, a start, an import or a new VM."""
+
+    START = "start"
+    MIGRATE = "migrate"
+    IMPORT = "import"
+    CREATE = "create"
+
+
+class Resource(enum.Enum):
+    """A resource of a node that VMs use up."""
+
+    MEMORY = "memory"
+    PROCESSORS = "processors"
+    VIRTUAL_PROCESSORS = "virtual processors"
+    NETWORK = "network"
+    DISK = "disk"
+
+
+class Left(msgspec.Struct, frozen=True):
+    """How much of a resource a node would have left with the VM, out of its total (`of`).
+
+    The unit is bytes, processors or bytes per second. A negative amount means that there isn't enough.
+    """
+
+    resource: Resource
+    left: float
+    of: float
+
+    @property
+    def share(self) -> float:
+        """Return the share of the resource that would be left, up to 1."""
+        return self.left / self.of if self.of > 0.0 else 0.0
+
+    @property
+    def amounts(self) -> tuple[str, str]:
+        """Return how much would be left of how much, with units."""
+        return self._amount(max(0.0, self.left)), self._amount(self.of)
+
+    def _amount(self, value: float) -> str:
+        match self.resource:
+            case Resource.MEMORY:
+                return format_bytes(round(value))
+            case Resource.NETWORK | Resource.DISK:
+                return format_rate(value)
+            case Resource.PROCESSORS:
+                return f"{value:.1f}".removesuffix(".0")
+            case Resource.VIRTUAL_PROCESSORS:
+                return f"{value:.0f}"
+
+
+class Target(msgspec.Struct, frozen=True):
+    """The rating of a node as the host for a VM. `stars` goes from 0 (not suitable) to 5, in halves."""
+
+    node: NodeId
+    stars: float
+    problems: tuple[Problem, ...]
+    explanation: str
+    """A sentence without its period: what would be left or, if the node isn't suitable, the refusal."""
+    resource: str = ""
+    """The name of the deciding resource or, if the node isn't suitable, the blocker's code."""
+    left: float = 0.0
+    """Share of it that would be left, 0..1."""
+    lefts: tuple[Left, ...] = ()
+    """Every resource that counts, the one that decides first."""
+    uncovered: tuple[NodeId, ...] = ()
+    """Nodes that would lose their N-1 capacity with the VM on this node."""
+    policy: Policy = Policy.SPREAD
+    is_cover_known: bool = True
+    """False: more nodes may belong to `uncovered`, which only What if can tell."""
+    node_failure: StatedVerdict | None = None
+    """Whether any one node can fail with the VM here. None: the node isn't suitable."""
+    drawbacks: Drawbacks = Drawbacks()
+    """Only the targets of a migration have any."""
+
+    @property
+    def standing(self) -> tuple[int, bool, tuple[bool, ...], float]:
+        """Return the key that sorts the best node first. Nodes that differ only a little in room have the same."""
+        is_cut_off = any(problem.code == _NETWORK_DOWN for problem in self.problems)
+        # If no node can host the VM, the one with the fewest obstacles shows what has to be fixed.
+        return len(blockers(self.problems)), is_cut_off, self.drawbacks.rank, -self.stars
+
+    @property
+    def is_suitable(self) -> bool:
+        """Return whether nothing prevents the node from hosting the VM."""
+        return not blockers(self.problems)
+
+
+def rate_targets(
+    cluster: Cluster,
+    vm: VmId,
+    kind: type[LiveMigrate | QuickMigrate | MoveVm] = LiveMigrate,
+    cpu_shares: Mapping[NodeId, float] | None = None,
+    policy: Policy | None = None,
+) -> tuple[Target, ...]:
+    """Return all nodes except the VM's owner as targets of a migration, best first."""
+    return HostRatings(cluster, cpu_shares, policy).for_migration(cluster.vms[vm], lambda node: kind(vm=vm, to=node))
+
+
+def rate_places(
+    cluster: Cluster,
+    machine: VirtualMachine,
+    purpose: Purpose,
+    cpu_shares: Mapping[NodeId, float] | None = None,
+    policy: Policy | None = None,
+) -> tuple[Target, ...]:
+    """Return all nodes as hosts of a VM, best first.
+
+    START: an existing VM that is off. IMPORT and CREATE: a VM that isn't in the cluster yet. MIGRATE: the same as
+    `rate_targets`.
+    """
+    ratings = HostRatings(cluster, cpu_shares, policy)
+    match purpose:
+        case Purpose.MIGRATE:
+            return rate_targets(cluster, machine.id, LiveMigrate, cpu_shares, policy)
+        case Purpose.START:
+            return ratings.for_start(machine)
+    return ratings.for_new(machine)
+
+
 class HostRatings:
-    """The nodes of a cluster with their free capacity. `take` places a VM, so that the next one finds less."""
+    """Rates the nodes of a cluster as hosts, and tracks their free capacity while several VMs are placed."""
 
     def __init__(
         self, cluster: Cluster, cpu_shares: Mapping[NodeId, float] | None = None, policy: Policy | None = None
     ) -> None:
-        """`cpu_shares`: the present load of the nodes (0..1). Without it, processor time is ignored. `policy` None:
-        that of the cluster."""
+        """Measure the free capacity.
+
+        `cpu_shares`: the present load of the nodes (0..1). Without it, processor time is ignored.
+        `policy`: whether to spread or to pack VMs. The default is the cluster's setting.
+        """
         self._cluster = cluster
         self.policy = cluster.load_watch.placement if policy is None else policy
         self._memory = cluster.free_bytes()
@@ -96,10 +219,10 @@ class HostRatings:
 
     @cached_property
     def _gap_by_node(self) -> dict[NodeId, FactGap]:
-        """The nodes whose room is only assumed."""
+        """Return, for each node whose capacity is only assumed, the fact that wasn't read."""
         gaps = (gap for gap in doubts(self._cluster, Question.FAILOVER) if gap.topic in _CAPACITY_TOPICS)
-        of_memory = {node: gap for node in self._cluster.nodes if (gap := doubt_on_free_memory(self._cluster, node))}
-        return of_memory | {node: replace(gap, nodes=(node,)) for gap in gaps for node in gap.nodes}
+        memory_gaps = {node: gap for node in self._cluster.nodes if (gap := doubt_on_free_memory(self._cluster, node))}
+        return memory_gaps | {node: replace(gap, nodes=(node,)) for gap in gaps for node in gap.nodes}
 
     @property
     def macs(self) -> dict[NodeId, int]:
@@ -148,8 +271,10 @@ class HostRatings:
         )
 
     def for_new(self, machine: VirtualMachine) -> tuple[Target, ...]:
-        """Return all nodes as the owner of a VM that doesn't exist yet; the owner in its record is ignored. It's off at
-        first, so a lack of memory is only a warning."""
+        """Return all nodes as the owner of a VM that doesn't exist yet, best first.
+
+        The owner in its record is ignored. A new VM is off at first, so a lack of memory is only a warning.
+        """
         return best_first(list(self.each_for_new(machine)))
 
     def each_for_new(self, machine: VirtualMachine) -> Iterator[Target]:
@@ -195,29 +320,29 @@ class HostRatings:
                 stars = -math.inf
             elif node in doubted:
                 stars = min(stars, MIN_STARS)
-            return -stars, -left if self.policy is Policy.SPREAD else left, node
+            return -stars, _tie_breaker(left, self.policy), node
 
         return sorted(self._cluster.nodes, key=rank)
 
     def _rate(
         self, machine: VirtualMachine, node: NodeId, problems: tuple[Problem, ...], *, leaves: bool = False
     ) -> Target:
+        """Return a node's rating. `problems`: those of the request. `leaves`: the VM frees memory on its owner."""
         cluster = self._cluster
         lefts = tuple(sorted(self._all_resources_left(machine, node), key=lambda resource: resource.share))
         scarcest = lefts[0]
-        stopped_by = blockers(problems)
+        resource = scarcest.resource.value
         left = max(0.0, scarcest.share)
-        if stopped_by:
-            code = stopped_by[0].code
-            why = str(stopped_by[0])
-            return Target(node, 0.0, problems, why, code, left, lefts, policy=self.policy)
+        if refusals := blockers(problems):
+            return Target(node, 0.0, problems, str(refusals[0]), refusals[0].code, left, lefts, policy=self.policy)
         for problem in problems:
             if isinstance(problem, NotKnown):
                 why = problem.message.removesuffix(".")
-                resource = scarcest.resource.value
                 return Target(
                     node, MIN_STARS, problems, why, resource, left, lefts, policy=self.policy, is_cover_known=False
                 )
+
+        # Drawbacks that cost stars, and add to the explanation.
         stars = stars_of(scarcest.share, self.policy)
         explanation = _headroom_text(lefts)
         if hosts_anti_affined(cluster, replace(machine, owner=node), node):
@@ -235,6 +360,8 @@ class HostRatings:
             stars -= COVER_STARS
             names = ", ".join(node_name(cluster, failing) for failing in uncovered[:3])
             explanation += f", but the other nodes could no longer host all virtual machines of {names} if it failed"
+
+        # Reasons why the VM may not run well there at all. Each replaces the explanation, so the worst comes last.
         for problem in problems:
             if problem.code == NUMA:
                 stars = MIN_STARS
@@ -252,13 +379,12 @@ class HostRatings:
             if not any(problem.code == _NETWORK_DOWN for problem in problems):
                 remedy = "Restore the network, or select another node."
                 problems = (*problems, warning(_NETWORK_DOWN, f"{explanation}.", remedy))
-        stars = max(MIN_STARS, stars)
         return Target(
             node,
-            stars,
+            max(MIN_STARS, stars),
             problems,
             explanation,
-            scarcest.resource.value,
+            resource,
             left,
             lefts,
             uncovered,
@@ -290,8 +416,8 @@ class HostRatings:
         vcpu_limit = max_vcpus(cluster, cluster.nodes[node], [*guests, machine])
         vcpus = vcpu_limit - sum([vm.vcpus for vm in guests]) - machine.vcpus
         resources.append(Left(Resource.VIRTUAL_PROCESSORS, vcpus, vcpu_limit))
-        is_there = len(guests) < len(traffic.guests)
-        network_rate, disk_rate = (0.0, 0.0) if is_there else _usual_traffic(machine)
+        is_already_there = len(guests) < len(traffic.guests)
+        network_rate, disk_rate = (0.0, 0.0) if is_already_there else _usual_traffic(machine)
         if traffic.network_capacity > 0.0:
             network_left = traffic.network_capacity - traffic.network_used - network_rate
             resources.append(Left(Resource.NETWORK, network_left, traffic.network_capacity))
@@ -303,8 +429,7 @@ class HostRatings:
     # New machines, one after the other
 
     def best(self, machine: VirtualMachine) -> NodeId | None:
-        """Return the best node for a VM that doesn't exist yet. That is the one with the most stars. None: no node can
-        host it."""
+        """Return the node with the most stars for a VM that doesn't exist yet. None: no node can host it."""
         return next((target.node for target in self.for_new(machine) if target.is_suitable), None)
 
     def spread(self, machine: VirtualMachine, count: int) -> tuple[NodeId | None, ...]:
@@ -330,8 +455,8 @@ class HostRatings:
         return [node for node in nodes if not blockers(tuple(self._placement_problems(machine, node)))]
 
     def _best(self, machine: VirtualMachine, suitable: Iterable[Node]) -> NodeId | None:
-        wanted = _dynamic_mac_count(machine)
-        fitting = [node.id for node in suitable if self.macs[node.id] >= wanted]
+        needed_macs = _dynamic_mac_count(machine)
+        fitting = [node.id for node in suitable if self.macs[node.id] >= needed_macs]
         fitting = [node for node in fitting if not self._outages.network(machine, node)] or fitting
         if self.policy is Policy.SPREAD:
             return self._least_used_node(machine, fitting)
@@ -340,11 +465,14 @@ class HostRatings:
 
     def _least_used_node(self, machine: VirtualMachine, nodes: Iterable[NodeId]) -> NodeId | None:
         """Return the node that was given the fewest VMs, among those with at least half the free capacity of the best.
-        VMs that use little would otherwise all be placed on one node."""
+
+        VMs that use little would otherwise all be placed on one node.
+        """
         left = {node: self._left_if_all_ran(machine, node) for node in nodes}
-        most = max(left.values(), default=0.0)
-        good = [node for node in left if left[node] >= (most / 2 if most > 0.0 else most)]
-        return min(good, key=lambda node: (self._placed[node], -left[node], node), default=None)
+        most_left = max(left.values(), default=0.0)
+        enough_left = most_left / 2 if most_left > 0.0 else most_left
+        roomy_nodes = [node for node in left if left[node] >= enough_left]
+        return min(roomy_nodes, key=lambda node: (self._placed[node], -left[node], node), default=None)
 
     def _left_if_all_ran(self, machine: VirtualMachine, node: NodeId) -> float:
         """Return the share of the scarcest resource that would be left if the VMs that are off were running, too."""
@@ -354,8 +482,8 @@ class HostRatings:
                 if not vm.state.holds_memory and vm.can_run:
                     self._stopped_vm_bytes[vm.owner] += vm.memory_bytes
         memory, *others = self._main_resources_left(machine, node)
-        resting = self._stopped_vm_bytes[node] / max(1, self._cluster.nodes[node].memory_for_vms_bytes)
-        return min(memory.share - resting, *(resource.share for resource in others), 1.0)
+        stopped_share = self._stopped_vm_bytes[node] / max(1, self._cluster.nodes[node].memory_for_vms_bytes)
+        return min(memory.share - stopped_share, *(resource.share for resource in others), 1.0)
 
     def _shortage_warnings(self, machine: VirtualMachine, node: Node) -> list[Problem]:
         """Check that the node has enough free MAC addresses, and enough free memory to start the VM."""
@@ -370,8 +498,8 @@ class HostRatings:
 
     def _placement_problems(self, machine: VirtualMachine, node: Node) -> list[Problem]:
         """Return the problems that don't depend on free capacity. Those that would refuse the request come first."""
-        there = _moved_to(machine, node.id)
-        problems = list(owner_problems(self._cluster, there)) or list(reach_problems(self._cluster, there))
+        placed_vm = _moved_to(machine, node.id)
+        problems = list(owner_problems(self._cluster, placed_vm)) or list(reach_problems(self._cluster, placed_vm))
         if node.state is NodeState.PAUSED:
             problems.append(
                 Problem(
@@ -388,6 +516,9 @@ class HostRatings:
             text = f"{node.name} hosts a virtual machine with the same anti-affinity class."
             problems.append(warning("anti-affinity", text, "Select another node to keep them apart."))
         return problems
+
+
+# What VMs use of a node
 
 
 class _NodeTraffic(msgspec.Struct, frozen=True):
@@ -447,18 +578,12 @@ def _cpu_share(machine: VirtualMachine, node: Node) -> float:
     return machine.load.cpu.usual * machine.vcpus / max(1, node.processor.logical)
 
 
-class Resource(enum.Enum):
-    """A resource of a node that VMs use up."""
-
-    MEMORY = "memory"
-    PROCESSORS = "processors"
-    VIRTUAL_PROCESSORS = "virtual processors"
-    NETWORK = "network"
-    DISK = "disk"
+# Explanations, stars and order
 
 
 _MAIN_RESOURCE_TEXTS = {Resource.MEMORY: "{} of its memory available", Resource.PROCESSORS: "{} of its processors idle"}
 _FEW_MACS = 20
+"""A rating mentions the free MAC addresses of a node that has fewer than this."""
 _OTHER_RESOURCE_TEXTS = {
     Resource.VIRTUAL_PROCESSORS: "{} of its virtual processors available",
     Resource.NETWORK: "{} of its network bandwidth available",
@@ -478,111 +603,6 @@ def _headroom_text(lefts: tuple[Left, ...]) -> str:
     if scarcest.resource in _MAIN_RESOURCE_TEXTS:
         return text
     return f"{text}, {_OTHER_RESOURCE_TEXTS[scarcest.resource].format(by_resource[scarcest.resource])}"
-
-
-def rate_targets(
-    cluster: Cluster,
-    vm: VmId,
-    kind: type[LiveMigrate | QuickMigrate | MoveVm] = LiveMigrate,
-    cpu_shares: Mapping[NodeId, float] | None = None,
-    policy: Policy | None = None,
-) -> tuple[Target, ...]:
-    """Return all nodes except the VM's owner as targets of a migration, best first."""
-    return HostRatings(cluster, cpu_shares, policy).for_migration(cluster.vms[vm], lambda node: kind(vm=vm, to=node))
-
-
-def rate_places(
-    cluster: Cluster,
-    machine: VirtualMachine,
-    purpose: Purpose,
-    cpu_shares: Mapping[NodeId, float] | None = None,
-    policy: Policy | None = None,
-) -> tuple[Target, ...]:
-    """Return all nodes as hosts of a VM, best first. START: an existing VM that is off. IMPORT and CREATE: a VM that
-    isn't in the cluster yet. MIGRATE: the same as `rate_targets`."""
-    places = HostRatings(cluster, cpu_shares, policy)
-    match purpose:
-        case Purpose.MIGRATE:
-            return rate_targets(cluster, machine.id, LiveMigrate, cpu_shares, policy)
-        case Purpose.START:
-            return places.for_start(machine)
-    return places.for_new(machine)
-
-
-class Purpose(enum.Enum):
-    """Why nodes are rated: for a migration, a start, an import or a new VM."""
-
-    START = "start"
-    MIGRATE = "migrate"
-    IMPORT = "import"
-    CREATE = "create"
-
-
-class Left(msgspec.Struct, frozen=True):
-    """How much of a resource a node would have left with the VM, in bytes, processors or bytes per second. Negative:
-    not enough."""
-
-    resource: Resource
-    left: float
-    of: float
-
-    @property
-    def share(self) -> float:
-        """Return the share of the resource that would be left, up to 1."""
-        return self.left / self.of if self.of > 0.0 else 0.0
-
-    @property
-    def amounts(self) -> tuple[str, str]:
-        """Return how much would be left of how much, with units."""
-        return self._amount(max(0.0, self.left)), self._amount(self.of)
-
-    def _amount(self, value: float) -> str:
-        match self.resource:
-            case Resource.MEMORY:
-                return format_bytes(round(value))
-            case Resource.NETWORK | Resource.DISK:
-                return format_rate(value)
-            case Resource.PROCESSORS:
-                return f"{value:.1f}".removesuffix(".0")
-            case Resource.VIRTUAL_PROCESSORS:
-                return f"{value:.0f}"
-
-
-class Target(msgspec.Struct, frozen=True):
-    """A node as a place for a VM. `stars` is 0 (not suitable) to 5 in halves."""
-
-    node: NodeId
-    stars: float
-    problems: tuple[Problem, ...]
-    explanation: str
-    """A sentence without its period: what would be left or, if the node isn't suitable, the refusal."""
-    resource: str = ""
-    """The name of the deciding resource or, if the node isn't suitable, the blocker's code."""
-    left: float = 0.0
-    """Share of it that would be left, 0..1."""
-    lefts: tuple[Left, ...] = ()
-    """Every resource that counts, the one that decides first."""
-    uncovered: tuple[NodeId, ...] = ()
-    """Nodes that would lose their N-1 capacity with the VM on this node."""
-    policy: Policy = Policy.SPREAD
-    is_cover_known: bool = True
-    """False: more nodes may belong to `uncovered`, which only What if can tell."""
-    node_failure: StatedVerdict | None = None
-    """Whether any one node can fail with the VM here. None: the node isn't suitable."""
-    drawbacks: Drawbacks = Drawbacks()
-    """Only the targets of a migration have any."""
-
-    @property
-    def standing(self) -> tuple[int, bool, tuple[bool, ...], float]:
-        """Return the key that sorts the best node first. Nodes that differ only a little in room have the same."""
-        is_cut_off = any(problem.code == _NETWORK_DOWN for problem in self.problems)
-        # If no node can host the VM, the one with the fewest obstacles shows what has to be fixed.
-        return len(blockers(self.problems)), is_cut_off, self.drawbacks.rank, -self.stars
-
-    @property
-    def is_suitable(self) -> bool:
-        """Return whether nothing prevents the node from hosting the VM."""
-        return not blockers(self.problems)
 
 
 def stars_of(left: float, policy: Policy) -> float:
@@ -620,8 +640,7 @@ def best_first(rated: list[Target]) -> tuple[Target, ...]:
 
 
 def _tie_breaker(left_share: float, policy: Policy) -> float:
-    """Return the order of nodes with equal stars: for load balancing the one with more capacity left first, for
-    resource maximization the one with less."""
+    """Return the sort key for nodes with equal stars: the emptier one first when spreading, the fuller when packing."""
     if policy is Policy.SPREAD:
         return -left_share
     return left_share

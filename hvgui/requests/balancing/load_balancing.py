@@ -37,8 +37,10 @@ _LEVELS = {BalancerLevel.LOW: 1, BalancerLevel.MEDIUM: 2, BalancerLevel.HIGH: 3}
 
 
 class SetLoadWatch(Request, frozen=True, tag="set-load-watch"):
-    """Set how load balancing watches the nodes and what it does. Windows has this since 2016; before, it's an extension
-    of hvgui."""
+    """Set how load balancing watches the nodes, and what it does.
+
+    Windows has this since 2016. On earlier releases, it's an extension of hvgui.
+    """
 
     load_watch: LoadWatch
 
@@ -59,7 +61,7 @@ class SetLoadWatch(Request, frozen=True, tag="set-load-watch"):
         return (*problems, warning("power-with-pool", text))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The cluster's own balancing is another setting: `SetAutoBalancer`."""
+        """Return comments on what to set in System Center. `SetAutoBalancer` has the cluster's own balancing."""
         if not is_2012(cluster):
             return comment("PRO tips of System Center do this. Windows Server has no cmdlet for it.")
         watch = self.load_watch
@@ -215,8 +217,7 @@ class DismissTip(TipRequest, frozen=True, tag="dismiss-tip"):
 
 
 class SetAutoBalancer(Request, frozen=True, tag="set-auto-balancer"):
-    """Set when the cluster moves VMs away from nodes that are under pressure. Settings that aren't given stay as they
-    are."""
+    """Set when the cluster moves VMs away from nodes under pressure. Settings that aren't given stay as they are."""
 
     title_text = "Change VM load balancing"
 

@@ -1,6 +1,8 @@
-"""What a check says if its answer would rest on a value that the import had to assume.
+"""Softens refusals that would rest on a value which the import of a real cluster had to assume.
 
-Such a value neither refuses nor passes: the request is accepted with a warning. See `core/guesses.py`.
+Such a value neither refuses a request nor lets it pass silently: the request is accepted with a warning. The `with_`
+and `unless_` functions take the ordinary refusal, and return it unchanged if all its facts were read. Otherwise they
+return a problem that also names the assumption under which the request works. See `core/guesses.py`.
 """
 
 from __future__ import annotations
@@ -82,6 +84,7 @@ def with_assumed_memory(
 
 
 def _more_node_memory(cluster: Cluster, node_id: NodeId, missing_bytes: int) -> Assumption | None:
+    """Return the assumption that the node has 2, 4, 8... times its memory, if that wasn't read and would suffice."""
     if not is_memory_unread(cluster, node_id):
         return None
     node = cluster.nodes[node_id]
@@ -94,6 +97,7 @@ def _more_node_memory(cluster: Cluster, node_id: NodeId, missing_bytes: int) -> 
 
 
 def _smaller_vms(cluster: Cluster, vm: VirtualMachine, node: NodeId, missing_bytes: int) -> Assumption | None:
+    """Return the assumption that the VMs whose memory wasn't read are smaller, if that would free enough."""
     vms_on_node = (cluster.vms[other] for other in cluster.vms_on(node) if other != vm.id)
     unread = [other for other in vms_on_node if other.unread_memory and other.assigned_bytes and other.task is None]
     stored_vm = cluster.vms.get(vm.id)
@@ -112,6 +116,7 @@ def _smaller_vms(cluster: Cluster, vm: VirtualMachine, node: NodeId, missing_byt
 
 
 def _smaller_reserve(cluster: Cluster, node_id: NodeId, missing_bytes: int) -> Assumption | None:
+    """Return the assumption that the host keeps less memory for itself, if that is a guess and would free enough."""
     node = cluster.nodes[node_id]
     reserve_bytes = (node.root_reserve_bytes - missing_bytes) // MIB * MIB
     if reserve_bytes < _MIN_HOST_RESERVE_BYTES or not is_guess(cluster, Input.HOST_RESERVE, node):

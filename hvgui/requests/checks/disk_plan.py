@@ -1,6 +1,7 @@
 """Plans the disks that are added to a VM: controller locations, files, sizes, sharing, and all problems.
 
-The check shows the problems; the engine carries out the same plan.
+`DiskPlan` is the entry point. The request's check shows its problems, and the engine carries out the same plan.
+`disk_slots.py` has the rules for the locations on a VM's controllers.
 """
 
 from __future__ import annotations
@@ -8,7 +9,7 @@ from __future__ import annotations
 import math
 import re
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from functools import cached_property
 from operator import attrgetter
 
@@ -19,7 +20,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import (
     NEW_DISK,
-    Controller,
     DiskKey,
     DiskKind,
     Lun,
@@ -30,21 +30,31 @@ from hvgui.cluster.records.storage import (
 )
 from hvgui.cluster.records.tasks import AddedDisks
 from hvgui.cluster.records.vm_settings import FileUse, LocalFile
-from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules import guests
-from hvgui.cluster.rules.assumptions import MoreControllers
 from hvgui.cluster.rules.file_users import comparable_path, other_users
 from hvgui.cluster.rules.protection import disk_chains
 from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun, shared_disk
 from hvgui.cluster.rules.thin_volumes import room_bytes
-from hvgui.cluster.rules.vm_hardware import are_controllers_known, are_dvd_slots_known, dvd_slots_of
+from hvgui.cluster.rules.vm_hardware import are_dvd_slots_known
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import as_file_name, is_device_name, plural
 from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_bytes, one_line
 from hvgui.requests.checks.assumptions import unless_space_is_assumed
+from hvgui.requests.checks.disk_slots import (  # noqa: F401  released names of this module
+    IDE_CONTROLLERS,
+    IDE_PLACES,
+    bus_problem,
+    ide_controllers,
+    likely_dvd_slots,
+    next_free,
+    place_problem,
+    places,
+    sharing_problem,
+    slot_text,
+)
 from hvgui.requests.checks.volume_choice import volume_option
-from hvgui.requests.core.guesses import GuessedRefusal
 from hvgui.requests.core.powershell import is_2016
 from hvgui.requests.core.problems import Problem, blockers, lun_name, vm_names, volume_name, warning
 from hvgui.requests.core.request import node_name
@@ -56,17 +66,11 @@ MIN_BYTES = 3 * MIB
 _BLOCK_BYTES = 2 * MIB
 _GROWING_KINDS = (DiskKind.DYNAMIC, DiskKind.DIFFERENCING)
 _SECTOR_BYTES = 512
-_USUAL_DVD_SLOT = (Controller.SCSI, 0, 1)
-"""Where a VM of generation 2 that was installed from a disc has its drive."""
 MAX_NAME_DIGITS = 6
 """A longer number at the end of a file name isn't a count."""
 
 Home = tuple[VolumeId | None, LunId | None]
 """The location of a disk's file: a volume or a dedicated LUN. If neither is set, it is on the node's local disk."""
-
-IDE_CONTROLLERS = 2
-IDE_PLACES = 2
-"""Locations per IDE controller. The startup disk uses one of them."""
 
 
 class NewDisk(msgspec.Struct, frozen=True, omit_defaults=True, tag_field="is", tag="new"):
@@ -109,45 +113,6 @@ class PassThroughDisk(msgspec.Struct, frozen=True, omit_defaults=True, tag_field
 
 DiskToAdd = NewDisk | ExistingDisk | PassThroughDisk
 """One disk to attach, of any kind."""
-
-
-def extension(cluster: Cluster) -> str:
-    """Return the file extension of new disks: `vhdx` if the platform supports it, else `vhd`."""
-    if cluster.profile.limits.vhd_bytes <= MAX_VHD_BYTES:
-        return "vhd"
-    return "vhdx"
-
-
-def first_file_bytes(kind: DiskKind, size_bytes: int) -> int:
-    """Return the size of a new disk's file.
-
-    A fixed disk has its full size plus a footer (512 bytes). Otherwise, by Microsoft's VHD specification: footer copy,
-    1,024 bytes of dynamic header, four bytes per 2 MiB block padded to whole sectors, footer. A differencing disk also
-    has three locators of one sector each.
-    """
-    if kind is DiskKind.FIXED:
-        return size_bytes + 512
-    block_count = math.ceil(size_bytes / _BLOCK_BYTES)
-    table_bytes = _SECTOR_BYTES * math.ceil(4 * block_count / _SECTOR_BYTES)
-    file_bytes = 512 + 1024 + table_bytes + 512
-    if kind is DiskKind.DIFFERENCING:
-        file_bytes += 3 * _SECTOR_BYTES
-    return file_bytes
-
-
-def folder(cluster: Cluster, vm: VirtualMachine, disk: NewDisk) -> str:
-    """Return the folder for a new disk's file: one for each VM."""
-    if disk.volume is not None:
-        return f"{cluster.volumes[disk.volume].path}\\{as_file_name(vm.name)}"
-    if disk.lun is not None:
-        return f"{lun_root(disk.lun)}\\{as_file_name(vm.name)}"
-    return f"D:\\Hyper-V\\{as_file_name(vm.name)}"
-
-
-def lun_root(lun: LunId) -> str:
-    """Return the root path of a LUN on its owner: drive letters E: to Z: for the first LUNs, folders for the rest."""
-    letters = "EFGHIJKLMNOPQRSTUVWXYZ"
-    return f"{letters[lun]}:" if lun < len(letters) else f"C:\\LUNs\\{lun}"
 
 
 class DiskPlan:
@@ -264,6 +229,7 @@ class DiskPlan:
         return parents
 
     def _placed(self, disk: VirtualDisk, slot: Slot | None) -> VirtualDisk | None:
+        """Return the disk at the chosen or the next free location. None, with a problem recorded, if there is none."""
         cluster, vm = self.cluster, self.vm
         chosen = slot or next_free(cluster, vm, self._taken_slots | self._chosen_slots)
         if chosen is None:
@@ -278,7 +244,8 @@ class DiskPlan:
             text = f"The DVD drives of {vm.name} weren't read, and one is usually at {slot_text(chosen)}."
             self._disk_problems.append(warning("usual-dvd-place", text, "Use the next free location."))
         self._taken_slots.add(chosen)
-        return replace(disk, controller=chosen[0], controller_number=chosen[1], controller_location=chosen[2])
+        controller, number, location = chosen
+        return replace(disk, controller=controller, controller_number=number, controller_location=location)
 
     def _no_slot_problem(self) -> Problem:
         vm = self.vm
@@ -326,9 +293,8 @@ class DiskPlan:
         if self._file_exists(disk.key):
             return None, [Problem("file-exists", f"The file {disk.path} already exists.", "Enter another name.")]
         self._new_keys.add(disk.key)
-        self._needed_bytes[(disk.volume, disk.lun)] = (
-            self._needed_bytes.get((disk.volume, disk.lun), 0) + disk.file_bytes
-        )
+        home = (disk.volume, disk.lun)
+        self._needed_bytes[home] = self._needed_bytes.get(home, 0) + disk.file_bytes
         return disk, problems
 
     def _plan_existing_disk(self, existing: ExistingDisk) -> tuple[VirtualDisk | None, list[Problem]]:
@@ -352,10 +318,11 @@ class DiskPlan:
         return replace(disk, shared=existing.shared), self._reach_problems(disk)
 
     def _unavailable_file_problem(self, key: DiskKey) -> Problem:
+        _node, path = key
         if users := other_users(self.cluster, key, None):
-            text = f"Can't attach {one_line(key[1])} because {users[0].name} uses it."
+            text = f"Can't attach {one_line(path)} because {users[0].name} uses it."
             return Problem("no-such-disk", text, "Use a copy of it, or select another disk.")
-        return Problem("no-such-disk", f"The detached disk {one_line(key[1])} wasn't found.", "Select another disk.")
+        return Problem("no-such-disk", f"The detached disk {one_line(path)} wasn't found.", "Select another disk.")
 
     def _plan_disk_of_other_vm(self, disk: VirtualDisk) -> tuple[VirtualDisk | None, list[Problem]]:
         if any(attached.key == disk.key for attached in self.vm.disks):
@@ -452,10 +419,10 @@ class DiskPlan:
             yield Problem("size", text, f"{limits} on Windows Server {self.cluster.profile.title}.")
 
     def _parent(self, new: NewDisk, problems: list[Problem]) -> VirtualDisk | None:
+        """Return the parent of a new differencing disk. What is wrong with it is added to `problems`."""
         wanted = new.parent.lower()
-        parent = next(
-            (detached.disk for key, detached in self.cluster.detached_disks.items() if key[1] == wanted), None
-        )
+        detached_disks = self.cluster.detached_disks.items()
+        parent = next((detached.disk for (_, path), detached in detached_disks if path == wanted), None)
         if parent is not None and wanted:
             problems.extend(self._reach_problems(parent))
             return parent
@@ -490,7 +457,7 @@ class DiskPlan:
             if volume is None and lun is None:
                 continue
             free = free_bytes(self.cluster, volume, lun)
-            name = _home_name(self.cluster, volume, lun)
+            name = home_name(self.cluster, volume, lun)
             if needed_bytes > free:
                 free_text, needed_text = format_compared_bytes(max(0, free), needed_bytes)
                 disks_need = plural(self._wanted_count, "the disk needs", "these disks need")
@@ -516,27 +483,69 @@ class DiskPlan:
                 )
 
 
+# The files of disks
+
+
+def extension(cluster: Cluster) -> str:
+    """Return the file extension of new disks: `vhdx` if the platform supports it, else `vhd`."""
+    if cluster.profile.limits.vhd_bytes <= MAX_VHD_BYTES:
+        return "vhd"
+    return "vhdx"
+
+
+def first_file_bytes(kind: DiskKind, size_bytes: int) -> int:
+    """Return the size of a new disk's file.
+
+    A fixed disk has its full size plus a footer (512 bytes). Otherwise, by Microsoft's VHD specification: footer copy,
+    1,024 bytes of dynamic header, four bytes per 2 MiB block padded to whole sectors, footer. A differencing disk also
+    has three locators of one sector each.
+    """
+    if kind is DiskKind.FIXED:
+        return size_bytes + _SECTOR_BYTES
+    block_count = math.ceil(size_bytes / _BLOCK_BYTES)
+    table_bytes = _SECTOR_BYTES * math.ceil(4 * block_count / _SECTOR_BYTES)
+    file_bytes = _SECTOR_BYTES + 1024 + table_bytes + _SECTOR_BYTES
+    if kind is DiskKind.DIFFERENCING:
+        file_bytes += 3 * _SECTOR_BYTES
+    return file_bytes
+
+
+def folder(cluster: Cluster, vm: VirtualMachine, disk: NewDisk) -> str:
+    """Return the folder for a new disk's file: one for each VM."""
+    if disk.volume is not None:
+        return f"{cluster.volumes[disk.volume].path}\\{as_file_name(vm.name)}"
+    if disk.lun is not None:
+        return f"{lun_root(disk.lun)}\\{as_file_name(vm.name)}"
+    return f"D:\\Hyper-V\\{as_file_name(vm.name)}"
+
+
+def lun_root(lun: LunId) -> str:
+    """Return the root path of a LUN on its owner: drive letters E: to Z: for the first LUNs, folders for the rest."""
+    letters = "EFGHIJKLMNOPQRSTUVWXYZ"
+    return f"{letters[lun]}:" if lun < len(letters) else f"C:\\LUNs\\{lun}"
+
+
 def shared_file_name(cluster: Cluster, vm: VirtualMachine, added: Iterable[VirtualDisk] = ()) -> str:
     """Return a name that two of a VM's disk files have, including snapshots and parents. Empty: there is none.
 
     An export puts them all into one folder, and fails with "The file exists".
     """
-    parents = {key[1]: detached.disk.parent for key, detached in cluster.detached_disks.items()}
-    paths: dict[str, str] = {}
+    parents = {path: detached.disk.parent for (_, path), detached in cluster.detached_disks.items()}
+    name_by_path: dict[str, str] = {}
     for disk in (*_snapshot_disks(vm), *vm.disks, *added):
         path, parent = disk.path, disk.parent
-        while path and path.lower() not in paths:
-            paths[path.lower()] = path.rpartition("\\")[2]
+        while path and path.lower() not in name_by_path:
+            name_by_path[path.lower()] = path.rpartition("\\")[2]
             path = parent
             parent = parents.get(parent.lower(), "")
     # The parents that were read from a real cluster have no records in the lab.
-    known = set(map(comparable_path, paths))
+    known = set(map(comparable_path, name_by_path))
     for _disk, chain in disk_chains(vm):
         for path in chain.parents:
             if comparable_path(path) not in known:
-                paths[comparable_path(path)] = path.replace("/", "\\").rpartition("\\")[2]
-    counts = Counter(name.lower() for name in paths.values())
-    return next((name for name in reversed(paths.values()) if counts[name.lower()] > 1), "")
+                name_by_path[comparable_path(path)] = path.replace("/", "\\").rpartition("\\")[2]
+    counts = Counter(name.lower() for name in name_by_path.values())
+    return next((name for name in reversed(name_by_path.values()) if counts[name.lower()] > 1), "")
 
 
 def free_disk_name(cluster: Cluster, vm: VirtualMachine, taken: Iterable[str] = ()) -> str:
@@ -554,6 +563,70 @@ def free_disk_name(cluster: Cluster, vm: VirtualMachine, taken: Iterable[str] = 
         if numbered := pattern.search(name):
             highest = max(highest, int(numbered[1]))
     return f"{stem}{highest + 1}"
+
+
+def attached_files(cluster: Cluster) -> frozenset[DiskKey]:
+    """Return the files of all VMs and their snapshots. Dialogs ask several times, so the last answer is kept."""
+    disks = _disks_of_all_vms(cluster)
+    cached_disks, files = _AttachedFilesCache.entry
+    if disks != cached_disks:
+        files = frozenset(map(attrgetter("key"), disks))
+        _AttachedFilesCache.entry = (disks, files)
+    return files
+
+
+class _AttachedFilesCache:
+    """The last answer of `attached_files`, with the disks that it was made from.
+
+    Both are in one tuple, so that a thread never sees the disks of one answer with the files of another.
+    """
+
+    entry: tuple[object, frozenset[DiskKey]] = (None, frozenset())
+
+
+def _disks_of_all_vms(cluster: Cluster) -> list[VirtualDisk]:
+    """Return the disks of all VMs and of their snapshots."""
+    disks: list[VirtualDisk] = []
+    for vm in cluster.vms.values():
+        disks += vm.disks
+        for snapshot in vm.snapshots:
+            disks += snapshot.disks
+    return disks
+
+
+def _snapshot_disks(vm: VirtualMachine) -> Iterator[VirtualDisk]:
+    for snapshot in vm.snapshots:
+        yield from snapshot.disks
+
+
+def children_of(cluster: Cluster, path: str) -> tuple[str, ...]:
+    """Return the names of the differencing disks that have a disk as their parent, attached or not."""
+    wanted = path.lower()
+    if not wanted:
+        return ()
+    attached = [disk.name for disk in _disks_of_all_vms(cluster) if disk.parent.lower() == wanted]
+    detached = [entry.disk.name for entry in cluster.detached_disks.values() if entry.disk.parent.lower() == wanted]
+    return (*attached, *detached)
+
+
+def with_frozen_files(
+    cluster: Cluster, *, volume: VolumeId | None = None, lun: LunId | None = None
+) -> tuple[VmId, ...]:
+    """Return the VMs that have only snapshot disks in this location."""
+    vms = []
+    for vm in cluster.vms.values():
+        if not vm.snapshots:
+            continue
+        if volume is not None:
+            has_files = any(disk.volume == volume for disk in _snapshot_disks(vm))
+        else:
+            has_files = any(disk.lun == lun for disk in _snapshot_disks(vm))
+        if has_files:
+            vms.append(vm.id)
+    return tuple(vms)
+
+
+# Volumes and LUNs
 
 
 def free_bytes(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> int:
@@ -597,161 +670,11 @@ def growth_ahead_bytes(cluster: Cluster, volume: VolumeId | None, lun: LunId | N
     return growth_bytes + sum(shared_growth_bytes.values())
 
 
-def attached_files(cluster: Cluster) -> frozenset[DiskKey]:
-    """Return the files of all VMs and their snapshots. Dialogs ask several times, so the last answer is kept."""
-    disks = _disks_of_all_vms(cluster)
-    cached_disks, files = _AttachedFilesCache.entry
-    if disks != cached_disks:
-        files = frozenset(map(attrgetter("key"), disks))
-        _AttachedFilesCache.entry = (disks, files)
-    return files
-
-
-class _AttachedFilesCache:
-    """The disks of all VMs and snapshots, and their files. One value, because several threads plan disks."""
-
-    entry: tuple[object, frozenset[DiskKey]] = (None, frozenset())
-
-
-def _disks_of_all_vms(cluster: Cluster) -> list[VirtualDisk]:
-    """Return the disks of all VMs and of their snapshots."""
-    disks: list[VirtualDisk] = []
-    for vm in cluster.vms.values():
-        disks += vm.disks
-        for snapshot in vm.snapshots:
-            disks += snapshot.disks
-    return disks
-
-
-def _snapshot_disks(vm: VirtualMachine) -> Iterator[VirtualDisk]:
-    for snapshot in vm.snapshots:
-        yield from snapshot.disks
-
-
-def children_of(cluster: Cluster, path: str) -> tuple[str, ...]:
-    """Return the names of the differencing disks that have a disk as their parent, attached or not."""
-    wanted = path.lower()
-    if not wanted:
-        return ()
-    attached = [disk.name for disk in _disks_of_all_vms(cluster) if disk.parent.lower() == wanted]
-    detached = [entry.disk.name for entry in cluster.detached_disks.values() if entry.disk.parent.lower() == wanted]
-    return (*attached, *detached)
-
-
-def _home_name(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> str:
+def home_name(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> str:
+    """Return the name of the volume or LUN that stores a file, or "the node" for a local disk."""
     if volume is not None:
         return volume_name(cluster, volume)
     return lun_name(cluster, lun) if lun is not None else "the node"
-
-
-def slot_text(slot: Slot) -> str:
-    """Return a controller location for display: `SCSI 0:3`."""
-    return f"{label(slot[0])} {slot[1]}:{slot[2]}"
-
-
-def ide_controllers(vm: VirtualMachine) -> int:
-    """Return the number of IDE controllers of a VM. VMs of generation 2 have none, because they start from SCSI."""
-    return IDE_CONTROLLERS if vm.generation == 1 else 0
-
-
-def places(cluster: Cluster, vm: VirtualMachine) -> Iterator[Slot]:
-    """Return every location on the VM's controllers, IDE first."""
-    for number in range(ide_controllers(vm)):
-        for location in range(IDE_PLACES):
-            yield (Controller.IDE, number, location)
-    for number in range(vm.scsi_controller_count):
-        for location in range(cluster.profile.limits.disks_per_scsi_controller):
-            yield (Controller.SCSI, number, location)
-
-
-def likely_dvd_slots(cluster: Cluster, vm: VirtualMachine) -> frozenset[Slot]:
-    """Return the slots of the VM's DVD drives. If they weren't read, the usual one counts even without a disc."""
-    slots = frozenset(dvd_slots_of(vm))
-    if vm.generation == 1 or are_dvd_slots_known(cluster, vm):
-        return slots
-    if any(disk.slot == _USUAL_DVD_SLOT for disk in vm.disks):
-        return slots
-    return slots | {_USUAL_DVD_SLOT}
-
-
-def next_free(cluster: Cluster, vm: VirtualMachine, taken: Collection[Slot]) -> Slot | None:
-    """Return the first free location for a disk. SCSI comes first, because a running VM accepts disks there."""
-    unavailable = likely_dvd_slots(cluster, vm).union(taken)
-    free = [slot for slot in places(cluster, vm) if slot not in unavailable]
-    scsi = next((slot for slot in free if slot[0] is Controller.SCSI), None)
-    if scsi is not None or vm.state is not VmState.OFF:
-        return scsi
-    return free[0] if free else None
-
-
-def place_problem(cluster: Cluster, vm: VirtualMachine, slot: Slot, taken: Collection[Slot] = ()) -> Problem | None:
-    """Return why no disk can be attached to a location at the moment. None: it's possible."""
-    kind, number, location = slot
-    limits = cluster.profile.limits
-    is_scsi = kind is Controller.SCSI
-    controllers = vm.scsi_controller_count if is_scsi else ide_controllers(vm)
-    location_count = limits.disks_per_scsi_controller if is_scsi else IDE_PLACES
-    if not 0 <= number < controllers:
-        text = f"{vm.name} has no {label(kind)} controller {number}."
-        remedy = "Shut down the virtual machine and add a controller first." if is_scsi else "Select another location."
-        if is_scsi and 0 <= number < limits.scsi_controllers and not are_controllers_known(cluster, vm):
-            text = f"It wasn't read whether {vm.name} has a SCSI controller {number}."
-            remedy = "Read the cluster again, or select another location."
-            return GuessedRefusal("no-such-controller", text, remedy, instead=MoreControllers(vm.id, number + 1))
-        return Problem("no-such-controller", text, remedy)
-    if not 0 <= location < location_count:
-        there = f"locations 0 to {location_count - 1} on Windows Server {cluster.profile.title}"
-        text = f"{label(kind)} controller {number} has {there}, so location {location} isn't valid."
-        return Problem("no-such-place", text, "Select another location.")
-    holder = next((disk.name for disk in vm.disks if disk.slot == slot), None)
-    if slot in dvd_slots_of(vm) and are_dvd_slots_known(cluster, vm):
-        holder = "a DVD drive"
-    if holder is not None or slot in taken:
-        text = f"{slot_text(slot)} of {vm.name} is already used by {holder or 'another of these disks'}."
-        return Problem("place-taken", text, "Select a free location.")
-    return bus_problem(vm, kind)
-
-
-def bus_problem(vm: VirtualMachine, kind: Controller) -> Problem | None:
-    """Return why the VM's disks on this type of controller can't be changed at the moment. None: they can be
-    changed."""
-    if vm.state is not VmState.RUNNING:
-        return None
-    if kind is Controller.IDE:
-        text = f"Can't change IDE disks of {vm.name} while it is running."
-        return Problem("ide-while-running", text, "Use a SCSI controller, or shut down the virtual machine first.")
-    if not vm.guest.integration_components:
-        text = (
-            f"Can't change disks of {vm.name} while it is running, because integration services aren't installed in "
-            "its guest."
-        )
-        return Problem("no-integration-components", text, "Shut down the virtual machine first.")
-    return None
-
-
-def sharing_problem(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slot: Slot) -> Problem | None:
-    """Return why a VM can't have this disk as a shared one. None: it can, or the disk isn't to be shared."""
-    if disk.shared:
-        return next(_sharing_problems(cluster, vm, disk, slot), None)
-    return None
-
-
-def _sharing_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slot: Slot) -> Iterator[Problem]:
-    if not cluster.profile.features.shared_disks:
-        text = f"Can't share {disk.name} because Windows Server {cluster.profile.title} doesn't support shared disks."
-        yield Problem("no-shared-disks", text, "They need Windows Server 2012 R2 or later.")
-    if disk.volume is None:
-        text = f"Can't share {disk.name} because it isn't on a Cluster Shared Volume or an SMB 3 share."
-        yield Problem("shared-place", text, "Select another location.")
-    if disk.kind is DiskKind.DIFFERENCING:
-        text = f"Can't share {disk.name} because it is a {label(disk.kind)} disk."
-        yield Problem("shared-kind", text, "Select a disk of a fixed size, or a dynamically expanding one.")
-    if slot[0] is not Controller.SCSI:
-        text = f"Can't share {disk.name} at {slot_text(slot)} because shared disks need a SCSI controller."
-        yield Problem("shared-bus", text, "Select a location on a SCSI controller.")
-    if vm.snapshots:
-        text = f"Can't attach the shared disk {disk.name} to {vm.name} because it has checkpoints."
-        yield Problem("has-snapshots", text, "Delete them first, and wait until their files have been merged.")
 
 
 def available_problems(cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
@@ -775,20 +698,3 @@ def available_problems(cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
         text = f"No node that is up can access {lun.name}."
         return (Problem("no-path", text, "Restore a path, the LUN or the SAN first."),)
     return ()
-
-
-def with_frozen_files(
-    cluster: Cluster, *, volume: VolumeId | None = None, lun: LunId | None = None
-) -> tuple[VmId, ...]:
-    """Return the VMs that have only snapshot disks in this location."""
-    vms = []
-    for vm in cluster.vms.values():
-        if not vm.snapshots:
-            continue
-        if volume is not None:
-            has_files = any(disk.volume == volume for disk in _snapshot_disks(vm))
-        else:
-            has_files = any(disk.lun == lun for disk in _snapshot_disks(vm))
-        if has_files:
-            vms.append(vm.id)
-    return tuple(vms)

@@ -1,4 +1,8 @@
-"""Drain checks: why a VM can't leave its node, for forecasts, warnings and error messages."""
+"""Drain checks: why a VM can't leave its node, for forecasts, warnings and error messages.
+
+The answer for one VM is a `Stay` (`stays.py`). A VM is *bound* to its node if no other node could host it, however much
+memory were free there.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +24,6 @@ from hvgui.requests.checks.host_rules import (
     size_problems,
 )
 from hvgui.requests.checks.migration_checks import (
-    excluded_network_problems,
     group_problems,
     inner_switch_problems,
     memory_problems,
@@ -28,6 +31,7 @@ from hvgui.requests.checks.migration_checks import (
     storage_problems,
     target_problems,
 )
+from hvgui.requests.checks.migration_networks import excluded_network_problems
 from hvgui.requests.checks.numa_checks import numa_problems
 from hvgui.requests.checks.start_checks import dvd_problems, switch_problems
 from hvgui.requests.checks.stays import MAX_NAMED, Stay, StayCode, refused_stay, stay_for
@@ -79,8 +83,10 @@ def stay_lines(cluster: Cluster, vms: Sequence[VirtualMachine], absent: Collecti
 
 
 def still_there(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
-    """Return the clustered VMs that still use memory on a node: by priority, then those with the fewest possible nodes
-    first."""
+    """Return the clustered VMs that still use memory on a node, in the order of a drain.
+
+    That is by priority, and then those with the fewest possible owners first.
+    """
     vms = map(cluster.vms.__getitem__, cluster.vms_on(node))
     remaining = [vm for vm in vms if vm.highly_available and vm.state.holds_memory]
     member_count = len(members(cluster))
@@ -94,8 +100,7 @@ def still_there(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
 
 
 def is_saved_by_drains(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether a drain quick-migrates the VM because of its move type or its low priority, which disconnects its
-    clients."""
+    """Return whether a drain quick-migrates the VM, because of its move type or its low priority."""
     is_quick = vm.move_type is MoveType.QUICK or vm.priority < move_type_threshold(cluster)
     return is_quick and not restarts_to_move(vm)
 
@@ -150,6 +155,7 @@ def _other_owners(cluster: Cluster, vm: VirtualMachine) -> list[NodeId]:
 
 
 def _stay_without_target(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
+    """Return why the VM has no other node to try at all, or None if it has one."""
     if not vm.highly_available:
         return stay_for(cluster, vm, StayCode.NOT_CLUSTERED)
     if _other_owners(cluster, vm):
@@ -232,6 +238,9 @@ def _first_obstacle(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Probl
     return next(iter(_live_only_problems(cluster, vm)), None)
 
 
+# Warnings before a drain
+
+
 def pool_problems(cluster: Cluster) -> tuple[Problem, ...]:
     """Warn that the lab can't tell what a pool does without a node, if it's assumed or not simulated."""
     remedy = "On the real cluster, wait until every virtual disk is healthy before you take out a node."
@@ -251,9 +260,10 @@ def bound_vm_problems(
     for stay, vms in vms_by_stay.items():
         text = f"{vm_names(cluster, vms)} can't leave {node_name(cluster, node)} because {stay.reason}."
         if saves:
-            text += " " + plural(
+            fate = plural(
                 len(vms), "It is saved until a node can host it.", "They are saved until a node can host them."
             )
+            text += f" {fate}"
         elif service_stops:
             text += f" {plural(len(vms), 'It stops', 'They stop')} together with the Cluster service."
         yield warning("cannot-leave", text, stay.remedy)

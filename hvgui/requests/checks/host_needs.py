@@ -1,5 +1,8 @@
-"""What a VM needs of a node besides its disks: its other files, the certificates of its virtual TPM, its virtual SANs,
-and devices that no other node can replace. These are read from a real cluster."""
+"""Checks that a node has what a VM needs besides its disks.
+
+That is its other files, the certificates of its virtual TPM, its virtual SANs, and devices that no other node can
+replace. Only VMs that were read from a real cluster have most of these.
+"""
 
 from __future__ import annotations
 

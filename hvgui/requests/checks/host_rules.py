@@ -21,6 +21,7 @@ from hvgui.cluster.rules.quorum import fault_domains
 from hvgui.cluster.rules.switches import protected_inner_adapters
 from hvgui.cluster.rules.versions import needs_slat, release_of, runs_version, version_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.assumptions import is_guess
 from hvgui.requests.checks.host_needs import binding_device, has_needs, need_problems
 from hvgui.requests.core.problems import Problem, warning
@@ -55,7 +56,7 @@ def size_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
         yield warning("too-few-processors", text, "Look that up first, or select another node.")
     elif vm.vcpus > logical:
         text = f"{cluster.nodes[to].name} can't run {vm.name}, which has {vm.vcpus} virtual processors, because the"
-        text = f"{text} node has only {logical} logical {'processor' if logical == 1 else 'processors'}."
+        text = f"{text} node has only {logical} logical {plural(logical, 'processor', 'processors')}."
         yield Problem("too-few-processors", text, "Select a larger node, or give the virtual machine fewer processors.")
 
 
@@ -82,25 +83,23 @@ def device_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         held = next(device for device in vm.devices if device.kind is DeviceKind.ASSIGNED)
         owner = cluster.nodes[vm.owner].name
         text = f"{vm.name} can't migrate or be saved because it uses a device of {owner}: {held.name}."
-        is_bound = binding_device(cluster, vm) is not None
-        remedy = (
-            "Shut it down, and remove the device first."
-            if is_bound
-            else "Shut it down first, or use Move, which restarts it."
-        )
+        remedy = "Shut it down first, or use Move, which restarts it."
+        if binding_device(cluster, vm) is not None:
+            remedy = "Shut it down, and remove the device first."
         yield Problem("assigned-device", text, remedy)
 
 
 def restarts_to_move(vm: VirtualMachine) -> bool:
-    """Return whether a VM can only be shut down and started elsewhere, because it has exclusive use of a device of its
-    node.
-    """
+    """Return whether a VM can only move by being shut down, because it has exclusive use of a device of its node."""
     return bool(vm.devices) and any(device.kind is DeviceKind.ASSIGNED for device in vm.devices)
 
 
 def is_held(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether load balancing must not move a VM, because it uses a device of its node, can't or mustn't be
-    live migrated, may lose data by moving, or other VMs would have to follow."""
+    """Return whether load balancing must not move a VM.
+
+    It mustn't if the VM uses a device of its node, can't or mustn't be live migrated, may lose data by moving, or if
+    other VMs would have to follow.
+    """
     if vm.move_type is MoveType.QUICK or vm.protection.is_fragile or protected_inner_adapters(cluster, vm):
         return True
     if vm.devices and any(device_problems(cluster, vm)):
@@ -112,6 +111,9 @@ def older_version(cluster: Cluster, vm: VirtualMachine, what: str, needed: float
     """Return the problem reported when a VM's configuration version is too old for a feature."""
     text = f"{vm.name} needs configuration version {needed:.1f} for {what}, and has {version_of(cluster, vm):.1f}."
     return Problem("vm-version", text, "Update its configuration version first.")
+
+
+# Affinity rules and anti-affinity classes
 
 
 class Conflict(msgspec.Struct, frozen=True):
@@ -173,6 +175,7 @@ def _runs_or_starts(cluster: Cluster, vm: VmId) -> bool:
 
 
 def _domains(cluster: Cluster, rule: AffinityRule) -> Mapping[NodeId, object]:
+    """Return where each node is in the sense of a rule: in its fault domain, or just on itself."""
     if rule.kind.is_by_domain:
         return fault_domains(cluster)
     return {node: node for node in cluster.nodes}
@@ -285,6 +288,9 @@ def class_conflict(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> VmId | N
         if not set(vm.anti_affinity).isdisjoint(other.anti_affinity):
             return other.id
     return None
+
+
+# GPUs
 
 
 def gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:

@@ -17,12 +17,12 @@ from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.checks.assumptions import is_guess
-from hvgui.requests.checks.disk_plan import free_bytes
+from hvgui.requests.checks.disk_plan import Home, free_bytes
 from hvgui.requests.checks.host_needs import TPM_STORE, can_unlock_tpm
 from hvgui.requests.checks.host_rules import release_problems, size_problems
 from hvgui.requests.checks.incoming_vm import IncomingVm, file_in_folder, folder_of
 from hvgui.requests.checks.migration_checks import processor_problems
-from hvgui.requests.checks.new_vm_checks import Home, all_disks, first_start_warnings, needs_of, next_id
+from hvgui.requests.checks.new_vm_checks import all_disks, first_start_warnings, needs_of, next_id
 from hvgui.requests.checks.numa_checks import numa_problems
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.checks.unread_facts import real_copy_problems, real_room_problems
@@ -33,9 +33,9 @@ from hvgui.requests.core.request import node_names
 _NEW_VM_INSTEAD = "Create a new VM with copies of its disks there."
 
 
-def import_problems(cluster: Cluster, incoming: IncomingVm, of_new_vm: Iterable[Problem]) -> tuple[Problem, ...]:
-    """Return all problems of an import or a copy. `of_new_vm` are those that it has as any new VM."""
-    problems = tuple(dict.fromkeys(of_new_vm))
+def import_problems(cluster: Cluster, incoming: IncomingVm, new_vm_problems: Iterable[Problem]) -> tuple[Problem, ...]:
+    """Return all problems of an import or a copy. `new_vm_problems` are those that it has as any new VM."""
+    problems = tuple(dict.fromkeys(new_vm_problems))
     if incoming.is_copy:
         # `_twin_warning` replaces this warning, because it also knows whether the copy is connected.
         problems = tuple(problem for problem in problems if problem.code != "not-generalised")

@@ -1,4 +1,7 @@
-"""A VM that an import or a copy brings into the cluster. Its checks, its script and the lab all start from this."""
+"""`IncomingVm`: a VM that an import or a copy brings into the cluster, as its checks, script and handler see it.
+
+A *twin* is a copy whose guest wasn't generalized, and so has the computer name, SID and IP addresses of the original.
+"""
 
 from __future__ import annotations
 
@@ -50,7 +53,10 @@ class IncomingVm:
     copies_files: bool = True
     then_start: bool = False
     connect_anyway: bool | None = None
-    """None: nobody has chosen. Programs expect a connected copy then, but a real network mustn't get a twin unasked."""
+    """Whether a twin is connected to its networks. None: nobody has chosen.
+
+    The lab then connects it, as earlier programs expect. A script doesn't, so that no real network gets a twin unasked.
+    """
     processors: int | None = None
 
     @property
@@ -75,7 +81,7 @@ class IncomingVm:
 
     @property
     def on_real_cluster(self) -> IncomingVm:
-        """Return it as a script makes it."""
+        """Return the VM as the PowerShell script creates it: a twin for which nobody has chosen stays disconnected."""
         if self.is_connected_only_in_lab:
             return dataclasses.replace(self, connect_anyway=False)
         return self

@@ -66,7 +66,8 @@ def restart_problems(cluster: Cluster, batch: Sequence[NodeId]) -> Iterator[Prob
         if not keeps_quorum:
             text = f"{refusal} because the cluster would lose quorum ({votes})."
             remedy = "Bring other nodes up first."
-            if not status.has_witness and Tally(votes.present + 1, votes.votes + 1).has_quorum:
+            votes_with_witness = Tally(votes.present + 1, votes.votes + 1)
+            if not status.has_witness and votes_with_witness.has_quorum:
                 remedy = "Bring other nodes up first, or configure a quorum witness."
             yield Problem("stops-cluster", text, remedy)
         return

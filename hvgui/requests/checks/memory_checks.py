@@ -1,4 +1,7 @@
-"""The memory settings that Hyper-V refuses: always, or while the VM isn't off."""
+"""Checks for memory settings that Hyper-V refuses, either always or while the VM isn't off.
+
+`setting_problems` and `state_problems` are the entry points. `memory_warnings.py` has the warnings.
+"""
 
 from __future__ import annotations
 
@@ -129,6 +132,9 @@ def _dynamic_memory_problems(cluster: Cluster, vm: VirtualMachine, settings: Mem
         text = f"{refusal} Windows Server {cluster.profile.title} doesn't support it."
         remedy = "Use static memory, or a lab with Windows Server 2008 R2 SP1 or later."
         yield Problem("no-dynamic-memory", text, remedy)
+
+
+# What can change while the VM isn't off
 
 
 def state_problems(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) -> Iterator[Problem]:

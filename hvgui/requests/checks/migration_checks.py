@@ -1,12 +1,14 @@
-"""Checks whether a VM can migrate to another node, alone or with the VMs that share its LUN."""
+"""Checks whether a VM can migrate to another node, alone or with the VMs that share its LUN.
+
+Each `_problems` function checks one aspect, and `running_move_problems` combines them for a VM that is running. The
+choice of the network is in `migration_networks.py`.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
-
-from hvgui.cluster.cluster import Cluster, remembered
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.network import GIGABIT, SLOW_LINK, Network, NetworkRole
+from hvgui.cluster.records.network import SLOW_LINK  # noqa: F401  a released name of this module
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.settings import SETS_HOSTS
 from hvgui.cluster.records.sources import Input
@@ -15,15 +17,11 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.assumptions import SharedDisk
-from hvgui.cluster.rules.connectivity import are_joined
 from hvgui.cluster.rules.file_users import real_path
 from hvgui.cluster.rules.live_migration import (
-    has_multichannel,
     live_migration_default,
-    smb_limit,
     storage_migration_limit,
 )
-from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.rules.storage_access import (
     Access,
     is_open_to_all,
@@ -33,12 +31,12 @@ from hvgui.cluster.rules.storage_access import (
     volume_access,
 )
 from hvgui.cluster.rules.switches import loses_networks, protected_inner_adapters
-from hvgui.cluster.rules.switchless import seconds_to_find
 from hvgui.cluster.rules.versions import binding_features
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
-from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
-from hvgui.cluster.values.units import format_compared_bytes, format_link_speed, format_seconds
+from hvgui.cluster.values.ids import LunId, NodeId, VmId
+from hvgui.cluster.values.names import plural
+from hvgui.cluster.values.units import format_compared_bytes
 from hvgui.requests.checks.assumptions import (
     is_guess,
     is_model_unknown,
@@ -57,6 +55,12 @@ from hvgui.requests.checks.host_rules import (
     size_problems,
     without_affinity_rules,
 )
+from hvgui.requests.checks.migration_networks import (  # noqa: F401  released names of this module
+    migration_network,
+    network_order,
+    network_problems,
+    usual_networks,
+)
 from hvgui.requests.checks.numa_checks import numa_problems
 from hvgui.requests.checks.start_checks import (
     dvd_problems,
@@ -73,9 +77,6 @@ from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_b
 from hvgui.requests.core.request import node_name, vm_name
 
 _STOPPED_STATES = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
-_FAST_ENOUGH = 10 * GIGABIT
-"""From this speed on, a still faster network is probably kept for storage on purpose."""
-_MUCH_FASTER = 2.0
 
 VM_PROBLEM_CODES = frozenset({"no-such-vm", "busy", "not-clustered", "not-running", "in-between"})
 """Codes of problems that a VM has on every node, so a search for a node can stop at the first one."""
@@ -100,6 +101,59 @@ def mover_problems(cluster: Cluster, vm_id: VmId, to: NodeId) -> tuple[Problem, 
         text = f"Can't move {vm.name} because its node, {owner.name}, is isolated."
         return (Problem("isolated", text, "Wait until the node is back in the cluster."),)
     return ()
+
+
+def running_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ignores: bool) -> tuple[Problem, ...]:
+    """Return what prevents a running guest and its memory from moving to another node."""
+    problems = move_target_problems(cluster, vm, to, ignores=ignores)
+    if restarts_to_move(vm):  # `device_problems` already reports its device.
+        problems = tuple(problem for problem in problems if problem.code != "bound-device")
+    if vm.devices:
+        problems = (*device_problems(cluster, vm), *other_gpu_problems(cluster, vm, to), *problems)
+    return (
+        *problems,
+        *processor_problems(cluster, vm, to),
+        *memory_problems(cluster, vm, to),
+        *storage_problems(cluster, vm, to),
+        *(apart_problems(cluster, vm, to) if vm.anti_affinity else ()),
+        *slow_storage_problems(cluster, vm),
+    )
+
+
+def move_target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ignores: bool) -> tuple[Problem, ...]:
+    """Check the target of a move. With `ignores`, affinity rules don't block it."""
+    problems = target_problems(cluster, vm, to)
+    if ignores and to != vm.owner:
+        return (*without_affinity_rules(problems), *ignored_problems(cluster, vm, to))
+    return problems
+
+
+def not_running_problems(vm: VirtualMachine, verb: str, cluster: Cluster | None = None) -> tuple[Problem, ...]:
+    """Check that a VM is running. `verb` is the action that needs this."""
+    if vm.state is VmState.RUNNING:
+        return ()
+    remedy = "Resume it first." if vm.state is VmState.PAUSED else "Start it, or use Move."
+    if vm.is_replica or vm.is_template:  # Neither can be started.
+        remedy = "Use Move."
+    if vm.state in (VmState.STARTING, VmState.RESTORING):
+        remedy = "Wait until it runs."
+    if cluster is not None and is_lost_unnoticed(cluster, vm):
+        remedy = WAIT_FOR_ISOLATED_NODE
+    refusal = Problem("not-running", f"Can't {verb} {vm.name} because it is {vm_state_words(cluster, vm)}.", remedy)
+    if cluster is None:
+        return (refusal,)
+    return (with_assumed_state(cluster, vm, refusal),)
+
+
+def target_parameters(cluster: Cluster, to: NodeId, *, ignores: bool) -> str:
+    """Return the cmdlet parameters for a role's target node and for ignoring affinity rules."""
+    parameters = f"-Node {quoted(node_name(cluster, to))}"
+    if ignores and capabilities(cluster.profile).features.affinity_rules:
+        parameters += " -IgnoreAffinityRule"
+    return parameters
+
+
+# The target node: its state, processors, memory, storage and networks
 
 
 def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -166,8 +220,10 @@ def _vcpu_ratio_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tu
 
 
 def processor_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
-    """Check that the node's processor has all features that the guest uses. Migration between Intel and AMD is never
-    possible."""
+    """Check that the node's processor has all features that the guest uses, and is from the same manufacturer.
+
+    If one of the two processors isn't known, this only warns.
+    """
     refusals = _processor_refusals(cluster, vm, to)
     source = cluster.nodes[vm.owner]
     target = cluster.nodes[to]
@@ -214,14 +270,14 @@ def _processor_refusals(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tup
 
 def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
     """Check that the node has enough free memory for the VM."""
-    free = cluster.free_bytes_on(to)
-    wanted = vm.memory_bytes
-    if wanted <= free:
+    free_bytes = cluster.free_bytes_on(to)
+    needed_bytes = vm.memory_bytes
+    if needed_bytes <= free_bytes:
         return ()
-    available, needed = format_compared_bytes(max(0, free), wanted)
+    available, needed = format_compared_bytes(max(0, free_bytes), needed_bytes)
     text = f"{vm.name} needs {needed} of memory, and {node_name(cluster, to)} has {available} available."
     refusal = Problem("memory", text, f"Free memory on {node_name(cluster, to)}, or select another node.")
-    return (with_assumed_memory(cluster, vm, to, wanted - free, refusal),)
+    return (with_assumed_memory(cluster, vm, to, needed_bytes - free_bytes, refusal),)
 
 
 def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
@@ -288,8 +344,7 @@ def _volume_problems(cluster: Cluster, volume: Volume, to: NodeId) -> tuple[Prob
 
 
 def kept_apart(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[VmId, ...]:
-    """Return the VMs on a node, or on their way there, that share an anti-affinity class with this one
-    (`AntiAffinityClassNames`)."""
+    """Return the VMs on a node, or on their way there, that share an anti-affinity class with this one."""
     if not vm.anti_affinity:
         return ()
     arriving = (task.vm for task in cluster.tasks_on(node) if task.target == node)
@@ -312,220 +367,6 @@ def apart_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Pr
         "would host them together."
     )
     return (warning("anti-affinity", text, "Select another node if possible."),)
-
-
-def network_order(cluster: Cluster, vm: VirtualMachine) -> tuple[Network, ...]:
-    """Return the networks for live migration, in the order in which they are tried.
-
-    This is the VM's own order if it has one, or else the cluster's configured order, or else the default order.
-    """
-    if cluster.migration.excludes_all_networks and vm.highly_available:
-        return ()
-    order = vm.migration_networks or cluster.migration.networks
-    chosen = tuple(filter(None, map(cluster.networks.get, order))) if order else ()
-    return chosen or usual_networks(cluster)
-
-
-def usual_networks(cluster: Cluster) -> tuple[Network, ...]:
-    """Return the networks for live migration in their default order.
-
-    Networks without a gateway come first, and the cluster's own network (the one with the lowest metric, which carries
-    redirected I/O of shared volumes) comes last. Networks without a role are never used. From 2012 on, the faster
-    network comes first if the metrics are equal.
-    """
-    return _in_usual_order(cluster, cluster.profile.features.prefers_faster_networks)
-
-
-@remembered
-def _in_usual_order(cluster: Cluster, prefers_faster: bool) -> tuple[Network, ...]:
-    usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
-    cluster_network = min(usable, key=lambda network: (network.metric, network.id), default=None)
-    speed = _speeds(cluster) if prefers_faster else {}
-
-    def preference(network: Network) -> tuple[bool, bool, float, float, NetworkId]:
-        is_cluster_network = network is cluster_network
-        return network.has_gateway, is_cluster_network, network.metric, -speed.get(network.id, 0.0), network.id
-
-    return tuple(sorted(usable, key=preference))
-
-
-def _speeds(cluster: Cluster) -> dict[NetworkId, float]:
-    """Return the speed of the fastest adapter on each network, whether or not its link is up."""
-    speeds: dict[NetworkId, float] = {}
-    for (_, network), link in cluster.links.items():
-        speeds[network] = max(speeds.get(network, 0.0), link.bytes_per_second)
-    return speeds
-
-
-def migration_network(
-    cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: NetworkId | None = None
-) -> Network | None:
-    """Return the network that a live migration would use: the requested one, or the first that connects both nodes.
-
-    If the hosts accept live migrations on none of those that the cluster prefers, it is the management network.
-    """
-    candidates = network_order(cluster, vm) if wanted is None else (cluster.networks[wanted],)
-    refused: Network | None = None
-    for network in candidates:
-        if not are_joined(cluster, network.id, vm.owner, to):
-            continue
-        if wanted is not None or not _refusing_nodes(cluster, network, (vm.owner, to)):
-            return network
-        refused = refused or network
-    if refused is not None:
-        for network in cluster.networks.values():
-            if network.has_gateway and are_joined(cluster, network.id, vm.owner, to):
-                return network
-    return refused
-
-
-def added_networks(
-    cluster: Cluster, vm: VirtualMachine, source: NodeId, target: NodeId, first: NetworkId
-) -> tuple[NetworkId, ...]:
-    """Return the networks that SMB Multichannel adds to the first one of a live migration.
-
-    They are allowed for migrations, and as fast as the first: SMB only combines adapters of one speed. A network with a
-    gateway isn't added to one without, because clients would suffer.
-    """
-    if not has_multichannel(cluster, vm):
-        return ()
-    nodes = (source, target)
-    speeds = [cluster.links[node, first].bytes_per_second for node in nodes]
-    added = []
-    for network in network_order(cluster, vm):
-        if network.id == first or network.has_gateway != cluster.networks[first].has_gateway:
-            continue
-        if not are_joined(cluster, network.id, source, target) or _refusing_nodes(cluster, network, nodes):
-            continue
-        if [cluster.links[node, network.id].bytes_per_second for node in nodes] == speeds:
-            added.append(network.id)
-    return tuple(added)
-
-
-def migration_bytes_per_second(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> float:
-    """Return what the networks let a single live migration send. 0: none connects the nodes."""
-    network = migration_network(cluster, vm, to)
-    if network is None:
-        return 0.0
-    rate = min(cluster.links[node, network.id].goodput_bytes_per_second for node in (vm.owner, to))
-    rate *= 1 + len(added_networks(cluster, vm, vm.owner, to, network.id))
-    return min(rate, smb_limit(cluster, vm.owner))
-
-
-def _refusing_nodes(cluster: Cluster, network: Network, nodes: Iterable[NodeId]) -> list[NodeId]:
-    """Return the nodes that don't accept live migrations on a network."""
-    refusing = []
-    for node in nodes:
-        accepted = cluster.nodes[node].migration_networks
-        if accepted is not None and network.id not in accepted and node not in refusing:
-            refusing.append(node)
-    return refusing
-
-
-def _host_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, network: Network) -> Iterator[Problem]:
-    """Warn if the hosts' own settings route a live migration over the management network."""
-    joined = (candidate for candidate in network_order(cluster, vm) if are_joined(cluster, candidate.id, vm.owner, to))
-    preferred = next(joined, network)
-    refusing = _refusing_nodes(cluster, preferred, (vm.owner, to))
-    if refusing and network is not preferred:
-        names = " and ".join(node_name(cluster, node) for node in refusing)
-        text = f"{names} {'accepts' if len(refusing) == 1 else 'accept'} no live migrations on {preferred.name}, which"
-        yield warning(
-            "hosts-refuse",
-            f"{text} the cluster prefers, so {network.name} is used.",
-            "Select the same networks for live migration in the cluster and on its nodes.",
-        )
-
-
-def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: NetworkId | None) -> tuple[Problem, ...]:
-    """Check that a network connects the two nodes and is fast enough."""
-    if wanted is not None and wanted not in cluster.networks:
-        return (Problem("no-such-network", f"Network {wanted} wasn't found in this cluster."),)
-    if to == vm.owner:
-        return ()
-    network = migration_network(cluster, vm, to, wanted)
-    if network is None:
-        if wanted is None and (excluded := excluded_network_problems(cluster, vm)):
-            return excluded
-        which = f"{cluster.networks[wanted].name} doesn't connect" if wanted is not None else "No network connects"
-        return (
-            Problem(
-                "no-network",
-                f"{which} {_node_pair(cluster, vm, to)}.",
-                "Restore the link, or allow cluster communication on a network.",
-            ),
-        )
-    problems: tuple[Problem, ...] = ()
-    host_choices = (cluster.nodes[vm.owner].migration_networks, cluster.nodes[to].migration_networks)
-    if wanted is None and host_choices != (None, None):
-        problems = tuple(_host_problems(cluster, vm, to, network))
-    if wanted is None and (seconds := seconds_to_find(cluster, network_order(cluster, vm), network.id)):
-        text = f"The migration begins an estimated {format_seconds(seconds)} late, because the cluster tries the direct"
-        problems += (warning("late-network", f"{text} networks of other nodes before {network.name}."),)
-    slowest = speed_between(cluster, vm.owner, to, network)
-    # In a lab of one's own, the default order is part of what it shows.
-    if slowest < _FAST_ENOUGH and wanted is None and (cluster.migration.networks or cluster.gaps.is_recorded):
-        problems += _faster_network_problems(cluster, vm, to, network)
-    if slowest >= SLOW_LINK:
-        return problems
-    return (
-        *problems,
-        warning(
-            "slow-network",
-            f"{network.name} connects {_node_pair(cluster, vm, to)} at {format_link_speed(slowest)}. "
-            "At least 1 Gbit/s is recommended for live migration.",
-            "Select a faster network if there is one.",
-        ),
-    )
-
-
-def excluded_network_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-    """Check that the cluster's settings leave a network for live migration."""
-    if not cluster.migration.excludes_all_networks or not vm.highly_available:
-        return ()
-    text = f"Can't live migrate {vm.name} because every network is excluded from live migration."
-    return (Problem("networks-excluded", text, "Allow a network in the migration settings."),)
-
-
-def speed_between(cluster: Cluster, source: NodeId, to: NodeId, network: Network) -> float:
-    """Return the bytes per second of the slower link of two nodes on a network."""
-    links = cluster.links
-    return min(links[(source, network.id)].bytes_per_second, links[(to, network.id)].bytes_per_second)
-
-
-def faster_network(cluster: Cluster, source: NodeId, to: NodeId, used: Network) -> Network | None:
-    """Return a much faster network that two nodes could migrate over, if the one in use is slow."""
-    speed = speed_between(cluster, source, to, used)
-    if speed >= _FAST_ENOUGH:
-        return None
-    faster = _fastest_network(cluster, source, to)
-    if faster is None or speed_between(cluster, source, to, faster) <= _MUCH_FASTER * speed:
-        return None
-    origins = (origin_of(cluster, Input.LINK_SPEED, cluster.links[(node, used.id)]) for node in (source, to))
-    if any(origin is not None and origin.source.is_guess for origin in origins):
-        return None
-    return faster
-
-
-@remembered
-def _fastest_network(cluster: Cluster, source: NodeId, to: NodeId) -> Network | None:
-    usable = (network for network in cluster.networks.values() if network.role is not NetworkRole.NONE)
-    joining = (network for network in usable if are_joined(cluster, network.id, source, to))
-    accepted = (network for network in joining if not _refusing_nodes(cluster, network, (source, to)))
-    return max(accepted, key=lambda network: speed_between(cluster, source, to, network), default=None)
-
-
-def _faster_network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, used: Network) -> tuple[Problem, ...]:
-    faster = faster_network(cluster, vm.owner, to, used)
-    if faster is None:
-        return ()
-    slow, fast = (format_link_speed(speed_between(cluster, vm.owner, to, network)) for network in (used, faster))
-    text = f"Live migration uses {used.name} at {slow}, although {faster.name} has {fast}."
-    return (warning("faster-network", text, f"Use {faster.name}, or put it first in the migration settings."),)
-
-
-def _node_pair(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> str:
-    return f"{node_name(cluster, vm.owner)} and {node_name(cluster, to)}"
 
 
 def protected_network_problems(
@@ -552,9 +393,11 @@ def inner_switch_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem
     return (Problem("protected-inner-switch", text, "Turn off Protected network for that adapter."),)
 
 
+# The limit on simultaneous live migrations
+
+
 def overridden_limit(cluster: Cluster, node: NodeId) -> str:
-    """Return a sentence if the cluster allows a node fewer live migrations than the host is set to. Empty: it
-    doesn't."""
+    """Return a sentence if the cluster allows a node fewer live migrations than the host is set to, or else ""."""
     host_limit = cluster.nodes[node].live_migrations
     limit = live_migration_limit(cluster, node)
     if host_limit is None or host_limit <= limit:
@@ -569,11 +412,8 @@ def live_migration_limit(cluster: Cluster, node: NodeId) -> int:
     From 2022 on the cluster's setting overrides those of its hosts (`MaximumParallelMigrations`).
     """
     host_limit = cluster.nodes[node].live_migrations
-    if (
-        cluster.migration.simultaneous is not None
-        or host_limit is None
-        or cluster.profile.functional_level >= SETS_HOSTS
-    ):
+    cluster_decides = cluster.migration.simultaneous is not None or cluster.profile.functional_level >= SETS_HOSTS
+    if host_limit is None or cluster_decides:
         return live_migration_default(cluster)
     return host_limit
 
@@ -609,6 +449,9 @@ def concurrency_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ma
 
 def _migration_count_text(number: int) -> str:
     return "a live migration" if number == 1 else f"{number} live migrations"
+
+
+# VMs that move together, because they share a LUN
 
 
 def own_luns(cluster: Cluster, vm: VirtualMachine) -> tuple[LunId, ...]:
@@ -669,16 +512,11 @@ def group_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Pr
             reserving = [vm, *reserving]
         problems.extend(joint_reserve_problems(cluster, reserving, to))
     names = vm_names(cluster, [other.id for other in others])
-    verb = "uses" if len(others) == 1 else "use"
-    text = f"{names} {verb} the same LUN and will also be moved."
+    text = f"{names} {plural(len(others), 'uses', 'use')} the same LUN and will also be moved."
     if running:
         text += f" {vm_names(cluster, running)} will be saved and restored, and unavailable meanwhile."
     problems.append(
-        warning(
-            "goes-along",
-            text,
-            "Use a dedicated LUN for each virtual machine, or a Cluster Shared Volume.",
-        )
+        warning("goes-along", text, "Use a dedicated LUN for each virtual machine, or a Cluster Shared Volume.")
     )
     return tuple(problems)
 
@@ -727,53 +565,3 @@ def _room_problems(
             "Shut down some of them, or free memory on the node.",
         ),
     )
-
-
-def target_parameters(cluster: Cluster, to: NodeId, *, ignores: bool) -> str:
-    """Return the cmdlet parameters for a role's target node and for ignoring affinity rules."""
-    parameters = f"-Node {quoted(node_name(cluster, to))}"
-    if ignores and capabilities(cluster.profile).features.affinity_rules:
-        parameters += " -IgnoreAffinityRule"
-    return parameters
-
-
-def move_target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ignores: bool) -> tuple[Problem, ...]:
-    """Check the target of a move. With `ignores`, affinity rules don't block it."""
-    problems = target_problems(cluster, vm, to)
-    if ignores and to != vm.owner:
-        return (*without_affinity_rules(problems), *ignored_problems(cluster, vm, to))
-    return problems
-
-
-def running_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ignores: bool) -> tuple[Problem, ...]:
-    """Return what prevents a running guest and its memory from moving to another node."""
-    problems = move_target_problems(cluster, vm, to, ignores=ignores)
-    if restarts_to_move(vm):  # `device_problems` already reports its device.
-        problems = tuple(problem for problem in problems if problem.code != "bound-device")
-    if vm.devices:
-        problems = (*device_problems(cluster, vm), *other_gpu_problems(cluster, vm, to), *problems)
-    return (
-        *problems,
-        *processor_problems(cluster, vm, to),
-        *memory_problems(cluster, vm, to),
-        *storage_problems(cluster, vm, to),
-        *(apart_problems(cluster, vm, to) if vm.anti_affinity else ()),
-        *slow_storage_problems(cluster, vm),
-    )
-
-
-def not_running_problems(vm: VirtualMachine, verb: str, cluster: Cluster | None = None) -> tuple[Problem, ...]:
-    """Check that a VM is running. `verb` is the action that needs this."""
-    if vm.state is VmState.RUNNING:
-        return ()
-    remedy = "Resume it first." if vm.state is VmState.PAUSED else "Start it, or use Move."
-    if vm.is_replica or vm.is_template:  # Neither can be started.
-        remedy = "Use Move."
-    if vm.state in (VmState.STARTING, VmState.RESTORING):
-        remedy = "Wait until it runs."
-    if cluster is not None and is_lost_unnoticed(cluster, vm):
-        remedy = WAIT_FOR_ISOLATED_NODE
-    refusal = Problem("not-running", f"Can't {verb} {vm.name} because it is {vm_state_words(cluster, vm)}.", remedy)
-    if cluster is None:
-        return (refusal,)
-    return (with_assumed_state(cluster, vm, refusal),)

@@ -1,6 +1,6 @@
-"""Warnings about what can spoil a move that the lab carries out: lost networks, and settings of a real cluster.
+"""Warnings about moves that work in the lab, but may cost a VM its network or go wrong on a real cluster.
 
-Each takes several VMs or nodes, so that a migration, a drain and a patch night share it.
+Each function takes several VMs or nodes, so that it serves a single migration, a drain and a patch night alike.
 """
 
 from __future__ import annotations
@@ -21,7 +21,8 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.assumptions import assumed_switch_warnings
 from hvgui.requests.checks.host_rules import restarts_to_move
-from hvgui.requests.checks.migration_checks import network_problems, processor_problems
+from hvgui.requests.checks.migration_checks import processor_problems
+from hvgui.requests.checks.migration_networks import network_problems
 from hvgui.requests.checks.numa_checks import NUMA, numa_problems
 from hvgui.requests.core.problems import Problem, vm_names, warning
 from hvgui.requests.core.request import node_name, node_names

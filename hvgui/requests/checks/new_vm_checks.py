@@ -1,8 +1,8 @@
 """Checks VMs that are created, imported or cloned, one or many at once, and finds duplicate guests.
 
-Checks that VMs of the same kind have in common are run once. The resources that each VM uses up (its name, its ID, its
-files, addresses from its owner's pool, space) are tracked. The results are the same as if the requests' own checks ran
-one after the other.
+`machine_problems` checks one new VM. `Arrivals` checks many, with the same results as one check after the other but
+faster: it runs the checks that VMs of the same kind have in common only once, and tracks what each VM uses up (its
+name, its ID, its files, MAC addresses and space).
 """
 
 from __future__ import annotations
@@ -28,18 +28,24 @@ from hvgui.cluster.releases.profiles import in_terms_of
 from hvgui.cluster.rules.consistency import MAX_FIGURE, inconsistencies, is_valid_region, out_of_range, vm_beyond_limits
 from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun
 from hvgui.cluster.rules.switches import free_macs, mac_text, macs_left, pool_of
-from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import format_compared_bytes, one_line
 from hvgui.requests.checks.assumptions import unless_space_is_assumed
-from hvgui.requests.checks.disk_plan import attached_files, free_bytes, growth_ahead_bytes, overcommitted_text
+from hvgui.requests.checks.disk_plan import (
+    Home,
+    attached_files,
+    free_bytes,
+    growth_ahead_bytes,
+    home_name,
+    overcommitted_text,
+)
 from hvgui.requests.checks.start_checks import switch_problems
-from hvgui.requests.core.problems import Problem, blockers, lun_name, volume_name, warning
+from hvgui.requests.core.problems import Problem, blockers, warning
 
 LONGEST_NAME = 100
 """Maximum length of a VM's name, as in Hyper-V Manager."""
 _FORBIDDEN_CHARACTERS = '<>:"/\\|?*'
 _NEW_VM_STATES = (VmState.OFF, VmState.SAVED)
-Home = tuple[VolumeId | None, LunId | None]
 
 _OWNER_CODES = frozenset({"no-such-node", "node-down"})
 _TOO_MANY_VMS = "too-many-vms"
@@ -52,16 +58,19 @@ _PER_VM_CODES = _OWNER_CODES | {
     "no-room",
     "overcommitted",
     _TOO_MANY_VMS,
+    "lun-use",
+    "no-way",
+    "no-switch",
+    "not-generalised",
+    "not-read",
 }
-_PER_VM_CODES |= {"lun-use", "no-way", "no-switch", "not-generalised", "not-read"}
 """Codes of problems that are checked here for each VM. The others apply to all VMs of the same kind."""
 _CORE_GROUPS = ("Cluster Group", "Available Storage")
 """Every cluster has these, and a role can't have their names."""
 
 
 def machine_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
-    """Return everything that prevents the VM from being added. The basic checks come first, because later ones rely on
-    them."""
+    """Yield everything that prevents the VM from being added. Later checks rely on the basic ones having passed."""
     problems = [*name_problems(cluster, machine.name)] or [*_folder_name_problems(cluster, machine.name)]
     if not problems:
         problems += _role_problems(machine, taken_roles(cluster))
@@ -73,13 +82,17 @@ def machine_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Prob
     yield from _mac_problems(cluster, machine)
     yield from _file_problems(cluster, machine)
     yield from _room_problems(cluster, machine)
+    yield from _vm_limit_problems(cluster, len(cluster.vms))
+
+
+def _vm_limit_problems(cluster: Cluster, vm_count: int) -> Iterator[Problem]:
     limit = cluster.profile.limits.vms
-    if len(cluster.vms) >= limit:
+    if vm_count >= limit:
         text = (
-            f"This cluster already has {len(cluster.vms):,} virtual machines. Windows Server {cluster.profile.title} "
+            f"This cluster already has {vm_count:,} virtual machines. Windows Server {cluster.profile.title} "
             f"supports up to {limit:,}."
         )
-        yield Problem("too-many-vms", text, "Delete a virtual machine first.")
+        yield Problem(_TOO_MANY_VMS, text, "Delete a virtual machine first.")
 
 
 def name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
@@ -92,8 +105,8 @@ def name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
 
 def taken_roles(cluster: Cluster, besides: VmId | None = None) -> set[str]:
     """Return the names of the cluster's roles, casefolded. On a real cluster, they needn't be the names of VMs."""
-    of_vms = (vm.role_name for vm in cluster.vms.values() if vm.highly_available and vm.id != besides)
-    return {name.casefold() for name in (*of_vms, *cluster.gaps.other_roles, *_CORE_GROUPS)}
+    vm_roles = (vm.role_name for vm in cluster.vms.values() if vm.highly_available and vm.id != besides)
+    return {name.casefold() for name in (*vm_roles, *cluster.gaps.other_roles, *_CORE_GROUPS)}
 
 
 def _role_problems(machine: VirtualMachine, roles: Collection[str]) -> Iterator[Problem]:
@@ -102,7 +115,7 @@ def _role_problems(machine: VirtualMachine, roles: Collection[str]) -> Iterator[
 
 
 def _folder_name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
-    """Windows drops periods and spaces from the end of a folder's name."""
+    """Check that the VM gets a folder of its own, although Windows drops periods and spaces from the end of a name."""
     folder_name = name.rstrip(". ")
     if folder_name == name:
         return
@@ -224,24 +237,24 @@ def not_generalised(machine: VirtualMachine, original: str) -> Problem:
     """Return the warning that the guest is a copy of the guest of another VM."""
     name = computer_name_of(machine)
     text = f"The guest of {machine.name} is a copy of {original} with the same computer name ({name}) and SID"
-    more = "Generalize it with Sysprep before both run in the same network."
-    return warning("not-generalised", f"{text}, because it wasn't generalized.", more)
+    remedy = "Generalize it with Sysprep before both run in the same network."
+    return warning("not-generalised", f"{text}, because it wasn't generalized.", remedy)
 
 
 def original_of(cluster: Cluster, machine: VirtualMachine) -> str:
     """Return the name of a VM in this cluster that has the same installation of its guest. Empty: none."""
-    wanted = identity_of(machine)
-    known = cluster.same_installation(wanted)
+    identity = identity_of(machine)
+    known = cluster.same_installation(identity)
     if known:
         return cluster.vms[known[0]].name
-    return next((vm.name for vm in cluster.vms.values() if identity_of(vm) == wanted), "")
+    return next((vm.name for vm in cluster.vms.values() if identity_of(vm) == identity), "")
 
 
 def _mac_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
-    wanted = sum(not adapter.mac for adapter in machine.adapters)
-    free = free_macs(cluster, machine.owner, wanted)
-    if len(free) < wanted:
-        yield no_mac(cluster, machine, wanted)
+    needed_count = sum(not adapter.mac for adapter in machine.adapters)
+    free = free_macs(cluster, machine.owner, needed_count)
+    if len(free) < needed_count:
+        yield no_mac(cluster, machine, needed_count)
     holders = {adapter.mac.upper(): vm.name for vm in cluster.vms.values() for adapter in vm.adapters if adapter.mac}
     for adapter in machine.adapters:
         holder = holders.get(adapter.mac.upper()) if adapter.mac else None
@@ -292,7 +305,7 @@ def file_exists(disk: VirtualDisk) -> Problem:
 
 def _has_parent(cluster: Cluster, disk: VirtualDisk, own_paths: Iterable[str]) -> bool:
     wanted = disk.parent.lower()
-    return wanted in own_paths or any(key[1] == wanted for key in cluster.detached_disks)
+    return wanted in own_paths or any(path == wanted for _, path in cluster.detached_disks)
 
 
 def files_of(cluster: Cluster) -> set[DiskKey]:
@@ -304,7 +317,7 @@ def reach_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
     """Check that the disks' locations are allowed, and that the node can access them and has the virtual switches."""
     node = cluster.nodes[machine.owner].name
     for volume, lun in needs_of(machine):
-        name = _home_name(cluster, (volume, lun))
+        name = home_name(cluster, volume, lun)
         if lun is not None and cluster.luns[lun].use in (LunUse.SHARED_VOLUME, LunUse.WITNESS):
             yield Problem(
                 "lun-use",
@@ -322,7 +335,7 @@ def reach_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
 
 def no_way(cluster: Cluster, node: NodeId, home: Home) -> Problem:
     """Return the problem reported when a node can't access a location."""
-    text = f"{cluster.nodes[node].name} can't access {_home_name(cluster, home)}."
+    text = f"{cluster.nodes[node].name} can't access {home_name(cluster, *home)}."
     return Problem("no-way", text, "Select another node or another location.")
 
 
@@ -359,7 +372,7 @@ def first_start_warnings(cluster: Cluster, machine: VirtualMachine) -> Iterator[
     left_bytes = free_bytes(cluster, *home) - needs_of(machine).get(home, 0)
     if 0 <= left_bytes < machine.memory_bytes:
         left, needed = format_compared_bytes(left_bytes, machine.memory_bytes)
-        place = _home_name(cluster, home)
+        place = home_name(cluster, *home)
         text = f"{machine.name} won't start, because its memory file needs {needed}, and {place} will have {left} left."
         yield warning("will-not-start", text, "Select another location, or free some space.")
 
@@ -375,10 +388,9 @@ def _room_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
 def room_problems(
     cluster: Cluster, machine: VirtualMachine, home: Home, free_there: int, growth_there: int
 ) -> Iterator[Problem]:
-    """Check that the VM's files fit into a location with this much free space, and warn if its disks could outgrow
-    it."""
+    """Check that the VM's files fit into a location with this much free space. Warn if its disks could outgrow it."""
     needed_bytes = needs_of(machine)[home]
-    name = _home_name(cluster, home)
+    name = home_name(cluster, *home)
     if needed_bytes > free_there:
         free, needed = format_compared_bytes(max(0, free_there), needed_bytes)
         text = f"{name} has {free} of free space, and the files of {machine.name} need {needed}."
@@ -400,16 +412,12 @@ def growth_of(machine: VirtualMachine, home: Home) -> int:
     return sum(max(0, disk.size_bytes - disk.file_bytes) for disk in machine.disks if (disk.volume, disk.lun) == home)
 
 
-def _home_name(cluster: Cluster, home: Home) -> str:
-    volume, lun = home
-    if volume is not None:
-        return volume_name(cluster, volume)
-    return lun_name(cluster, lun) if lun is not None else "the node"
-
-
 def next_id(cluster: Cluster) -> VmId:
     """Return the ID that the next VM gets."""
     return VmId(cluster.vm_rows)
+
+
+# Several new VMs at once
 
 
 class Arrivals:
@@ -422,7 +430,7 @@ class Arrivals:
         self._guids = {vm.guid.lower() for vm in cluster.vms.values()}
         self._files: set[DiskKey] = files_of(cluster)
         self._macs = macs_left(cluster)
-        self._room: dict[Home, list[int]] = {}
+        self._room: dict[Home, tuple[int, int]] = {}
         self._problems_by_shape: dict[tuple[object, ...], tuple[Problem, ...]] = {}
         self._originals: dict[str, str] = {}
         self._lun_owners: dict[Home, NodeId] = {}
@@ -480,14 +488,7 @@ class Arrivals:
                 yield no_way(cluster, machine.owner, home)
             if self._is_counted(home):
                 yield from room_problems(cluster, machine, home, *self._room_of(home))
-        limit = cluster.profile.limits.vms
-        vm_count = len(cluster.vms) + self.count
-        if vm_count >= limit:
-            text = (
-                f"This cluster already has {vm_count:,} virtual machines. Windows Server {cluster.profile.title} "
-                f"supports up to {limit:,}."
-            )
-            yield Problem(_TOO_MANY_VMS, text, "Delete a virtual machine first.")
+        yield from _vm_limit_problems(cluster, len(cluster.vms) + self.count)
 
     def _original_of(self, machine: VirtualMachine) -> str:
         """Return the first VM with the same installation of its guest, an existing or a new one."""
@@ -503,13 +504,13 @@ class Arrivals:
         self._guids.add(machine.guid.lower())
         self._files.update(disk.key for disk in all_disks(machine))
         self._macs[machine.owner] -= sum(not adapter.mac for adapter in machine.adapters)
-        for home, need in needs_of(machine).items():
-            if home[0] is None and home[1] is not None:
+        for home, needed_bytes in needs_of(machine).items():
+            volume, lun = home
+            if volume is None and lun is not None:
                 self._lun_owners[home] = machine.owner
             if self._is_counted(home):
-                room = self._room_of(home)
-                room[0] -= need
-                room[1] += growth_of(machine, home)
+                left_bytes, growth_bytes = self._room_of(home)
+                self._room[home] = (left_bytes - needed_bytes, growth_bytes + growth_of(machine, home))
 
     def _is_counted(self, home: Home) -> bool:
         volume, lun = home
@@ -517,10 +518,10 @@ class Arrivals:
             return volume in self._cluster.volumes
         return lun in self._cluster.luns
 
-    def _room_of(self, home: Home) -> list[int]:
+    def _room_of(self, home: Home) -> tuple[int, int]:
         """Return how much space is free in a location, and how much its disks could still grow."""
         if home not in self._room:
-            self._room[home] = [free_bytes(self._cluster, *home), growth_ahead_bytes(self._cluster, *home)]
+            self._room[home] = (free_bytes(self._cluster, *home), growth_ahead_bytes(self._cluster, *home))
         return self._room[home]
 
 
@@ -528,6 +529,9 @@ def problems_of_all(cluster: Cluster, machines: Iterable[VirtualMachine]) -> tup
     """Return the problems of several VMs that are created one after the other."""
     arrivals = Arrivals(cluster)
     return tuple(arrivals.add(machine) for machine in machines)
+
+
+# Copies of the same guest
 
 
 def copies_of(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
@@ -538,15 +542,16 @@ def copies_of(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
 
 
 def duplicate_guests(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
-    """Return those of `copies_of` that are running in one of the VM's networks. They conflict with the VM while it is
-    running."""
+    """Return those of `copies_of` that run in one of the VM's networks, and so conflict with it while it runs."""
     networks = _networks(vm)
     return tuple(copy for copy in copies_of(cluster, vm) if _runs_in(cluster.vms[copy], networks))
 
 
 def is_in_conflict(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether a running VM conflicts with another one. Tables ask this for every visible row, so the search ends
-    at the first one."""
+    """Return whether a running VM conflicts with a copy of its guest.
+
+    Tables ask this for every visible row, so the search ends at the first one.
+    """
     if vm.state is not VmState.RUNNING or not vm.guest.identity:
         return False
     networks = _networks(vm)

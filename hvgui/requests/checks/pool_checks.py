@@ -77,6 +77,7 @@ def turn_problems(cluster: Cluster, nodes: Iterable[NodeId], *, restarts: bool) 
 
 
 def _needed_problems(cluster: Cluster, node: NodeId, verb: str) -> tuple[Problem, ...]:
+    """Refuse an action (`verb`) on a node without which volumes go offline."""
     luns = offline_without(cluster, (node,))
     if not luns:
         return ()
@@ -89,7 +90,7 @@ class OfflineCause(NamedTuple):
     """Why a volume doesn't survive a loss."""
 
     clause: str
-    """It follows "because"."""
+    """The reason, as a clause that follows "because"."""
     remedy: str
     is_by_design: bool = False
     """Nothing is wrong with the pool, and it isn't meant to survive that loss."""
@@ -104,6 +105,7 @@ def offline_cause(
     volume = pool.volume(lun)
     if volume is None or volume.is_unprotected:
         return OfflineCause("it has no copies on other nodes", "Move its files to a volume with resiliency.")
+    # The cause is found by mending one thing after the other on a copy, until the volume would stay online.
     repaired = cluster.fork()
     intact = replace(volume, repairs=())
     if is_online(repaired, intact, loss):
@@ -144,18 +146,17 @@ def _without_drains(cluster: Cluster, nodes: Collection[NodeId]) -> Cluster:
         return cluster
     for node in drained:
         pool = pool.without_maintenance(node)
-    volumes = (
-        replace(
-            volume, repairs=tuple(repair for repair in volume.repairs if repair.drive or repair.node not in drained)
-        )
-        for volume in pool.volumes
-    )
+    volumes = []
+    for volume in pool.volumes:
+        other_repairs = tuple(repair for repair in volume.repairs if repair.drive or repair.node not in drained)
+        volumes.append(replace(volume, repairs=other_repairs))
     after = cluster.fork()
     after.put(replace(pool, volumes=tuple(volumes)))
     return after
 
 
 def _remedy(cluster: Cluster) -> str:
+    """Return what to do or to wait for until all volumes are healthy."""
     outage = present_outage(cluster)
     progress = repair_progress(cluster.pool)
     if paused := [cluster.nodes[node].name for node in cluster.pool.drained if cluster.nodes[node].is_up]:

@@ -30,8 +30,7 @@ from hvgui.requests.core.request import node_names
 
 
 def start_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-    """Return what prevents a VM from starting: it's a template, its node is down, memory is missing, or a limit of the
-    platform is reached."""
+    """Return what prevents a VM from starting on its node, and the warnings about that start."""
     if vm.is_template:
         text = f"Can't start {vm.name} because it is a template."
         return (Problem("template", text, "Clone it, or convert it to a virtual machine first."),)
@@ -147,13 +146,13 @@ def _volumes(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume, ...]:
 def _memory_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
     """Check that there is enough memory. From 2012 on, VMs with dynamic memory may release some."""
     free = cluster.free_bytes_on(node.id)
-    wanted = vm.memory_bytes
-    if wanted <= free:
+    needed_bytes = vm.memory_bytes
+    if needed_bytes <= free:
         return ()
-    needed_text, free_text = format_compared_bytes(wanted, max(0, free))
+    needed_text, free_text = format_compared_bytes(needed_bytes, max(0, free))
     text = f"{vm.name} needs {needed_text} of memory to start, and {node.name} has {free_text} available"
     reclaimable = reclaimable_bytes(cluster, node.id)
-    if cluster.profile.features.makes_room and wanted <= free + reclaimable:
+    if cluster.profile.features.makes_room and needed_bytes <= free + reclaimable:
         return (
             warning(
                 "gives-way",
@@ -165,7 +164,7 @@ def _memory_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[
     elif reclaimable:
         text = f"{text} (its virtual machines could release {format_bytes(reclaimable)})"
     refusal = Problem("memory", f"{text}.", _memory_remedy(cluster))
-    return (with_assumed_memory(cluster, vm, node.id, wanted - free, refusal),)
+    return (with_assumed_memory(cluster, vm, node.id, needed_bytes - free, refusal),)
 
 
 def _memory_remedy(cluster: Cluster) -> str:
@@ -191,6 +190,9 @@ def _limit_problems(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[P
     return tuple(problems)
 
 
+# Virtual processors and their reserves
+
+
 def min_vcpus(cluster: Cluster, node: Node) -> int:
     """Return the number of virtual processors that a node may always run, regardless of its guests.
 
@@ -204,8 +206,10 @@ def min_vcpus(cluster: Cluster, node: Node) -> int:
 
 
 def max_vcpus(cluster: Cluster, node: Node, guests: list[VirtualMachine]) -> int:
-    """Return the number of virtual processors that a node with these guests may run, by the limits for a node and for a
-    logical processor (2008 R2: 8, or 12 with SP1 if every guest is Windows 7)."""
+    """Return the number of virtual processors that a node with these guests may run.
+
+    2008 R2 allows 8 for each logical processor, or 12 with SP1 if every guest is Windows 7.
+    """
     limits = cluster.profile.limits
     desktops = limits.desktop_vcpus_per_logical_processor
     if desktops and guests and all(system_of(vm.guest).name == "Windows 7" for vm in guests):
@@ -228,8 +232,10 @@ def coming_to(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
 def more_vcpus_problems(
     cluster: Cluster, node: Node, more: Sequence[VirtualMachine], coming: Sequence[VirtualMachine] = ()
 ) -> Iterator[Problem]:
-    """Check that a node may run more VMs in addition to its own and those on their way. VMs are only examined one by
-    one if their number alone doesn't decide, because this runs for every VM and node."""
+    """Check that a node may run more VMs in addition to its own and those on their way.
+
+    This runs for every VM and node, so the guests are only examined if the sum of their processors doesn't decide.
+    """
     vcpus = cluster.vcpus_on(node.id)
     for vm in (*coming, *more):
         vcpus += vm.vcpus
@@ -281,9 +287,11 @@ def joint_reserve_problems(cluster: Cluster, vms: Sequence[VirtualMachine], node
     return (Problem("reserves", text, "Lower one of the reserves, or select another node."),)
 
 
+# The start order
+
+
 def starts_first(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
-    """Return the VMs that are off or saved and that the cluster starts before this one, because they are in sets before
-    its own."""
+    """Return the stopped VMs that the cluster starts before this one, because they are in earlier group sets."""
     if not cluster.group_sets.sets or not vm.highly_available:
         return ()
     sets = list(cluster.group_sets.before(vm.id))
@@ -305,6 +313,9 @@ def is_started_for_others(cluster: Cluster, vm: VirtualMachine) -> bool:
     return is_starting and any(vm.id in group_set.vms for group_set in cluster.group_sets.sets)
 
 
+# How many more VMs fit
+
+
 class Room(msgspec.Struct, frozen=True):
     """How many more VMs a node can host, and the values behind the result."""
 
@@ -319,11 +330,13 @@ class Room(msgspec.Struct, frozen=True):
 
 
 def room_for(cluster: Cluster, node: NodeId, kind: VirtualMachine) -> Room:
-    """Return how many more VMs like `kind` a node can host. Memory, the ratio of virtual processors and the maximum
-    number of VMs limit it."""
+    """Return how many more VMs like `kind` a node can host.
+
+    Memory, the ratio of virtual processors and the maximum number of VMs limit that.
+    """
     static, dynamic = sizes_of(kind)
     free = max(0, cluster.free_bytes_on(node))
-    guests = [cluster.vms[vm] for vm in cluster.vms_on(node) if cluster.vms[vm].state.holds_memory]
+    guests = guests_on(cluster, node)
     by_number = max(0, cluster.profile.limits.running_vms_per_node - len(guests))
     vcpus = sum(vm.vcpus for vm in guests)
     by_vcpus = max(0, max_vcpus(cluster, cluster.nodes[node], [*guests, kind]) - vcpus) // kind.vcpus
@@ -353,6 +366,5 @@ def sizes_of(kind: VirtualMachine) -> tuple[int, int]:
 
 def overcommitment(cluster: Cluster, node: NodeId) -> float:
     """Return the sum of the maximum memory of the running VMs, as a multiple of the node's memory for VMs."""
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
-    maximum_bytes = sum(vm.memory.settings.most_bytes for vm in vms if vm.state.holds_memory)
+    maximum_bytes = sum(vm.memory.settings.most_bytes for vm in guests_on(cluster, node))
     return maximum_bytes / max(1, cluster.nodes[node].memory_for_vms_bytes)

@@ -19,6 +19,7 @@ from hvgui.cluster.rules.storage_access import (
 )
 from hvgui.cluster.rules.thin_volumes import is_limited_by_pool, room_bytes
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
+from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import MIB, format_bytes, format_seconds
 from hvgui.requests.core.problems import Problem, vm_names, warning
 
@@ -38,6 +39,9 @@ MANUAL_START_FROM = 12
 (Microsoft, "Cluster Shared Volume goes offline after a node or storage component goes offline during active I/O")."""
 
 
+# Free space
+
+
 def place_of(cluster: Cluster, disk: VirtualDisk) -> tuple[str, int, int] | None:
     """Return the name, size and free bytes of the volume or LUN that holds a file, or None for a node's local disk."""
     if disk.volume is not None:
@@ -50,8 +54,9 @@ def place_of(cluster: Cluster, disk: VirtualDisk) -> tuple[str, int, int] | None
 
 
 def full_storage(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return which location is too full for the VM's disks to grow, so that it stays paused, as a sentence fragment.
-    Empty: none. From 2016 on, that lasts until the VM is resumed.
+    """Return why a lack of space keeps the VM paused, as a clause, or an empty string.
+
+    From 2016 on, that lasts until the VM is resumed.
     """
     if vm.lacks_room:
         return without_room(cluster, vm) or "its disks had no room to grow"
@@ -136,13 +141,6 @@ def memory_file_room(cluster: Cluster, vm: VirtualMachine) -> tuple[str, int] | 
     return name, max(0, free_bytes - CRITICAL_FREE_BYTES)
 
 
-def manual_start_note(cluster: Cluster) -> str:
-    """Return the sentence on VMs whose volume stays offline for long, if it applies to the release."""
-    if cluster.profile.functional_level < MANUAL_START_FROM:
-        return ""
-    return f"After {format_seconds(MANUAL_START_SECONDS)} without their volume, VMs may have to be started by hand."
-
-
 def _file_problems(cluster: Cluster, vm: VirtualMachine, refusal: str, remedy: str) -> tuple[Problem, ...]:
     volume = memory_file_volume(vm)
     lun = memory_file_lun(vm)
@@ -158,6 +156,9 @@ def _file_problems(cluster: Cluster, vm: VirtualMachine, refusal: str, remedy: s
     return (Problem("no-room", text, remedy),)
 
 
+# Slow storage and lost access
+
+
 def slow_storage_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
     """Warn if the storage of a VM responds so slowly that everything takes longer."""
     san = slow_san(cluster, vm.disks)
@@ -167,9 +168,18 @@ def slow_storage_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem
     return (warning("slow-storage", f"{text} This takes longer than usual.", "Fix the latency of the storage first."),)
 
 
+def manual_start_note(cluster: Cluster) -> str:
+    """Return the sentence on VMs whose volume stays offline for long, if it applies to the release."""
+    if cluster.profile.functional_level < MANUAL_START_FROM:
+        return ""
+    return f"After {format_seconds(MANUAL_START_SECONDS)} without their volume, VMs may have to be started by hand."
+
+
 def storage_pause_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
-    """Return how long a VM without access to its disks stays paused before it fails. From 2016 on its guest doesn't
-    notice the pause. Before, or if the VM is set not to pause, its guest fails."""
+    """Return how long a VM without access to its disks stays paused before it fails.
+
+    From 2016 on its guest doesn't notice the pause. Before, or if the VM is set not to pause, its guest fails.
+    """
     if not cluster.profile.failures.isolates:
         return cluster.profile.failures.storage_pause_seconds
     if vm.storage_pause_seconds is None:
@@ -302,18 +312,18 @@ def loss_warnings(
     changed = changed_access(cluster, vms, *records)
     problems = []
     if lost := changed.get(Access.NONE):
-        text = f"{vm_names(cluster, lost)} will lose access to {'its' if len(lost) == 1 else 'their'} disks."
+        text = f"{vm_names(cluster, lost)} will lose access to {plural(len(lost), 'its', 'their')} disks."
         longest = _duration_text(min(storage_pause_seconds(cluster, cluster.vms[vm]) for vm in lost))
-        after = (
+        consequence = (
             "Virtual machines that lose access to a disk pause immediately, and fail if access isn't restored within "
             f"{longest}."
         )
-        problems.append(warning("vms-stop", text, f"{after} {manual_start_note(cluster)}".rstrip()))
+        problems.append(warning("vms-stop", text, f"{consequence} {manual_start_note(cluster)}".rstrip()))
     sharing = _losing_shared_disks(cluster, _with_records(cluster, records), vms)
     if sharing := tuple(vm for vm in sharing if vm not in changed.get(Access.NONE, ())):
         text = f"A shared disk will be detached from {vm_names(cluster, sharing)}."
-        after = "Virtual machines keep running without a shared disk, and Hyper-V checks for it every 10 minutes."
-        problems.append(warning("shared-disks-lost", text, after))
+        consequence = "Virtual machines keep running without a shared disk, and Hyper-V checks for it every 10 minutes."
+        problems.append(warning("shared-disks-lost", text, consequence))
     if slower := changed.get(Access.REDIRECTED):
         text = f"{vm_names(cluster, slower)} will use redirected access through the coordinator, which is slower."
         problems.append(warning("redirected", text))

@@ -1,4 +1,4 @@
-"""What works in the lab but can fail on the real cluster, because a fact wasn't read."""
+"""Warns that a request which works in the lab can fail on the real cluster, because a fact about it wasn't read."""
 
 from __future__ import annotations
 
@@ -131,7 +131,7 @@ def has_unread_file_size(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def _has_unread_parent(vm: VirtualMachine) -> bool:
-    """The files of checkpoints are read, but nothing below the oldest one."""
+    """Return whether the VM has a parent disk below its oldest checkpoint. An inventory doesn't read such files."""
     lowest_disks = vm.disks
     if vm.snapshots:
         lowest_disks = vm.snapshots[0].disks

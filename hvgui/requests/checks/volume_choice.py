@@ -151,6 +151,7 @@ def better_option(options: Sequence[VolumeOption], place: StoragePlace) -> Volum
 
 
 def _rank(option: VolumeOption) -> tuple[int, ...]:
+    """Return the key that sorts the best place first."""
     rating = option.rating
     # A VM whose disks are together depends on one volume only.
     keeps_together = bool(option.home_of) and rating is Rating.GOOD

@@ -1,4 +1,6 @@
-"""The conditions of the four central jobs: what is checked, what can't be known, and what hvgui can fix.
+"""The checklists of the four main jobs: Migrate, Add disk, Import and Dynamic Memory.
+
+A checklist says what is checked, what can't be known, and what hvgui can fix.
 
 Each job has a table, such as `migration.py`. Begin with `condition.py`, which is one row. `checked.py` applies a table
 to a request.

@@ -1,4 +1,4 @@
-"""The conditions of Add disk."""
+"""The conditions of Add disk. `ADD_DISK` at the end is the table, and the functions before it fill its rows."""
 
 from __future__ import annotations
 
@@ -18,6 +18,7 @@ from hvgui.requests.storage.disks import AddDisks
 _SCRIPT_CHECKS = "The script checks that before it changes anything."
 
 
+# When a condition applies
 def _new_disks(request: AddDisks) -> list[NewDisk]:
     return [disk for disk in request.disks if isinstance(disk, NewDisk)]
 
@@ -40,6 +41,7 @@ def _is_clustered(cluster: Cluster, request: AddDisks) -> bool:
     return cluster.vms[request.vm].highly_available
 
 
+# Why a condition is unknown. Each returns a sentence, or an empty string if it is known.
 def _unread_slots(cluster: Cluster, request: AddDisks) -> str:
     vm = cluster.vms[request.vm]
     if is_imported(cluster) and not vm.disks:

@@ -46,7 +46,9 @@ _HEADINGS = {
     ConditionState.PASSED: "Passed",
 }
 _MIN_SHARING_A_REASON = 3
+"""If this many conditions are unknown for the same reason, it is stated once, as their heading."""
 _PRODUCT_NAMES = ("Azure", "Hyper-V", "Windows")
+"""Words that keep their capital letter in the middle of a sentence."""
 _OTHERS_NOT_REACHED = "The other conditions are listed once nothing refuses the job."
 
 

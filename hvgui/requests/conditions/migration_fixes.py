@@ -11,7 +11,7 @@ from hvgui.cluster.records.vm_settings import IntegrationService
 from hvgui.cluster.rules.switches import lacking_switches, protected_inner_adapters, switch_named
 from hvgui.cluster.values.ids import NodeId
 from hvgui.requests.checks.drain_checks import still_there
-from hvgui.requests.checks.migration_checks import faster_network, migration_network
+from hvgui.requests.checks.migration_networks import faster_network, migration_network
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.conditions.migration_unknowns import Migration
 from hvgui.requests.core.problems import Problem

@@ -1,7 +1,7 @@
-"""A guess never refuses: a refusal that only rests on a default of the import becomes a warning, "not known".
+"""Turns a refusal that only rests on an assumed value of an imported cluster into a warning, "not known".
 
-A check reports such a refusal as a `GuessedRefusal`, with another value that would let the request through.
-`unless_guessed` checks again with that value. If nothing else refuses, the request is accepted, and the engine takes
+A check reports such a refusal as a `GuessedRefusal`, together with another value that would let the request through.
+`unless_guessed` checks again with that value. If nothing else refuses, the request is accepted, and the engine adopts
 the new assumption. What the cluster does by itself, such as a drain, keeps to the present values: see `obstacles`.
 """
 

@@ -43,8 +43,7 @@ NOTHING = "# Nothing changes."
 
 
 def quoted(text: str) -> str:
-    """Return a PowerShell string literal with exactly this text. In single quotes, only a quote is special, and it is
-    doubled."""
+    """Return a PowerShell string literal with exactly this text. In single quotes, only a quote needs to be doubled."""
     return "'" + _SINGLE_QUOTES.sub(r"\g<0>\g<0>", text) + "'"
 
 
@@ -64,8 +63,7 @@ def steps(*commands: str) -> str:
 
 
 def commands_of(text: str) -> tuple[str, ...]:
-    """Return the lines of a text, one for each command or comment. A line break inside a quoted name doesn't end a
-    command."""
+    """Split PowerShell into its commands and comments. A line break inside a quoted name doesn't end a command."""
     commands = []
     start = 0
     position = 0
@@ -162,8 +160,10 @@ def get(command: str, name: str) -> str:
 
 
 def on(command: str, getter: str, name: str, more: str = "") -> str:
-    """Return a command on one object by its name: `Suspend-ClusterNode -Name 'NODE1' -Drain`. If PowerShell would read
-    the name as a pattern, the object is piped into the command from `getter`."""
+    """Return a command on one object by its name: `Suspend-ClusterNode -Name 'NODE1' -Drain`.
+
+    If PowerShell would read the name as a pattern, the object is piped into the command from `getter`.
+    """
     end = f" {more}" if more else ""
     if _PATTERN.search(name):
         return f"{get(getter, name)} | {command}{end}"
@@ -235,8 +235,10 @@ def on_vm(cluster: Cluster, vm: VmId, command: str, by_hand: str) -> str:
 
 
 def get_checkpoints(vm: str) -> str:
-    """Return the command that gets the checkpoints of a VM. They aren't piped, because PowerShell couldn't distinguish
-    them from the checkpoint that the VM is based on."""
+    """Return the command that gets the checkpoints of a VM.
+
+    The VM isn't piped, because PowerShell couldn't distinguish its checkpoints from the one that it is based on.
+    """
     return f"Get-VMSnapshot -VM ({vm})"
 
 
@@ -272,8 +274,7 @@ def role_name(cluster: Cluster, vm: VmId) -> str:
 
 
 def wherever_it_is(cluster: Cluster, vm: VmId, text: str) -> str:
-    """Return commands on a VM that ask the cluster for its present node, instead of using the one that it has in the
-    lab."""
+    """Return commands on a VM that ask the cluster for its present node, instead of naming its node in the lab."""
     machine = cluster.vms[vm]
     return text.replace(on_host(cluster, machine.owner), f"-ComputerName ({get_role(cluster, vm)}).OwnerNode")
 
@@ -318,14 +319,15 @@ def _until_merged(vm: str) -> str:
 
 
 def without_checkpoints(variable: str) -> str:
-    """Return the commands that delete all checkpoints of the VM in a variable, including those that the lab doesn't
-    know, and wait until their files are merged.
+    """Return the commands that delete all checkpoints of the VM in a variable, and wait until their files are merged.
+
+    That includes checkpoints that the lab doesn't know.
     """
-    again = f"Get-VM -Id {variable}.Id -ComputerName {variable}.ComputerName"
-    unmerged = f"{again} | Get-VMHardDiskDrive | Where-Object {{ $_.Path -like '*.avhd*' }}"
+    get_vm_again = f"Get-VM -Id {variable}.Id -ComputerName {variable}.ComputerName"
+    unmerged = f"{get_vm_again} | Get-VMHardDiskDrive | Where-Object {{ $_.Path -like '*.avhd*' }}"
     return steps(
         f"Get-VMSnapshot -VM {variable} | ForEach-Object {{ Remove-VMSnapshot -VMSnapshot $_ }}",
-        _until_merged(again),
+        _until_merged(get_vm_again),
         stop_if(unmerged, "Hyper-V hasn't merged the files of all checkpoints. Merge them first."),
     )
 
@@ -334,8 +336,10 @@ def without_checkpoints(variable: str) -> str:
 
 
 def with_path(host: str, command: str, path: str, *, is_share: bool = False) -> str:
-    """Return a command that gets a path as `$args[0]` and runs on a host. A node can't pass the account on to a file
-    server, so a file share is reached directly."""
+    """Return a command that gets a path as `$args[0]` and runs on a host.
+
+    A node can't pass the account on to a file server, so a file share is reached directly.
+    """
     if is_share:
         return f"& {{ {command} }} {path}"
     return f"Invoke-Command -ComputerName {host} -ScriptBlock {{ {command} }} -ArgumentList {path}"

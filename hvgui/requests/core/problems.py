@@ -78,8 +78,7 @@ def held_by(cluster: Cluster, vm: VirtualMachine) -> TaskId | None:
 
 
 def busy_problem(cluster: Cluster, vm: VirtualMachine, task_id: TaskId) -> Problem:
-    """Return the problem that a task uses the VM, with what to do: cancel the task, if that is possible, or wait for
-    it."""
+    """Return the problem that a task uses the VM. The remedy is to wait, or to cancel the task if that is possible."""
     task = cluster.tasks.get(task_id)
     doing = "another operation" if task is None else label(task.phase)
     cancel = ", or cancel the operation" if task is not None and task.can_cancel else ""

@@ -30,8 +30,11 @@ from hvgui.requests.core.problems import (
 
 
 class Request(msgspec.Struct, frozen=True, tag_field="do"):
-    """Something that a person asks of a cluster, as pure data. Its tag is its name in scenarios (`do`), journals and
-    JSON."""
+    """Something that a person asks of a cluster, as pure data.
+
+    Its tag is its name in scenarios (the key `do`), journals and JSON. A subclass implements `check`, and sets
+    `title_text` and `cmdlet` or overrides `title` and `powershell`.
+    """
 
     title_text: ClassVar[str]
     """Its title. `{node}` stands for the name of the node in the field `node`, and so on; see `names`."""
@@ -47,8 +50,7 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
         return in_terms_of(cluster.profile, self.title_text).format_map(self.names(cluster))
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """Return the problems with the request at the moment: blockers and warnings. The engine accepts a request
-        without blockers."""
+        """Return the blockers and warnings that the request has now. The engine accepts one without blockers."""
         raise NotImplementedError
 
     def effects(self, cluster: Cluster) -> Iterable[Effect]:
@@ -119,7 +121,7 @@ def node_names(cluster: Cluster, nodes: Sequence[NodeId], most: int = 6) -> str:
 
 
 class FreeVmRequest(Request, frozen=True):
-    """Requires that the VM exists and no task uses it. Subclasses add their own conditions."""
+    """The base of requests on a VM that must exist and have no task. Subclasses add conditions in `problems_of`."""
 
     vm: VmId
 

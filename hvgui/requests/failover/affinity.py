@@ -59,7 +59,7 @@ class AddAffinityRule(Request, frozen=True, tag="add-affinity-rule"):
         yield from _rule_problems(cluster, self.rule())
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. A new rule has no effect until it is turned on."""
+        """Return the commands that create the rule and turn it on. A new rule has no effect until then."""
         if not capabilities(cluster.profile).features.affinity_rules:
             return _no_rules_comment(cluster)
         return steps(
@@ -249,7 +249,7 @@ def _get_rule(name: str) -> str:
 
 
 def _extra_members(rule: AffinityRule, than: AffinityRule) -> tuple[tuple[VmId, ...], tuple[VolumeId, ...]]:
-    """The members that one rule has and the other one hasn't."""
+    """Return the VMs and the volumes that are in `rule`, but not in `than`."""
     vms = tuple(vm for vm in rule.vms if vm not in than.vms)
     return vms, tuple(volume for volume in rule.volumes if volume not in than.volumes)
 
@@ -257,7 +257,7 @@ def _extra_members(rule: AffinityRule, than: AffinityRule) -> tuple[tuple[VmId, 
 def _member_commands(
     cluster: Cluster, name: str, verb: str, where: str, vms: Iterable[VmId], volumes: Iterable[VolumeId]
 ) -> Iterator[str]:
-    """The commands that add members to a rule, or remove them. A volume is named by its disk in the cluster."""
+    """Yield the commands that add members to a rule, or remove them. A volume is named by its disk in the cluster."""
     groups = quoted_list(role_name(cluster, vm) for vm in vms)
     disks = quoted_list(_disk_name(cluster, volume) for volume in volumes)
     if groups:

@@ -107,7 +107,7 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
             yield Problem("runs-there", text, "Move it to another node first, or keep this node as a possible owner.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. No cmdlet takes an empty list of owners."""
+        """Return the commands that change the owners. No cmdlet takes an empty list, so that is a step by hand."""
         vm = cluster.vms.get(self.vm)
         role = get_role(cluster, self.vm)
         old = SetOwners(self.vm) if vm is None else SetOwners(vm.id, vm.preferred_owners, vm.possible_owners)
@@ -121,22 +121,20 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
             name = role_name(cluster, self.vm)
             step = f"In Failover Cluster Manager, open the properties of {name} and clear its preferred owners."
             commands.append(comment(step))
+        return steps(*commands, *self._possible_owner_commands(cluster, old, role)) or NOTHING
+
+    def _possible_owner_commands(self, cluster: Cluster, old: SetOwners, role: str) -> tuple[str, ...]:
         old_names = old._possible_names(cluster)
         new_names = self._possible_names(cluster)
         added = [name for name in new_names if name not in old_names]
         removed = [name for name in old_names if name not in new_names]
-        if added or removed:
-            # Only the nodes count that the resource of its configuration allows as well.
-            resources = (
-                f"{role} | Get-ClusterResource | Where-Object {{ $_.ResourceType.Name -like 'Virtual Machine*' }}"
-            )
-            others = names_except("($resource | Get-ClusterOwnerNode).OwnerNodes", (*added, *removed))
-            change = (
-                f"$owners = {others} + @({quoted_list(added)})",
-                "$resource | Set-ClusterOwnerNode -Owners $owners",
-            )
-            commands += (f"foreach ($resource in @({resources})) {{", *indented(*change), "}")
-        return steps(*commands) or NOTHING
+        if not added and not removed:
+            return ()
+        # Both resources are changed, because a node only counts if that of the configuration allows it as well.
+        resources = f"{role} | Get-ClusterResource | Where-Object {{ $_.ResourceType.Name -like 'Virtual Machine*' }}"
+        others = names_except("($resource | Get-ClusterOwnerNode).OwnerNodes", (*added, *removed))
+        change = (f"$owners = {others} + @({quoted_list(added)})", "$resource | Set-ClusterOwnerNode -Owners $owners")
+        return (f"foreach ($resource in @({resources})) {{", *indented(*change), "}")
 
     def _possible_names(self, cluster: Cluster) -> list[str]:
         members = (node.id for node in cluster.nodes.values() if node.is_member)
@@ -293,14 +291,12 @@ class SetGroupSet(Request, frozen=True, tag="set-group-set"):
         lookup = f"Get-ClusterGroupSet | {where_name_is(self.name)}"
         before = cluster.group_sets.named(self.name)
         old_startup = {} if before is None else _startup(before)
-        return (
-            steps(
-                *self._member_commands(cluster, before, lookup),
-                setting(f"{lookup} | Set-ClusterGroupSet", changes(old_startup, _startup(self.group_set()))),
-                *self._dependency_commands(before, lookup),
-            )
-            or NOTHING
+        commands = steps(
+            *self._member_commands(cluster, before, lookup),
+            setting(f"{lookup} | Set-ClusterGroupSet", changes(old_startup, _startup(self.group_set()))),
+            *self._dependency_commands(before, lookup),
         )
+        return commands or NOTHING
 
     def _member_commands(self, cluster: Cluster, before: GroupSet | None, lookup: str) -> Iterator[str]:
         """Yield the commands that create the set or change its VMs. `before` is None for a new set."""
@@ -373,8 +369,7 @@ class RemoveGroupSet(Request, frozen=True, tag="remove-group-set"):
 
 
 def with_set(sets: GroupSets, one: GroupSet) -> GroupSets:
-    """Return all sets with this one added or replaced. Its VMs leave the other sets, because a VM is in one set
-    only."""
+    """Return all sets with one added or replaced. Its VMs leave the other sets, because a VM is in one set only."""
     others = {
         other.name.casefold(): replace(other, vms=tuple(vm for vm in other.vms if vm not in one.vms))
         for other in sets.sets

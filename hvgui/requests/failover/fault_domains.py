@@ -50,7 +50,7 @@ class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
         return problems or _rack_problems(others, self.site, self.rack) or self._chassis_problems(others)
 
     def _chassis_problems(self, others: Sequence[Node]) -> tuple[Problem, ...]:
-        """Blades in one chassis share its rack and site."""
+        """Check that the chassis isn't in another rack or site already."""
         beside = (other for other in others if self.chassis and other.chassis == self.chassis)
         elsewhere = next((other for other in beside if (other.site, other.rack) != (self.site, self.rack)), None)
         if elsewhere is None:

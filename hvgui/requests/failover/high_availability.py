@@ -52,7 +52,7 @@ class MakeHighlyAvailable(FreeVmRequest, frozen=True, tag="make-highly-available
             yield warning("bound-device", text, "Remove the device.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The ID tells VMs of the same name apart."""
+        """Return the command that adds the role. It names the VM by its ID where possible, because names can repeat."""
         name = quoted(vm_name(cluster, self.vm))
         if not is_2012(cluster):
             return f"Add-ClusterVirtualMachineRole -VMName {name}"

@@ -167,9 +167,9 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
         model = self.quorum_model
         if model is best or (best.has_witness and model in (QuorumModel.NODE_AND_SHARE, QuorumModel.NODE_AND_CLOUD)):
             return
-        lost = survivable_losses(model, nodes, witness_up=True) or 0
-        ability = f"can sustain the failure of {lost} {'node' if lost == 1 else 'nodes'}"
-        if not lost:
+        survivable = survivable_losses(model, nodes, witness_up=True) or 0
+        ability = f"can sustain the failure of {survivable} {'node' if survivable == 1 else 'nodes'}"
+        if not survivable:
             ability = "can't sustain the failure of a node"
         yield warning(
             "not-recommended",
@@ -177,7 +177,7 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
         )
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. 2012 R2 gave the parameters other names."""
+        """Return the `Set-ClusterQuorum` command, whose parameters have other names since 2012 R2."""
         if self.quorum_model is QuorumModel.NODE_AND_CLOUD and not cluster.profile.failures.cloud_witness:
             return comment(f"Windows Server {cluster.profile.title} has no cloud witness.")
         if self.quorum_model is QuorumModel.NODE_AND_CLOUD:
@@ -197,25 +197,25 @@ class SetHeartbeat(Request, frozen=True, tag="set-heartbeat"):
     heartbeat: HeartbeatSettings
 
     def title(self, cluster: Cluster) -> str:
-        beat = self.heartbeat
+        heartbeat = self.heartbeat
         return (
-            f"Set the heartbeat interval to {beat.same_subnet_delay_ms} ms and the threshold to "
-            f"{beat.same_subnet_threshold}"
+            f"Set the heartbeat interval to {heartbeat.same_subnet_delay_ms} ms and the threshold to "
+            f"{heartbeat.same_subnet_threshold}"
         )
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         ranges = ranges_of(cluster.profile)
-        beat = self.heartbeat
+        heartbeat = self.heartbeat
         name = cluster.profile.title
         settings = [
-            ("delay on the same subnet", beat.same_subnet_delay_ms, ranges.delay_ms, " ms"),
-            ("delay across subnets", beat.cross_subnet_delay_ms, ranges.cross_delay_ms, " ms"),
-            ("threshold on the same subnet", beat.same_subnet_threshold, ranges.threshold, ""),
-            ("threshold across subnets", beat.cross_subnet_threshold, ranges.threshold, ""),
+            ("delay on the same subnet", heartbeat.same_subnet_delay_ms, ranges.delay_ms, " ms"),
+            ("delay across subnets", heartbeat.cross_subnet_delay_ms, ranges.cross_delay_ms, " ms"),
+            ("threshold on the same subnet", heartbeat.same_subnet_threshold, ranges.threshold, ""),
+            ("threshold across subnets", heartbeat.cross_subnet_threshold, ranges.threshold, ""),
         ]
         if cluster.profile.failures.preferred_site:
-            settings.append(("delay across sites", beat.cross_site_delay_ms, ranges.cross_delay_ms, " ms"))
-            settings.append(("threshold across sites", beat.cross_site_threshold, ranges.threshold, ""))
+            settings.append(("delay across sites", heartbeat.cross_site_delay_ms, ranges.cross_delay_ms, " ms"))
+            settings.append(("threshold across sites", heartbeat.cross_site_threshold, ranges.threshold, ""))
         problems = []
         for title, value, (low, high), unit in settings:
             if not low <= value <= high:
@@ -224,8 +224,10 @@ class SetHeartbeat(Request, frozen=True, tag="set-heartbeat"):
         return tuple(problems)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The history of a route should be twice as long as the largest threshold, so that it
-        shows why a node was removed."""
+        """Return the commands that set the changed values.
+
+        The history of a route is made twice as long as the largest threshold, so that it shows why a node was removed.
+        """
         new = _heartbeat_properties(cluster, self.heartbeat)
         values = changes(_heartbeat_properties(cluster, cluster.heartbeat), new)
         commands = list(assignments("(Get-Cluster)", values))
@@ -236,16 +238,16 @@ class SetHeartbeat(Request, frozen=True, tag="set-heartbeat"):
         return steps(*commands) or NOTHING
 
 
-def _heartbeat_properties(cluster: Cluster, beat: HeartbeatSettings) -> dict[str, int]:
+def _heartbeat_properties(cluster: Cluster, heartbeat: HeartbeatSettings) -> dict[str, int]:
     properties = {
-        "SameSubnetDelay": beat.same_subnet_delay_ms,
-        "SameSubnetThreshold": beat.same_subnet_threshold,
-        "CrossSubnetDelay": beat.cross_subnet_delay_ms,
-        "CrossSubnetThreshold": beat.cross_subnet_threshold,
+        "SameSubnetDelay": heartbeat.same_subnet_delay_ms,
+        "SameSubnetThreshold": heartbeat.same_subnet_threshold,
+        "CrossSubnetDelay": heartbeat.cross_subnet_delay_ms,
+        "CrossSubnetThreshold": heartbeat.cross_subnet_threshold,
     }
     if cluster.profile.failures.preferred_site:
-        properties["CrossSiteDelay"] = beat.cross_site_delay_ms
-        properties["CrossSiteThreshold"] = beat.cross_site_threshold
+        properties["CrossSiteDelay"] = heartbeat.cross_site_delay_ms
+        properties["CrossSiteThreshold"] = heartbeat.cross_site_threshold
     return properties
 
 
@@ -283,8 +285,10 @@ class SetNodeVote(NodeRequest, frozen=True, tag="set-node-vote"):
 
 
 class ForceQuorum(NodeRequest, frozen=True, tag="force-quorum"):
-    """Force a node to start without quorum (`net start clussvc /fq`). Together with the nodes that it can communicate
-    with, it forms the cluster."""
+    """Force a node to start without quorum (`net start clussvc /fq`).
+
+    It forms the cluster together with the nodes that it can communicate with.
+    """
 
     title_text = "Force {node} to start without quorum"
 

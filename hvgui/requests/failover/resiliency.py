@@ -119,9 +119,8 @@ class SetVmResiliency(Request, frozen=True, tag="set-vm-resiliency"):
         vm = cluster.vms.get(self.vm)
         if vm is not None and vm.highly_available and self.resiliency_seconds not in (None, vm.resiliency_seconds):
             commands.append(f"({get_role(cluster, self.vm)}).ResiliencyPeriod = {self.resiliency_seconds:.0f}")
-        if self.storage_pause_seconds is not None and (
-            vm is None or self.storage_pause_seconds != vm.storage_pause_seconds
-        ):
+        is_pause_unchanged = vm is not None and self.storage_pause_seconds == vm.storage_pause_seconds
+        if self.storage_pause_seconds is not None and not is_pause_unchanged:
             minutes = round(self.storage_pause_seconds / MINUTE_SECONDS)
             action = f"Pause -AutomaticCriticalErrorActionTimeout {minutes}" if minutes else "None"
             commands.append(f"{get_vm(cluster, self.vm)} | Set-VM -AutomaticCriticalErrorAction {action}")

@@ -20,8 +20,10 @@ def allowed_failovers(cluster: Cluster, vm: VirtualMachine) -> int:
 
 
 def has_no_failover_left(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether a VM is left failed instead of restarting on another node. Its record only has the failovers that
-    still count."""
+    """Return whether a VM is left failed instead of restarting on another node.
+
+    No clock is needed, because the VM's record only has the failovers that still count.
+    """
     if not vm.failed_over_ns:
         return vm.failover.most_failures == 0
     return len(vm.failed_over_ns) >= allowed_failovers(cluster, vm)

@@ -1,8 +1,11 @@
 """N-1 capacity: whether the clustered VMs restart after the failure of nodes, SANs or the witness.
 
-`restarts_after` gives the answer by taking the steps of the failover on a copy. That is slow, so sums of memory and
-processors are compared first, and decide wherever the placement can't matter. `FailureVerdicts` adds the load, the
-side effects and what isn't known.
+`SpareCapacity.without` is the entry point. `restarts_after` gives the answer by taking the steps of the failover on a
+copy. That is slow, so sums of memory and processors are compared first, and decide wherever the placement can't matter.
+`FailureVerdicts` adds the load, the side effects and what isn't known.
+
+The *needs* of VMs and the *room* of nodes are arrays with a row for each, and three columns: memory in bytes, virtual
+processors, and the number of VMs.
 """
 
 from __future__ import annotations
@@ -42,12 +45,16 @@ from hvgui.requests.failover_rules.rooms import Rooms
 MAX_PLACED = 2_000
 """Attempts to place a VM for one question. Losses that need more are unknown, which keeps it quick."""
 _PLENTY_BYTES = 2**60
+"""More memory than any VM needs, to check a node for everything except its memory."""
 _Numbers = NDArray[np.float64]
 
 
 class LossResult(msgspec.Struct, frozen=True):
-    """Whether all running clustered VMs would run again after a loss, with their networks, and all volumes of a
-    pool would stay online."""
+    """The outcome of a loss of nodes or storage.
+
+    The answer is yes if all running clustered VMs would run again, with their networks, and all volumes of a pool would
+    stay online.
+    """
 
     answer: Answer
     why: str = ""
@@ -59,8 +66,10 @@ class LossResult(msgspec.Struct, frozen=True):
     effort: int = 0
     """The work that it took, in placements of one VM."""
     offline: dict[VmId, str] = {}
-    """The clustered VMs that stay offline, each with a sentence on why. Only `SpareCapacity.in_detail` always fills
-    this and the following fields."""
+    """The clustered VMs that stay offline, each with a sentence on why.
+
+    Only `SpareCapacity.in_detail` always fills this and the following fields.
+    """
     restarts: dict[VmId, NodeId] = {}
     """Where each VM that failed or was stopped runs again."""
     stopped: dict[VmId, VmId] = {}
@@ -109,8 +118,10 @@ def _totals_fit(count: _Numbers | int, largest: _Numbers, total: _Numbers, room:
     room = np.maximum(room, 0.0)
     vm_sizes = largest[..., np.newaxis, :]
     together = total[..., np.newaxis, :]
+    # Either test is enough. The first: the nodes have room for as many VMs of the largest size as there are VMs.
     places = np.floor(room / np.maximum(vm_sizes, 1.0)).min(axis=-1).sum(axis=-1)
-    # A VM only finds no node if the others have left less than its size on each one. That's easiest for the largest.
+    # The second: a VM only finds no node if the others have left less than its size on each one, which takes at least
+    # `to_fill` of memory. That is easiest for the largest VM. Only nodes whose other resources can't run out count.
     is_able = (room[..., 1:] >= together[..., 1:]).all(axis=-1)
     to_fill = (np.maximum(room[..., 0] - vm_sizes[..., 0] + 1.0, 0.0) * is_able).sum(axis=-1)
     fit: NDArray[np.bool_] = (places >= count) | (total[..., 0] - largest[..., 0] < to_fill)
@@ -179,14 +190,13 @@ class SpareCapacity:
         The answer is unknown if it takes placing more than `max_effort` VMs.
         """
         left = self._cluster_after_loss(nodes, sans, witness=witness)
-        return self._quorum_or_storage_loss(left, nodes, sans) or self._capacity(
-            left, nodes, min(max_effort, self._max_effort)
-        )
+        effort_limit = min(max_effort, self._max_effort)
+        return self._quorum_or_storage_loss(left, nodes, sans) or self._capacity(left, nodes, effort_limit)
 
     def without_quorum_or_storage(
         self, nodes: Collection[NodeId], sans: Collection[SanId] = (), *, witness: bool = False
     ) -> LossResult | None:
-        """Return the same if the loss costs quorum or storage, which no placement changes. Otherwise None."""
+        """Return the result of `without` if the loss costs quorum or storage, which no placement changes, or None."""
         return self._quorum_or_storage_loss(self._cluster_after_loss(nodes, sans, witness=witness), nodes, sans)
 
     def result_for(self, reason: Reason) -> LossResult:
@@ -196,8 +206,10 @@ class SpareCapacity:
     def in_detail(
         self, nodes: Collection[NodeId], sans: Collection[SanId] = (), *, witness: bool = False
     ) -> LossResult:
-        """Return the same as `without`, with what happens to each VM. That takes longer, and isn't limited by
-        `MAX_PLACED`. If the answer is unknown, so are the details."""
+        """Return the result of `without`, with what happens to each VM.
+
+        That takes longer, and isn't limited by `MAX_PLACED`. If the answer is unknown, so are the details.
+        """
         cluster = self.cluster
         left = self._cluster_after_loss(nodes, sans, witness=witness)
         result = self._quorum_or_storage_loss(left, nodes, sans)
@@ -254,7 +266,7 @@ class SpareCapacity:
         return None
 
     def _capacity(self, left: Cluster, nodes: Collection[NodeId], max_effort: int | None) -> LossResult:
-        """`max_effort` None: follow every VM, also where totals have the answer."""
+        """Return whether the other nodes can host the VMs. Without `max_effort`, every VM is placed in detail."""
         vms = _running(left, chain.from_iterable(map(left.vms_on, nodes)))
         stays_off = Priority.NO_AUTO_START
         if manual := tuple([vm.id for vm in vms if vm.priority is stays_off]):
@@ -348,8 +360,10 @@ class SpareCapacity:
         return None
 
     def has_room_without(self, node: NodeId) -> bool:
-        """Return whether the other nodes restart the VMs of a node without stopping others. Unlike `without`, this
-        leaves out what no capacity can change: quorum, the pool, and VMs that may not restart."""
+        """Return whether the other nodes restart the VMs of a node without stopping others.
+
+        Unlike `without`, this leaves out what no capacity can change: quorum, the pool, and VMs that may not restart.
+        """
         vms = [vm for vm in self.failing_over_from(node) if vm.priority is not Priority.NO_AUTO_START]
         loss = self._result_by_totals(vms, (node,))
         if loss is None:
@@ -392,7 +406,7 @@ class SpareCapacity:
 
     def needs_of(self, vms: Sequence[VirtualMachine]) -> tuple[_Numbers, int]:
         """Return what VMs need to restart, in the columns of `room`, and a bit mask of the `hosts` that accept all."""
-        host_mask = -1
+        host_mask = -1  # all bits set
         for vm in vms:
             host_mask &= self.hosts_of(vm)
         return self.sizes_of(vms), host_mask

@@ -46,8 +46,10 @@ def place(
     absent: Collection[NodeId] = (),
     rooms: PlainRooms | None = None,
 ) -> Placement:
-    """Return the node for VMs that move together. `absent`: nodes that are just missing heartbeats. `rooms`: shared by
-    all groups that are placed at the same moment."""
+    """Return the node for a group of VMs that move together, or why there is none.
+
+    `absent`: nodes that are just missing heartbeats. `rooms`: shared by all groups that are placed at the same moment.
+    """
     rooms = Rooms(cluster) if rooms is None else rooms
     first = group[0]
     for vm in group:
@@ -188,21 +190,27 @@ def moving_group(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualMachine, 
 
 
 def largest_part(
-    cluster: Cluster, group: list[VirtualMachine], of_whole: Placement, absent: Collection[NodeId], rooms: PlainRooms
+    cluster: Cluster,
+    group: list[VirtualMachine],
+    group_placement: Placement,
+    absent: Collection[NodeId],
+    rooms: PlainRooms,
 ) -> tuple[list[VirtualMachine], Placement]:
-    """Return the most important VMs of a group that is too large for every node, and the node that can host them. For
-    other groups, return the whole group and `of_whole`, its placement without a node."""
+    """Return the most important VMs of a group that is too large for every node, and the node that can host them.
+
+    For any other group, this returns the whole group and `group_placement`, which is its placement without a node.
+    """
     largest_bytes = max(node.memory_for_vms_bytes for node in cluster.nodes.values())
     if sum(vm.memory_bytes for vm in group) <= largest_bytes:
-        return group, of_whole  # A node may still get enough capacity for all of them.
+        return group, group_placement  # A node may still get enough capacity for all of them.
     if place(cluster, group[:1], absent, rooms).node is None:
-        return group, of_whole  # Every part contains the VM whose turn it is.
+        return group, group_placement  # Every part contains the VM whose turn it is.
     ranked = by_importance(group)
     for count in range(len(ranked) - 1, 0, -1):
         placement = place(cluster, ranked[:count], absent, rooms)
         if placement.node is not None:
             return ranked[:count], placement
-    return group, of_whole
+    return group, group_placement
 
 
 def by_importance(group: Sequence[VirtualMachine]) -> list[VirtualMachine]:

@@ -1,6 +1,7 @@
 """Preemption: which VMs of lower priority are saved so that a failed VM finds a node, from 2012 on.
 
-The failover and its prediction (`restarts`) both decide with this.
+The failover and its prediction (`restarts`) both decide with this. A VM that is saved is a *victim*, and the failed VM
+that it makes room for is its *receiver*.
 """
 
 from __future__ import annotations
@@ -10,6 +11,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Collection, Iterable, Sequence
 from functools import partial
 from itertools import takewhile
+from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
@@ -35,6 +37,15 @@ class RoomOutcome(enum.Enum):
     NO_ROOM = enum.auto()
 
 
+class _Promises(NamedTuple):
+    """What the saves in progress on one node are meant for."""
+
+    reserved_bytes: int
+    """The free memory that their receivers need in addition. Negative if the victims free more than is needed."""
+    unneeded_victims: list[VmId]
+    """The victims whose receivers have since been placed elsewhere."""
+
+
 class RoomMaking(ABC):
     """Decides which VMs are saved for others during one round of placement.
 
@@ -53,7 +64,7 @@ class RoomMaking(ABC):
         """The VMs that are being saved on each node."""
         self._awaited_on: dict[VmId, set[NodeId]] = {}
         """The nodes on which VMs are being saved for a VM."""
-        self._promised: dict[NodeId, tuple[int, list[VmId]]] = {}
+        self._promised: dict[NodeId, _Promises] = {}
         self._candidates_by_node: dict[NodeId, list[VirtualMachine]] = {}
         self._running: dict[NodeId, list[VirtualMachine]] = {}
         self._preemptable_bytes: dict[NodeId, dict[Priority, int]] = {}
@@ -79,11 +90,13 @@ class RoomMaking(ABC):
 
         Memory that is still in use needs no reservation.
         """
-        self._rooms.hold({node: max(0, self._promised_on(node)[0]) for node in self._victims_by_node})
+        self._rooms.hold({node: max(0, self._promised_on(node).reserved_bytes) for node in self._victims_by_node})
 
     def room_bytes_by_priority(self, nodes: Iterable[NodeId]) -> dict[Priority, int]:
-        """Return the most memory that a waiting VM of each priority might get on one of these nodes: what is free, and
-        what other VMs there would release or be saved for."""
+        """Return the most memory that a waiting VM of each priority might get on one of these nodes.
+
+        That is what is free, and what other VMs there would release or be saved for.
+        """
         cluster, rooms = self._cluster, self._rooms
         most_bytes = dict.fromkeys(_PRIORITIES, 0)
         # A failed node frees all its memory with its last VM, but no VM can use it.
@@ -123,7 +136,7 @@ class RoomMaking(ABC):
         if best is None:
             return False
         node, victims = best
-        for victim_id in (*self._promised_on(node)[1], *(victim.id for victim in victims)):
+        for victim_id in (*self._promised_on(node).unneeded_victims, *(victim.id for victim in victims)):
             self._preempted[victim_id] = vm.id
             self._record_victim(victim_id, vm.id)
         for victim in victims:
@@ -142,14 +155,12 @@ class RoomMaking(ABC):
         self._awaited_on.setdefault(receiver, set()).add(node)
         self._promised.pop(node, None)
 
-    def _promised_on(self, node: NodeId) -> tuple[int, list[VmId]]:
-        """Return the node's free memory that is promised to waiting VMs, and the VMs being preempted there for VMs
-        that have since been placed elsewhere."""
+    def _promised_on(self, node: NodeId) -> _Promises:
         if node not in self._promised:
             self._promised[node] = self._count_promises(node)
         return self._promised[node]
 
-    def _count_promises(self, node: NodeId) -> tuple[int, list[VmId]]:
+    def _count_promises(self, node: NodeId) -> _Promises:
         vms = self._cluster.vms
         promised_bytes = 0
         waiting: set[VmId] = set()
@@ -164,7 +175,7 @@ class RoomMaking(ABC):
                 promised_bytes += vms[receiver].memory_bytes
             else:
                 unneeded_victims.append(victim)
-        return promised_bytes, unneeded_victims
+        return _Promises(promised_bytes, unneeded_victims)
 
     def _best_node(self, vm: VirtualMachine, *, only_at_home: bool) -> tuple[NodeId, list[VirtualMachine]] | None:
         """Return the first node that requires preempting only the lowest-priority VMs possible, and those VMs."""
@@ -183,10 +194,9 @@ class RoomMaking(ABC):
                 continue
             # Saving other VMs may free more than the VM that they are saved for needs. This VM can use the rest.
             lacks_bytes = vm.memory_bytes - rooms.free_bytes(node) + min(0, promised_bytes)
-            victims = _choose_victims(
-                cluster, vm, takewhile(partial(_is_below, best_priority), preemptable), lacks_bytes
-            )
-            is_coming = lacks_bytes <= 0 and bool(unneeded_victims)
+            lower_vms = takewhile(partial(_is_below, best_priority), preemptable)
+            victims = _choose_victims(cluster, vm, lower_vms, lacks_bytes)
+            is_coming = lacks_bytes <= 0 and bool(unneeded_victims)  # Saves in progress will free enough.
             if (victims or is_coming) and not refusal_of(cluster, (vm,), node, max(lacks_bytes, vm.memory_bytes)):
                 best = (node, victims)
                 best_priority = victims[-1].priority if victims else 0

@@ -140,7 +140,9 @@ class _FailoverOnCopy:
         self._waiting: dict[VmId, None] = {}
         """The VMs that the cluster is trying to start. The last reason of each is in `offline`."""
         self._unexamined: dict[VmId, None] = {}
+        """The waiting VMs that are to be tried in the next round of placement."""
         self._freed: dict[NodeId, None] = {}
+        """The nodes that have gained room since the last round."""
         self._preempted: dict[VmId, VmId] = {}
         self._set_of = {vm: group_set for group_set in cluster.group_sets.sets for vm in group_set.vms}
         self._started_seconds: dict[VmId, tuple[float, float]] = {}
@@ -265,15 +267,15 @@ class _FailoverOnCopy:
             self._effort += len(worth_trying) + len(cluster.vms) // _SCANNED_PER_PLACEMENT
         seen = set[VmId]()
         depths = dict[str, int]()
-        for vm in sorted(
-            worth_trying, key=lambda vm: (self._set_depth(self._set_of.get(vm.id), depths), -vm.priority, vm.id)
-        ):
+        worth_trying.sort(key=lambda vm: (self._set_depth(self._set_of.get(vm.id), depths), -vm.priority, vm.id))
+        for vm in worth_trying:
             if vm.id in self._waiting and vm.id not in seen and not self._waits_for_sets(vm):
                 group = moving_group(cluster, cluster.vms[vm.id])
                 seen.update(member.id for member in group)
                 self._place_group(group, rooms, saving)
 
     def _place_group(self, group: Sequence[VirtualMachine], rooms: Rooms, saving: RoomMaking) -> None:
+        """Restart VMs that need the same node, or let them wait. The engine's `failover` does the same."""
         cluster = self._cluster
         for vm in group:
             if vm.priority is Priority.NO_AUTO_START and not vm.starts_again:
@@ -282,21 +284,21 @@ class _FailoverOnCopy:
                 )
                 self._reassign(cluster.vms[vm.id])
                 rooms.reread(vm.owner)
-        going = [cluster.vms[vm.id] for vm in group if cluster.vms[vm.id].is_awaited]
-        if not going:
+        starting = [cluster.vms[vm.id] for vm in group if cluster.vms[vm.id].is_awaited]
+        if not starting:
             return
-        placement = place(cluster, going, (), rooms)
-        if placement.node is None and len(going) > 1:
-            ranked = by_importance(going)
+        placement = place(cluster, starting, (), rooms)
+        if placement.node is None and len(starting) > 1:
+            ranked = by_importance(starting)
             group_placement = placement
-            going, placement = largest_part(cluster, going, placement, (), rooms)
-            for vm in ranked[len(going) :]:
+            starting, placement = largest_part(cluster, starting, placement, (), rooms)
+            for vm in ranked[len(starting) :]:
                 self._result.offline[vm.id] = reason_for(vm, group_placement)
-        for vm in going:
+        for vm in starting:
             if vm.id != group[0].id and self._waits_for_sets(vm):
                 continue
             if placement.node is None:
-                self._wait_for_node(vm, reason_for(vm, placement), saving if len(going) == 1 else None)
+                self._wait_for_node(vm, reason_for(vm, placement), saving if len(starting) == 1 else None)
                 continue
             if placement.node == vm.owner:
                 self._begin_failover(vm, placement.node)
@@ -346,10 +348,9 @@ class _FailoverOnCopy:
         due_seconds = 0.0
         if group_set is not None:
             for earlier in self._cluster.group_sets.before_set(group_set):
-                moment = 0 if earlier.startup is StartupSetting.DELAY else 1
-                starts = [
-                    self._started_seconds[other][moment] for other in earlier.vms if other in self._started_seconds
-                ]
+                # A set counts as started when its VMs begin to boot, or only when they run.
+                times = (self._started_seconds[other] for other in earlier.vms if other in self._started_seconds)
+                starts = [boots if earlier.startup is StartupSetting.DELAY else runs for boots, runs in times]
                 if any(other in self._held_back for other in earlier.vms):
                     starts.append(self._now_seconds + 1.0)
                 if starts:

@@ -122,6 +122,7 @@ class PlainRooms:
         with_this_disk = msgspec.structs.replace(vm, disks=(disk,), dvd=None, local_files=())
         working = (node.id for node in cluster.nodes.values() if node.is_up)
         lacks_access = (bool(blockers(storage_problems(cluster, with_this_disk, node))) for node in working)
+        # Out of reach for all working nodes, if there is at least one.
         return next(lacks_access, False) and all(lacks_access)
 
     # VMs that no node can host

@@ -32,10 +32,10 @@ _WEEK_SECONDS = WEEK_HOURS * HOUR_SECONDS
 
 
 class _Demand(NamedTuple):
-    """What the running VMs of a node want: a row of processors, and one of bytes."""
+    """The hourly demand of a node's running VMs: of the clustered ones, and of all. See `UsualPeak.wanted`."""
 
     clustered: _Hours
-    of_all: _Hours
+    total: _Hours
 
 
 def has_real_loads(cluster: Cluster) -> bool:
@@ -79,16 +79,16 @@ class UsualPeak:
             running = [vm for vm in map(cluster.vms.__getitem__, cluster.vms_on(node)) if vm.assigned_bytes]
             clustered = self.wanted([vm for vm in running if vm.highly_available])
             unclustered = [vm for vm in running if not vm.highly_available]
-            of_all = clustered
+            total = clustered
             if unclustered:
-                of_all = clustered + self.wanted(unclustered)
-            self._demands[node] = _Demand(clustered, of_all)
+                total = clustered + self.wanted(unclustered)
+            self._demands[node] = _Demand(clustered, total)
         return self._demands[node]
 
     @cached_property
     def _host_demands(self) -> _Hours:
         """Return what the VMs of each host want."""
-        return np.array([self.demand_on(node).of_all for node in self._hosts])
+        return np.array([self.demand_on(node).total for node in self._hosts])
 
     @cached_property
     def _capacity(self) -> NDArray[np.float64]:
@@ -213,8 +213,9 @@ def _column(values: Sequence[float]) -> NDArray[np.float64]:
 
 
 def _forget_old_curves(vm_count: int) -> None:
-    """Each full reading of a followed cluster has new curves, and the old ones would add up to some 200 MB.
+    """Empty the cache of `hourly` when it has grown too large for the cluster.
 
+    Each full reading of a followed cluster has new curves, and the old ones would add up to some 200 MB.
     The largest cluster so far sets the limit, because forecasts come in between with small copies of it.
     """
     _CurveCache.limit = max(_CurveCache.limit, _CACHED_CURVES_PER_VM * vm_count)
@@ -223,6 +224,8 @@ def _forget_old_curves(vm_count: int) -> None:
 
 
 class _CurveCache:
+    """Holds the size at which the cache of `hourly` is emptied."""
+
     limit = 256
 
 

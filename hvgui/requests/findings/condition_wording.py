@@ -1,4 +1,7 @@
-"""What Health says about each dormant condition. `conditions.py` fills in the names and amounts."""
+"""The texts of Health's findings on dormant conditions. `conditions.py` fills in the names and amounts.
+
+A dormant condition is a fault that was read from a real cluster and does no harm yet, such as a pending restart.
+"""
 
 from __future__ import annotations
 
@@ -11,7 +14,7 @@ from hvgui.requests.health.report import HealthSeverity, Urgency
 
 
 class Each(enum.Enum):
-    """What gets a finding of its own."""
+    """What gets a finding of its own: the whole cluster, each node, or each part, such as a service or a switch."""
 
     CLUSTER = enum.auto()
     NODE = enum.auto()

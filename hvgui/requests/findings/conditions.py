@@ -1,4 +1,7 @@
-"""Findings on the dormant conditions that were read from a cluster. Objects with the same cause share a finding."""
+"""Findings on dormant conditions: faults that were read from a real cluster, and do no harm yet.
+
+Objects with the same cause share a finding. The texts are in `condition_wording.py`.
+"""
 
 from __future__ import annotations
 
@@ -55,7 +58,7 @@ def still_applies(cluster: Cluster, fault: ReportedFault) -> bool:
         return False
     if fault.kind not in OF_VOLUMES:
         return True
-    volume = next((volume for volume in cluster.volumes.values() if volume.name == fault.part), None)
+    volume = _volume_of(cluster, fault)
     if volume is not None and node is not None and fault.kind is BadState.VOLUME_NOT_CONNECTED:
         return node.id not in (cluster.luns[volume.lun].paths or cluster.nodes)
     return volume is not None
@@ -114,29 +117,15 @@ def _leaves_one_connection(cluster: Cluster, fault: ReportedFault) -> bool:
 
 def condition_finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> HealthFinding:
     """Return the finding on faults with one cause."""
-    name = _cause_name(faults[0])
     first = faults[0]
-    wording = CONDITIONS[faults[0].kind]
+    name = _cause_name(first)
+    wording = CONDITIONS[first.kind]
     names = {fault.name for fault in faults}
     parts = list(dict.fromkeys(fault.part for fault in faults))
     nodes = [of_node(node) for node in cluster.nodes.values() if node.name in names]
     vms = of_vms(cluster, (fault.vm for fault in faults if fault.vm is not None))
     volumes = [of_volume(volume) for volume in cluster.volumes.values() if volume.name in parts]
-    who = [thing.name for thing in (*nodes, *vms)]
-    placeholders = {
-        "who": list_names(who),
-        "has": plural(len(who), "has", "have"),
-        "is": plural(len(who), "is", "are"),
-        "parts": list_names([SERVICES.get(part.lower(), part) for part in parts]),
-        "reason": first.state or "The inventory doesn't give its reason.",
-        "bytes": format_bytes(first.amount),
-        "duration": format_seconds(max(fault.amount for fault in faults)),
-        "paths": count_of(first.amount, "path"),
-        "lun": f"the LUN {first.part}",
-        "usual": f"{first.usual_amount:,}",
-        "connections": count_of(first.amount, "connection"),
-        "adapters": count_of(min(fault.amount for fault in faults), "working adapter"),
-    }
+    placeholders = _placeholders(faults, [health_object.name for health_object in (*nodes, *vms)], parts)
     exposed = {NodeId(node.id) for node in nodes} if first.kind in _LOST_REDUNDANCY_STATES else ()
     at_risk = sum(cluster.vms[vm].is_running for node in exposed for vm in cluster.vms_on(node))
     key = first.kind.finding_kind
@@ -157,6 +146,25 @@ def condition_finding(cluster: Cluster, faults: Sequence[ReportedFault]) -> Heal
         explains=wording.explains,
         endangers_instead=() if all(map(is_harmless, faults)) else None,
     )
+
+
+def _placeholders(faults: Sequence[ReportedFault], who: list[str], parts: list[str]) -> dict[str, str]:
+    """Return the values for the texts of a finding. `who`: the names of its nodes and VMs."""
+    first = faults[0]
+    return {
+        "who": list_names(who),
+        "has": plural(len(who), "has", "have"),
+        "is": plural(len(who), "is", "are"),
+        "parts": list_names([SERVICES.get(part.lower(), part) for part in parts]),
+        "reason": first.state or "The inventory doesn't give its reason.",
+        "bytes": format_bytes(first.amount),
+        "duration": format_seconds(max(fault.amount for fault in faults)),
+        "paths": count_of(first.amount, "path"),
+        "lun": f"the LUN {first.part}",
+        "usual": f"{first.usual_amount:,}",
+        "connections": count_of(first.amount, "connection"),
+        "adapters": count_of(min(fault.amount for fault in faults), "working adapter"),
+    }
 
 
 def _is_critical(cluster: Cluster, fault: ReportedFault) -> bool:

@@ -26,14 +26,16 @@ def weak_drive_findings(cluster: Cluster, _effect: Effect) -> Iterator[HealthFin
 
 def weak_drive(cluster: Cluster, drive: Drive, repair_seconds: float | None = None) -> HealthFinding:
     """Return the finding on a drive with a warning. `repair_seconds`: from a trial of its failure."""
-    key = (drive.key,)
+    this_drive = (drive.key,)
     others = (node for node in cluster.nodes.values() if node.is_up and node.id != drive.node)
-    with_node = next((luns for node in others if (luns := offline_without(cluster, (node.id,), key))), ())
-    if luns := offline_without(cluster, (), key):
+    offline_with_node = next(
+        (luns for node in others if (luns := offline_without(cluster, (node.id,), this_drive))), ()
+    )
+    if luns := offline_without(cluster, (), this_drive):
         consequence = f"If it fails, {go_offline(cluster, luns)}."
-    elif with_node:
-        consequence = f"If it fails while another node is down, {go_offline(cluster, with_node)}."
-    elif not drive.is_cache and not has_room_for_repair(cluster.pool, without=key):
+    elif offline_with_node:
+        consequence = f"If it fails while another node is down, {go_offline(cluster, offline_with_node)}."
+    elif not drive.is_cache and not has_room_for_repair(cluster.pool, without=this_drive):
         consequence = "If it fails, the volumes stay degraded until it's replaced."
     else:
         how_long = f"for {about(repair_seconds)}" if repair_seconds else "until it's rebuilt"

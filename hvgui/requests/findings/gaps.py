@@ -1,4 +1,4 @@
-"""The finding on a fact that wasn't read, or on a fault whose effect the lab can't tell."""
+"""The findings on gaps: facts that weren't read from a real cluster, and faults whose effect the lab can't tell."""
 
 from __future__ import annotations
 

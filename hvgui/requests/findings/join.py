@@ -1,6 +1,7 @@
 """Warns of the Health findings that endanger a request, by matching them with the request's effects.
 
 Only the objects of the request are looked at, so the work doesn't grow with the cluster. A finding that was accepted
+`with_findings` is the entry point. An `Effect` is one thing that a request does, such as starting some VMs on a node.
 warns too: living with a risk doesn't make an action safe.
 """
 
@@ -55,6 +56,7 @@ _MAX_OF_A_KIND = 2
 
 
 def _by_action(finders: dict[Finder, tuple[str, ...]]) -> dict[RequestAction, list[Finder]]:
+    """Return the finders to ask about each action."""
     by_action: dict[RequestAction, list[Finder]] = {action: [] for action in RequestAction}
     for finder, kinds in finders.items():
         for action in {action for kind in kinds for action in CHECK_OF_KIND[kind].endangers}:

@@ -47,7 +47,7 @@ def _stops_on(cluster: Cluster, vm: VirtualMachine, effect: Effect) -> bool:
 def _findings_on_certificate(
     cluster: Cluster, vms: Sequence[VirtualMachine], replication: Replication
 ) -> Iterator[HealthFinding]:
-    """`vms` all sign in with the certificate of this replication."""
+    """Yield the findings on one certificate: that nodes lack it, and that it expires. All `vms` sign in with it."""
     vm_names = some_vms(cluster, [vm.id for vm in vms])
     objects = tuple(map(of_vm, vms))
     details = (f"Its thumbprint is {replication.thumbprint}.",)

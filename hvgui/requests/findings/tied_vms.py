@@ -1,4 +1,7 @@
-"""Findings on clustered VMs that other nodes can't run. `stays_offline`: whether the VM does if its node fails."""
+"""Findings on clustered VMs that are tied to their node, because other nodes can't run them.
+
+The parameter `stays_offline` says whether the VM would stay offline after a failure of its node.
+"""
 
 from __future__ import annotations
 

@@ -26,7 +26,7 @@ def failed_witness_findings(cluster: Cluster, _effect: Effect) -> Iterator[Healt
 
 
 def failed_witness(cluster: Cluster) -> HealthFinding | None:
-    """Return the finding on a witness that is down itself. A disk's has the key of any other disk's."""
+    """Return the finding on a witness that has failed. For a disk, its key is that of any other failed disk."""
     model = model_of(cluster)
     lun = witness_disk(cluster)
     if lun is not None and not lun.up:

@@ -147,7 +147,7 @@ class HealthFinding(msgspec.Struct, frozen=True):
 
 
 class RealFinding(msgspec.Struct, frozen=True, gc=False):
-    """A finding of the real cluster that its lab doesn't have."""
+    """A finding of the real cluster that its lab doesn't have, because it was only fixed in the lab or came later."""
 
     key: str
     severity: HealthSeverity
@@ -174,7 +174,7 @@ class RealFinding(msgspec.Struct, frozen=True, gc=False):
 
 
 class HealthCard(msgspec.Struct, frozen=True):
-    """The answer to one standing question."""
+    """A card of the Health tab: the answer to one of its fixed questions."""
 
     key: Literal["node", "drive", "storage", "site", "patch-night", "growth"]
     question: str
@@ -213,7 +213,7 @@ class HealthSince(msgspec.Struct, frozen=True):
 
 
 PATCH_NIGHT = "a patch night"
-"""Its phrase among what was checked, or wasn't."""
+"""How `HealthReport.checked` and `not_checked` name the simulated patch night."""
 
 
 class HealthReport(msgspec.Struct, frozen=True):
@@ -234,7 +234,7 @@ class HealthReport(msgspec.Struct, frozen=True):
     collected: str = ""
     """When the real cluster was read. Empty: it isn't a real one."""
     only_in_lab: tuple[RealFinding, ...] = ()
-    """The real cluster's findings that are gone only in the lab, the worst first. Accepted ones are left out."""
+    """The real cluster's findings that the lab doesn't have, the worst first. Accepted ones are left out."""
     node_failure: StatedVerdict | None = None
     """Whether any one node can fail, which the first card shows."""
     has_open_question: bool = False
@@ -307,7 +307,7 @@ class HealthReport(msgspec.Struct, frozen=True):
 
     @property
     def caveat(self) -> str:
-        """Return what any other answer about this lab has to add. Empty: nothing."""
+        """Return the warning for other answers about this lab, if it differs from the real cluster in its findings."""
         if self.only_in_lab:
             return f"This is the lab's answer. {self.about_real_cluster}"
         return ""
@@ -349,7 +349,7 @@ def _findings_text(findings: Sequence[RealFinding]) -> str:
 
 
 class FixFigure(msgspec.Struct, frozen=True, gc=False):
-    """One line of a comparison."""
+    """A value before or after a fix, as one line of a `FixTrial`."""
 
     label: str
     """`Now`, `After the fix`."""
@@ -360,7 +360,7 @@ class FixFigure(msgspec.Struct, frozen=True, gc=False):
 
 
 class FixTrial(msgspec.Struct, frozen=True):
-    """What a fix does, from a copy of the lab."""
+    """The result of trying a fix on a copy of the lab."""
 
     key: str
     before: FixFigure

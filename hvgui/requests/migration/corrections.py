@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId
-from hvgui.requests.checks.migration_checks import migration_bytes_per_second
+from hvgui.requests.checks.migration_networks import migration_bytes_per_second
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request, vm_name
 

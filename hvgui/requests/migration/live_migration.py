@@ -18,12 +18,12 @@ from hvgui.requests.checks.migration_checks import (
     concurrency_problems,
     inner_switch_problems,
     mover_problems,
-    network_problems,
     not_running_problems,
     protected_network_problems,
     running_move_problems,
     target_parameters,
 )
+from hvgui.requests.checks.migration_networks import network_problems
 from hvgui.requests.checks.unread_facts import real_migration_problems
 from hvgui.requests.core.powershell import comment, is_2012, on_role, steps, where_name_is
 from hvgui.requests.core.problems import Problem
@@ -67,8 +67,11 @@ class LiveMigrate(Request, frozen=True, tag="live-migrate"):
         return moving((vm,), (vm.owner,), (self.to,), is_live=True)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Windows can't select the network of one migration, only exclude networks for all VMs.
-        So the earlier setting is restored afterwards."""
+        """Return the command that migrates the VM.
+
+        Windows can't select the network of one migration, only exclude networks for all VMs. So if a network was
+        chosen, the others are excluded, and the earlier setting is restored afterward.
+        """
         node = target_parameters(cluster, self.to, ignores=self.ignore_affinity_rules)
         more = f"{node} -MigrationType Live" if is_2012(cluster) else node
         move = on_role(cluster, self.vm, "Move-ClusterVirtualMachineRole", more)
@@ -116,8 +119,10 @@ class CancelMigration(CancelRequest, frozen=True, tag="cancel-migration"):
 
 
 def _too_late_problem(name: str, task: Task) -> Problem:
-    """Return why the migration can't be canceled. A live migration can be until its last pass, others can't at all,
-    because their VM isn't running."""
+    """Return why a migration can't be canceled.
+
+    A live migration can be canceled until its last pass. Others can't at all, because their VM isn't running.
+    """
     doing = label(task.phase)
     if task.kind is TaskKind.LIVE_MIGRATION:
         message = f"Can't cancel the migration of {name} because it is almost complete ({doing})."

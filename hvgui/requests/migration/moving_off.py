@@ -22,7 +22,7 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 ROOMY = NEARLY_FULL - 0.02
 """How full a proposal leaves a volume at most."""
 _TIGHT = NEARLY_FULL - 0.005
-"""The same if nothing else frees enough. Health has no finding yet."""
+"""How full it leaves a volume if nothing else frees enough. That is just below the level of a finding of Health."""
 
 
 class MoveProposal(NamedTuple):
@@ -91,7 +91,7 @@ def propose_moves(
 
 
 def propose_relief(cluster: Cluster, volume: VolumeId, lacking_bytes: int, max_moves: int) -> MoveProposal:
-    """Return the same, but leave the other volumes less of a margin if only that frees enough."""
+    """Return `propose_moves`, but leave the other volumes less of a margin if only that frees enough."""
     proposal = propose_moves(cluster, volume, lacking_bytes, max_moves)
     if not proposal.lacking_bytes or len(proposal.moves) == max_moves:
         return proposal

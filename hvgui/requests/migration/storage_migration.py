@@ -33,12 +33,8 @@ from hvgui.requests.checks.assumptions import assumed_switch_warnings, unless_sp
 from hvgui.requests.checks.disk_plan import NewDisk, folder, shared_file_name
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import device_problems, other_gpu_problems
-from hvgui.requests.checks.migration_checks import (
-    memory_problems,
-    network_problems,
-    processor_problems,
-    target_problems,
-)
+from hvgui.requests.checks.migration_checks import memory_problems, processor_problems, target_problems
+from hvgui.requests.checks.migration_networks import network_problems
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.start_checks import dvd_problems
 from hvgui.requests.checks.storage_checks import place_of, remedy_for_lack_of_room, slow_storage_problems

@@ -29,15 +29,8 @@ from hvgui.cluster.values.units import format_bytes, one_line
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.added_disk_warnings import protection_problems
 from hvgui.requests.checks.assumptions import heartbeat_warnings
-from hvgui.requests.checks.disk_plan import (
-    DiskPlan,
-    DiskToAdd,
-    ExistingDisk,
-    NewDisk,
-    bus_problem,
-    children_of,
-    slot_text,
-)
+from hvgui.requests.checks.disk_plan import DiskPlan, DiskToAdd, ExistingDisk, NewDisk, children_of
+from hvgui.requests.checks.disk_slots import bus_problem, slot_text
 from hvgui.requests.checks.needed_files import (
     needed_file_problems,
     unread_user_warnings,

@@ -39,7 +39,8 @@ from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_compared_b
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.added_disk_warnings import is_replicated
 from hvgui.requests.checks.assumptions import is_guess, unless_space_is_assumed
-from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, extension, growth_ahead_bytes, overcommitted_text, slot_text
+from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, extension, growth_ahead_bytes, overcommitted_text
+from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.checks.needed_files import needed_file_problems
 from hvgui.requests.checks.storage_checks import lost_disk, place_of
 from hvgui.requests.checks.volume_choice import volume_option

@@ -21,7 +21,7 @@ from hvgui.cluster.rules.guests import GuestDisk, disk_at, guest_disks, mount_po
 from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes, one_line
-from hvgui.requests.checks.disk_plan import slot_text
+from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.core.powershell import comment, quoted
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import Request, vm_name

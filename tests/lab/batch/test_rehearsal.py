@@ -15,7 +15,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB, NANOSECONDS
-from hvgui.engine.procedures.balancing.load_balancing import balancing_metrics
+from hvgui.engine.procedures.balancing.node_loads import balancing_metrics
 from hvgui.lab.batch.rehearsal import Rehearsal, rehearse
 from hvgui.lab.batch.request_outcome import RequestOutcome
 from hvgui.lab.forecasts.consequences import InterruptionWatch

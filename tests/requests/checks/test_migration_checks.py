@@ -17,7 +17,8 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.requests.balancing.host_rating import rate_targets
-from hvgui.requests.checks.migration_checks import live_migration_limit, migration_network, network_order
+from hvgui.requests.checks.migration_checks import live_migration_limit
+from hvgui.requests.checks.migration_networks import migration_network, network_order
 from hvgui.requests.core.problems import Severity, blockers
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate

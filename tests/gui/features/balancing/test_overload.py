@@ -15,7 +15,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, SanId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.engine.new_world import new_world
-from hvgui.engine.procedures.balancing.load_balancing import balancing_metrics
+from hvgui.engine.procedures.balancing.node_loads import balancing_metrics
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.samples import sample

@@ -10,7 +10,7 @@ from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.features.migration.migrate.job import MigrateJob
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.style.translate import tr
-from hvgui.requests.checks.migration_checks import added_networks
+from hvgui.requests.checks.migration_networks import added_networks
 
 _LIMITS = {
     SpeedLimit.LINK: "The link is the limit.",

@@ -23,7 +23,7 @@ from hvgui.gui.cards.card_style import LEFT, box, dashed_box, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
-from hvgui.requests.checks.disk_plan import likely_dvd_slots, slot_text
+from hvgui.requests.checks.disk_slots import likely_dvd_slots, slot_text
 
 _MIN_CARD_LINES = 5.2
 _MAX_CARD_LINES = 7.6
