@@ -3,8 +3,12 @@
 
 Each part does what a person does (choose all, open a menu, a dialog, the palette, drag, sort, give a command) and then
 lets the lab play on. A line says the longest turn of the event loop and the share of its time that the main thread was
-at work, both in processor time of that thread: other programs don't show in it. No click is to hold the window for more
-than 50 ms. Parts: see `PARTS`, and `commands`, which opens the dialog of every command.
+at work, both in processor time of that thread: other programs don't show in it. The figure in parentheses includes the
+work of the program's other threads in that turn, for which the main thread may have had to wait. No click is to hold
+the window for more than 50 ms.
+
+Parts: see `PARTS`, and `commands`, which opens the dialog of every command. The ID of a command, or its beginning such
+as `node.`, opens only that.
 
 `python tests/bench/selection_speed.py bare` measures what Qt alone needs for the turn that shows a dialog.
 """
@@ -73,11 +77,16 @@ class Turns(QObject):
         """Forgets what was."""
         self.longest, self.before = 0.0, time.thread_time()
         self.first_wall, self.first_work = time.perf_counter(), self.before
+        self.longest_of_all_threads = 0.0
+        self._all_threads_before = time.process_time()
 
     def beat(self) -> None:
         """One turn has ended."""
         now = time.thread_time()
         self.longest, self.before = max(self.longest, now - self.before), now
+        all_threads = time.process_time()
+        self.longest_of_all_threads = max(self.longest_of_all_threads, all_threads - self._all_threads_before)
+        self._all_threads_before = all_threads
 
     @property
     def share(self) -> float:
@@ -115,11 +124,13 @@ class Hands:
         self.opened.wait(0.3)
         self.turns.beat()
         first = self.turns.longest
+        first_of_all_threads = self.turns.longest_of_all_threads
         self.turns.begin()
         self.opened.wait(seconds * self.patience)
         self.holds[words] = max(first, self.turns.longest)
         self.report(
-            f"{words}: {first * 1000:.0f} ms; afterwards at most {self.turns.longest * 1000:.0f} ms, "
+            f"{words}: {first * 1000:.0f} ms ({first_of_all_threads * 1000:.0f}); "
+            f"afterwards at most {self.turns.longest * 1000:.0f} ms ({self.turns.longest_of_all_threads * 1000:.0f}), "
             f"{self.turns.share:.0%} of the time"
         )
 
@@ -336,7 +347,7 @@ def give(hands: Hands) -> None:
         hands.does("pausing all VMs confirmed", dialog.accept, 40.0)
 
 
-def commands(hands: Hands) -> None:
+def commands(hands: Hands, prefix: str = "") -> None:
     """Every command that opens something: for one object, and for all VMs if it takes VMs."""
     context = hands.window.context
     cluster = context.cluster
@@ -350,7 +361,7 @@ def commands(hands: Hands) -> None:
     all_vms = tuple(map(vm_ref, cluster.vms))
     for command in BY_ID.values():
         opens_something = command.asks or (command.run is not None and command.title.endswith("..."))
-        if not opens_something or command.id.startswith(("view.", "edit.")):
+        if not opens_something or command.id.startswith(("view.", "edit.")) or not command.id.startswith(prefix):
             continue
         selections = {"one object": (next((ref for ref in subjects if ref.kind in command.on), Ref(Kind.CLUSTER)),)}
         if Kind.VM in command.on:
@@ -366,8 +377,17 @@ def commands(hands: Hands) -> None:
 PARTS = {
     part.__name__: part for part in (pages, choose, menus, dialogs, forms, jobs, later_steps, memory, migrate, give)
 }
-_ON_REQUEST = {"commands": commands}
-"""Parts that take too long for every comparison of versions."""
+"""Without `commands`, which takes too long for every comparison of versions."""
+
+
+def _part_named(name: str) -> Callable[[Hands], None]:
+    if name in PARTS:
+        return PARTS[name]
+    if name == "commands":
+        return commands
+    if not any(command_id.startswith(name) for command_id in BY_ID):
+        raise SystemExit(f"There is no part or command named '{name}'.")
+    return partial(commands, prefix=name)
 
 
 def hold_seconds(
@@ -377,13 +397,14 @@ def hold_seconds(
     report: Callable[[str], None] = lambda _line: None,
 ) -> dict[str, float]:
     """Return for each click the longest hold of the main thread, in its processor time. Needs a process of its own."""
+    chosen_parts = [_part_named(name) for name in parts]
     with Opened(sample) as opened:
         opened.bridge.session.play()
         hands = Hands(opened, patience, report)
         early_graph(hands)
         opened.wait(3.0)
-        for part in parts:
-            (PARTS | _ON_REQUEST)[part](hands)
+        for part in chosen_parts:
+            part(hands)
         hands.turns.timer.stop()
     return hands.holds
 
