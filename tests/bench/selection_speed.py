@@ -4,8 +4,8 @@
 Each part does what a person does (choose all, open a menu, a dialog, the palette, drag, sort, give a command) and then
 lets the lab play on. A line says the longest turn of the event loop and the share of its time that the main thread was
 at work, both in processor time of that thread: other programs don't show in it. The figure in parentheses includes the
-work of the program's other threads in that turn, for which the main thread may have had to wait. No click is to hold
-the window for more than 50 ms.
+main thread's waits for the program's other threads. It's too high on a busy computer. No click is to hold the window
+for more than 50 ms.
 
 Parts: see `PARTS`, and `commands`, which opens the dialog of every command. The ID of a command, or its beginning such
 as `node.`, opens only that.
@@ -59,7 +59,15 @@ except ImportError:  # The source of an earlier version is measured for comparis
 
 _LOOK_SECONDS = 4.0
 _CHOSEN = 500
+_SCHEDULER_FIGURES = Path("/proc/thread-self/schedstat")
 _OVF = Path(__file__).resolve().parents[1] / "data" / "files" / "05-ovf-2.ovf"
+
+
+def _unqueued_seconds() -> float:
+    """Return the elapsed time. On Linux, it stands still while this thread waits for a free processor."""
+    if not _SCHEDULER_FIGURES.exists():
+        return time.perf_counter()
+    return time.perf_counter() - int(_SCHEDULER_FIGURES.read_bytes().split()[1]) / 1e9
 
 
 class Turns(QObject):
@@ -77,16 +85,18 @@ class Turns(QObject):
         """Forgets what was."""
         self.longest, self.before = 0.0, time.thread_time()
         self.first_wall, self.first_work = time.perf_counter(), self.before
-        self.longest_of_all_threads = 0.0
-        self._all_threads_before = time.process_time()
+        self.longest_with_waits = 0.0
+        self._clocks_before = (time.process_time(), _unqueued_seconds())
 
     def beat(self) -> None:
         """One turn has ended."""
         now = time.thread_time()
         self.longest, self.before = max(self.longest, now - self.before), now
-        all_threads = time.process_time()
-        self.longest_of_all_threads = max(self.longest_of_all_threads, all_threads - self._all_threads_before)
-        self._all_threads_before = all_threads
+        # A wait for another thread shows in both clocks, but its work beside this one only in the first.
+        clocks = (time.process_time(), _unqueued_seconds())
+        with_waits = min(after - before for before, after in zip(self._clocks_before, clocks, strict=True))
+        self.longest_with_waits = max(self.longest_with_waits, with_waits)
+        self._clocks_before = clocks
 
     @property
     def share(self) -> float:
@@ -124,13 +134,13 @@ class Hands:
         self.opened.wait(0.3)
         self.turns.beat()
         first = self.turns.longest
-        first_of_all_threads = self.turns.longest_of_all_threads
+        first_with_waits = self.turns.longest_with_waits
         self.turns.begin()
         self.opened.wait(seconds * self.patience)
         self.holds[words] = max(first, self.turns.longest)
         self.report(
-            f"{words}: {first * 1000:.0f} ms ({first_of_all_threads * 1000:.0f}); "
-            f"afterwards at most {self.turns.longest * 1000:.0f} ms ({self.turns.longest_of_all_threads * 1000:.0f}), "
+            f"{words}: {first * 1000:.0f} ms ({first_with_waits * 1000:.0f}); "
+            f"afterwards at most {self.turns.longest * 1000:.0f} ms ({self.turns.longest_with_waits * 1000:.0f}), "
             f"{self.turns.share:.0%} of the time"
         )
 

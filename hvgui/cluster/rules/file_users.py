@@ -8,6 +8,7 @@ from __future__ import annotations
 import ntpath
 import re
 from collections.abc import Iterator
+from itertools import islice
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -88,19 +89,35 @@ class _FileIndex(NamedTuple):
     users: dict[str, tuple[VmId, ...]]
 
 
+_NO_INDEX = _FileIndex(None, {}, {})
+_VMS_PER_STEP = 1_000
+
+
+def indexing_files(cluster: Cluster) -> Iterator[None]:
+    """Do in steps what the first `other_users` would have to do at once. With thousands of VMs, that takes a while."""
+    for count in range(_VMS_PER_STEP, len(cluster.vms), _VMS_PER_STEP):
+        index: _FileIndex = cluster.remembered.get(_users_by_path, _NO_INDEX)
+        if len(index.vms) < count:
+            cluster.remembered[_users_by_path] = _with_vms(index, dict(islice(cluster.vms.items(), count)), None)
+            yield
+
+
 def _users_by_path(cluster: Cluster) -> dict[str, tuple[VmId, ...]]:
-    index: _FileIndex = cluster.remembered.get(_users_by_path, _FileIndex(None, {}, {}))
-    if index.revision == cluster.disk_changes:
-        return index.users
+    index: _FileIndex = cluster.remembered.get(_users_by_path, _NO_INDEX)
+    if index.revision != cluster.disk_changes:
+        index = cluster.remembered[_users_by_path] = _with_vms(index, cluster.vms.copy(), cluster.disk_changes)
+    return index.users
+
+
+def _with_vms(index: _FileIndex, vms: dict[VmId, VirtualMachine], revision: int | None) -> _FileIndex:
     users = index.users.copy()
     # Only the paths of changed VMs are read again, or moving many VMs would read all paths for each of them.
-    changed = [vm for vm in cluster.vms.values() if index.vms.get(vm.id) is not vm]
+    changed = [vm for vm in vms.values() if index.vms.get(vm.id) is not vm]
     for vm in changed:
         for path in _needed_paths(vm):
             if vm.id not in users.get(path, ()):
                 users[path] = (*users.get(path, ()), vm.id)
-    cluster.remembered[_users_by_path] = _FileIndex(cluster.disk_changes, cluster.vms.copy(), users)
-    return users
+    return _FileIndex(revision, vms, users)
 
 
 def _needed_paths(vm: VirtualMachine) -> set[str]:

@@ -54,6 +54,11 @@ class Opens(msgspec.Struct, frozen=True):
     subjects: tuple[SubjectOf, ...]
     place: OpenMode
 
+    @property
+    def module(self) -> str:
+        """The full name of the dialog's module."""
+        return f"hvgui.gui.{self.dialog.partition(':')[0]}"
+
     def __call__(self, context: CommandContext) -> None:
         finish_assemblies()
         existing = None
@@ -83,16 +88,16 @@ def open_in_steps(context: CommandContext, source: Any, place: OpenMode, vms: It
     if source is not None:
         assembly = Assembly(context, context.parent, context.vms() if vms is None else vms)
         assembly.can_escape = True
-        assembly.begin(_opening(source, place))
+        assembly.begin(_opening(source, place, context.parent))
 
 
-def _opening(source: Any, place: OpenMode) -> Steps:
+def _opening(source: Any, place: OpenMode, parent: QWidget) -> Steps:
     dialog = (yield from source) if isinstance(source, Generator) else source
     if dialog is None:
         return
     if not isinstance(dialog, QDialog):
-        yield dialog if isinstance(dialog, QWidget) else None
-        dialog = dialog.in_dialog()
+        yield dialog
+        dialog = dialog.in_dialog(parent)
     if not dialog.isVisible():
         yield dialog
         if hasattr(dialog, "fill_in"):

@@ -13,9 +13,9 @@ from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.scheduling import Slices
-from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
 from hvgui.gui.widgets.forms.fields import sentence
-from hvgui.gui.widgets.forms.form_page import FormPage, form_of
+from hvgui.gui.widgets.forms.form_page import FormPage, add_row, rows_layout
 from hvgui.gui.widgets.step_list import StepList
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
@@ -27,13 +27,12 @@ class JobForm(FormPage):
     depends_on_vms = True
     """Whether a change of some VM can change its draft."""
 
-    def __init__(self, context: CommandContext, title: str, name: str, rows: Sequence[QWidget]) -> None:
+    def __init__(self, context: CommandContext, title: str, name: str, rows: Sequence[QWidget] = ()) -> None:
         self.context = context
         self.draft = Draft(is_checking=True)
         self._is_drafting = False
-        self._field_rows = form_of(rows)
-        super().__init__(title, name, (self._field_rows,))
-        self.narrow_lists()
+        super().__init__(title, name)
+        self.replace_fields(rows)
         self.heading = WrappedLabel(title, self, role="section")
         self.steps = StepList(self)
         self.column.addWidget(self.heading)
@@ -74,8 +73,20 @@ class JobForm(FormPage):
 
     def replace_fields(self, rows: Sequence[QWidget]) -> None:
         """Show other fields."""
-        self._field_rows = form_of(rows)
+        # The holder has its place first, because Qt styles everything in a widget again when it gets another parent.
+        self._field_rows = QWidget(self)
+        self._field_layout = rows_layout()
+        self._field_rows.setLayout(vbox(self._field_layout, spring(), margins=0))
         self.replace_rows((self._field_rows,))
+        self.add_fields(rows)
+
+    def add_fields(self, rows: Sequence[QWidget]) -> None:
+        """Add fields at the end. A long form does that in several steps."""
+        for row in rows:
+            add_row(self._field_layout, row)
+            self.watch(row)
+        self.narrow_lists()
+        self.refresh()
 
     # Checking
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 import importlib
+import importlib.util
 import sys
 import threading
 import time
@@ -248,6 +249,26 @@ def result_if_ready(future: Future[T] | None) -> T | None:
     if future is None or not future.done() or future.cancelled() or future.exception() is not None:
         return None
     return future.result()
+
+
+def importing_in_parts(module: str, begun: set[str] | None = None) -> Iterator[None]:
+    """Import a module of hvgui, and before it each one that it imports, one per step."""
+    begun = set() if begun is None else begun
+    if module in sys.modules or module in begun:
+        return
+    begun.add(module)
+    for name in _names_in(module):
+        if name.startswith("hvgui."):
+            yield from importing_in_parts(name, begun)
+    yield from importing(module)
+
+
+def _names_in(module: str) -> tuple[str, ...]:
+    """Return the names at the top level of a module without running it. They include those of its imports."""
+    spec = importlib.util.find_spec(module)
+    get_code = getattr(spec and spec.loader, "get_code", None)
+    code = None if get_code is None else get_code(module)
+    return () if code is None else tuple(code.co_names)
 
 
 def soon(name: str, parent: QObject, work: Callable[[], object]) -> QTimer:

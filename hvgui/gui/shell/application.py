@@ -21,7 +21,7 @@ from PySide6.QtGui import QFileOpenEvent
 from PySide6.QtWidgets import QApplication, QDialog
 
 from hvgui.cluster.values.units import format_clock, nanoseconds
-from hvgui.gui.model.scheduling import DeferredCall, Pacing, Slices, importing
+from hvgui.gui.model.scheduling import DeferredCall, Pacing, Slices, importing, importing_in_parts
 from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log, UncaughtError
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.opening import (
@@ -75,65 +75,35 @@ _PRELOADED_QUESTIONS = (
     "hvgui.lab.health.check",
 )
 _PRELOADED_DIALOGS = (
-    "hvgui.gui.widgets.dialogs",
-    "hvgui.gui.widgets.forms.form_page",
-    "hvgui.gui.widgets.graph_dialog",
-    "hvgui.gui.graphs.bar_chart",
-    "hvgui.gui.features.vms.memory.graphs",
-    "hvgui.gui.features.vms.memory.answer",
+    "hvgui.gui.features.migration.migrate.dialog",
+    "hvgui.gui.features.storage.disks.add_disk.dialog",
+    "hvgui.gui.features.vms.memory.dialog",
+    "hvgui.gui.features.vms.import_vm.dialog",
+    "hvgui.gui.features.balancing.balance.dialog",
+    "hvgui.gui.features.nodes.maintenance.dialog",
+    "hvgui.gui.settings.window",
     "hvgui.gui.settings.vm_pages.memory_page",
     "hvgui.gui.settings.vm_pages.boot_pages",
     "hvgui.gui.settings.vm_pages.checkpoints_page",
     "hvgui.gui.settings.vm_pages.disks_page",
     "hvgui.gui.settings.vm_pages.failover_page",
-    "hvgui.gui.settings.window",
-    "hvgui.gui.jobs.draft",
-    "hvgui.gui.jobs.dialog",
-    "hvgui.gui.features.migration.migrate.form",
-    "hvgui.gui.features.migration.migrate.client_view",
-    "hvgui.gui.features.migration.migrate.measured",
-    "hvgui.gui.features.migration.migrate.figures",
-    "hvgui.gui.features.migration.migrate.graphs",
-    "hvgui.gui.features.migration.migrate.page",
-    "hvgui.gui.features.migration.migrate.dialog",
-    "hvgui.gui.features.storage.disks.add_disk.dialog",
-    "hvgui.gui.features.vms.memory.dialog",
-    "hvgui.exchange.export.plan",
-    "hvgui.exchange.vhd.image",
-    "hvgui.gui.features.vms.import_export.export_dialog",
-    "hvgui.exchange.imports.hvgui_export",
-    "hvgui.exchange.imports.ovf",
-    "hvgui.exchange.imports.scanning",
-    "hvgui.gui.features.vms.import_vm.plan",
-    "hvgui.gui.features.vms.import_vm.form",
-    "hvgui.gui.features.vms.import_vm.dialog",
-    "hvgui.gui.features.failures.form",
-    "hvgui.gui.features.failures.dialog",
-    "hvgui.gui.shell.menus.command_palette",
-    "hvgui.gui.features.migration.comparison",
-    "hvgui.exchange.reports.maintenance_chart",
-    "hvgui.gui.shell.compare_window",
     "hvgui.gui.settings.cluster_pages.quorum_pages",
     "hvgui.gui.settings.cluster_pages.balancing_page",
+    "hvgui.gui.shell.menus.command_palette",
     "hvgui.gui.widgets.question",
-    "hvgui.gui.widgets.runbook_dialog",
-    "hvgui.gui.features.new_lab.import_cluster",
     "hvgui.gui.features.new_lab.create_lab.dialog",
 )
+"""The main dialogs, and those that no command names. The dialogs of all other commands follow."""
 _PRELOADED_TABS = (
     "hvgui.gui.features.vms.checkpoints.tab",
-    "hvgui.gui.features.health.votes_panel",
-    "hvgui.exchange.runbook.request_checks",
-    "hvgui.exchange.runbook.steps",
-    "hvgui.gui.features.health.finding_list",
     "hvgui.gui.features.health.page",
-    "hvgui.gui.features.capacity.chart_panel",
+    "hvgui.gui.features.health.votes_panel",
     "hvgui.gui.features.capacity.page",
-    "hvgui.exchange.reports.incident_chart",
     "hvgui.gui.features.history.incidents.page",
     "hvgui.gui.features.network.map_tab",
     "hvgui.gui.features.health.what_if.panel",
     "hvgui.gui.features.health.validation_panel",
+    "hvgui.exchange.runbook.steps",
 )
 _AFTER_PAINT_MS = 50
 """A sample warms up this much later, so that the engine doesn't compete with its first paint."""
@@ -576,7 +546,7 @@ class Application(QObject):
 
 
 class Preloader(QObject):
-    """Imports what the first graph, the main dialogs and the tabs need, so that those clicks don't wait for it."""
+    """Imports what the first graph, the dialogs and the tabs need, so that those clicks don't wait for it."""
 
     def __init__(self, parent: QObject) -> None:
         super().__init__(parent)
@@ -613,11 +583,20 @@ class Preloader(QObject):
             yield from importing(*_PRELOADED_GRAPHS)
         finally:
             Pacing.is_preloading = False
-        yield from importing(*_PRELOADED_QUESTIONS, *_PRELOADED_DIALOGS, *_PRELOADED_TABS)
+        for name in (*_PRELOADED_QUESTIONS, *_PRELOADED_DIALOGS, *_PRELOADED_TABS, *_modules_of_commands()):
+            yield from importing_in_parts(name)
         yield from _drawing_command_icons()
         # The modules stay, and the garbage collector would take 40 ms to go through them.
         if not gc.isenabled():
             gc.freeze()
+
+
+def _modules_of_commands() -> list[str]:
+    from hvgui.gui.commands.opens import Opens  # noqa: PLC0415  not before the first paint
+    from hvgui.gui.shell.menus.all_commands import COMMANDS  # noqa: PLC0415
+
+    modules = [command.run.module for command in COMMANDS if isinstance(command.run, Opens)]
+    return [*modules, "hvgui.gui.shell.job_dialogs"]
 
 
 def _drawing_command_icons() -> Iterator[None]:

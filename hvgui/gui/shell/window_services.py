@@ -15,7 +15,7 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.commands.command import Command
-from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, import_named, open_in_steps
+from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, import_named, open_in_steps, opens
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.help.context_help import DialogHelp, topic_of_dialog, topic_of_page
 from hvgui.gui.shell.opening import TOUR_SAMPLE, WhatToOpen
@@ -193,7 +193,7 @@ class WindowServices(QObject):
 
     def read_cluster(self) -> None:
         """Ask for the name of a real cluster and read it."""
-        import_named("features.new_lab.import_cluster:open_read_cluster")(self._window.context)
+        opens("features.new_lab.import_cluster:read_cluster_dialog")(self._window.context)
 
     def table_dialog(self) -> None:
         """Ask for a table of VMs and plan a cluster for them."""

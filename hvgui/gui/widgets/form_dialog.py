@@ -40,6 +40,10 @@ class AnswerPage(FormPage):
         else:
             self.column.addStretch(1)
 
+    def in_dialog(self, parent: QWidget) -> FormDialog:
+        """Return a dialog around the page. A command that opens a page gets it in a step of its own."""
+        return FormDialog(self, parent)
+
 
 class FormDialog(GraphDialog):
     """The page defines what the main button does, and whether the dialog closes."""

@@ -15,6 +15,7 @@ from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.command import Command, CommandPlan, chosen, requests_for
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps, built
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import counted, tr
@@ -171,6 +172,18 @@ def confirmation(
     command: Command, plan: CommandPlan, context: CommandContext, parent: QWidget, answer: AnswerView | None = None
 ) -> RequestQuestion:
     """Return the question before a command is carried out on the selected objects that allow it."""
+    question: RequestQuestion = built(building_confirmation(command, plan, context, parent, answer))
+    return question
+
+
+def building_confirmation(
+    command: Command,
+    plan: CommandPlan,
+    context: CommandContext,
+    parent: QWidget | None = None,
+    answer: AnswerView | None = None,
+) -> Steps:
+    """Build a `confirmation`. Summing up thousands of warnings is a step of its own."""
     refs = chosen(command, context)
     option = None
     if command.option is not None:
@@ -194,6 +207,7 @@ def confirmation(
     question.buttons.main.setObjectName("confirm go")
     question.review.skips_refused = True
     _forecast_if_followed(question)
+    yield question
     question.show_plan(plan)
     # Space may be meant for the clock, so it must not select the option.
     question.setFocus()

@@ -17,6 +17,7 @@ from hvgui.exchange.runbook.plan import Runbook, RunbookStep
 from hvgui.exchange.runbook.plan_text import interruption_cell
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
 from hvgui.gui.model.labels.validation import view_report
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
@@ -179,14 +180,13 @@ def _row(runbook: Runbook, step: RunbookStep) -> ListedRow:
     return ListedRow((f"{step.number}. {step.title}", needs, step.duration, interruption_cell(runbook, step)))
 
 
-def open_runbook(context: CommandContext) -> FormDialog | None:
-    """Show the dialog over the window."""
-    bridge = context.bridge
-    if bridge is None:
-        return None
+def runbook_dialog(context: CommandContext) -> Steps:
+    """Build the dialog for the steps of the lab."""
+    bridge = context.required_bridge
     read = partial(runbook_of, bridge.session.path, until_ns=bridge.time_ns)
     about = tr("Saves the steps of this lab as a script for the real cluster, with a printable list of its steps.")
-    dialog = FormDialog(RunbookPage(bridge.session.path, bridge.cluster.name, read, about), context.parent)
+    page = RunbookPage(bridge.session.path, bridge.cluster.name, read, about)
+    yield page
+    dialog = FormDialog(page, context.parent)
     bridge.destroyed.connect(dialog.reject)
-    dialog.open()
     return dialog

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from hvgui.gui.commands.command import CLUSTER_MENU, FILE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import calls
+from hvgui.gui.commands.opens import opens
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.style.translate import tr
 
@@ -16,7 +16,7 @@ RUNBOOK_COMMANDS = (
         "Save runbook...",
         FILE_MENU,
         icon="terminal-2",
-        run=calls("widgets.runbook_dialog:open_runbook"),
+        run=opens("widgets.runbook_dialog:runbook_dialog"),
         reason=no_lab,
         explanation="Saves your actions in this lab as a PowerShell script for the real cluster, with a report.",
         followed=False,
@@ -64,7 +64,7 @@ REPORT_COMMANDS = (
         "Health report...",
         CLUSTER_MENU,
         icon="file-plus",
-        run=calls("features.analysis.health_report_dialog:open_health_report"),
+        run=opens("features.analysis.health_report_dialog:health_report_dialog"),
         reason=no_lab,
         changes=False,
         explanation="Saves the findings, their fixes and what has changed as one page to print or hand on.",

@@ -12,6 +12,7 @@ from hvgui.cluster.values.names import as_file_name
 from hvgui.exchange.files.atomic_write import with_extension, write_files_atomically
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
 from hvgui.gui.model.labels.validation import view_report
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.file_dialogs import last_folder, remember_folder
@@ -97,9 +98,11 @@ def _checked_page(session: ClusterSession, watch: Watch) -> str:
         page.cancel()
 
 
-def open_health_report(context: CommandContext) -> None:
-    """Open the dialog over the window."""
-    if context.bridge is not None:
-        dialog = FormDialog(HealthReportPage(context.bridge), context.parent)
-        context.bridge.destroyed.connect(dialog.reject)
-        dialog.open()
+def health_report_dialog(context: CommandContext) -> Steps:
+    """Build the dialog."""
+    bridge = context.required_bridge
+    page = HealthReportPage(bridge)
+    yield page
+    dialog = FormDialog(page, context.parent)
+    bridge.destroyed.connect(dialog.reject)
+    return dialog

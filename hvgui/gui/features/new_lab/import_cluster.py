@@ -36,6 +36,7 @@ from hvgui.exchange.inventory.collector import (
 from hvgui.exchange.inventory.comparing.changes import ReadingComparison, compare_with_lab
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.vhd.writing import Watch
+from hvgui.gui.commands.opens import Steps
 from hvgui.gui.features.new_lab.readings_dialog import ChangesList, changes_text
 from hvgui.gui.style.settings import remembered_text
 from hvgui.gui.style.translate import tr
@@ -295,9 +296,10 @@ class ReadClusterPage(FilePage):
         self.was_read.emit(self._reading)
 
 
-def open_read_cluster(context: CommandContext) -> FormDialog:
-    """Open the dialog. The cluster that was read becomes a new lab."""
+def read_cluster_dialog(context: CommandContext) -> Steps:
+    """Build the dialog. The cluster that was read becomes a new lab."""
     page = ReadClusterPage()
+    yield page
     dialog = FormDialog(page, context.parent)
 
     def open_as_lab(reading: ClusterReading) -> None:
@@ -305,14 +307,14 @@ def open_read_cluster(context: CommandContext) -> FormDialog:
         context.window.open_path(str(reading.path))
 
     page.was_read.connect(open_as_lab)
-    dialog.open()
     return dialog
 
 
-def open_read_again(context: CommandContext) -> FormDialog:
-    """Open the dialog that shows what has changed since the cluster was last read, and offers a new lab."""
+def read_again_dialog(context: CommandContext) -> Steps:
+    """Build the dialog that shows what has changed since the cluster was last read, and offers a new lab."""
     lab_path = None if context.bridge is None else context.bridge.session.path
     page = ReadClusterPage(context.cluster.record(), lab_path)
+    yield page
     dialog = FormDialog(page, context.parent)
 
     def compare(reading: ClusterReading) -> None:
@@ -321,7 +323,6 @@ def open_read_again(context: CommandContext) -> FormDialog:
             open_changes(reading.compared, reading.path, context)
 
     page.was_read.connect(compare)
-    dialog.open()
     return dialog
 
 

@@ -28,7 +28,7 @@ from hvgui.gui.widgets.controls import (
     with_name,
 )
 from hvgui.gui.widgets.file_dialogs import ask_files
-from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage, FormDialog
+from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage
 from hvgui.gui.widgets.forms.lists import set_up_listing
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
 from hvgui.lab.file.first_state import readings_of_lab
@@ -298,11 +298,6 @@ class ReadingsPage(AnswerPage):
         self.work.close()
 
 
-def open_readings(context: CommandContext) -> FormDialog:
-    """Open the dialog over the window."""
-    if context.bridge is None:
-        raise RuntimeError("no lab is open")
-    page = ReadingsPage(context, context.bridge)
-    dialog = FormDialog(page, context.parent)
-    dialog.open()
-    return dialog
+def readings_page(context: CommandContext) -> ReadingsPage:
+    """Return the page for the open lab."""
+    return ReadingsPage(context, context.required_bridge)

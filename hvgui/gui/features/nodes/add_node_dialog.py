@@ -40,6 +40,8 @@ def dialog_of_job(job: AddNodeJob, context: CommandContext) -> Steps:
     """Build the dialog for a job in any phase."""
     form = AddNodeForm(context)
     yield form
+    yield from form.build()
+    yield None
     bars = BarChart("nodes", tr("Memory of the nodes"), BarStyle(22, 12, width=300, has_track=True))
     return RequestDialog(job, form, bars, partial(_draw_nodes, bars, job), _FORM_WIDTH)
 

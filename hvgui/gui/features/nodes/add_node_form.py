@@ -50,8 +50,15 @@ Cable = tuple[Field[bool], Field[float]]
 class NewServerForm(FormPage):
     """The name, hardware and connections of a new server: like an existing node unless they are changed."""
 
-    def __init__(self, cluster: Cluster, server: NewServer) -> None:
+    def __init__(self, cluster: Cluster) -> None:
+        """Call `build` next."""
+        super().__init__("", "new server")
         self._cluster = cluster
+        self.column.setContentsMargins(0, 0, 0, 0)
+
+    def build(self, server: NewServer) -> Iterator[None]:
+        """Create the fields in steps."""
+        cluster = self._cluster
         nodes: dict[NodeId | None, str] = {node.id: node.name for node in cluster.nodes.values()}
         nodes = nodes or {None: tr("No node")}
         self.like = choice("same as", tr("Sa&me as"), server.like, nodes, sets="like")
@@ -60,6 +67,17 @@ class NewServerForm(FormPage):
         self._proposed_sockets = 0
         self.memory = quantity("server memory", tr("Memor&y"), server.memory_bytes, MEMORY, sets="memory_bytes")
         in_domain = tr("Joined to the &domain {domain}", domain=escape_mnemonic(cluster.domain))
+        self.add_rows(
+            (
+                text("server name", tr("&Name"), server.name, sets="name"),
+                *(self.like, self.processor, self.sockets, self.memory),
+                Explanation(self._hardware_text, name="server in words"),
+                virtualization_field(self.processor),
+                check_box("in domain", in_domain, True, sets="in_domain", shown=lambda: bool(cluster.domain)),
+                check_box("switched on", tr("Powered &on"), True, sets="has_power"),
+            )
+        )
+        yield
         links = {link.network: link.bytes_per_second for link in server.links or ()}
         paths = {path.san: path.bytes_per_second for path in server.paths or ()}
         self.networks: dict[NetworkId, Cable] = {
@@ -79,21 +97,9 @@ class NewServerForm(FormPage):
             for san in sans
         }
         self._pool_paths = tuple(path for path in server.paths or () if path.san not in self.sans)
-        super().__init__(
-            "",
-            "new server",
-            (
-                text("server name", tr("&Name"), server.name, sets="name"),
-                *(self.like, self.processor, self.sockets, self.memory),
-                Explanation(self._hardware_text, name="server in words"),
-                virtualization_field(self.processor),
-                check_box("in domain", in_domain, True, sets="in_domain", shown=lambda: bool(cluster.domain)),
-                check_box("switched on", tr("Powered &on"), True, sets="has_power"),
-                Explanation(tr("Networks and storage" if sans else "Networks"), role="section"),
-                in_columns((*self.networks.values(), *self.sans.values())),
-            ),
-        )
-        self.column.setContentsMargins(0, 0, 0, 0)
+        yield
+        heading = Explanation(tr("Networks and storage" if sans else "Networks"), role="section")
+        self.add_rows((heading, in_columns((*self.networks.values(), *self.sans.values()))))
         self.like.changed.connect(self._copy_template)
         self.processor.changed.connect(self._propose_sockets)
         self._copy_template()
@@ -188,7 +194,7 @@ class AddNodeForm(JobForm):
         self.servers = choice(
             "servers", tr("S&erver"), known, choices, shown=lambda: bool(add_node_draft.outside(context.cluster))
         )
-        self.new_server = NewServerForm(cluster, self._server.server)
+        self.new_server = NewServerForm(cluster)
         self.report: ValidationReport | None = None
         self._not_validated = ""
         self._validated_server: AddNodeDraft | None = None
@@ -203,9 +209,15 @@ class AddNodeForm(JobForm):
         self._work_without_server = ValidationWork(self)
         self._work_without_server.ended.connect(self._on_report_without_server)
         self._work_without_server.broke.connect(self._on_error)
-        self.new_server.changed.connect(self.recheck)
         if context.bridge is not None:
             context.bridge.world_replaced.connect(self._validate_anew)
+
+    def build(self) -> Iterator[None]:
+        """Create the fields of a new server in steps. They are in their place already, so Qt styles them less often."""
+        yield from self.new_server.build(self._server.server)
+        self.watch(self.new_server)
+        self.narrow_lists()
+        self.new_server.changed.connect(self.recheck)
 
     def requests(self) -> tuple[Request, ...]:
         self._server = replace(self._server, known=self.servers.value)

@@ -15,7 +15,7 @@ from hvgui.gui.commands.opens import OpenMode, Opens, Steps, calls, import_named
 from hvgui.gui.commands.real_steps import with_real_step
 from hvgui.gui.commands.request_commands import no_lab, sends, why_not
 from hvgui.gui.model.objects import Ref
-from hvgui.gui.model.scheduling import importing
+from hvgui.gui.model.scheduling import importing_in_parts
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import NodeRequest, Request
 from hvgui.requests.nodes.failures import (
@@ -220,27 +220,12 @@ SERVER_COMMANDS = (
 )
 
 
-_PLANNING_MODULES = (
-    "hvgui.cluster.results.maintenance_plan",
-    "hvgui.lab.maintenance.choices",
-    "hvgui.exchange.runbook.transcript",
-    "hvgui.gui.features.nodes.maintenance.chart",
-    "hvgui.gui.features.nodes.maintenance.form",
-    "hvgui.gui.features.nodes.maintenance.fixes",
-    "hvgui.exchange.reports.maintenance_report",
-    "hvgui.lab.batch.runbook",
-    "hvgui.gui.widgets.runbook_dialog",
-    "hvgui.gui.features.nodes.maintenance.page",
-    "hvgui.gui.features.nodes.maintenance.dialog",
-)
-
-
 def _plan_maintenance(context: CommandContext) -> None:
     open_in_steps(context, _planning_steps(_nodes(context), context), OpenMode.BESIDE, ())
 
 
 def _planning_steps(nodes: tuple[NodeId, ...], context: CommandContext) -> Steps:
-    yield from importing(*_PLANNING_MODULES)
+    yield from importing_in_parts("hvgui.gui.features.nodes.maintenance.dialog")
     return (yield from import_named("features.nodes.maintenance.dialog:maintenance_dialog")(nodes, context))
 
 

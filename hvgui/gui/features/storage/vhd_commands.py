@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.gui.commands.command import FILE_MENU, Command
-from hvgui.gui.commands.opens import calls
+from hvgui.gui.commands.opens import OpenMode, opens
 
 COMMANDS = (
     Command(
@@ -11,7 +11,7 @@ COMMANDS = (
         "Inspect or edit disk...",
         FILE_MENU,
         icon="database",
-        run=calls("features.storage.vhd_dialogs:open_edit_disk"),
+        run=opens("features.storage.vhd_dialogs:edit_disk_page", place=OpenMode.BESIDE),
         explanation="Checks a VHD or VHDX file, and compacts, converts, expands, merges or reconnects it.",
     ),
     Command(
@@ -19,7 +19,7 @@ COMMANDS = (
         "New disk file...",
         FILE_MENU,
         icon="file-plus",
-        run=calls("features.storage.vhd_dialogs:open_new_disk"),
+        run=opens("features.storage.vhd_dialogs:new_disk_page", place=OpenMode.BESIDE),
         explanation="Creates a VHD or VHDX file.",
     ),
 )

@@ -19,7 +19,6 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox, with_name
 from hvgui.gui.widgets.file_page import FilePage, IncompleteError, WrittenFile
-from hvgui.gui.widgets.form_dialog import FormDialog
 from hvgui.gui.widgets.forms.fields import Field, choice, quantity
 from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
 from hvgui.gui.widgets.forms.lists import listing
@@ -224,14 +223,14 @@ def _freed(lost_bytes: int) -> str:
     return tr("Compacted. {size} of disk space was freed.", size=format_bytes(max(0, lost_bytes)))
 
 
-def open_edit_disk(context: CommandContext) -> None:
-    """Open the dialog for editing a disk file."""
-    FormDialog(EditDiskPage(_usual_ending(context)), context.parent).show()
+def edit_disk_page(context: CommandContext) -> EditDiskPage:
+    """Return the page for editing a disk file."""
+    return EditDiskPage(_usual_ending(context))
 
 
-def open_new_disk(context: CommandContext) -> None:
-    """Open the dialog for creating a disk file."""
-    FormDialog(NewDiskPage(_usual_ending(context)), context.parent).show()
+def new_disk_page(context: CommandContext) -> NewDiskPage:
+    """Return the page for creating a disk file."""
+    return NewDiskPage(_usual_ending(context))
 
 
 class DiskInspection(QWidget):

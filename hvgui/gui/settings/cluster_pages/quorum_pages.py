@@ -64,7 +64,7 @@ class QuorumPage(SettingsPage[Cluster]):
     def shape(self) -> object:
         return self.cluster.quorum, len(members(self.cluster)), len(self.cluster.luns)
 
-    def build(self) -> None:
+    def build(self) -> Iterator[None]:
         cluster = self.cluster
         rows = survivals(cluster)
         model = self.model = options("quorum model", "", model_of(cluster), [_model(row) for row in rows])
@@ -100,9 +100,10 @@ class QuorumPage(SettingsPage[Cluster]):
             _networks(cluster),
             disabled_reason=no_network,
         )
-
+        yield
         self.explain(_about_quorum(cluster))
         self.card("", model, Explanation(self._outcome, name="outcome", role=""))
+        yield
         self.card(tr("Witness"), self.disk, self.share, self.site, self.account, self.network)
 
     def _outcome(self) -> str:

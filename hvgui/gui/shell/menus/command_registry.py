@@ -251,7 +251,7 @@ class CommandRegistry(QObject):
         is_harmful = any(map(does_damage, plan.warnings))
         always_asks = command.asks or self.context.is_following
         if always_asks or plan.staying or is_harmful or stops_nodes(self.context.cluster, requests):
-            dialog = import_named("widgets.question:confirmation")(command, plan, self.context, self.context.parent)
-            open_in_steps(self.context, dialog, OpenMode.OVER, ())
+            steps = import_named("widgets.question:building_confirmation")(command, plan, self.context)
+            open_in_steps(self.context, steps, OpenMode.OVER, ())
         else:
             self.context.submit(requests)

@@ -177,7 +177,7 @@ FILE_COMMANDS = (
         "Read a cluster...",
         FILE_MENU,
         icon="download",
-        run=calls("features.new_lab.import_cluster:open_read_cluster"),
+        run=opens("features.new_lab.import_cluster:read_cluster_dialog"),
         explanation="Creates a lab from a real cluster, which is read with PowerShell or from the collector's file.",
     ),
     Command(
@@ -185,7 +185,7 @@ FILE_COMMANDS = (
         "Read again...",
         FILE_MENU,
         icon="refresh",
-        run=calls("features.new_lab.import_cluster:open_read_again"),
+        run=opens("features.new_lab.import_cluster:read_again_dialog"),
         reason=no_lab,
         explanation="Lists what has changed in the real cluster, and offers a new lab that keeps your notes.",
         followed=Command(
@@ -222,7 +222,7 @@ FILE_COMMANDS = (
         "Readings...",
         FILE_MENU,
         icon="calendar-event",
-        run=calls("features.new_lab.readings_dialog:open_readings"),
+        run=opens("features.new_lab.readings_dialog:readings_page"),
         reason=no_lab,
         explanation="Shows each time that the real cluster was read, with its totals, changes and findings.",
         followed=False,

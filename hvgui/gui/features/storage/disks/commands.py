@@ -89,7 +89,7 @@ COMMANDS = (
         VM_MENU,
         VM,
         "device-sd-card",
-        run=opens("features.storage.disks.disk_management:open_disk_management", the_vm, place=OpenMode.BESIDE),
+        run=opens("features.storage.disks.disk_management:disk_management", the_vm, place=OpenMode.BESIDE),
         reason=_why_not_manage,
         explanation="Initializes and formats disks in the guest, and changes drive letters.",
     ),

@@ -253,16 +253,12 @@ def _volume_row(disk: GuestDisk, number: int, part: Partition) -> QTreeWidgetIte
     return row
 
 
-def open_disk_management(vm: VmId, context: CommandContext) -> DiskManagement:
-    """Open Disk Management for a VM, or bring it to the front."""
+def disk_management(vm: VmId, context: CommandContext) -> DiskManagement:
+    """Return the open Disk Management of a VM, or a new one."""
     for dialog in context.parent.findChildren(DiskManagement):
         if dialog.vm == vm and dialog.isVisible():
-            dialog.raise_()
-            dialog.activateWindow()
             return dialog
-    dialog = DiskManagement(vm, context)
-    dialog.show()
-    return dialog
+    return DiskManagement(vm, context)
 
 
 @dataclass(frozen=True)

@@ -5,24 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.command import VM, VM_MENU, Command
-from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, opens
-from hvgui.gui.model.objects import Ref, vm_ref
+from hvgui.gui.commands.opens import OpenMode, opens, the_vms
+from hvgui.gui.model.objects import Ref
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.storage_migration import MoveStorage
 
 
-def _files_stay(cluster: Cluster, ref: Ref) -> Iterator[str]:
+def why_files_stay(cluster: Cluster, ref: Ref) -> Iterator[str]:
     """Yield why a VM's files can't be moved. The new location is selected in the dialog."""
     problems = blockers(MoveStorage(ref.vm).check(cluster))
     yield next((str(problem) for problem in problems if problem.code != "no-home"), "")
-
-
-def _with_files_to_move(context: CommandContext) -> tuple[VmId, ...] | None:
-    """Return the selected VMs whose files can be moved."""
-    return tuple(vm for vm in context.vms() if not any(_files_stay(context.cluster, vm_ref(vm)))) or None
 
 
 COMMANDS = (
@@ -32,8 +25,8 @@ COMMANDS = (
         VM_MENU,
         VM,
         "database",
-        run=opens("features.storage.move_storage.dialog:move_storage", _with_files_to_move, place=OpenMode.BESIDE),
-        objections=_files_stay,
+        run=opens("features.storage.move_storage.dialog:move_storage", the_vms, place=OpenMode.BESIDE),
+        objections=why_files_stay,
         needs=lambda release: release.storage_migrations_per_node > 0,
         explanation="Moves the files of the VM to another volume while it keeps running.",
     ),

@@ -6,19 +6,30 @@ from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
+from hvgui.gui.features.storage.move_storage.commands import why_files_stay
 from hvgui.gui.features.storage.move_storage.form import MoveStorageForm
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.features.storage.move_storage.move_off import MoveOffForm, propose
 from hvgui.gui.features.storage.move_storage.picture import MovePicture
 from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.jobs.request_dialog import RequestDialog
+from hvgui.gui.model.objects import vm_ref
 
+_VMS_PER_STEP = 100
 _FORM_WIDTH = 380
 
 
 def move_storage(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
-    """Build the dialog that asks where to move the files of some VMs."""
-    return dialog_of_job(MoveStorageJob(context.required_bridge, vms), context)
+    """Build the dialog that asks where to move the files of some VMs. It leaves out those whose files must stay."""
+    movable = []
+    for number, vm in enumerate(vms, start=1):
+        if not any(why_files_stay(context.cluster, vm_ref(vm))):
+            movable.append(vm)
+        if number % _VMS_PER_STEP == 0:
+            yield None
+    if not movable:
+        return None
+    return (yield from dialog_of_job(MoveStorageJob(context.required_bridge, tuple(movable)), context))
 
 
 def move_vms_off(volume: VolumeId, context: CommandContext) -> Steps:

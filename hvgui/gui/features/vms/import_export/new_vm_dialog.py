@@ -42,6 +42,8 @@ def dialog_of_job(job: NewVmJob, context: CommandContext) -> Steps:
     """Build the dialog for a job in any phase."""
     form = NewVmForm(context, context.one_node)
     yield form
+    yield from form.build()
+    yield None
     picture = NewVmPicture(job)
     yield picture
     return RequestDialog(job, form, picture, picture.draw, _FORM_WIDTH)

@@ -67,10 +67,16 @@ class NewVmForm(JobForm):
     """The default values create a typical server on the best node."""
 
     def __init__(self, context: CommandContext, target: NodeId | None = None) -> None:
+        """Call `build` next."""
+        super().__init__(context, tr("New virtual machine"), "new vm")
         self._target = target
         self._rated_hardware: NewVm | None = None
         self._guid = str(uuid.uuid4())
-        self._make_fields(context.cluster)
+
+    def build(self) -> Iterator[None]:
+        """Create the fields in steps."""
+        yield from self._make_fields(self.cluster)
+        yield
         self.targets = TargetList()
         rare_fields = (self.system, self.generation, self.is_fixed, self.disc, self.network, self.then_start)
         self.more = Section(tr("More options"), "new vm more", rare_fields)
@@ -84,7 +90,7 @@ class NewVmForm(JobForm):
             self.targets,
             self.more,
         )
-        super().__init__(context, tr("New virtual machine"), "new vm", rows)
+        self.add_fields(rows)
         self._proposed_bytes = _usual_memory_bytes(_FIRST_WORKLOAD)
         self.workload.changed.connect(self._propose_memory)
         self._proposed_generation = self.generation.value
@@ -93,7 +99,7 @@ class NewVmForm(JobForm):
         for field in (self.memory, self.disk):
             field.control.setMinimumWidth(12 * self.fontMetrics().averageCharWidth())
 
-    def _make_fields(self, cluster: Cluster) -> None:
+    def _make_fields(self, cluster: Cluster) -> Iterator[None]:
         self.name = text(
             "new vm name", tr("&Name"), free_name(cluster), most=100, codes=("name", "name-taken", "file-exists")
         )
@@ -126,6 +132,7 @@ class NewVmForm(JobForm):
         memory_bytes = _usual_memory_bytes(_FIRST_WORKLOAD)
         self.memory = quantity("new vm memory", tr("&Memory"), memory_bytes, MEMORY, codes=("memory",))
         self.disk = quantity("new vm disk", tr("&Disk"), 60 * GIB, SIZE, empty=tr("No disk"), codes=("disk-size",))
+        yield
         self.volumes = VolumeChooser(max_rows=2)
         self.volumes.offer(_storage_options(cluster, 0, self._target))
         self.place = volume_field("new vm place", tr("S&tore it on"), self.volumes, disabled_reason=self._no_disk)
@@ -202,8 +209,10 @@ class NewVmForm(JobForm):
         shares = None
         if self.context.bridge is not None and self.context.bridge.latest is not None:
             shares = cpu_shares(self.context.bridge.latest)
+        ratings = HostRatings(cluster, shares)
+        yield from ratings.preparing()
         rated = []
-        for target in HostRatings(cluster, shares).each_for_new(new_machine(cluster, self.request())):
+        for target in ratings.each_for_new(new_machine(cluster, self.request())):
             rated.append(target)
             yield
         targets = best_first(rated)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.rules.file_users import indexing_files
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
 from hvgui.gui.features.storage.disks.expand_disk.answer import expansion_answer
@@ -33,6 +34,7 @@ def dialog_of_job(job: ExpandDiskJob, context: CommandContext, slot: Slot | None
     if job.draft.request is not None:
         form.show_request(job.draft.request)
     yield form
+    yield from indexing_files(job.cluster)
     return ExpandDiskDialog(context, job, form)
 
 
