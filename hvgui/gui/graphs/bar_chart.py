@@ -114,9 +114,10 @@ class BarChart(PaintedChart):
         scheme = colors()
         has_track = self._style.has_track
         label_color = scheme.muted if any(bar.heading for bar in self.bars) else scheme.text
+        track = self.track_of(0)  # It measures the texts of all rows.
         for item, bar in enumerate(self.bars):
             row = self.place_of(item)
-            track = self.track_of(item)
+            track.moveTop(row.center().y() - track.height() / 2)
             write(painter, row.translated(0, -row.height()), bar.heading, scheme.text, bold=True)
             write(painter, QRectF(0, row.top(), track.left(), row.height()), bar.label, label_color, bold=bar.is_bold)
             end = self._paint_bar(painter, bar, track)

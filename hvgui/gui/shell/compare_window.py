@@ -18,6 +18,7 @@ from hvgui.gui.features.migration.storage_comparison import StorageComparison
 from hvgui.gui.features.nodes.night_comparison import LastNightComparison
 from hvgui.gui.features.vms.processor_comparison import ProcessorComparison
 from hvgui.gui.graphs.history import last_migration
+from hvgui.gui.model.scheduling import Pacing, Slices
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.shell.menus.paged_commands import COMPARISONS
 from hvgui.gui.style.translate import tr
@@ -65,6 +66,7 @@ class CompareWindow(FormDialog):
         super().__init__(page, parent, header)
         self.setObjectName("compare")
         self._bridge = bridge
+        self._building = Slices("build a comparison", self, steps=1)
         self._shown = ""
         self._vm: VmId | None = None
         self._node: NodeId | None = None
@@ -131,6 +133,17 @@ class CompareWindow(FormDialog):
             self._build_page()
 
     def _build_page(self) -> None:
+        self._building.finish()
+        self._building.begin(self._replace_page())
+        if not Pacing.is_on:
+            self._building.finish()
+
+    def done(self, result: int) -> None:
+        """Also stop a comparison that isn't shown yet."""
+        self._building.finish()
+        super().done(result)
+
+    def _replace_page(self) -> Iterator[None]:
         previous = self.page
         previous.stop_work()
         self._offer_subjects()
@@ -139,6 +152,7 @@ class CompareWindow(FormDialog):
             page.answer.show_sentence(reason, Rating.WARNING)
         else:
             page = self._comparison()
+        yield
         self.show_page(page)
         previous.answer.deleteLater()
         previous.deleteLater()

@@ -99,9 +99,9 @@ class WindowServices(QObject):
 
     def connect_dialog(self, cluster: str = "", failure: str = "") -> None:
         """Ask for the name of a real cluster and follow it. `failure`: why the attempt with `cluster` has failed."""
-        from hvgui.gui.shell.following.connect_dialog import ask_for_cluster  # noqa: PLC0415  not before it is wanted
-
-        ask_for_cluster(self._window, self.open_requested.emit, cluster, failure)
+        build = import_named("shell.following.connect_dialog:connect_dialog")
+        steps = build(self._window, self.open_requested.emit, cluster, failure)
+        open_in_steps(self._window.context, steps, OpenMode.OVER, ())
 
     def close_lab(self) -> None:
         """Close the lab and show the start page."""

@@ -40,6 +40,7 @@ class RequestForm(GraphDialog):
         `picture` may contain fields, such as a long list, and explanations.
         """
         self._size = size
+        self._is_checked = False
         self.requests = requests
         forecast = ForecastPanel(context, None, picture) if has_forecast else None
         if forecast is not None:
@@ -69,8 +70,10 @@ class RequestForm(GraphDialog):
         return self._size * text_scale(self)
 
     def redraw(self) -> None:
-        """Check the requests."""
-        self.review.recheck()
+        """Check the requests for the first time. The review then follows the form and the cluster."""
+        if not self._is_checked:
+            self._is_checked = True
+            self.review.recheck()
 
     def accept(self) -> None:
         """Send the requests."""

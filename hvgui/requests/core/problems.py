@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterable, Sequence
+from operator import attrgetter
 
 import msgspec
 
@@ -112,7 +113,10 @@ def vm_names(cluster: Cluster, vms: Sequence[VmId], most: int = 3) -> str:
 
 def by_priority(cluster: Cluster, vms: Iterable[VmId]) -> list[VmId]:
     """Return VMs with the highest priority first, and else by name."""
-    return sorted(vms, key=lambda vm: (-cluster.vms[vm].priority, cluster.vms[vm].name))
+    # With thousands of VMs, two plain sorts are several times as quick as one by pairs.
+    records = sorted(map(cluster.vms.__getitem__, vms), key=attrgetter("name"))
+    records.sort(key=attrgetter("priority"), reverse=True)
+    return [vm.id for vm in records]
 
 
 def _names_to_list(cluster: Cluster, vms: Sequence[VmId], most: int) -> list[str]:

@@ -36,21 +36,25 @@ _AROUND_CARDS = 56
 
 def failure_dialog(context: CommandContext) -> Steps:
     """Build the dialog for the selected objects, and for the page that was asked for."""
-    form = FailureForm(context, *preselected(context.cluster, context.refs, context.page))
+    fault, subject = preselected(context.cluster, context.refs, context.page)
+    form = FailureForm(context, fault)
     yield form
+    yield from form.build(subject)
     return (yield from _around(form, FailureJob(context.required_bridge), context))
 
 
 def dialog_of_job(job: FailureJob, context: CommandContext) -> Steps:
     """Build the dialog for a job in any phase."""
-    form = FailureForm(context, POWER, ())
+    form = FailureForm(context, POWER)
+    yield form
+    yield from form.build(())
     if job.draft.failures:
         form.show_draft(job.draft)
-    yield form
     return (yield from _around(form, job, context))
 
 
 def _around(form: FailureForm, job: FailureJob, context: CommandContext) -> Steps:
+    yield None
     graphs = FailureGraphs(job, context.required_view)
     yield graphs
     return FailureDialog(context, context.required_view, job, form, graphs)

@@ -91,12 +91,17 @@ class GroupButtons(QWidget):
 class FailureForm(FormPage):
     """The picture passes its clicks to `choose_node`."""
 
-    def __init__(self, context: CommandContext, fault: Fault, subject: Subject) -> None:
+    def __init__(self, context: CommandContext, fault: Fault) -> None:
+        """Call `build` next."""
         super().__init__(tr("Simulate failure"), "failure")
         self._context = context
         self.fault = fault
         self._side_numbers = _first_sides(context)
         """For a partition: the number of each node's side."""
+
+    def build(self, subject: Subject) -> Iterator[None]:
+        """Create the fields in steps."""
+        fault = self.fault
         self.groups = GroupButtons()
         access = (self.groups.chosen, self.groups.choose)
         self.group = Field("fault group", "", self.groups, access, (self.groups.toggled,), spoken=tr("What fails"))
@@ -119,6 +124,7 @@ class FailureForm(FormPage):
         self.back_after = choice(
             "comes back", tr("Co&mes back"), None, _return_choices(), shown=lambda: self.fault not in _WITHOUT_RETURN
         )
+        yield
         self.random = RandomFields(self.cluster, lambda: self.fault is faults.RANDOM)
         self.form.setVerticalSpacing(10)
         heading = Label(tr("What fails"), self, role="section")
@@ -130,8 +136,8 @@ class FailureForm(FormPage):
             if isinstance(field.control, QComboBox):
                 field.control.setMinimumContentsLength(_MIN_LIST_LETTERS)
         self._show_fault(fault, subject)
-        if context.cluster_view is not None:
-            context.cluster_view.refreshed.connect(self._on_refresh)
+        if self._context.cluster_view is not None:
+            self._context.cluster_view.refreshed.connect(self._on_refresh)
 
     @property
     def cluster(self) -> Cluster:

@@ -9,6 +9,7 @@ from hvgui.cluster.rules.switches import every_switch, switch_name, switch_named
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.names import unique_name
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
 from hvgui.gui.model.labels.network import KIND_TEXTS, connection_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.tree import name_key
@@ -104,8 +105,8 @@ class SwitchFields:
         return self.nodes.value
 
 
-def new_switch(context: CommandContext) -> RequestForm:
-    """Return the dialog for a new switch on the selected node, or on all nodes."""
+def new_switch(context: CommandContext) -> Steps:
+    """Build the dialog for a new switch on the selected node, or on all nodes."""
     cluster = context.cluster
     node = context.one_node
     taken = {switch.network for switch in every_switch(cluster)}
@@ -134,8 +135,10 @@ def new_switch(context: CommandContext) -> RequestForm:
         plural = "{switch} will be created on {count} nodes."
         return counted(len(fields.nodes.value), singular, plural, switch=fields.name.value)
 
+    yield None
     page = FormPage(tr("New virtual switch"), "new switch", fields.rows)
     picture = titled(tr("Nodes with this switch"), fields.nodes)
+    yield page
     return RequestForm(
         context, page, requests, verb=tr("&Create"), picture=picture, summary=summary, form_width=_FORM_WIDTH
     )

@@ -11,6 +11,7 @@ from PySide6.QtWidgets import QComboBox, QWidget
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.collector import checked_name, find_powershell
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
+from hvgui.gui.commands.opens import Steps
 from hvgui.gui.shell.following.connection_check import ConnectionCheckWindow
 from hvgui.gui.shell.opening import WhatToOpen, recent_clusters
 from hvgui.gui.style.layout_items import add_layout
@@ -140,8 +141,10 @@ def _check_practice(failure: str | None, on_progress: OnProgress) -> ConnectionR
     return check_practice_cluster(on_progress, PracticeFailure(failure) if failure else None)
 
 
-def ask_for_cluster(parent: QWidget, begin: Callable[[WhatToOpen], object], cluster: str, failure: str) -> None:
-    """Open the dialog. `cluster` and `failure`: those of the attempt before."""
-    dialog = FormDialog(ConnectPage(begin, cluster, failure), parent)
+def connect_dialog(parent: QWidget, begin: Callable[[WhatToOpen], object], cluster: str, failure: str) -> Steps:
+    """Build the dialog. `cluster` and `failure`: those of the attempt before."""
+    page = ConnectPage(begin, cluster, failure)
+    yield page
+    dialog = FormDialog(page, parent)
     dialog.is_about_cluster = False
-    dialog.open()
+    return dialog

@@ -62,8 +62,10 @@ def _new_job(bridge: Bridge, context: CommandContext) -> BalanceJob:
 def dialog_of_job(job: BalanceJob, context: CommandContext, tip_id: int | None = None) -> Steps:
     """Build the dialog for a job in any phase."""
     cluster_view = context.required_view
-    form = BalanceForm(job, cluster_view, tip_id)
+    form = BalanceForm(job)
     yield form
+    yield from form.build(cluster_view, tip_id)
+    yield None
     view = MovesView(job, cluster_view)
     yield view
     return BalanceDialog(context, job, form, view, cluster_view)

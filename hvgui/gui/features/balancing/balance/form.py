@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from concurrent.futures import Future
 
 from PySide6.QtCore import Qt, Signal
@@ -42,7 +43,8 @@ class BalanceForm(FormPage):
 
     settings_wanted = Signal()
 
-    def __init__(self, job: BalanceJob, cluster_view: ClusterView, tip_id: int | None = None) -> None:
+    def __init__(self, job: BalanceJob) -> None:
+        """Call `build` next."""
         super().__init__(tr("Balance {cluster}", cluster=job.cluster.name), "balance")
         self._job = job
         self._plan: BalancePlan | None = None
@@ -52,20 +54,23 @@ class BalanceForm(FormPage):
         self.query = LiveQuery("plan", job.bridge, self, self._ask)
         self.query.answered.connect(self._on_plan)
         self.query.failed.connect(self._on_failure)
-        self.query.outdated.connect(self.emit_changed)
         self._recheck_timer = DeferredCall("check plan again", self, self._look_for_changes, _RECHECK_MS)
-        self._add_fields(Policy.SPREAD if tip_id is None else tip_id)
+
+    def build(self, cluster_view: ClusterView, tip_id: int | None) -> Iterator[None]:
+        """Create the fields in steps."""
+        yield from self._add_fields(Policy.SPREAD if tip_id is None else tip_id)
         self.heading = WrappedLabel(parent=self, role="strong", name="about")
-        self.list = MoveList(job.bridge, self)
+        self.list = MoveList(self._job.bridge, self)
         self.automatic = WrappedLabel(parent=self, role="muted", name="automatic balancing")
         self.settings = link_button(tr("&Automatic balancing..."), "automatic settings", self.settings_wanted.emit)
         self.column.insertWidget(0, self.heading)
         self.column.addWidget(self.list, 1)
         self.column.addWidget(self.automatic)
         self.column.addWidget(self.settings, 0, Qt.AlignmentFlag.AlignLeft)
+        self.query.outdated.connect(self.emit_changed)
         cluster_view.refreshed.connect(self._on_refresh)
 
-    def _add_fields(self, goal: Policy | int) -> None:
+    def _add_fields(self, goal: Policy | int) -> Iterator[None]:
         tip = tr("Distributes the load evenly, uses as few nodes as possible, or relieves one overloaded node.")
         self.goal = choice("policy", tr("&Goal"), goal, self._goals(), tip=tip, shown=self._is_drafting)
         loads = {LoadBasis.USUAL: tr("Average load"), LoadBasis.NOW: tr("Current load")}
@@ -99,6 +104,7 @@ class BalanceForm(FormPage):
         self.stay.setToolTip(tr("Right-click a migration to add its VM. Clear a check box to let it move again."))
         self.stay.setFixedHeight(_VM_LIST_PIXELS)
         self.stay.itemChanged.connect(self._release_unchecked)
+        yield
         rows = (
             *(self.most, self.worth, self.least, self.covers),
             *(Label(tr("Nodes to empty"), role="section"), self.emptied),

@@ -44,8 +44,11 @@ def dialog_of_job(job: MoveStorageJob, context: CommandContext) -> Steps:
         proposal = propose(context.cluster, context.cluster.volumes[job.source.volume])
         yield None
         form = MoveOffForm(context, proposal)
+        yield form
+        yield from form.build()
     else:
         form = MoveStorageForm(context, tuple(vm for vm in job.vms if vm in context.cluster.vms))
     yield form
     picture = MovePicture(job)
+    yield picture
     return RequestDialog(job, form, picture, picture.draw, _FORM_WIDTH)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import NamedTuple
 
 from PySide6.QtWidgets import QWidget
@@ -55,8 +56,15 @@ class MoveOffForm(JobForm):
     """The proposed VMs are selected."""
 
     def __init__(self, context: CommandContext, proposal: MoveOffProposal) -> None:
-        title = tr("Move VMs off {volume}", volume=proposal.volume.name)
-        super().__init__(context, title, "move vms off", self._rows_of(context.cluster, proposal))
+        """Call `build` next."""
+        super().__init__(context, tr("Move VMs off {volume}", volume=proposal.volume.name), "move vms off")
+        self._proposal = proposal
+
+    def build(self) -> Iterator[None]:
+        """Create the fields in steps."""
+        rows = self._rows_of(self.cluster, self._proposal)
+        yield
+        self.add_fields(rows)
 
     def _rows_of(self, cluster: Cluster, proposal: MoveOffProposal) -> tuple[QWidget, ...]:
         self._proposal = proposal
