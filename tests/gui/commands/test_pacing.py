@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterator
 from concurrent.futures import Future
 from itertools import count, pairwise
+from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
@@ -14,6 +16,7 @@ from PySide6.QtTest import QTest
 from PySide6.QtWidgets import QApplication, QDialog, QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
+import hvgui
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.cards import canvas
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, NodeCard
@@ -48,13 +51,27 @@ DIALOGS = (
     "vm.settings#load",
     "vm.settings#failover",
 )
+OTHER_DIALOGS = (
+    "new-vm.create",
+    "vm.turn-off",
+    "cluster.add-node",
+    "cluster.balance",
+    "cluster.compare",
+    "cluster.status-report",
+    "failure.simulate",
+    "disk-file.new",
+    "file.connect",
+    "file.read-cluster",
+)
 
 
 @pytest.fixture
-def paced(window: MainWindow, monkeypatch: pytest.MonkeyPatch) -> Iterator[MainWindow]:
+def paced(window: MainWindow, stand_in: StandInSession, monkeypatch: pytest.MonkeyPatch) -> Iterator[MainWindow]:
     """The window with a VM selected."""
     window.panes.reveal(vm_ref(VM))
     monkeypatch.setattr(Pacing, "is_on", True)
+    for question in ("plan", "failure_preview"):
+        monkeypatch.setattr(stand_in, question, lambda *_, **__: Future(), raising=False)
     yield window
     _close_dialogs(window)
 
@@ -104,7 +121,7 @@ def test_input_completes_the_dialog_first(paced: MainWindow, by_mouse: bool) -> 
 
 @pytest.mark.thorough
 def test_escape_discards_a_dialog_after_any_step(paced: MainWindow) -> None:
-    for command in DIALOGS:
+    for command in (*DIALOGS, *OTHER_DIALOGS):
         for steps in count():
             paced.registry.give(BY_ID[command.partition("#")[0]], command.partition("#")[2])
             for _ in range(steps):
@@ -117,6 +134,41 @@ def test_escape_discards_a_dialog_after_any_step(paced: MainWindow) -> None:
             assert not paced.findChildren(QDialog), command
         assert len(_shown(paced)) == 1, command
         _close_dialogs(paced)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("command", OTHER_DIALOGS)
+def test_lab_may_change_between_any_two_steps(paced: MainWindow, office_bridge: Bridge, command: str) -> None:
+    paced.registry.give(BY_ID[command])
+    assert is_assembling(), paced.registry.checker.verdict(BY_ID[command]).reason
+    while is_assembling():
+        assert not _shown(paced)
+        office_bridge.world_replaced.emit(office_bridge.session.opening())
+        paced.panes.cluster_view.flush()
+        _step(paced)
+    assert len(_shown(paced)) == 1
+
+
+def test_modules_are_imported_one_by_one_with_what_they_need_first(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    sources = {
+        "top": "import hvgui.middle\nfrom hvgui.bottom import VALUE\ndef later():\n    import hvgui.unused",
+        "middle": "import hvgui.bottom\nif not __name__:\n    import hvgui.top",
+        "bottom": "VALUE = 1",
+        "unused": "",
+    }
+    for name, source in sources.items():
+        (tmp_path / f"{name}.py").write_text(source, encoding="utf-8")
+    monkeypatch.setattr(hvgui, "__path__", [*hvgui.__path__, str(tmp_path)])
+    try:
+        steps = scheduling.importing_in_parts("hvgui.top")
+        imported = [[name for name in sources if f"hvgui.{name}" in sys.modules] for _ in steps]
+    finally:
+        for name in sources:
+            sys.modules.pop(f"hvgui.{name}", None)
+            vars(hvgui).pop(name, None)
+    assert imported == [["bottom"], ["middle", "bottom"], ["top", "middle", "bottom"]]
 
 
 @pytest.mark.thorough

@@ -12,7 +12,7 @@ from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.storage_migration import MoveStorage
 
 
-def why_files_stay(cluster: Cluster, ref: Ref) -> Iterator[str]:
+def objections_to_moving(cluster: Cluster, ref: Ref) -> Iterator[str]:
     """Yield why a VM's files can't be moved. The new location is selected in the dialog."""
     problems = blockers(MoveStorage(ref.vm).check(cluster))
     yield next((str(problem) for problem in problems if problem.code != "no-home"), "")
@@ -26,7 +26,7 @@ COMMANDS = (
         VM,
         "database",
         run=opens("features.storage.move_storage.dialog:move_storage", the_vms, place=OpenMode.BESIDE),
-        objections=why_files_stay,
+        objections=objections_to_moving,
         needs=lambda release: release.storage_migrations_per_node > 0,
         explanation="Moves the files of the VM to another volume while it keeps running.",
     ),

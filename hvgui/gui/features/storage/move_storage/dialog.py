@@ -6,7 +6,7 @@ from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
-from hvgui.gui.features.storage.move_storage.commands import why_files_stay
+from hvgui.gui.features.storage.move_storage.commands import objections_to_moving
 from hvgui.gui.features.storage.move_storage.form import MoveStorageForm
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.features.storage.move_storage.move_off import MoveOffForm, propose
@@ -23,7 +23,7 @@ def move_storage(vms: tuple[VmId, ...], context: CommandContext) -> Steps:
     """Build the dialog that asks where to move the files of some VMs. It leaves out those whose files must stay."""
     movable = []
     for number, vm in enumerate(vms, start=1):
-        if not any(why_files_stay(context.cluster, vm_ref(vm))):
+        if not any(objections_to_moving(context.cluster, vm_ref(vm))):
             movable.append(vm)
         if number % _VMS_PER_STEP == 0:
             yield None
