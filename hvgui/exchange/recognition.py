@@ -26,13 +26,13 @@ _JSON_OF_A_LIST = re.compile(
     r'(?:vm|total|max|v)?[ _]?(?:mem(?:ory)?|ram)[ _]?(?:size)?[ _(]*(?:[kmgt]i?b|bytes)?\)?)"\s*:\s*"?\d',
     re.IGNORECASE,
 )
-"""A size in the lists of VMs that PowerCLI, Virtual Machine Manager and others give."""
+"""Matches a size property in the lists of VMs that PowerCLI, Virtual Machine Manager and others export."""
 _JSON_OF_HYPER_V = re.compile(
     r'"(?:(?:Logical)?ProcessorCount|MemoryStartup|MemoryAssigned|TotalPhysicalMemory|ClusterFunctionalLevel|'
     r'NodeWeight)"\s*:|"format"\s*:\s*"hvgui',
     re.IGNORECASE,
 )
-"""Properties of Windows' own objects. Keys such as `vms` and `hosts` tell nothing, because any list may have them."""
+"""Matches properties of Windows' own objects. Keys such as `vms` prove nothing, because any list may have them."""
 _JSON_SECTIONS = re.compile(r'"format"\s*:\s*"hvgui|\A\{\s*"(?:format|version|cluster|nodes|hosts)"', re.IGNORECASE)
 _JSON_VM_SIZE = re.compile(r'"(?:[^"]*(?:mem|ram)[^"]*|ProcessorCount)"\s*:', re.IGNORECASE)
 _LOG_SECTION = re.compile(r"^\[=== .+ ===\]\s*$", re.MULTILINE)
@@ -43,7 +43,7 @@ _VINFO = re.compile(r"(?:.*[-_. ])?(?:rvtools_)?(?:tab)?vinfo", re.IGNORECASE)
 _CONVERT = "Convert it to VHDX first, for example with qemu-img."
 _UNPACK = "Extract it, and open one of the extracted files."
 _COLLECT = "Run Collect-HvguiInventory.ps1 on the cluster, which also reads the events of its outages."
-_FOREIGN: tuple[tuple[int, bytes, str, str], ...] = (
+_UNSUPPORTED_FORMATS: tuple[tuple[int, bytes, str, str], ...] = (
     (0, b"KDMV", "a VMware disk", _CONVERT),
     (0, b"# Disk DescriptorFile", "a VMware disk descriptor", _CONVERT),
     (0, b"QFI\xfb", "a QEMU disk", _CONVERT),
@@ -57,6 +57,7 @@ _FOREIGN: tuple[tuple[int, bytes, str, str], ...] = (
     (0, b"ElfFile\0", "an event log of Windows", _COLLECT),
     (0, b"MZ", "a program", "Select the file that it writes."),
 )
+"""The offset and signature of each unsupported format, its description, and what to do instead."""
 
 HEAD_BYTES = 64 * 1024
 """How many bytes from the start of a file callers should pass."""
@@ -206,13 +207,13 @@ def _kind_of_folder(path: Path) -> FileKind:
 def _by_signature(path: Path, head: bytes, tail: bytes) -> FileKind | None:
     if tail.startswith(b"conectix"):
         return FileKind.DISK
-    for place, mark, kind in _SIGNATURES:
-        if head.startswith(mark, place) and (kind is not FileKind.RECORDING or head.startswith(b"SQLite")):
+    for offset, mark, kind in _SIGNATURES:
+        if head.startswith(mark, offset) and (kind is not FileKind.RECORDING or head.startswith(b"SQLite")):
             return kind
     if is_ova_file(head):
         return FileKind.MACHINES
-    for place, mark, description, instead in _FOREIGN:
-        if head.startswith(mark, place):
+    for offset, mark, description, instead in _UNSUPPORTED_FORMATS:
+        if head.startswith(mark, offset):
             raise UnknownFileError(f"{path.name} is {description}, which hvgui doesn't support. {instead}")
     if head.startswith(b"PK\x03\x04"):
         return _kind_of_archive(path)
@@ -311,25 +312,25 @@ def _kind_of_markup(path: Path, text: str) -> FileKind:
 
 
 def _is_toml_table(text: str) -> bool:
-    """Whether it begins like `[[request]]`."""
+    """Return whether a text begins like `[[request]]`, which could be mistaken for JSON."""
     return re.match(r"\[\[[^\W\d]", text) is not None
 
 
 def _is_toml(text: str) -> bool:
-    """Whether most lines set a key or name a table."""
+    """Return whether most lines set a key or name a table."""
     lines = [line for line in text.splitlines() if line.strip() and not line.lstrip().startswith("#")]
     return 2 * sum(_TOML.match(line) is not None for line in lines) > len(lines)
 
 
 def _is_log(text: str) -> bool:
-    """Whether it has the sections of a cluster log, or most lines begin with a time. A table begins with headings."""
+    """Return whether a text has the sections of a cluster log, or its first and most other lines begin with a time."""
     lines = [line for line in text.splitlines()[:200] if line.strip()]
     timed = [_LOG_LINE.match(line) is not None for line in lines]
     return _LOG_SECTION.search(text) is not None or (timed[0] and 2 * sum(timed) > len(timed))
 
 
 def _is_table(text: str, *, is_whole: bool) -> bool:
-    """Whether at least two rows have the same number of columns, more than one."""
+    """Return whether at least two rows have the same number of columns, and that is more than one."""
     complete_lines = text if is_whole else text[: text.rfind("\n") + 1] or text
     try:
         rows = read_csv(complete_lines).rows

@@ -5,6 +5,9 @@ replaced, or left out if it isn't needed.
 
 The key, which maps replacements to original names, is a file that the user keeps. With it, a later inventory gets the
 same names.
+
+The parts of this module are: the walk through the inventory, the generator of new names (`ReplacedNames`), the rules
+for each kind of text, and the tables that give each property its rule. A property without a rule is left out.
 """
 
 from __future__ import annotations
@@ -46,7 +49,7 @@ from hvgui.exchange.inventory.history.night_logs import MEANINGS, MIGRATION_LOG,
 from hvgui.exchange.inventory.reading import inventory_sections, read_inventory
 from hvgui.exchange.inventory.sections.storage_pool import REPAIR_JOB
 
-_LONGEST = 4_096
+_MAX_TEXT_LENGTH = 4_096
 
 _SECTIONS = ("cluster", "quorum", "nodes", "hosts", "groups", "resources", "sharedVolumes", "disks", "networks")
 _LAST_SECTIONS = ("networkInterfaces", "faultDomains", "storageSystems", "affinityRules", "groupSets", "vms")
@@ -109,7 +112,7 @@ def sections_in(path: Path, content: bytes | None = None) -> PsObject:
 
 
 def names_for(root: PsObject, key: NameKey | None) -> ReplacedNames:
-    """Return replacements that avoid the words of an inventory."""
+    """Return a generator of new names that avoids every word in this inventory."""
     return ReplacedNames(_texts(root), key)
 
 
@@ -117,7 +120,7 @@ def replaced_name(names: ReplacedNames, section: str, text: str) -> str:
     """Return the name that the `cluster`, or one of the `nodes`, `vms` or `volumes`, gets in an inventory."""
     if section == "volumes":
         return _folder(names, text)
-    return _NAMES[section](names, text) or ""
+    return _NAME_RULES[section](names, text) or ""
 
 
 def anonymized(root: PsObject, names: ReplacedNames, indent: int = 1) -> bytes:
@@ -141,15 +144,15 @@ def anonymized(root: PsObject, names: ReplacedNames, indent: int = 1) -> bytes:
         if value is not None:
             inventory[section] = _section(names, section, value)
     inventory["problems"] = [_problem(names, problem) for problem in root.objects("problems")]
-    _add_lost_doubts(names, root, inventory)
+    _add_lost_gaps_and_faults(names, root, inventory)
     return msgspec.json.format(msgspec.json.encode(inventory), indent=indent)
 
 
-def _add_lost_doubts(names: ReplacedNames, root: PsObject, sections: dict[str, Value]) -> None:
-    """Write down the doubts and faults that went away with the texts that caused them.
+def _add_lost_gaps_and_faults(names: ReplacedNames, root: PsObject, sections: dict[str, Value]) -> None:
+    """Add the gaps and faults that the original has, but that anonymizing has hidden.
 
-    An unknown state is left out, and a name loses the space at its end. Without them, a question that the original
-    leaves open would be answered with yes.
+    For example, an unknown state is left out, and a name loses the space at its end. A check that is unknown for the
+    original would then pass for the copy.
     """
     try:
         original = _cluster_in({name: root.raw(name) for name in root.property_names()})
@@ -182,7 +185,7 @@ def _incident_log(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Va
 
 
 def _replace_main_names(names: ReplacedNames, root: PsObject) -> None:
-    """Take names of roles, folders, files and switches from the VM or network that they are usually named after."""
+    """Replace the names of nodes, VMs and networks first, so that roles and files named after them get the same."""
     for section in ("nodes", "vms", "networks"):
         rule = rule_for(section, "name")
         for entry in root.objects(section):
@@ -202,9 +205,9 @@ def _collected(root: PsObject) -> str | None:
 
 
 def _problem(names: ReplacedNames, problem: PsObject) -> Value:
-    """Keep which query has failed, because the answers depend on it. Its message can contain any name."""
+    """Return a problem with its query, on which verdicts depend, but without its message, which can contain names."""
     where = "collector"
-    for query in failed_queries(problem.text("where", longest=_LONGEST)):
+    for query in failed_queries(problem.text("where", longest=_MAX_TEXT_LENGTH)):
         if not query.is_only_names or all(map(names.knows, query.names.values())):
             rules: dict[str, Rule] = {"node": _computer, "path": _path, "series": lambda _names, _text: "Series"}
             new = {kind: rules.get(kind, _named("name"))(names, text) for kind, text in query.names.items()}
@@ -224,7 +227,7 @@ def _section(names: ReplacedNames, section: str, value: Value) -> Value:
     objects = [item for item in as_list(value) if isinstance(item, dict)]
     special_rules = {
         "history": _series,
-        "migrationEvents": _event,
+        "migrationEvents": _migration_event,
         "maintenanceEvents": _maintenance_event,
         "eventLogs": _event_log,
         INCIDENT_LOGS: _incident_log,
@@ -255,11 +258,11 @@ def _series(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Value]:
     return result
 
 
-def _event(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Value]:
+def _migration_event(names: ReplacedNames, table: dict[str, Value]) -> dict[str, Value]:
     """Return an event. Its Id is its kind, and its properties keep their places."""
     entry = PsObject(table, "migrationEvents", Findings())
     texts = [clean_text(value) for value in as_list(entry.raw("Properties"))]
-    replaced: list[Value] = [_event_property(names, text, is_first=place == 0) for place, text in enumerate(texts)]
+    replaced: list[Value] = [_event_property(names, text, is_first=index == 0) for index, text in enumerate(texts)]
     return {
         "Id": entry.count("Id"),
         "TimeCreated": _replaced(names, keep_windows_word, entry.raw("TimeCreated")),
@@ -276,7 +279,7 @@ def _maintenance_event(names: ReplacedNames, table: dict[str, Value]) -> dict[st
     texts = [clean_text(value) for value in as_list(entry.raw("Properties"))]
     replaced: list[Value] = [_role_or_node(names, text) for text in texts]
     offset = entry.number("UtcOffsetMinutes")
-    event = _event(names, {key: value for key, value in table.items() if key.lower() != "properties"})
+    event = _migration_event(names, {key: value for key, value in table.items() if key.lower() != "properties"})
     return event | {"ProviderName": provider, "Properties": replaced, "UtcOffsetMinutes": offset and round(offset)}
 
 
@@ -338,7 +341,7 @@ def _replaced(names: ReplacedNames, rule: Rule, value: Value) -> Value:
         if rule in (keep_windows_word, _quorum_type):
             return plain
         return rule(names, f"{plain:g}")
-    return rule(names, plain[:_LONGEST])
+    return rule(names, plain[:_MAX_TEXT_LENGTH])
 
 
 def _texts(root: PsObject) -> Iterator[str]:
@@ -352,9 +355,10 @@ def _texts(root: PsObject) -> Iterator[str]:
         elif isinstance(value, list):
             waiting.extend(value)
         elif isinstance(value, str) and keep_windows_word(_NO_NAMES, value) is None:
-            yield value[:_LONGEST]
+            yield value[:_MAX_TEXT_LENGTH]
 
 
+# New names
 class NameKey(msgspec.Struct, omit_defaults=True):
     """The contents of a key file: original names by their replacements."""
 
@@ -455,6 +459,7 @@ def default_key_path(path: Path) -> Path:
     return path.with_name(f"{path.stem}.key.json")
 
 
+# Rules
 Rule = Callable[[ReplacedNames, str], str | None]
 """Returns the replacement text, or None to leave the text out."""
 
@@ -640,7 +645,8 @@ def _integration_service(_names: ReplacedNames, text: str) -> str:
     return text if text.upper() in {service.guid for service in IntegrationService} else "0"
 
 
-_EVERYWHERE: dict[str, Rule] = {
+# The rule of each property
+_RULES_BY_PROPERTY: dict[str, Rule] = {
     **dict.fromkeys(
         ("computername", "pscomputername", "ownernode", "node", "nodes", "preferredowners", "possibleowners"), _computer
     ),
@@ -730,7 +736,7 @@ _TECHNICAL = word_set(
     """
 )
 """Properties whose values are numbers, Booleans or Windows keywords."""
-_NAMES: dict[str, Rule] = {
+_NAME_RULES: dict[str, Rule] = {
     "cluster": _named("cluster"),
     "nodes": _computer,
     "hosts": _computer,
@@ -763,7 +769,7 @@ _NAMES: dict[str, Rule] = {
     "faults": _named("name"),
 }
 """The rule for `Name`, by the list or object that contains it."""
-_FRIENDLY_NAMES: dict[str, Rule] = {"storagepool": _named("pool"), "virtualdisks": _named("volume")}
+_FRIENDLY_NAME_RULES: dict[str, Rule] = {"storagepool": _named("pool"), "virtualdisks": _named("volume")}
 INNER = word_set(
     """
     computersystem operatingsystem updates processors adapters vmhost migrationnetworks gpus switches smbbandwidthlimits
@@ -780,14 +786,14 @@ INNER = word_set(
 def rule_for(within: str, key: str) -> Rule | None:
     """Return the rule for a lowercase property of an object in `within`, or None if the property is left out."""
     if key in ("name", "vmname", "nodename"):
-        return _NAMES.get(within)
+        return _NAME_RULES.get(within)
     if key == "id" and within == "events":
         return keep_windows_word
     if key == "friendlyname":
-        return _FRIENDLY_NAMES.get(within)
+        return _FRIENDLY_NAME_RULES.get(within)
     if key == "manufacturer" and within == "processors":
         return _keep_matching(re.compile("GenuineIntel|AuthenticAMD|Intel|AMD"))
-    return keep_windows_word if key in _TECHNICAL else _EVERYWHERE.get(key)
+    return keep_windows_word if key in _TECHNICAL else _RULES_BY_PROPERTY.get(key)
 
 
 def read_key(path: Path) -> NameKey:

@@ -26,7 +26,7 @@ from hvgui.shipped import shipped_file
 SCRIPT_NAME = "Collect-HvguiInventory.ps1"
 USUAL_SAMPLE_SECONDS = 10
 LONGEST_SAMPLE_SECONDS = 3_600
-"""A sample is one average, so a longer one would hide the busy hours. The script has the same limit."""
+"""The limit, which the script has too. A sample is one average, so a longer one would hide the busy hours."""
 _SILENT_MINUTES = 3
 _FILE_NAME = "inventory.json"
 _PART = re.compile(r"Part (?P<number>\d{1,6}): (?P<kind>cluster|node|configuration)")
@@ -36,7 +36,7 @@ _COMPUTER = re.compile(r"[^\W_][\w.-]*|[0-9a-fA-F:]+", re.UNICODE)
 _PROGRESS = re.compile(r"\s*[^\s(][^(]* \((?P<done>\d{1,6}) of (?P<whole>\d{1,6})( [a-z]+)?\)")
 """`HV1 (1 of 3): 12 VMs`, or `Measuring the load (4 of 10 seconds)`."""
 _WINDOWS_WORDS = re.compile(r"Windows reported: [^\r\n\x1b]{1,700}")
-"""How the collector passes on the error that has stopped it."""
+"""Matches the line in which the collector quotes the Windows error that has stopped it."""
 _INSTALL = "Install-WindowsFeature RSAT-Clustering-PowerShell, Hyper-V-PowerShell"
 
 
@@ -60,8 +60,8 @@ class ScriptError(InventoryError):
         self.obstacle = obstacle
 
 
-class _Reason(NamedTuple):
-    """How an obstacle shows, and what to say about it."""
+class _ObstacleInfo(NamedTuple):
+    """How to recognize an obstacle, and the message for it."""
 
     obstacle: ReadingObstacle
     exit_code: int
@@ -72,15 +72,15 @@ class _Reason(NamedTuple):
     remedy: str
 
 
-_REASONS = (
-    _Reason(
+_OBSTACLES = (
+    _ObstacleInfo(
         ReadingObstacle.SCRIPTS_BLOCKED,
         0,
         r"about_Execution_Policies|PSSecurityException",
         "Can't read {cluster} because a group policy on this computer blocks PowerShell scripts.",
         "Run the collector on a computer where scripts are allowed, and open its file here.",
     ),
-    _Reason(
+    _ObstacleInfo(
         ReadingObstacle.CONSTRAINED,
         7,
         r"ConstrainedLanguage|DotSourceNotSupported",
@@ -88,7 +88,7 @@ _REASONS = (
         "language, as Azure Local does by default.",
         "Run the collector on a management computer, and open its file here.",
     ),
-    _Reason(
+    _ObstacleInfo(
         ReadingObstacle.NO_TOOLS,
         3,
         r"Modules_ModuleNotFound",
@@ -96,7 +96,7 @@ _REASONS = (
         f"To install them, run {_INSTALL} on a server. On a desktop, add the optional feature "
         "Rsat.FailoverCluster.Management.Tools and the Windows feature Microsoft-Hyper-V-Management-PowerShell.",
     ),
-    _Reason(
+    _ObstacleInfo(
         ReadingObstacle.DENIED,
         5,
         r"ClusterAccessDenied|PermissionDenied|0x80070005",
@@ -104,7 +104,7 @@ _REASONS = (
         "Start hvgui with an account that is a local administrator on all nodes. On a node, start it with Run as "
         "administrator.",
     ),
-    _Reason(
+    _ObstacleInfo(
         ReadingObstacle.NOT_FOUND,
         4,
         r"ClusterRpcConnection|0x800706BA",
@@ -146,7 +146,7 @@ USUAL_OPTIONS = CollectorOptions()
 
 
 class PartKind(enum.Enum):
-    """What the collector hands over before its end."""
+    """The kinds of partial inventories that the collector writes while it runs, with `in_parts`."""
 
     CLUSTER = "cluster"
     NODE = "node"
@@ -244,7 +244,7 @@ def _run(arguments: list[str], folder: Path, on_step: OnCollectorStep) -> tuple[
         process = start_process(arguments, subprocess.DEVNULL, to_output, to_errors)
         with process:
             try:
-                _follow(process, output, on_step)
+                _report_progress(process, output, on_step)
             finally:
                 end_process(process)
     return process.returncode, f"{_read_console_text(errors)}\n{_read_console_text(output)}"
@@ -271,7 +271,7 @@ def start_process(
         raise ScriptError(message, ReadingObstacle.NO_POWERSHELL) from None
 
 
-def _follow(process: subprocess.Popen[bytes], output: Path, on_step: OnCollectorStep) -> None:
+def _report_progress(process: subprocess.Popen[bytes], output: Path, on_step: OnCollectorStep) -> None:
     """Report the progress until the collector has ended."""
     step = CollectorStep(0, 0, "")
     is_over = False
@@ -331,15 +331,15 @@ def obstacle_error(cluster: str, obstacle: ReadingObstacle, windows_words: str =
 
 def cause_and_remedy(cluster: str, obstacle: ReadingObstacle) -> tuple[str, str]:
     """Return the two parts of an obstacle's message."""
-    reason = next(reason for reason in _REASONS if reason.obstacle is obstacle)
+    reason = next(reason for reason in _OBSTACLES if reason.obstacle is obstacle)
     return reason.cause.format(cluster=cluster), reason.remedy
 
 
 def script_error(cluster: str, code: int, output: str, unexplained: str) -> ScriptError:
     """Return why a script has ended, from its exit code and output. `unexplained` ends the message if neither tells."""
     squeezed = re.sub(r"\s+", "", output)
-    by_code = (reason.obstacle for reason in _REASONS if reason.exit_code and reason.exit_code == code)
-    by_signs = (reason.obstacle for reason in _REASONS if re.search(reason.error_ids, squeezed, re.IGNORECASE))
+    by_code = (reason.obstacle for reason in _OBSTACLES if reason.exit_code and reason.exit_code == code)
+    by_signs = (reason.obstacle for reason in _OBSTACLES if re.search(reason.error_ids, squeezed, re.IGNORECASE))
     obstacle = next(by_code, None) or next(by_signs, None)
     if obstacle is not None:
         return obstacle_error(cluster, obstacle, " ".join(_WINDOWS_WORDS.findall(output)))

@@ -1,4 +1,4 @@
-"""How much of a cluster a reading has asked for."""
+"""The extent of a partial reading: which parts of the cluster the collector was asked for."""
 
 from __future__ import annotations
 
@@ -6,10 +6,10 @@ import msgspec
 
 
 class ReadingExtent(msgspec.Struct, frozen=True):
-    """The parts that a reading has asked for, if that isn't everything. It says nothing about any other."""
+    """The parts that a reading has asked for. What is missing outside of these wasn't removed, only not read."""
 
     cluster: bool = False
-    """All that the cluster itself tells: nodes, roles, quorum, storage and networks."""
+    """Whether it has asked for what the cluster itself reports: nodes, roles, quorum, storage and networks."""
     nodes: tuple[str, ...] = ()
     """The hardware of these nodes, and all their VMs."""
     vms: tuple[str, ...] = ()

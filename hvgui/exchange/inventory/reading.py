@@ -53,7 +53,7 @@ from hvgui.exchange.inventory.history.past_migrations import past_migrations_of
 from hvgui.exchange.inventory.history.past_nights import past_nights_of
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.sections.hardware import with_host_hardware, with_stuck_memory, with_vm_hardware
-from hvgui.exchange.inventory.sections.host_needs import with_host_offers
+from hvgui.exchange.inventory.sections.host_needs import with_host_resources
 from hvgui.exchange.inventory.sections.networks_and_switches import (
     InventoryNetworks,
     InventorySwitches,
@@ -84,16 +84,14 @@ from hvgui.exchange.inventory.sections.shared_volumes_and_disks import Inventory
 from hvgui.exchange.inventory.sections.storage_pool import with_inventory_pool
 from hvgui.exchange.inventory.sections.virtual_machines import InventoryDevices, InventoryVms
 from hvgui.exchange.inventory.sections.witness_and_votes import (
-    WitnessState,
-    doubt_missing_votes,
     quorum_of,
+    report_missing_votes,
     with_dynamic_quorum,
-    with_failed_witness,
     with_preferred_site,
     with_votes,
     with_yielded_vote,
-    witness_state,
 )
+from hvgui.exchange.inventory.sections.witness_health import WitnessState, with_failed_witness, witness_state
 from hvgui.requests.checks.migration_networks import usual_networks
 
 FORMAT_NAME = "hvgui-inventory"
@@ -141,7 +139,7 @@ def read_inventory(path: Path, *, content: bytes | None = None, recorded: Sequen
     root = inventory_sections(read_inventory_json(path, findings, content), path, findings)
     measured = Measurements(root, findings, recorded)
     try:
-        record, parts = _cluster(root, measured, findings)
+        record, parts = _build_cluster(root, measured, findings)
     except InventoryError as error:
         raise InventoryError(f"{path.name}: {error}") from None
     contradictions = inconsistencies(record)
@@ -160,18 +158,22 @@ def read_inventory(path: Path, *, content: bytes | None = None, recorded: Sequen
         return findings.origin(kind, subject_of(subject)) or _USUAL_ORIGINS.get(kind, READ)
 
     record = msgspec.structs.replace(record, first_day=first_day, sources=sources_of(record, origin))
+
+    # Record what is unknown and what is broken, so that verdicts can say so.
     cluster = Cluster(replace(record, gaps=FactGaps(other_roles=parts.other_roles)))
-    lacking = inventory_gaps(cluster, parts, findings)
+    fact_gaps = inventory_gaps(cluster, parts, findings)
     faults = reported_faults(cluster, parts)
-    not_known = replace(cluster.gaps, gaps=lacking, faults=faults, is_recorded=True, checks=possible_checks(parts))
-    not_known = with_pending(with_last_known(not_known, cluster, parts, findings), root)
+    known_gaps = replace(cluster.gaps, gaps=fact_gaps, faults=faults, is_recorded=True, checks=possible_checks(parts))
+    known_gaps = with_pending(with_last_known(known_gaps, cluster, parts, findings), root)
+
+    # Store this reading, so that a later one can be compared with it.
     all_findings = findings.gathered()
     gaps = gaps_of(cluster, root, _vm_objects(root, findings))
     moment = "" if measured.collected is None else measured.collected.isoformat(timespec="seconds")
     readings = readings_of(cluster, moment, gaps, all_findings, (*recorded, *measured.series))
     readings = replace(readings, nights=record.readings.nights, about_nights=record.readings.about_nights)
     readings = replace(readings, packed_logs=packed_excerpts(incident_logs_of(root, parts.nodes)))
-    return ImportedInventory(replace(record, readings=readings, gaps=not_known), all_findings, collected)
+    return ImportedInventory(replace(record, readings=readings, gaps=known_gaps), all_findings, collected)
 
 
 def inventory_sections(value: Value, path: Path, findings: Findings) -> PsObject:
@@ -281,7 +283,11 @@ def _newest_version(vms: Sequence[PsObject]) -> float:
     return max((as_number(vm.raw("Version")) or 0.0 for vm in vms), default=0.0)
 
 
-def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tuple[ClusterRecord, ImportedParts]:
+def _build_cluster(root: PsObject, measured: Measurements, findings: Findings) -> tuple[ClusterRecord, ImportedParts]:
+    """Build the cluster from all sections, and return it with the readers that later steps need.
+
+    The order matters: each reader uses those before it, and reading the VMs may add volumes and LUNs to `storage`.
+    """
     for problem in root.objects("problems"):
         findings.missing(*problem_finding(problem))
     vm_objects = _vm_objects(root, findings)
@@ -290,10 +296,12 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
         raise InventoryError("it contains neither nodes nor VMs. Run the collector on a node as an administrator.")
     for row, node in enumerate(nodes.records):
         host = nodes.hosts.get(short_name(node.name))
-        nodes.records[row] = with_host_hardware(with_host_offers(node, host), host)
-    about = root.child("cluster")
-    profile = profile_of(about, nodes.versions(), _has_modern_files(vm_objects), findings, _newest_version(vm_objects))
-    profile = with_dynamic_quorum(profile, about, findings)
+        nodes.records[row] = with_host_hardware(with_host_resources(node, host), host)
+    cluster_section = root.child("cluster")
+    profile = profile_of(
+        cluster_section, nodes.versions(), _has_modern_files(vm_objects), findings, _newest_version(vm_objects)
+    )
+    profile = with_dynamic_quorum(profile, cluster_section, findings)
     networks = InventoryNetworks(root, nodes, findings)
     storage = InventoryStorage(root, nodes, findings)
     switches = InventorySwitches(nodes, networks, findings)
@@ -304,21 +312,22 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
     vm_order = () if profile.functional_level else order
     cluster_order = order if profile.functional_level else ()
     is_of_lab = root.text("collector") == WRITTEN_BY_HVGUI
-    machines = InventoryVms(nodes, roles, devices, vm_order, profile, findings, is_of_lab=is_of_lab)
-    vms = machines.build(vm_objects)
-    vms = list(with_vm_hardware(vms, machines.listed, root))
-    vms = InventoryProtection(root, nodes).added_to(vms, machines.listed)
+    vm_reader = InventoryVms(nodes, roles, devices, vm_order, profile, findings, is_of_lab=is_of_lab)
+    vms = vm_reader.build(vm_objects)
+    vms = list(with_vm_hardware(vms, vm_reader.listed, root))
+    vms = InventoryProtection(root, nodes).added_to(vms, vm_reader.listed)
     sans, luns = storage.placed(root)
-    servers = [
+    nodes_with_reserves = [
         with_host_reserve(node, nodes.hosts.get(short_name(node.name)), measured.sample_of_node(node.name), findings)
         for node in nodes.records
     ]
     record = ClusterRecord(
-        name=about.text("Name") or "Imported cluster",
-        domain=about.text("Domain"),
+        name=cluster_section.text("Name") or "Imported cluster",
+        domain=cluster_section.text("Domain"),
         profile=profile,
         nodes=with_fault_domains(
-            with_votes(fit_node_memory(servers, _assigned_bytes_by_node(vms), findings), root, profile), root
+            with_votes(fit_node_memory(nodes_with_reserves, _assigned_bytes_by_node(vms), findings), root, profile),
+            root,
         ),
         vms=tuple(vms),
         sans=sans,
@@ -326,34 +335,36 @@ def _cluster(root: PsObject, measured: Measurements, findings: Findings) -> tupl
         volumes=tuple(storage.volumes),
         networks=tuple(networks.records),
         links=tuple(networks.links),
-        quorum=with_preferred_site(quorum_of(root, storage.luns, profile, findings), about),
-        heartbeat=heartbeat_of(about, profile, findings),
+        quorum=with_preferred_site(quorum_of(root, storage.luns, profile, findings), cluster_section),
+        heartbeat=heartbeat_of(cluster_section, profile, findings),
         switches=switches.records,
         migration=msgspec.structs.replace(
             migration_of(root, profile, findings), networks=cluster_order, excludes_all_networks=networks.excludes_all
         ),
-        resiliency=resiliency_of(about),
-        auto_balancer=balancer_of(about),
-        affinity=affinity_of(about),
+        resiliency=resiliency_of(cluster_section),
+        auto_balancer=balancer_of(cluster_section),
+        affinity=affinity_of(cluster_section),
         past_migrations=past_migrations_of(root, vms, nodes, measured, findings),
     )
-    record = with_stuck_memory(record, machines.listed)
-    record = with_loads(record, machines.listed, root, measured, findings)
+
+    # The rest needs a whole record to work on.
+    record = with_stuck_memory(record, vm_reader.listed)
+    record = with_loads(record, vm_reader.listed, root, measured, findings)
     record = with_storage_speed(with_inventory_pool(record, root, nodes, findings), findings)
     nights, about_nights = past_nights_of(root, nodes, measured, findings, has_pool=record.pool.exists)
     record = replace(record, readings=Readings(nights=nights, about_nights=about_nights))
-    accepting = with_host_networks(record.nodes, record.networks, nodes.hosts)
-    equipped = with_gpus(accepting, nodes.hosts, vm_objects, profile, findings)
+    nodes_with_networks = with_host_networks(record.nodes, record.networks, nodes.hosts)
+    nodes_with_gpus = with_gpus(nodes_with_networks, nodes.hosts, vm_objects, profile, findings)
     migration = with_smb_limit(record, nodes.hosts)
-    record = with_rules(msgspec.structs.replace(record, nodes=equipped, migration=migration), root, findings)
+    record = with_rules(msgspec.structs.replace(record, nodes=nodes_with_gpus, migration=migration), root, findings)
     has_witness = record.quorum.model is not None and record.quorum.model.has_witness
     witness = witness_state(record, root) if has_witness else None
     if witness is WitnessState.FAILED:
         findings.fault("quorum", "The witness isn't online. It has failed in the lab too.")
         record = with_failed_witness(record, root)
     record = with_san_paths(record, root, nodes, storage.listed, findings)
-    doubt_missing_votes(record, findings)
-    return with_yielded_vote(record), ImportedParts(root, nodes, storage, machines, witness, measured)
+    report_missing_votes(record, findings)
+    return with_yielded_vote(record), ImportedParts(root, nodes, storage, vm_reader, witness, measured)
 
 
 def _assigned_bytes_by_node(vms: list[VirtualMachine]) -> dict[NodeId, int]:

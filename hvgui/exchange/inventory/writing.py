@@ -40,7 +40,7 @@ from hvgui.exchange.inventory.history.incident_logs import INCIDENT_LOGS, excerp
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION
 from hvgui.exchange.inventory.sections.guest_reports import guest_report_table, special_vlans_table
 from hvgui.exchange.inventory.sections.hardware import if_read, membership_table, numa_table, vm_hardware_table
-from hvgui.exchange.inventory.sections.host_needs import host_needs_table, host_offers_table, parent_table
+from hvgui.exchange.inventory.sections.host_needs import host_needs_table, host_resources_table, parent_table
 from hvgui.exchange.inventory.sections.networks_and_switches import host_networks_table
 from hvgui.exchange.inventory.sections.nodes_and_hosts import (
     devices_table,
@@ -148,7 +148,7 @@ def inventory_of(
             *(_group(record, vm, role) for vm, role in clustered),
             *map(_other_group, record.gaps.other_roles),
         ],
-        "resources": [*(_resource(record, vm, role) for vm, role in clustered), *_passed_disks(clustered)],
+        "resources": [*(_resource(record, vm, role) for vm, role in clustered), *_pass_through_resources(clustered)],
         "sharedVolumes": [_shared_volume(record, volume) for volume in record.volumes if not volume.share],
         "faultDomains": fault_domains_table(record.nodes),
         "storageSystems": storage_systems_table(record),
@@ -191,7 +191,8 @@ def _node_name(record: ClusterRecord, node: NodeId) -> str:
     return _node(record, node).name
 
 
-def _across_sites(record: ClusterRecord) -> dict[str, Value]:
+# Each function below returns one object or section of the inventory, with the properties that its cmdlet has.
+def _cross_site_heartbeat(record: ClusterRecord) -> dict[str, Value]:
     heartbeat = record.heartbeat
     if not record.profile.failures.preferred_site:
         return {}
@@ -206,7 +207,7 @@ def _cluster_settings(record: ClusterRecord) -> dict[str, Value]:
         "SameSubnetThreshold": heartbeat.same_subnet_threshold,
         "CrossSubnetDelay": heartbeat.cross_subnet_delay_ms,
         "CrossSubnetThreshold": heartbeat.cross_subnet_threshold,
-        **_across_sites(record),
+        **_cross_site_heartbeat(record),
     }
 
 
@@ -269,7 +270,7 @@ def _host(record: ClusterRecord, node: Node) -> dict[str, Value]:
         **({} if has_assumed_reserve(node) else {"HostReserve": node.root_reserve_bytes}),
         **gpus_table(node),
         **numa_table(node),
-        **host_offers_table(node),
+        **host_resources_table(node),
         **host_networks_table(record, node),
     }
 
@@ -350,7 +351,7 @@ def _resource(record: ClusterRecord, vm: VirtualMachine, role: str) -> dict[str,
     }
 
 
-def _passed_disks(clustered: list[tuple[VirtualMachine, str]]) -> list[Value]:
+def _pass_through_resources(clustered: list[tuple[VirtualMachine, str]]) -> list[Value]:
     """Return a resource for each pass-through disk, which fails over with its role."""
     return [
         {"Name": disk.name, "ResourceType": "Physical Disk", "OwnerGroup": role}
@@ -392,7 +393,7 @@ def _shared_volume(record: ClusterRecord, volume: Volume) -> dict[str, Value]:
 
 
 def _disks(record: ClusterRecord) -> list[Value]:
-    """LUNs without a shared volume. One that is passed through appears as the VM's disk instead."""
+    """Return the LUNs without a shared volume. One that is passed through is written as its VM's disk instead."""
     passed = {disk.lun for vm in record.vms for disk in vm.disks if disk.kind is DiskKind.PHYSICAL}
     return [
         {

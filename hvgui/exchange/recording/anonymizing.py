@@ -55,8 +55,8 @@ _PAYLOADS: dict[RowKind, Any] = {
     RowKind.STATE_CHANGES: StateChanges,
     RowKind.LOG_READING: LogReading,
 }
-_PROGRESS_BEFORE = {RowKind.FULL_READING: (0.0, 0.6), RowKind.READING: (0.6, 0.35), RowKind.FIVE_MINUTES: (0.95, 0.05)}
-"""Where the tables that take time begin in the progress, and their share of it."""
+_PROGRESS_RANGES = {RowKind.FULL_READING: (0.0, 0.6), RowKind.READING: (0.6, 0.35), RowKind.FIVE_MINUTES: (0.95, 0.05)}
+"""For each slow table: the share of the whole progress at which it begins, and the share that it takes."""
 
 
 def anonymize_recording(
@@ -74,7 +74,7 @@ def anonymize_recording(
                 raise RecordingError(f"Can't replace {source.name} with its anonymized copy. Enter another name.")
             recording = Recording(rows)
             key = read_key(key_path) if key_path.exists() else None
-            texts = _TextReplacer(_first_names(recording, key))
+            texts = _TextReplacer(_initial_replacements(recording, key))
             with atomic_write(target) as draft:
                 new_rows = _anonymized_rows(recording, rows, texts)
                 write_recording(draft, _with_progress(new_rows, recording, on_progress))
@@ -89,7 +89,7 @@ def anonymize_recording(
         raise RecordingError(f"Can't write {target} or its key {key_path.name}: {reason.lower()}.") from None
 
 
-def _first_names(recording: Recording, key: NameKey | None) -> ReplacedNames:
+def _initial_replacements(recording: Recording, key: NameKey | None) -> ReplacedNames:
     """Return the replacements for the names in the last full reading, or none if there is no such reading.
 
     Even then, the recording is worth sending with a fault report.
@@ -104,7 +104,7 @@ def _with_progress(rows: Iterator[Row], recording: Recording, on_progress: Calla
     last_ms = recording.last_ms
     reported = -1.0
     for row in rows:
-        start, share = _PROGRESS_BEFORE.get(row.table, (0.0, 0.0))
+        start, share = _PROGRESS_RANGES.get(row.table, (0.0, 0.0))
         done = start + share * min(1.0, max(0.0, (row.key - first_ms) / max(1, last_ms - first_ms)))
         if row.table is RowKind.FULL_READING or done >= reported + 0.001:
             reported = max(reported, done)
@@ -138,7 +138,7 @@ def _anonymized_rows(recording: Recording, rows: RecordedRows, replacer: _TextRe
 
 
 class _TextReplacer:
-    """Replaces the texts in a value by the names of their fields. A text without a rule is left out."""
+    """Replaces each text in a record by the rule for its field's name. A text without a rule is emptied."""
 
     def __init__(self, names: ReplacedNames) -> None:
         self.names = names

@@ -1,4 +1,4 @@
-"""What clocks showed at each moment of a recording.
+"""Converts the times in a recording to the real date and time, although clocks and time zones change.
 
 A recording has its own clock, which never goes back, so the difference of two moments is a duration. It agrees with the
 computer's clock until that is set. The history has each such change, and each change of the cluster's offset from UTC.
@@ -21,7 +21,7 @@ _SHORTEST_SEASON_MS = 28 * DAY_MS
 
 
 class ClockSetting(msgspec.Struct, frozen=True, gc=False):
-    """How clocks were set from a moment on."""
+    """The cluster's UTC offset and the difference of the computer's clock, from a moment on."""
 
     time_ms: int
     utc_offset_minutes: int
@@ -40,7 +40,7 @@ class ClockSetting(msgspec.Struct, frozen=True, gc=False):
 
 
 class ClockHistory(msgspec.Struct, frozen=True):
-    """At least one setting, the oldest first. The first also holds before its moment."""
+    """All clock settings of a recording, the oldest first. The first also applies to the time before it."""
 
     settings: tuple[ClockSetting, ...]
 

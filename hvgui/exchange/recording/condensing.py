@@ -25,12 +25,16 @@ _USED_SHARE = 0.9
 
 
 def condense(connection: sqlite3.Connection, now_ms: int, before_ms: int, long_gaps: Sequence[tuple[int, int]]) -> None:
-    """Condense and drop what has become too old since this was last done, at `before_ms`."""
-    _drop_detail(connection, _earlier(now_ms, DETAIL_MS, long_gaps), _earlier(before_ms, DETAIL_MS, long_gaps))
-    _drop_condensed(connection, _earlier(now_ms, CONDENSED_MS, long_gaps))
+    """Condense and drop the rows that have become too old since the last call, which was at `before_ms`."""
+    _drop_detail(
+        connection,
+        _recorded_time_before(now_ms, DETAIL_MS, long_gaps),
+        _recorded_time_before(before_ms, DETAIL_MS, long_gaps),
+    )
+    _drop_condensed(connection, _recorded_time_before(now_ms, CONDENSED_MS, long_gaps))
 
 
-def _earlier(time_ms: int, recorded_ms: int, long_gaps: Sequence[tuple[int, int]]) -> int:
+def _recorded_time_before(time_ms: int, recorded_ms: int, long_gaps: Sequence[tuple[int, int]]) -> int:
     """Return the moment that is `recorded_ms` before `time_ms`, not counting long gaps."""
     earlier_ms = time_ms - recorded_ms
     for from_ms, to_ms in reversed(long_gaps):
@@ -68,6 +72,7 @@ def make_room(connection: sqlite3.Connection, now_ms: int, max_bytes: int) -> No
 
 
 def _drop_detail(connection: sqlite3.Connection, before_ms: int, condensed_ms: int) -> None:
+    """Drop the single readings and short averages before a moment, and thin the full readings out to one a day."""
     _drop(connection, RowKind.READING, before_ms)
     _drop(connection, RowKind.FIVE_MINUTES, before_ms)
     query = "SELECT key FROM FULL_READING WHERE key BETWEEN ? AND ? ORDER BY key"

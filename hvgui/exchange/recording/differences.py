@@ -85,10 +85,10 @@ def _edits(old: tuple[T, ...], new: tuple[T, ...]) -> list[Run | T] | None:
     """Return the new items as runs of old ones and added ones, or None if nothing has changed."""
     if old == new:
         return None
-    old_places = {item: place for place, item in enumerate(old)}
+    old_indexes = {item: index for index, item in enumerate(old)}
     edits: list[Run | T] = []
     for item in new:
-        place = old_places.get(item)
+        place = old_indexes.get(item)
         last = edits[-1] if edits else None
         if place is None:
             edits.append(item)
@@ -112,8 +112,8 @@ def _edited(old: tuple[T, ...], edits: Sequence[Run | T] | None) -> tuple[T, ...
     return tuple(new)
 
 
-class _Stored:
-    """The state after a base and the rows since. The writer and the reader each keep one, in the same way."""
+class _CodecState:
+    """The state after a base and the rows since. The writer and the reader update theirs in the same way."""
 
     def __init__(self) -> None:
         self.time_ms = 0
@@ -128,7 +128,7 @@ class _Stored:
         self.base_codes: Codes = self.vm_codes
         """The loads that the same VMs have in the base."""
 
-    def set_vms(self, vms: tuple[VmReading, ...], base: _Stored) -> None:
+    def set_vms(self, vms: tuple[VmReading, ...], base: _CodecState) -> None:
         """Replace the list of VMs. Each keeps its loads."""
         ids = tuple(vm.id for vm in vms)
         if ids != self.vm_ids:
@@ -138,7 +138,7 @@ class _Stored:
         self.vms = vms
         self.owners = tuple(vm.node for vm in vms)
 
-    def fix_as_base(self) -> _Stored:
+    def fix_as_base(self) -> _CodecState:
         """Return a snapshot of this state as the new base. Later loads are stored relative to it."""
         base = copy.copy(self)
         self.base_codes = base.vm_codes = self.vm_codes.copy()
@@ -154,8 +154,8 @@ class ReadingWriter:
 
     def __init__(self, origin: ReadingOrigin) -> None:
         self._origin = origin
-        self._stored = _Stored()
-        self._base = _Stored()
+        self._stored = _CodecState()
+        self._base = _CodecState()
         self._vm_edits: list[Run | VmReading] | None = None
         self._edit_bytes_left = 0
         self._hosts: Hosts | None = None
@@ -170,8 +170,8 @@ class ReadingWriter:
         self._base_ms = None
         if base_ms is None or time_ms // BASE_EVERY_MS != base_ms // BASE_EVERY_MS or self._edit_bytes_left < 0:
             base_ms = time_ms
-            self._stored = _Stored()
-            self._base = _Stored()
+            self._stored = _CodecState()
+            self._base = _CodecState()
             self._hosts = self._vm_edits = None
         stored = self._stored
         base = self._base
@@ -205,6 +205,8 @@ class ReadingWriter:
             self._origin if is_base else None,
             VERSION,
         )
+
+        # Remember what a reader knows after this row.
         stored.time_ms = time_ms
         stored.nodes = reading.nodes
         stored.jobs = reading.jobs
@@ -250,17 +252,17 @@ class ReadingWriter:
 
 
 class Replay:
-    """A base and the rows after it, applied one by one.
+    """Decodes a base and the rows after it, one by one.
 
-    Everything raises ValueError, IndexError, zlib.error or msgspec.DecodeError if a row can't be read.
+    Every method raises ValueError, IndexError, zlib.error or msgspec.DecodeError if a row can't be read.
     """
 
     def __init__(self, base: Row, *, with_vms: bool = True) -> None:
         self.base_ms = base.key
         self._with_vms = with_vms
         self.has_missed_rows = False
-        self._stored = _Stored()
-        self._base = _Stored()
+        self._stored = _CodecState()
+        self._base = _CodecState()
         self._stored.time_ms = base.key
         self._vm_edits: list[Run | VmReading] | None = None
         self._last = self._applied(base)

@@ -1,4 +1,4 @@
-"""What following a cluster finds out from its readings: events, and how migrations, drains and other jobs ended.
+"""The happenings of a followed cluster: observed changes, and how migrations, drains and other jobs ended.
 
 A recording keeps these beside the readings. They hold codes, IDs and names, which an anonymized recording replaces. It
 leaves out their sentences.
@@ -34,7 +34,7 @@ class Change(enum.Enum):
     VM_SAVED = "vm saved"
     VM_PAUSED = "vm paused"
     VM_MOVED = "vm moved"
-    """No job says how."""
+    """The VM is on another node, and no job explains that."""
     VM_ADDED = "vm added"
     VM_REMOVED = "vm removed"
     VOLUME_OFFLINE = "volume offline"
@@ -47,7 +47,7 @@ class Change(enum.Enum):
     QUARANTINE_ENDED = "quarantine ended"
     VOLUME_MOVED = "volume moved"
     CONFIGURATION = "configuration"
-    """Between two full readings."""
+    """A setting differs between two full readings."""
     QUERY_FAILED = "query failed"
 
 
@@ -75,7 +75,7 @@ class CopiedPass(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     memory_bytes: int
     seconds: float
-    """0, as `sent_bytes`: it's in progress, or too few readings have seen it."""
+    """This and `sent_bytes` are 0 if the pass is in progress, or too few readings have seen it."""
     sent_bytes: int = 0
     number: int = 0
 
@@ -85,7 +85,7 @@ class JobPoint(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     elapsed_ms: int
     node_sent_bytes_per_second: int | None = None
-    """By its source, on all networks."""
+    """What the source node sends on all networks."""
     counters: CopyCounters | None = None
 
 
@@ -105,14 +105,14 @@ class FixedForecast(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     node_sent: tuple[tuple[int, int], ...] = ()
     """Milliseconds since the start, and the bytes per second that the source sends on all networks."""
     move_ends_ms: tuple[int, ...] = ()
-    """Of a drain: when each running VM has moved, since the start and in order."""
+    """For a drain: the times from its start at which its running VMs have moved, in order."""
 
 
 class JobOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, tag="job"):
     """How a migration or another job on a VM has ended."""
 
     time_ms: int
-    """Its end."""
+    """When it ended."""
     kind: TaskKind
     vm: str
     vm_name: str
@@ -122,20 +122,20 @@ class JobOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, tag=
     state: TaskState | None
     """None: it's unknown, because its node or the connection was lost meanwhile."""
     error: str = ""
-    """In Windows' words, which can contain names."""
+    """Windows' error message, which can contain names."""
     memory_bytes: int = 0
-    """What the VM had at the start."""
+    """The VM's memory at the start."""
     passes: tuple[CopiedPass, ...] = ()
-    """Those that a reading has seen."""
+    """The passes that a reading has seen."""
     sent_bytes: int = 0
     blackout_seconds: float | None = None
     at_once: float = 1.0
     """The average number of migrations that left its node meanwhile, itself included."""
     forecast: FixedForecast | None = None
     setup_seconds: float | None = None
-    """Until the first pass. None: too few readings have seen it."""
+    """The time until the first pass. None: too few readings have seen it."""
     points: tuple[JobPoint, ...] = ()
-    """Those of a long migration are thinned out."""
+    """The measurements of each reading. For a long migration, they are thinned out."""
 
     @property
     def seconds(self) -> float:

@@ -78,30 +78,30 @@ class NodeMemoryHistory(msgspec.Struct, frozen=True, eq=False):
 def graph_rows(samples: Iterable[Sample], gaps: Sequence[tuple[int, int]], max_rows: int) -> list[Sample]:
     """Return at most `max_rows` samples, with an empty one wherever the time between two is part of a gap."""
     measured = list(samples)
-    rows = list(_with_gaps(measured, gaps))
+    rows = list(_with_gap_markers(measured, gaps))
     if len(rows) <= max_rows:
         return rows
     first_ms = measured[0].time_ms
     span_ms = measured[-1].time_ms - first_ms
     # An empty row stands for at least one step without samples, so it doesn't add to their number.
     step_ms = span_ms // max(1, max_rows) + 1
-    return list(_with_gaps(list(averaged(measured, step_ms, first_ms)), gaps))
+    return list(_with_gap_markers(list(averaged(measured, step_ms, first_ms)), gaps))
 
 
-def _with_gaps(samples: Sequence[Sample], gaps: Sequence[tuple[int, int]]) -> Iterator[Sample]:
+def _with_gap_markers(samples: Sequence[Sample], gaps: Sequence[tuple[int, int]]) -> Iterator[Sample]:
     gaps_ahead = list(reversed(gaps))
-    for place, sample in enumerate(samples):
+    for index, sample in enumerate(samples):
         yield sample
         end_ms = sample.time_ms + max(1, sample.span_ms)
         while gaps_ahead and gaps_ahead[-1][1] <= end_ms:
             gaps_ahead.pop()
-        if gaps_ahead and place + 1 < len(samples):
+        if gaps_ahead and index + 1 < len(samples):
             gap_start_ms = max(end_ms, gaps_ahead[-1][0])
-            if gap_start_ms < samples[place + 1].time_ms:
-                yield _unknown(gap_start_ms)
+            if gap_start_ms < samples[index + 1].time_ms:
+                yield _empty_sample(gap_start_ms)
 
 
-def _unknown(time_ms: int) -> Sample:
+def _empty_sample(time_ms: int) -> Sample:
     nodes = np.empty((NODE_PRECISION.rows, 0), np.float32)
     volumes = np.empty((1, 0), np.float32)
     vms = np.empty((VM_PRECISION.rows, 0), np.float32)
@@ -133,7 +133,7 @@ def with_vms_on(node: str, samples: Iterable[Sample]) -> Iterator[Sample]:
 def columns_of(
     rows: Sequence[tuple[tuple[str, ...], Matrix]], kinds: int, names: Iterable[str] | None = None
 ) -> list[dict[str, LoadColumn]]:
-    """Return for each kind of load the column of each name. `names`: None for all that occur."""
+    """Turn rows of (names, loads) into a column for each name, for each kind of load. `names` defaults to all."""
     if names is None:
         distinct_lists = dict.fromkeys(listed for listed, _ in rows)
         names = (name for listed in distinct_lists for name in listed)
@@ -185,7 +185,7 @@ def vm_load_history_of(vm_ids: Sequence[str], samples: Sequence[Sample]) -> VmLo
 def node_memory_history_of(node: str, samples: Sequence[Sample]) -> NodeMemoryHistory:
     """Return the columns of samples that only have the VMs of this node."""
     history = load_history_of(samples)
-    # A silent node's VMs are recorded with their last known memory. Only the node's own sum tells that.
+    # A silent node's VMs are recorded with their last known memory. Only the node's own sum is unknown then.
     is_measured = np.zeros(len(samples), np.bool_)
     for name, total_bytes in history.node_assigned_bytes.items():
         if name.casefold() == node.casefold():

@@ -1,4 +1,4 @@
-"""Tells clusters of one name apart by their full readings."""
+"""Distinguishes clusters that have the same name, by the IDs and names in their full readings."""
 
 from __future__ import annotations
 

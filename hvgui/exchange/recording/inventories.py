@@ -28,11 +28,11 @@ _MAX_OFFSET_MINUTES = 14 * 60
 _CUT = b"\xff"
 """Separates the pieces. UTF-8 never contains this byte."""
 _MARKS = (b"{", b'",', b"7,")
-"""The last one cuts a list of numbers after about every tenth."""
+"""The pieces end with these. `7,` occurs at about every tenth value, so it cuts long lists of numbers."""
 
 
 class _Difference(msgspec.Struct, frozen=True, array_like=True, gc=False):
-    """Runs of pieces: each has new bytes, then skips pieces of the base (maybe backward), then takes some."""
+    """The edits from a base, in parallel lists. Each inserts bytes, skips pieces (maybe backward), and copies some."""
 
     new: list[bytes]
     skipped: list[int]
@@ -40,7 +40,7 @@ class _Difference(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 
 class InventoryWriter:
-    """Makes the rows of full readings."""
+    """Makes the rows of full readings. A reading becomes the new base if its difference saves too little."""
 
     def __init__(self, base: Row | None = None) -> None:
         self._base = base
@@ -76,10 +76,10 @@ def full_reading_in(row: Row, base: Row) -> FullReading:
     difference = msgspec.msgpack.decode(row.payload, type=_Difference)
     old = _pieces(base.payload)
     pieces: list[bytes] = []
-    place = 0
+    position = 0
     for new, skipped, taken in zip(difference.new, difference.skipped, difference.taken, strict=True):
-        pieces += (new, *old[place + skipped : place + skipped + taken])
-        place += skipped + taken
+        pieces += (new, *old[position + skipped : position + skipped + taken])
+        position += skipped + taken
     return FullReading(row.key, b"".join(pieces))
 
 
@@ -155,7 +155,7 @@ def _pieces(inventory: bytes) -> list[bytes]:
 def _difference(old: list[bytes], new: list[bytes]) -> _Difference:
     counts = Counter(old)
     # Only a piece that occurs once tells where in the base the new file goes on.
-    unique = {piece: place for place, piece in enumerate(old) if counts[piece] == 1}
+    unique = {piece: position for position, piece in enumerate(old) if counts[piece] == 1}
     difference = _Difference([], [], [])
     new_pieces: list[bytes] = []
     end = 0

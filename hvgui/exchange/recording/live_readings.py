@@ -35,15 +35,15 @@ class FullReading(msgspec.Struct, frozen=True):
     inventory: bytes
     """The file that it wrote."""
     extent: ReadingExtent | None = None
-    """None: it has asked for everything. A recording only has such readings, merged with those before them."""
+    """What the collector was asked for. None: everything. A recording only has whole, merged readings."""
 
 
 class LogReading(msgspec.Struct, frozen=True):
-    """What some of Windows' logs have gained since they were last read. None comes before the first full reading."""
+    """The events that Windows has logged since the last such reading. They only come after the first full reading."""
 
     time_ms: int
     excerpts: tuple[LogExcerpt, ...]
-    """Their reader's clock is that of `time_ms`."""
+    """Their reading times are by the same clock as `time_ms`."""
 
 
 class Silence(enum.Enum):
@@ -68,7 +68,7 @@ class NodeReading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     answered_ms: int | None = None
     """When a silent node answered last. None: it answers, or never has. Sources leave this to `completed`."""
     isolated_ms: int | None = None
-    """The first reading that showed its present isolation. Set by `completed`, like the next."""
+    """The time of the first reading in its present isolation. `completed` sets this and `quarantined_ms`."""
     quarantined_ms: int | None = None
 
 
@@ -154,7 +154,7 @@ class UnansweredQuery(msgspec.Struct, frozen=True, gc=False):
     wmi_class: str
     error_number: int
     sentence: str
-    """What can't be shown, Windows' words, and the remedy."""
+    """The message for users: what can't be shown, Windows' reason, and the remedy."""
 
 
 class DiskLoad(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -204,12 +204,12 @@ class LightReading(msgspec.Struct, frozen=True, eq=False):
     witness_is_online: bool | None = None
     """None: there is no witness, or its state wasn't read."""
     jobs: tuple[JobReading, ...] = ()
-    """Of the nodes that answer."""
+    """The jobs of the nodes that answer."""
     logged: tuple[LoggedMigration, ...] = ()
-    """Each entry comes once."""
+    """The blackouts from the event logs. Each is delivered once."""
     disks: tuple[DiskLoad, ...] = ()
-    """Recordings keep only the sums of each VM."""
+    """The traffic of each disk. Recordings keep only the sum for each VM."""
     unanswered: tuple[UnansweredQuery, ...] = ()
-    """Recordings keep each once, as a happening."""
+    """The queries that are failing. Recordings keep each once, as a happening."""
     vm_latency_seconds: dict[str, float] = {}
     """How long a disk operation has taken on average, by VM. It isn't recorded."""

@@ -16,7 +16,10 @@ _LARGEST = np.float32(1e30)
 
 
 class Precision:
-    """How many binary digits each row of a matrix keeps after its first. With n, it's off by up to 2^-(n+1)."""
+    """Rounds loads to integer codes by dropping the low bits of their floats.
+
+    Each row of a matrix keeps its own number of binary digits after the first. With n, the error is up to 2^-(n+1).
+    """
 
     def __init__(self, *digits: int) -> None:
         self.rows = len(digits)
@@ -43,19 +46,22 @@ class Precision:
 
 
 def pack_codes(codes: Codes) -> bytes:
-    """Return the lowest bytes of all numbers, then the next ones, and so on. The sign is in the lowest bit."""
+    """Return codes as bytes that compress well: the lowest bytes of all numbers, then the next ones, and so on.
+
+    The numbers are zigzag encoded, so that small negative ones have zeros in their high bytes too.
+    """
     folded = np.ascontiguousarray((codes << 1) ^ (codes >> 31), "<i4")
     return folded.reshape(-1).view(np.uint8).reshape(-1, 4).T.tobytes()
 
 
 def unpack_codes(packed: bytes, rows: int, columns: int) -> Codes:
-    """Return the numbers in such bytes. Raises ValueError."""
+    """Reverse `pack_codes`. Raises ValueError."""
     folded = np.frombuffer(packed, np.uint8).reshape(4, rows * columns).T.copy().view("<u4").reshape(rows, columns)
     codes: Codes = (folded >> 1).astype(np.int32) ^ -(folded & 1).astype(np.int32)
     return codes
 
 
 def places(names: Sequence[str], among: Sequence[str]) -> NDArray[np.intp]:
-    """Return where each name is among the others, or -1."""
+    """Return the index of each name in `among`, or -1."""
     by_name = {name: place for place, name in enumerate(among)}
     return np.array([by_name.get(name, -1) for name in names], np.intp)

@@ -1,4 +1,4 @@
-"""Gives each cluster a recording of its own, also if several have one name."""
+"""Chooses the file for a cluster's recording, so that two clusters with the same name never share one."""
 
 from __future__ import annotations
 

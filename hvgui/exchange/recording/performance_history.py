@@ -37,7 +37,7 @@ from hvgui.exchange.recording.samples import (
 
 _DAY_HOURS = 24
 _MIN_MEMORY_HOURS = 6
-"""Memory changes little during a day, so a part of it will do. The processors need nearly all of it."""
+"""The hours needed for a day's average of memory, which changes little. That of processors needs `MIN_HOURS`."""
 
 
 def recorded_series(recording: Recording, until_ms: int) -> tuple[Series, ...]:
@@ -85,15 +85,15 @@ def _series(name: str, subject: str, start_ms: int, step_ms: int, values: Values
 
 
 class _HourGrid:
-    """Puts the values of samples at their hours."""
+    """Spreads the values of samples over an array with one slot for each hour. Hours without a sample are NaN."""
 
     def __init__(self, samples: Sequence[Sample], start_ms: int, count: int) -> None:
-        self._places = np.array([(sample.time_ms - start_ms) // HOUR_MS for sample in samples])
+        self._hour_indexes = np.array([(sample.time_ms - start_ms) // HOUR_MS for sample in samples])
         self._count = count
 
     def of(self, values: Sequence[float] | np.ndarray) -> Values:
         hours = np.full(self._count, np.nan)
-        hours[self._places] = values
+        hours[self._hour_indexes] = values
         return hours
 
     def by_day(self, values: Sequence[float] | np.ndarray, min_hours: int) -> Values:

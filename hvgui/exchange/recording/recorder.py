@@ -44,7 +44,7 @@ from hvgui.exchange.recording.state_changes import StateComparer
 from hvgui.exchange.recording.step_records import StepRecord
 
 MAX_WAITING_BYTES = 32 * MIB
-"""What can't be written waits in memory. That is more than a day of 500 VMs."""
+"""The limit for rows that wait in memory while they can't be written. It holds more than a day of 500 VMs."""
 _BUSY_SECONDS = 1.0
 _CLOCK_BEHIND = "it ends at a later time than the clock shows. Check the clock, or use another file"
 _log = logging.getLogger(__name__)
@@ -53,7 +53,7 @@ Recorded = FullReading | LightReading | LogReading | Happening | StepRecord | Cl
 
 
 class RecordingWriter:
-    """The one writer of a recording. One thread at a time may use it."""
+    """Appends to a recording, which it locks against other writers. One thread at a time may use it."""
 
     def __init__(
         self, path: Path, origin: ReadingOrigin, connection: sqlite3.Connection, lock: FileLock, max_bytes: int
@@ -231,6 +231,7 @@ class RecordingWriter:
         return self._averages[table]
 
     def _write(self) -> None:
+        """Commit the waiting rows, or keep them for the next attempt. Once an hour, condense the old ones."""
         try:
             with self._transaction():
                 for row in self._waiting:
@@ -246,7 +247,7 @@ class RecordingWriter:
         self.why_not_recording = f"Can't record to {self.path.name} because {reason}." if reason else ""
         now_ms = self._last_ms
         if now_ms is not None and now_ms // HOUR_MS != self._condensed_at_ms // HOUR_MS:
-            # This can wait for the next reading.
+            # If this fails, the next reading tries again.
             with contextlib.suppress(sqlite3.Error, UnicodeError):
                 with self._transaction():
                     condense(self._connection, now_ms, self._condensed_at_ms, self._long_gaps)

@@ -105,7 +105,7 @@ class Recording:
         return "The CPU usage of VMs is unknown for the time that hvgui 0.5 recorded, which measured it too low."
 
     def clock_history(self) -> ClockHistory:
-        """Return what clocks showed at each moment."""
+        """Return the settings of the clocks, with which the recording's times are converted to real ones."""
         if RowKind.CLOCK not in self._rows.tables:
             return self._offsets_of_full_readings
         settings = []
@@ -197,7 +197,7 @@ class Recording:
         )
 
     def with_past(self, full: FullReading) -> FullReading:
-        """Return a full reading with Windows' history and event logs, if need be those of the week before it."""
+        """Return a full reading with Windows' history and event logs. They may come from an earlier reading."""
         marks = self._rows.rows(RowKind.WITH_PAST, full.time_ms - 7 * DAY_MS, full.time_ms, backward=True)
         rows = filter(None, (self._rows.at(RowKind.FULL_READING, mark.key) for mark in marks))
         return with_past_of(filter(None, map(self._full_reading, rows)), full)
@@ -283,12 +283,12 @@ class Recording:
         return load_history_of(graph_rows(samples, self.gaps(from_ms, to_ms), max_rows))
 
     def vm_load_history(self, vm_ids: Sequence[str], from_ms: int, to_ms: int, max_rows: int) -> VmLoadHistory:
-        """Return the loads and the owners of some VMs in the same way."""
+        """Return the loads and the owners of some VMs. If there are more rows, they are averaged."""
         samples = with_only(vm_ids, self.samples(self._table_for(from_ms, to_ms, max_rows), from_ms, to_ms))
         return vm_load_history_of(vm_ids, graph_rows(samples, self.gaps(from_ms, to_ms), max_rows))
 
     def node_memory_history(self, node: str, from_ms: int, to_ms: int, max_rows: int) -> NodeMemoryHistory:
-        """Return a node's memory by VM in the same way."""
+        """Return the memory of each VM on a node. If there are more rows, they are averaged."""
         samples = with_vms_on(node, self.samples(self._table_for(from_ms, to_ms, max_rows), from_ms, to_ms))
         return node_memory_history_of(node, graph_rows(samples, self.gaps(from_ms, to_ms), max_rows))
 
@@ -322,6 +322,7 @@ class Recording:
                 yield average_in(row, vms, is_practice=self.origin.is_practice)
 
     def _table_for(self, from_ms: int, to_ms: int, max_rows: int) -> RowKind:
+        """Return the table whose resolution suits a graph of this span."""
         span_ms = min(to_ms, self.last_ms) - max(from_ms, self.first_ms)
         if span_ms >= max_rows * HOUR_MS:
             return RowKind.HOUR

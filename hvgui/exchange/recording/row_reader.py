@@ -1,4 +1,4 @@
-"""Reads the rows of a recording, and gets past the damaged ones."""
+"""Reads the rows of a recording. At the first sign of damage, it switches to a salvaged copy of the intact rows."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ from hvgui.exchange.recording.salvage import begins_with_rows, copy_new_rows, sa
 
 _BUSY_SECONDS = 10.0
 _MAX_ROWS_AT_ONCE = 256
-"""A recorder has to wait for each query, so none stays open while its rows are used."""
+"""Rows are fetched in batches, because an open query would block the recorder."""
 
 
 class RecordedRows:
@@ -37,7 +37,7 @@ class RecordedRows:
         self.is_salvaged = False
         """Whether the rows come from a copy of what is intact."""
         self.tables = frozenset(RowKind)
-        """Those that the file has. The others are read as empty."""
+        """The tables that the file has. The others are read as empty."""
         self._connection: sqlite3.Connection | None = None
         self._damaged_file: sqlite3.Connection | None = None
         """Stays open beside the copy, because a recorder may still add to it."""

@@ -46,13 +46,13 @@ class RowKind(enum.IntEnum):
     FULL_READING = 4
     HAPPENING = 5
     GAP = 6
-    """The key is its end."""
+    """A time without readings. The key is its end, and the base is its start."""
     FIVE_MINUTES = 7
     HOUR = 8
     VOLUME_SIZES = 9
-    """Those of a full reading in which they have changed."""
+    """The sizes of the volumes, whenever a full reading shows that they have changed."""
     STEP = 10
-    """Numbered as happenings are. They are never dropped, and an anonymized copy has none."""
+    """The records of real steps. They are never dropped, and an anonymized copy has none."""
     WITH_PAST = 11
     """Marks a full reading that has read Windows' history and event logs. Most of them skip that."""
     CLOCK = 12
@@ -66,8 +66,8 @@ class RowKind(enum.IntEnum):
 
 
 NUMBERED = (RowKind.HAPPENING, RowKind.STEP, RowKind.LOG_READING)
-"""Their keys end with a serial number."""
-_OF_VERSION_1 = frozenset(table for table in RowKind if table <= RowKind.WITH_PAST)
+"""The tables whose keys end with a serial number."""
+_TABLES_OF_VERSION_1 = frozenset(table for table in RowKind if table <= RowKind.WITH_PAST)
 
 
 class Row(NamedTuple):
@@ -170,7 +170,7 @@ def check_layout(connection: sqlite3.Connection, path: Path) -> frozenset[RowKin
     version = connection.execute("PRAGMA user_version").fetchone()[0]
     definitions = {sql for (sql,) in connection.execute("SELECT sql FROM sqlite_schema")}
     tables = frozenset(table for table in RowKind if _definition(table) in definitions)
-    is_ours = len(tables) == len(definitions) and tables >= _OF_VERSION_1
+    is_ours = len(tables) == len(definitions) and tables >= _TABLES_OF_VERSION_1
     if application != APPLICATION_ID and not is_ours:
         raise not_a_recording(path)
     if application == APPLICATION_ID and version > VERSION:

@@ -33,7 +33,7 @@ _LINK_BYTES = 4
 _FIRST_PAGES = 256
 _MAX_LOCAL_BYTES = PAGE_BYTES - 35
 _LATE_MS = 6 * 3_600_000
-"""A row can be written so long after its moment, as an average or a full reading is."""
+"""Averages and full readings can be written this long after the time in their key."""
 
 
 def salvaged(path: Path) -> sqlite3.Connection:
@@ -116,7 +116,7 @@ def _record(page: bytes, start: int, file: BinaryIO) -> bytes:
 
 
 def _varint(page: bytes, start: int) -> tuple[int, int]:
-    """Return a number and where it ends."""
+    """Return SQLite's variable-length integer at an offset, and the offset after it."""
     number = 0
     for position in range(start, start + 8):
         number = number << 7 | page[position] & 0x7F

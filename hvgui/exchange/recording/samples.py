@@ -17,6 +17,7 @@ HOUR_MS = 3_600_000
 DAY_MS = 24 * HOUR_MS
 STEP_MS = {RowKind.FIVE_MINUTES: 300_000, RowKind.HOUR: HOUR_MS}
 
+# The rows of the matrices of loads.
 NODE_CPU, NODE_FREE, NODE_SENT, NODE_RECEIVED, NODE_GUEST_MEMORY = range(5)
 VM_CPU, VM_ASSIGNED, VM_DEMAND, VM_DISK, VM_IOPS = range(5)
 # The binary digits that are kept of each kind of load, in the order above.
@@ -54,9 +55,9 @@ def sample_of(reading: LightReading, vms: tuple[str, ...], owners: tuple[str, ..
     is_known = np.isfinite(vm_loads)
     known = np.where(is_known, vm_loads, np.float32(0))
     count = len(reading.nodes) + 1
-    guests = np.bincount(hosts.places, known[VM_ASSIGNED], count).astype(np.float32)
-    guests[hosts.places[hosts.is_active & ~is_known[VM_ASSIGNED]]] = np.nan
-    node_loads[NODE_GUEST_MEMORY] = np.where(hosts.is_silent, np.nan, guests[1:])
+    guest_bytes = np.bincount(hosts.places, known[VM_ASSIGNED], count).astype(np.float32)
+    guest_bytes[hosts.places[hosts.is_active & ~is_known[VM_ASSIGNED]]] = np.nan
+    node_loads[NODE_GUEST_MEMORY] = np.where(hosts.is_silent, np.nan, guest_bytes[1:])
     # A sum without the VMs of a silent node would look like a drop in the load.
     has_total = (is_known.any(axis=1) | (not hosts.is_active.any())) & hosts.is_complete
     totals = np.where(has_total, known.sum(axis=1), np.float32(np.nan))[:, None]
@@ -75,11 +76,11 @@ class Hosts:
         idle = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
         self.is_active = np.array([vm.state not in idle for vm in reading.vms], np.bool_)
         self.is_silent = np.array([node.silence is not None for node in reading.nodes], np.bool_)
-        is_unheard = np.concatenate(([False], self.is_silent))[self.places] & self.is_active
-        self.is_complete = not is_unheard.any() and not self.is_silent.all()
+        is_on_silent_node = np.concatenate(([False], self.is_silent))[self.places] & self.is_active
+        self.is_complete = not is_on_silent_node.any() and not self.is_silent.all()
 
 
-class _Sums:
+class _ColumnSums:
     """Adds up matrices whose columns can come and go."""
 
     def __init__(self, rows: int) -> None:
@@ -113,10 +114,10 @@ class Average:
     def __init__(self, time_ms: int, span_ms: int) -> None:
         self.time_ms = time_ms
         self.span_ms = span_ms
-        self._nodes = _Sums(NODE_PRECISION.rows)
-        self._volumes = _Sums(1)
-        self._totals = _Sums(TOTAL_PRECISION.rows)
-        self._vms = _Sums(VM_PRECISION.rows)
+        self._nodes = _ColumnSums(NODE_PRECISION.rows)
+        self._volumes = _ColumnSums(1)
+        self._totals = _ColumnSums(TOTAL_PRECISION.rows)
+        self._vms = _ColumnSums(VM_PRECISION.rows)
         self._owners: dict[str, str] = {}
         self._last_owners: tuple[str, ...] = ()
 
@@ -172,7 +173,7 @@ class StoredAverage(msgspec.Struct, frozen=True, array_like=True, gc=False):
     free_bytes: bytes
     totals: bytes
     vms: tuple[str, ...]
-    """Only in a base. IDs would be most of a row."""
+    """The IDs of the VMs. Only a base has them, because they would be most of each row."""
     vm_loads: bytes
     owners: tuple[str, ...]
     version: int = 1

@@ -1,4 +1,4 @@
-"""Where readings come from: PowerShell on a real cluster, or the practice cluster."""
+"""The interface of a source of readings, and its messages. It's a real cluster's PowerShell or the practice cluster."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ class ReadingOrigin(msgspec.Struct, frozen=True):
     cluster: str
     is_practice: bool = False
     utc_offset_minutes: int = 0
-    """The cluster's, when following began."""
+    """The cluster's offset when following began."""
 
 
 class TroubleKind(enum.Enum):
@@ -52,7 +52,7 @@ class ConnectionTrouble(msgspec.Struct, frozen=True):
 
 
 class Connecting(msgspec.Struct, frozen=True):
-    """The progress of the first readings, which go on after the window has opened. Without a text, they are over."""
+    """The progress of the first readings, which go on after the window has opened. An empty text means done."""
 
     text: str
     fraction: float | None = None

@@ -1,7 +1,7 @@
-"""Keeps a second copy of the rows whose loss would cost more than themselves.
+"""Keeps a second copy, a spare, of each row whose loss would make other rows unreadable.
 
-Those are the rows that others build on, and the first rows of each table: SQLite moves a table's first page to the end
-of the file when it's full, so a file that is cut off would lack its beginning. Spares are only appended, and stay put.
+Those are the bases of other rows, and the first rows of each table: SQLite moves a table's first page to the end of the
+file when it's full, so a file that is cut off would lack its beginning. Spares are only appended, and never move.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ _KINDS = 64
 _WITH_BASES = (RowKind.READING, RowKind.FULL_READING, RowKind.FIVE_MINUTES, RowKind.HOUR, RowKind.STATE_CHANGES)
 _ALWAYS = (RowKind.CLOCK, RowKind.GAP, RowKind.VOLUME_SIZES)
 _NEVER = (RowKind.ORIGIN, RowKind.READING, RowKind.DAILY_READING)
-"""The bases of light readings repeat the origin and the first reading, and their first page is full at once."""
+"""These only get spares for their bases. Those repeat the origin and the first reading, and fill a page at once."""
 
 
 def insert_with_spare(connection: sqlite3.Connection, row: Row) -> None:

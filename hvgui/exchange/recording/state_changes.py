@@ -1,7 +1,7 @@
-"""What differs in states and owners from one light reading to the next.
+"""Finds the changes of states and owners from one light reading to the next.
 
-Most readings have no such difference. So a year of these is small, stays when the readings are dropped, and tells every
-incident without reading them.
+Most readings have none, so a year of changes is small. They are kept after the readings are dropped, and are enough to
+reconstruct every incident.
 """
 
 from __future__ import annotations
@@ -60,7 +60,7 @@ class StateChanges(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     vms: tuple[VmSighting, ...] = ()
     gone_vms: tuple[str, ...] = ()
     migrated_vms: tuple[str, ...] = ()
-    """Those of `vms` that a live migration has brought to their node."""
+    """The IDs of those in `vms` that a live migration has brought to their node."""
     follows_gap: bool = False
 
 
@@ -89,7 +89,7 @@ def _is_gap(pause_ms: int, pause_before_ms: int) -> bool:
 
 
 class StateComparer:
-    """Takes completed readings in the order of time. The first changes, and the first of each day, have all VMs."""
+    """Compares completed readings in time order. Its first result, and the first of each day, list all VMs."""
 
     def __init__(self, last_ms: int | None = None) -> None:
         """`last_ms`: the last reading of an earlier run."""

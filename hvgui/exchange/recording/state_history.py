@@ -24,9 +24,9 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.state_changes import MIN_GAP_MS, StateChanges, StateComparer
 
 _AROUND_MS = 300_000
-"""The readings are read so long before and after a sign of trouble."""
+"""How long before and after a sign of trouble the readings are decoded."""
 _USUAL_PAUSE_MS = 5_000
-"""Stands for the time since the reading before, where that one is gone."""
+"""The assumed time since the previous reading, if that has been dropped."""
 _NODE_FIELDS: dict[Change, dict[str, object]] = {
     Change.NODE_DOWN: {"state": NodeState.DOWN},
     Change.NODE_UP: {"state": NodeState.UP, "silence": None},
@@ -58,10 +58,10 @@ _DRAIN_ENDS: dict[TaskState | None, DrainState] = {
     TaskState.SUCCEEDED: DrainState.COMPLETED,
     TaskState.FAILED: DrainState.FAILED,
 }
-_OF_WITNESS = (Change.WITNESS_FAILED, Change.WITNESS_ONLINE)
-_OF_CONNECTION = (Change.CONNECTION_LOST, Change.CONNECTION_BACK)
+_WITNESS_CHANGES = (Change.WITNESS_FAILED, Change.WITNESS_ONLINE)
+_CONNECTION_CHANGES = (Change.CONNECTION_LOST, Change.CONNECTION_BACK)
 _VM_FAILURES = (Change.VM_FAILED, Change.VM_PAUSED_CRITICAL)
-_SIGNS_OF_TROUBLE = frozenset((*_NODE_FIELDS, *_VOLUME_STATES, *_OF_WITNESS, *_OF_CONNECTION, *_VM_FAILURES))
+_SIGNS_OF_TROUBLE = frozenset((*_NODE_FIELDS, *_VOLUME_STATES, *_WITNESS_CHANGES, *_CONNECTION_CHANGES, *_VM_FAILURES))
 _TIME = attrgetter("time_ms")
 
 
@@ -107,7 +107,7 @@ def _reconstructed(recording: Recording, from_ms: int, to_ms: int) -> Iterator[S
 
 
 def _around_trouble(recording: Recording, from_ms: int, to_ms: int) -> Iterator[tuple[LightReading, int]]:
-    """Yield readings, each with the moment of the one before it."""
+    """Yield the readings near failures, gaps and the ends of a span, each with the time of the one before it."""
     spans = [(from_ms, from_ms + MIN_GAP_MS), (to_ms - MIN_GAP_MS, to_ms)]
     spans += [(start_ms, end_ms + _AROUND_MS) for start_ms, end_ms in recording.gaps(from_ms - 1, to_ms)]
     spans += _troubled_spans(recording.happenings(from_ms, to_ms))
@@ -185,9 +185,9 @@ def _apply_change(reading: LightReading, seen: SeenChange) -> LightReading:
         if seen.volume in volumes:
             volumes[seen.volume] = replace(volumes[seen.volume], state=_VOLUME_STATES[change])
         reading = replace(reading, volumes=tuple(volumes.values()))
-    elif change in _OF_WITNESS:
+    elif change in _WITNESS_CHANGES:
         reading = replace(reading, witness_is_online=change is Change.WITNESS_ONLINE)
-    elif change in _OF_CONNECTION:
+    elif change in _CONNECTION_CHANGES:
         reading = replace(reading, cluster_answers=change is Change.CONNECTION_BACK)
     return reading
 
@@ -198,9 +198,11 @@ def _with_node(reading: LightReading, name: str, fields: dict[str, object]) -> L
     return replace(reading, nodes=tuple(nodes.values()))
 
 
-def _with_vm(reading: LightReading, about: SeenChange | JobOutcome, node: str, state: VmState | None) -> LightReading:
+def _with_vm(
+    reading: LightReading, happening: SeenChange | JobOutcome, node: str, state: VmState | None
+) -> LightReading:
     vms = {vm.id: vm for vm in reading.vms}
-    if state is None and about.vm in vms:
-        state = vms[about.vm].state
-    vms[about.vm] = VmReading(about.vm, about.vm_name, node, state)
+    if state is None and happening.vm in vms:
+        state = vms[happening.vm].state
+    vms[happening.vm] = VmReading(happening.vm, happening.vm_name, node, state)
     return replace(reading, vms=tuple(vms.values()))

@@ -58,7 +58,7 @@ class SteadyClock:
                 self._ahead_ms += jump_ms
             return computer_ms - self._ahead_ms
 
-    def take_jump(self) -> ClockSet | None:
+    def pop_jump(self) -> ClockSet | None:
         """Return the message about the jumps since the last call, if there were any."""
         with self._lock:
             jump_ms = self._ahead_ms - self._reported_ahead_ms
@@ -80,5 +80,5 @@ class SteadyClock:
 def jump_of(clock: Callable[[], int]) -> ClockSet | None:
     """Return the jump that a source has to report. Only a `SteadyClock` hides jumps, so other clocks have none."""
     if isinstance(clock, SteadyClock):
-        return clock.take_jump()
+        return clock.pop_jump()
     return None

@@ -10,7 +10,7 @@ from hvgui.cluster.records.vm_settings import MemorySettings
 
 
 class RealStepKind(enum.Enum):
-    """All that can be carried out. Nothing here deletes data, turns a VM off, or stops a node or the cluster."""
+    """The kinds of real steps. None of them deletes data, turns a VM off, or stops a node or the cluster."""
 
     MIGRATE = "live migrate"
     CANCEL_MIGRATION = "cancel migration"
@@ -25,7 +25,7 @@ class RealStepKind(enum.Enum):
 
 
 class StepGoal(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What a reading has to show for a step to be done. It holds after a restart of hvgui, so it has no lab's IDs."""
+    """What a reading has to show for a step to be done. It uses names and GUIDs, which survive a restart of hvgui."""
 
     kind: RealStepKind
     node: str
@@ -33,11 +33,11 @@ class StepGoal(msgspec.Struct, frozen=True, omit_defaults=True):
     vm: str = ""
     target: str = ""
     name: str = ""
-    """Of the checkpoint or the imported VM."""
+    """The name of the checkpoint or the imported VM."""
     paths: tuple[str, ...] = ()
-    """Of the disks that are added, or of the folders for those of the imported VM."""
+    """The paths of the added disks, or the folders for the disks of the imported VM."""
     memory: tuple[MemorySettings, MemorySettings] | None = None
-    """Before and after."""
+    """The settings before and after."""
     settings: str = ""
     """What the later commands of an import give its VM. The text is only compared."""
     ends_storage_maintenance: bool = False
@@ -81,7 +81,7 @@ class ScriptEnd(enum.Enum):
 
 
 class StepAnswer(msgspec.Struct, frozen=True, omit_defaults=True, tag="answer"):
-    """What the script of a step has said at its end. That alone settles nothing."""
+    """What a step's script has reported at its end. The step stays open until a reading confirms that."""
 
     time_ms: int
     id: str
@@ -141,7 +141,7 @@ class StepEnd(msgspec.Struct, frozen=True, omit_defaults=True, tag="end"):
     id: str
     cause: StepCause
     error: str = ""
-    """In the words of Windows or of the step's checks."""
+    """The message of Windows or of the step's checks."""
     output: str = ""
 
 

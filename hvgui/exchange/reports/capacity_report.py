@@ -21,11 +21,13 @@ class _Sparkline(NamedTuple):
     """A chart as the coordinates of its SVG."""
 
     past: str
+    """This and the next two are the `points` of SVG shapes."""
     trend: str
     range: str
     today_x: float
     limit_y: float | None
     limit: str
+    """The caption of the limit. `first` and `last` are those of the first and last month."""
     first: str
     last: str
 

@@ -109,26 +109,26 @@ def text_width(text: str, is_bold: bool) -> float:
 
 
 class MarkDrawing:
-    """The marks of a chart so far."""
+    """The base of the chart layouts. It collects marks, and has the helpers for captions and grid lines."""
 
     def __init__(self, measure: Measure, line: float) -> None:
         self._measure = measure
         self._line = line
         self._marks: list[ChartMark] = []
 
-    def _verticals(self, places: Sequence[float], top: float, bottom: float) -> list[tuple[Point, Point]]:
+    def _verticals(self, xs: Sequence[float], top: float, bottom: float) -> list[tuple[Point, Point]]:
         """Return vertical lines with gaps where they would cross a caption."""
         runs = []
-        half = self._line / 2 + 1.5
+        half_gap = self._line / 2 + 1.5
         captions = sorted((mark for mark in self._marks if isinstance(mark, ChartCaption)), key=lambda mark: mark.y)
-        for place in places:
-            x = int(place) + 0.5  # The middle of a pixel, for a sharp line.
+        for exact_x in xs:
+            x = int(exact_x) + 0.5  # The middle of a pixel, for a sharp line.
             y = top
             for caption in captions:
                 if caption.left - 2 <= x <= caption.left + caption.width + 2 and top < caption.y < bottom:
-                    if caption.y - half > y + 4:
-                        runs.append(((x, y), (x, caption.y - half)))
-                    y = max(y, caption.y + half)
+                    if caption.y - half_gap > y + 4:
+                        runs.append(((x, y), (x, caption.y - half_gap)))
+                    y = max(y, caption.y + half_gap)
             runs.append(((x, y), (x, bottom)))
         return runs
 

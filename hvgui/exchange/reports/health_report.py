@@ -26,7 +26,7 @@ Cells = Sequence[str]
 Table = tuple[str, Cells, Sequence[Cells]]
 """Its title, headings and rows."""
 _MONTHS = "January February March April May June July August September October November December"
-"""`strftime` would use the computer's language."""
+"""The names of the months, because `strftime` would use the computer's language."""
 
 
 def health_html(
@@ -61,7 +61,7 @@ def health_html(
 
 
 def _answer(report: HealthReport, *, is_as_read: bool) -> str:
-    """Return the verdict so that a lab's can't be taken for that of the real cluster."""
+    """Return the verdict, marked if it's about a lab, so that it can't be mistaken for the real cluster's."""
     if report.only_in_lab:
         return report.verdict
     if report.collected and not is_as_read:

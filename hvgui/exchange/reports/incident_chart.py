@@ -33,7 +33,7 @@ INCIDENT_COLORS = {
     "pale-starting": ("#eaf2fc", "#222f43"),
     "hatching": ("#aab2bf", "#66707f"),
 }
-"""For a light and for a dark background."""
+"""Each color for a light and for a dark background."""
 
 
 class _StateLook(NamedTuple):
@@ -71,7 +71,7 @@ _MIN_SHARE_AFTER = 0.1
 _MAX_SHARE_AFTER = 0.45
 _MAX_TITLE_SHARE = 0.28
 _MAX_STRETCH = 2
-"""A node that returns much later than its VMs would squeeze their bars. This limits the axis for it."""
+"""How many times longer the axis may get to show a node's return. A very late one would squeeze the VMs' bars."""
 
 
 class ChartRoom(NamedTuple):
@@ -174,6 +174,8 @@ def _bars(spans: Sequence[StateSpan], from_ns: int, until_ns: int) -> Iterator[_
 
 
 class _IncidentDrawing(MarkDrawing):
+    """Lays out one chart from top to bottom. `_y` is the height that is used so far."""
+
     def __init__(
         self, account: IncidentAccount, rows: Sequence[IncidentRow], now_ns: int, clock: IncidentClock, room: ChartRoom
     ) -> None:
@@ -214,26 +216,27 @@ class _IncidentDrawing(MarkDrawing):
         start_ns = first_ns - round(_SHARE_BEFORE * (last_ns - first_ns))
         length_ns = (last_ns - start_ns) / (1 - _MIN_SHARE_AFTER)
         for row in self._rows:
-            back_ns = self._back_ns(row)
-            if back_ns is not None and back_ns <= last_ns:
+            recovered_ns = self._recovered_ns(row)
+            if recovered_ns is not None and recovered_ns <= last_ns:
                 share = (self._measure(row.ending, False) + 2 * _PADDING + 2) / (right - left)
-                length_ns = max(length_ns, (back_ns - start_ns) / (1 - min(share, _MAX_SHARE_AFTER)))
+                length_ns = max(length_ns, (recovered_ns - start_ns) / (1 - min(share, _MAX_SHARE_AFTER)))
         return NightScale(start_ns, start_ns + round(length_ns), left, right)
 
     def _extent(self) -> tuple[int, int]:
-        of_parts_ns: list[int] = []
+        """Return the first and last moment that the axis has to show."""
+        optional_ns: list[int] = []
         needed_ns = [self._account.began_ns, self._account.ended_ns or self._account.began_ns]
         if self._is_growing:
             needed_ns.append(self._now_ns)
         for row in self._rows:
             if row.is_part and self._account.vms:
-                of_parts_ns += _moments(row.spans + row.coming)
+                optional_ns += _moments(row.spans + row.coming)
             else:
                 needed_ns += _moments(row.spans + row.coming)
-        first_ns = min(needed_ns + of_parts_ns)
+        first_ns = min(needed_ns + optional_ns)
         last_ns = max(*needed_ns, first_ns + _MIN_LENGTH_NS)
         limit_ns = first_ns + _MAX_STRETCH * (last_ns - first_ns)
-        return first_ns, max([last_ns, *(time_ns for time_ns in of_parts_ns if time_ns <= limit_ns)])
+        return first_ns, max([last_ns, *(time_ns for time_ns in optional_ns if time_ns <= limit_ns)])
 
     def _add_axis(self) -> list[float]:
         scale = self._scale
@@ -242,15 +245,15 @@ class _IncidentDrawing(MarkDrawing):
         fitting = (seconds * NANOSECONDS for seconds in _TICK_SECONDS if seconds * NANOSECONDS >= least_ns)
         step_ns = next(fitting, (least_ns // DAY_NS + 1) * DAY_NS)
         first_ns = scale.start_ns + -self._clock.local_ns(scale.start_ns) % step_ns
-        places = []
+        tick_xs = []
         for time_ns in range(first_ns, scale.end_ns, step_ns):
             x = scale.x(time_ns)
             text = self._clock.tick(time_ns, step_ns)
             if x + self._measure(text, False) / 2 <= self._room.width:
                 self._write(x, self._line / 2 + 1, text, anchor="middle")
-                places.append(x)
+                tick_xs.append(x)
         self._y = self._line + 4
-        return places
+        return tick_xs
 
     # Rows
 
@@ -314,25 +317,25 @@ class _IncidentDrawing(MarkDrawing):
         """Return the longest caption that fits. The legend explains a state that has none anywhere."""
         if bar.span is None:
             return ""
-        word = _state_label(row, bar.span)
-        texts = [word]
+        label = _state_label(row, bar.span)
+        texts = [label]
         if bar.is_forecast:
             self._legend["Forecast"] = bar._replace(span=None)
             if bar.state is SpanState.ISOLATED and bar.span.ended_ns is not None:
                 wait = duration_text(in_seconds(bar.span.ended_ns - bar.began_ns))
-                texts = [f"{word}: the cluster waits {wait}", word]
+                texts = [f"{label}: the cluster waits {wait}", label]
         elif bar.state is SpanState.QUARANTINED and bar.span.ended_ns is not None:
-            texts = [f"{word} for {duration_text(in_seconds(bar.span.ended_ns - bar.span.began_ns))}", word]
+            texts = [f"{label} for {duration_text(in_seconds(bar.span.ended_ns - bar.span.began_ns))}", label]
         elif bar.state is SpanState.ISOLATED and bar.span.ended_ns is not None:
             wait = duration_text(in_seconds(bar.span.ended_ns - bar.span.began_ns))
             if self._account.began_earlier and bar.span.began_ns <= self._account.began_ns:
                 wait = f"at least {wait}"
-            texts = [f"{word}: the cluster waited {wait}", f"{word} for {wait}", word]
+            texts = [f"{label}: the cluster waited {wait}", f"{label} for {wait}", label]
         for text in texts:
             if self._measure(text, False) + 2 * _PADDING <= width:
-                self._captioned.add(word)
+                self._captioned.add(label)
                 return text
-        self._legend[word] = bar
+        self._legend[label] = bar
         return ""
 
     def _add_bar(self, bar: _Bar, box: ChartBox, caption: str = "") -> None:
@@ -351,7 +354,7 @@ class _IncidentDrawing(MarkDrawing):
             color = "muted" if bar.is_forecast else "text"
             self._write(box.x + _PADDING, box.y + box.height / 2, caption, color)
 
-    def _back_ns(self, row: IncidentRow) -> int | None:
+    def _recovered_ns(self, row: IncidentRow) -> int | None:
         """Return from when a row is up for good, or is expected to be."""
         spans = row.coming or row.spans
         if spans:
@@ -361,10 +364,10 @@ class _IncidentDrawing(MarkDrawing):
         return None
 
     def _add_ending(self, row: IncidentRow, y: float) -> None:
-        back_ns = self._back_ns(row)
-        if back_ns is None or not row.ending or (back_ns > self._now_ns and not row.coming):
+        recovered_ns = self._recovered_ns(row)
+        if recovered_ns is None or not row.ending or (recovered_ns > self._now_ns and not row.coming):
             return
-        x = self._scale.x(back_ns) + _PADDING
+        x = self._scale.x(recovered_ns) + _PADDING
         room = self._scale.right - x
         text = one_line(row.ending)
         if self._measure(text, False) > room:
@@ -373,18 +376,18 @@ class _IncidentDrawing(MarkDrawing):
             self._write(x, y, text, "muted" if row.coming else "text")
 
     def _span_text(self, row: IncidentRow, span: StateSpan, *, is_forecast: bool) -> str:
-        word = _state_label(row, span)
+        label = _state_label(row, span)
         began = self._clock.exact(span.began_ns)
         if span.ended_ns is None and is_forecast:
-            return f"Forecast: stays {word.lower()}"
+            return f"Forecast: stays {label.lower()}"
         if span.ended_ns is None:
-            return f"{word} since {began}"
+            return f"{label} since {began}"
         ended = self._clock.exact(span.ended_ns)
         if is_forecast:
-            return f"Forecast: {word.lower()} until {ended}"
+            return f"Forecast: {label.lower()} until {ended}"
         if span.began_ns <= self._scale.start_ns:
-            return f"{word} before {ended}"
-        return f"{word} from {began} to {ended} ({duration_text(in_seconds(span.ended_ns - span.began_ns))})"
+            return f"{label} before {ended}"
+        return f"{label} from {began} to {ended} ({duration_text(in_seconds(span.ended_ns - span.began_ns))})"
 
     def _add_legend(self) -> None:
         for word in self._captioned:

@@ -1,4 +1,4 @@
-"""Names the moments of incidents as the cluster's clocks showed them."""
+"""Formats the times of incidents in the cluster's local time."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ class IncidentClock(NamedTuple):
 
     calendar: Calendar
     local_ns: Callable[[int], int] = int
-    """Adds the shift of daylight saving time."""
+    """Converts a moment to local time by adding the shift of daylight saving time. By default, there is none."""
     utc_offset: timedelta | None = None
-    """Of the cluster's clocks where that shift is 0. None: it isn't known, or the lab has no dates."""
+    """The cluster's offset while that shift is 0. None: it isn't known, or the lab has no dates."""
 
     def zone(self, time_ns: int) -> timezone | None:
         """Return the time zone of a moment. None: it isn't known."""
@@ -29,11 +29,11 @@ class IncidentClock(NamedTuple):
         return timezone(quarters * timedelta(minutes=15))
 
     def exact(self, time_ns: int) -> str:
-        """Return `03:12:20`."""
+        """Return the time with seconds, such as `03:12:20`."""
         return format_clock(self.local_ns(time_ns) % DAY_NS).partition(".")[0]
 
     def day_and_second(self, time_ns: int) -> str:
-        """Return `29 Dec 03:12:20`."""
+        """Return the date and time, such as `29 Dec 03:12:20`."""
         day = self.calendar.day(self.local_ns(time_ns)).split(" ", 1)[-1]
         return f"{day} {self.exact(time_ns)}"
 
@@ -45,13 +45,13 @@ class IncidentClock(NamedTuple):
         return moment.replace(tzinfo=self.zone(time_ns)).isoformat(timespec="seconds")
 
     def short(self, time_ns: int) -> str:
-        """Return `03:12`."""
+        """Return the time without seconds, such as `03:12`."""
         if self.calendar.first_day is None:
             return format_clock(time_ns).partition(".")[0]
         return format_time_of_day(self.local_ns(time_ns))
 
     def dated(self, time_ns: int) -> str:
-        """Return `03:12 on Tue 29 Dec`."""
+        """Return the time with its day, such as `03:12 on Tue 29 Dec`."""
         if self.calendar.first_day is None:
             return self.short(time_ns)
         return f"{self.short(time_ns)} on {self.calendar.day(self.local_ns(time_ns))}"

@@ -131,7 +131,7 @@ def _title(entry: IncidentSeries, *, is_mixed: bool) -> str:
 
 
 def _evidence_heading(account: IncidentAccount) -> str:
-    """Return the heading above the evidence. That of changes is the list of them."""
+    """Return the heading above the evidence. For a list of changes, the evidence is the changes themselves."""
     if account.kind is IncidentKind.CHANGES:
         return "What changed"
     return "How hvgui knows"

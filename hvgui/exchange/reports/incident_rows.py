@@ -1,4 +1,4 @@
-"""Selects the rows of an incident's chart: what failed, and then the VMs by priority, with similar ones gathered."""
+"""Selects the rows of an incident's chart: first what failed, and then the VMs by priority, similar ones in groups."""
 
 from __future__ import annotations
 
@@ -34,10 +34,10 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 
 UNFOLDED_AT_ONCE = 50
-_MAX_UNGATHERED = 6
+_MAX_UNGROUPED = 6
 _NAMED_VMS = 3
 _MAX_ROWS = 16
-"""Of parts, and of groups. Further ones are behind a row that shows more."""
+"""The limit for the rows of failed parts, and for those of groups. The rest is behind a row that shows more."""
 _SAME_MOMENT_NS = nanoseconds(60.0)
 _SIMILAR_SECONDS = 120.0
 _PRIORITY_WORDS = {
@@ -55,14 +55,14 @@ class RowFold(NamedTuple):
 
 
 class IncidentRow(NamedTuple):
-    """A row without spans has no bar, unless it has an ending: then it's up all the time."""
+    """One row of the chart: an object and its states. Without spans, it only has a bar if it has an `ending`."""
 
     key: str
     title: str
     tip: str
     spans: tuple[StateSpan, ...] = ()
     coming: tuple[StateSpan, ...] = ()
-    """The forecast, which continues the span that lasts."""
+    """The forecast spans, which continue the one that hasn't ended."""
     ending: str = ""
     """The caption after the last span."""
     is_foreseen: bool = False
@@ -72,7 +72,9 @@ class IncidentRow(NamedTuple):
     down_label: str = ""
     """What is written in place of `Down`."""
     is_part: bool = False
+    """Whether it's a node, a volume or another part of the cluster, rather than a VM or a role."""
     is_member: bool = False
+    """Whether it's shown below its unfolded group."""
     fold: RowFold | None = None
     vm: VmId | None = None
     node: NodeId | None = None
@@ -173,6 +175,8 @@ def _unknown_vms_row(account: IncidentAccount) -> IncidentRow:
 
 
 class _VmRows:
+    """Makes the rows of an incident's VMs: the most important ones singly, and the others in groups."""
+
     def __init__(self, account: IncidentAccount, unfolded: Mapping[str, int], forecast: RecoveryForecast) -> None:
         self._account = account
         self._unfolded = unfolded
@@ -180,7 +184,7 @@ class _VmRows:
 
     def rows(self) -> Iterator[IncidentRow]:
         vms = by_priority(self._account.vms)
-        if len(vms) <= _MAX_UNGATHERED:
+        if len(vms) <= _MAX_UNGROUPED:
             yield from map(self._vm_row, vms)
             return
         yield from map(self._vm_row, vms[:_NAMED_VMS])
@@ -192,18 +196,18 @@ class _VmRows:
             yield _more_row("groups", limit, sum(len(members) for _, members in groups[limit:]))
 
     def _groups(self, vms: Sequence[VmOutage]) -> Iterator[tuple[str, list[VmOutage]]]:
-        """Yield the VMs that have one priority and one fate, and that stopped together for a similar time."""
+        """Yield groups of VMs with the same priority and outcome that stopped together and for a similar time."""
         alike: dict[tuple[object, ...], list[VmOutage]] = {}
         for vm in vms:
             first_state = vm.spans[0].state if vm.spans else None
-            course = self._course(vm)
+            course = self._forecast_of(vm)
             is_expected_back = course is not None and bool(course.node)
             fate = (vm.recovery, first_state, vm.down_seconds is None, course is None, is_expected_back)
             alike.setdefault((_priority(vm), *fate), []).append(vm)
-        for likeness, members in alike.items():
+        for shared_traits, members in alike.items():
             groups = [group for wave in self._waves(members) for group in _by_downtime(wave)]
             for number, group in enumerate(groups):
-                yield f"{likeness} {number}", group
+                yield f"{shared_traits} {number}", group
 
     def _waves(self, vms: list[VmOutage]) -> list[list[VmOutage]]:
         waves: list[list[VmOutage]] = []
@@ -220,7 +224,7 @@ class _VmRows:
         shown_count = self._unfolded.get(key, 0)
         # The bar of a group must not look better than that of any member.
         slowest = max(members, key=self._lateness)
-        names = list_names([vm.name for vm in members], _MAX_UNGATHERED)
+        names = list_names([vm.name for vm in members], _MAX_UNGROUPED)
         yield self._vm_row(slowest)._replace(
             key=key,
             title=f"{len(members):,} {_PRIORITY_WORDS.get(_priority(slowest), 'more')}",
@@ -244,7 +248,7 @@ class _VmRows:
     def _vm_row(self, vm: VmOutage) -> IncidentRow:
         key = f"vm {vm.vm} {vm.name} {self._stopped_ns(vm)}"
         row = IncidentRow(key, vm.name, vm_sentence(vm), self._spans(vm), ending=vm_line(vm), vm=vm.vm)
-        course = self._course(vm)
+        course = self._forecast_of(vm)
         if course is None:
             return row
         if not course.node:
@@ -252,7 +256,7 @@ class _VmRows:
         return row._replace(coming=course.spans, ending=f"Expected on {course.node}")
 
     def _spans(self, vm: VmOutage) -> tuple[StateSpan, ...]:
-        """Return a VM's spans. They only end, which draws it as running, if it's known to have come back."""
+        """Return a VM's spans. The last one stays open unless the VM is known to be back, which its end would imply."""
         if not vm.spans:
             return (StateSpan(SpanState.UNKNOWN, self._account.began_ns, None),)
         if vm.recovery in (VmRecovery.RESTARTED, VmRecovery.RESUMED):
@@ -264,13 +268,13 @@ class _VmRows:
             return (*earlier, StateSpan(SpanState.UNKNOWN, last.began_ns, None))
         return (*vm.spans, StateSpan(SpanState.UNKNOWN, last.ended_ns, None))
 
-    def _course(self, vm: VmOutage) -> ComingCourse | None:
+    def _forecast_of(self, vm: VmOutage) -> ComingCourse | None:
         if vm.vm is None or vm.recovery is not VmRecovery.WAITING:
             return None
         return self._forecast.vms.get(vm.vm)
 
     def _expected_downtime(self, vm: VmOutage) -> str:
-        course = self._course(vm)
+        course = self._forecast_of(vm)
         if course is None or course.spans[-1].ended_ns is None:
             return ""
         return format_seconds(in_seconds(course.spans[-1].ended_ns - self._stopped_ns(vm)))
@@ -282,7 +286,7 @@ class _VmRows:
 
     def _lateness(self, vm: VmOutage) -> tuple[bool, bool, int]:
         """Return a value that is greater for a VM that comes back later."""
-        course = self._course(vm)
+        course = self._forecast_of(vm)
         last = self._spans(vm)[-1] if course is None else course.spans[-1]
         if last.ended_ns is None:
             return True, last.state is not SpanState.STARTING, last.began_ns

@@ -30,6 +30,8 @@ def _total_text(steps: Sequence[PastStep], *, is_partial: bool = False) -> str:
 
 
 class _ComparisonChart(ChartDrawing):
+    """Lays out the chart from top to bottom. `_y` is the height that is used so far."""
+
     def __init__(self, comparison: NightComparison, width: float, measure: Measure, line: float) -> None:
         super().__init__(measure, line)
         self._comparison = comparison
@@ -45,11 +47,11 @@ class _ComparisonChart(ChartDrawing):
         self._scale = NightScale(0, nanoseconds(end_seconds), left, max(right, left + _GAP))
 
     def chart(self) -> NightChart:
-        places = self._add_axis()
+        tick_xs = self._add_axis()
         top = self._y
         spots = tuple(self._add_node(node) for node in self._comparison.nodes)
         bottom = self._y
-        grid = ChartPath(self._verticals(places, top, bottom), "border")
+        grid = ChartPath(self._verticals(tick_xs, top, bottom), "border")
         self._add_legend()
         summary = " ".join((self._comparison.sentence, *(row[0].text.partition("\n")[0] + "." for row in spots)))
         return NightChart(self._width, self._y, (grid, *self._marks), spots, self._scale, top, bottom, summary)
@@ -98,7 +100,7 @@ class _ComparisonChart(ChartDrawing):
     def _add_bar(self, steps: Sequence[PastStep], top: float, height: float) -> list[ChartBox]:
         spans = [StepSpan(step.step, nanoseconds(step.start_seconds), nanoseconds(step.end_seconds)) for step in steps]
         boxes = [ChartBox(left, top, right - left, height) for left, right in step_edges(spans, self._scale)]
-        # It shows where a node's steps have a pause between them.
+        # This line is visible wherever a node's steps have a pause between them.
         middle = top + height / 2
         self._marks.append(ChartPath([[(boxes[0].x + 1, middle), (boxes[-1].x, middle)]], "muted"))
         for step, box in zip(steps, boxes, strict=True):

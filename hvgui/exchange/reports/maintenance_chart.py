@@ -6,6 +6,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import groupby, pairwise
 from statistics import median
+from typing import NamedTuple
 
 from msgspec.structs import replace
 
@@ -43,7 +44,7 @@ CHART_COLORS = {
     NightStep.MOVE_BACK.value: ("#e3edfc", "#1f3350"),
     "memory": ("#dbe5f5", "#22334b"),
 }
-"""For a light and for a dark background. Steps of similar lightness also differ in their pattern."""
+"""Each color for a light and for a dark background. Steps of similar lightness also differ in their pattern."""
 
 _GAP = 8.0
 _INSET = 4.0
@@ -75,6 +76,14 @@ class NightChart:
     """With `top`, the extent of the lines that mark a moment."""
     summary: str
     """The chart in words."""
+
+
+class _LevelSegment(NamedTuple):
+    """A stretch of the line of the fullest node's memory, from pixel to pixel."""
+
+    left: float
+    right: float
+    level: FullestNode
 
 
 def night_chart(
@@ -126,14 +135,14 @@ def visible_stretches(can_lose: Sequence[CanLose], scale: NightScale) -> list[Ca
             last = joined[-1]
             is_short = scale.x(stretch.end_ns) - scale.x(stretch.start_ns) < _MIN_STEP_WIDTH
             is_same = (last.label, last.rating) == (stretch.label, stretch.rating)
-            if is_same or (is_short and _danger(last) > _danger(stretch)):
+            if is_same or (is_short and _severity(last) > _severity(stretch)):
                 joined[-1] = replace(last, end_ns=stretch.end_ns)
                 continue
         joined.append(stretch)
     return joined
 
 
-def _danger(stretch: CanLose) -> tuple[int, int]:
+def _severity(stretch: CanLose) -> tuple[int, int]:
     return stretch.rating.rank, -(stretch.nodes or 0)
 
 
@@ -153,7 +162,7 @@ def _row_height_in_lines(row_count: int) -> float:
 
 
 class ChartDrawing(MarkDrawing):
-    """The marks of a chart of steps so far, and what all such charts draw alike."""
+    """The base of the charts that show the steps of a night, which draws each step in its color and pattern."""
 
     def _add_step(self, step: NightStep, box: ChartBox) -> None:
         """Draw a step with the pattern that tells it from the others without color."""
@@ -168,8 +177,8 @@ class ChartDrawing(MarkDrawing):
             count = max(1, int(box.width / 6))
             size = min(2.5, box.height / 3)
             y = box.y + box.height / 2
-            places = (box.x + box.width * (number + 0.5) / count for number in range(count))
-            self._marks.append(ChartPath([[(x - size / 2, y), (x + size / 2, y)] for x in places], "base", width=size))
+            dot_xs = (box.x + box.width * (number + 0.5) / count for number in range(count))
+            self._marks.append(ChartPath([[(x - size / 2, y), (x + size / 2, y)] for x in dot_xs], "base", width=size))
 
 
 class _ChartBuilder(ChartDrawing):
@@ -191,7 +200,7 @@ class _ChartBuilder(ChartDrawing):
         self._y = 0.0
         self._simulated_count = sum(bool(row.steps) for row in forecast.night.nodes)
         self._is_unfinished = Stage.FIRST_RUN not in forecast.stages
-        """If so, only the nodes that have been simulated are drawn, and nothing that would judge the night."""
+        """While it is, only the nodes that have been simulated are drawn, and no verdict on the night."""
         self._enlarged: NightScale | None = None
         self._scale = self._time_scale()
 
@@ -281,7 +290,7 @@ class _ChartBuilder(ChartDrawing):
         return [(scale.left, format_tick(scale.start_ns)), *later]
 
     def _add_headings(self) -> tuple[float, float]:
-        """Name the end of the window in the line of the axis, and return the edges of that caption."""
+        """Write the end of the window into the line of the axis, and return the edges of that caption."""
         scale = self._scale
         end_ns = self._forecast.end_ns
         y = self._line / 2 + 2
@@ -532,7 +541,7 @@ class _ChartBuilder(ChartDrawing):
         stretches = visible_stretches(forecast.can_lose or (nothing_known,), scale)
         # Parts of about the same width shouldn't alternate between words and digits, so only wide ones get words.
         words_from = 2 * self._measure("0 nodes", True)
-        for stretch in sorted(stretches, key=_danger):
+        for stretch in sorted(stretches, key=_severity):
             box = box_of(stretch)
             short = "?" if stretch.nodes is None else str(stretch.nodes)
             texts = (stretch.label, short) if box.width >= words_from else (short,)
@@ -566,10 +575,11 @@ class _ChartBuilder(ChartDrawing):
         if not stretches:
             state = "is unknown" if Stage.RISKS in self._forecast.stages else "isn't known yet"
             return f"What the cluster can lose {state}."
-        worst = max(stretches, key=_danger)
+        worst = max(stretches, key=_severity)
         return f"Can lose at worst: {worst.label}, from {self._clock(worst.start_ns)}. {worst.why}".strip()
 
     def _add_fullest(self) -> None:
+        """Draw the memory use of the fullest node over time, with its peak as a caption."""
         scale = self._scale
         night = self._night
         if not night.fullest:
@@ -586,18 +596,19 @@ class _ChartBuilder(ChartDrawing):
         height = round(2.7 * self._line)
         right = scale.x(max(night.end_ns, self._forecast.end_ns))
         spots = []
-        places = [*(scale.x(level.time_ns) for level in night.fullest), right]
-        for description, group in groupby(self._levels(places, 12.0), key=lambda level: self._fullest_text(level[2])):
-            levels = list(group)
-            box = ChartBox(levels[0][0], top, levels[-1][1] - levels[0][0], height)
-            spots.append(ChartSpot(box, f"{self._clock(max(levels[0][2].time_ns, scale.start_ns))}: {description}"))
+        edges = [*(scale.x(level.time_ns) for level in night.fullest), right]
+        for description, group in groupby(self._levels(edges, 12.0), key=lambda part: self._fullest_text(part.level)):
+            first, *others = group
+            last = others[-1] if others else first
+            box = ChartBox(first.left, top, last.right - first.left, height)
+            spots.append(ChartSpot(box, f"{self._clock(max(first.level.time_ns, scale.start_ns))}: {description}"))
         self._begin_row(
             "Fullest node", height, f"At worst ({self._clock(peak.time_ns)}), {self._fullest_text(peak)}", spots
         )
         full = max(1.0, peak.share)
         bottom = top + height
         line = []
-        for left, end, level in self._levels(places, 1.5):
+        for left, end, level in self._levels(edges, 1.5):
             y = bottom - height * level.share / full
             line += [(left, y), (end, y)]
         self._marks.append(ChartPath([[(line[0][0], bottom), *line, (right, bottom)]], fill="memory"))
@@ -606,14 +617,14 @@ class _ChartBuilder(ChartDrawing):
         self._marks.append(ChartPath([line], "accent", width=1.5))
         self._write(scale.left - 4, limit, "100%", anchor="end")
 
-    def _levels(self, places: Sequence[float], min_width: float) -> list[tuple[float, float, FullestNode]]:
-        """Return the edges of each level of memory. Of those closer than `min_width` pixels, the highest counts.
+    def _levels(self, edges: Sequence[float], min_width: float) -> list[_LevelSegment]:
+        """Return a segment for each level of memory. Of those closer than `min_width` pixels, the highest counts.
 
-        `places`: where each level begins, and where the last one ends.
+        `edges`: where each level begins, and where the last one ends.
         """
         starts: list[tuple[float, FullestNode]] = []
-        right = places[-1]
-        for level, (begin, end) in zip(self._night.fullest, pairwise(places), strict=True):
+        right = edges[-1]
+        for level, (begin, end) in zip(self._night.fullest, pairwise(edges), strict=True):
             x = begin
             if starts and x - starts[-1][0] < min_width:
                 left, before = starts[-1]
@@ -623,7 +634,7 @@ class _ChartBuilder(ChartDrawing):
                     continue
             starts.append((x, level))
         ends = [*(x for x, _ in starts[1:]), right]
-        return [(x, end, level) for (x, level), end in zip(starts, ends, strict=True)]
+        return [_LevelSegment(x, end, level) for (x, level), end in zip(starts, ends, strict=True)]
 
     def _fullest_text(self, level: FullestNode) -> str:
         name = next((row.name for row in self._night.nodes if row.node == level.node), "a node outside the plan")

@@ -50,7 +50,7 @@ from hvgui.requests.core.request import node_name, vm_name
 Cells = Sequence[str]
 
 _MAX_NAMES = 6
-"""Names in the summary at the top. The others are counted there, and listed further down."""
+"""How many names the summary at the top has. It counts the others, which are listed further down."""
 _SIGNS = {
     Rating.BAD: ("✖", "Serious"),
     Rating.WARNING: ("▲", "Warning"),
@@ -90,7 +90,7 @@ def maintenance_report(
     `cluster` is the one that the plan was made for, before any of its changes. `night` is from the transcript of the
     real maintenance, and `last_night` from the cluster's own logs.
     """
-    protected = _protected(forecast, cluster)
+    protected = _protected_names(forecast, cluster)
     actual = () if night is None else real_rows(forecast, night)
     rows = forecast.night.nodes
     with_risks = {risk.node for risk in forecast.risks}
@@ -112,7 +112,7 @@ def maintenance_report(
             real=night,
             real_columns=NIGHT_COLUMNS,
             has_actual=any(row.steps for row in actual),
-            is_other_cluster=night is not None and not _is_about(night, forecast),
+            is_other_cluster=night is not None and not _is_same_cluster(night, forecast),
             font_pixels=SVG_FONT_PIXELS,
             chart_colors=CHART_COLORS,
             tags=SVG_TAGS,
@@ -120,9 +120,9 @@ def maintenance_report(
             steps=steps,
             schedule=[_schedule_row(forecast, row, steps) for row in rows],
             without_risks=list_names([row.name for row in rows if row.node not in with_risks], _MAX_NAMES),
-            interrupted=list(_interrupted(forecast, cluster)),
+            interrupted=list(_interrupted_rows(forecast, cluster)),
             protected=", ".join(protected) if len(protected) > _MAX_NAMES else "",
-            elsewhere=_moved_for_good(forecast, cluster),
+            elsewhere=_permanent_moves(forecast, cluster),
             settings=list(_settings(forecast, cluster)),
             limits=list(_limits(forecast)),
         )
@@ -131,7 +131,7 @@ def maintenance_report(
 
 def real_rows(forecast: MaintenanceForecast, night: RealNight) -> tuple[NodeNight, ...]:
     """Return the steps of a real night for the chart, as if it had begun when the window starts."""
-    if not _is_about(night, forecast):
+    if not _is_same_cluster(night, forecast):
         return ()
     rows = []
     for row in forecast.night.nodes:
@@ -153,7 +153,7 @@ def real_rows(forecast: MaintenanceForecast, night: RealNight) -> tuple[NodeNigh
     return tuple(rows)
 
 
-def _is_about(night: RealNight, forecast: MaintenanceForecast) -> bool:
+def _is_same_cluster(night: RealNight, forecast: MaintenanceForecast) -> bool:
     """Return whether a transcript may be of the plan's cluster. Older ones don't name theirs."""
     return night.cluster.casefold() in ("", forecast.cluster.casefold())
 
@@ -194,7 +194,7 @@ def _choices(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[tuple[
         yield "Move VMs back", "Yes, after storage repair"
     else:
         yield "Move VMs back", "Yes, during storage repair"
-    protected = _protected(forecast, cluster)
+    protected = _protected_names(forecast, cluster)
     yield "Must not be interrupted", list_names(protected, _MAX_NAMES, commas_only=True) or "None selected"
     yield "VMs that can't move", _UNMOVABLE[choices.unmovable]
     for node in choices.stays_down:
@@ -204,7 +204,7 @@ def _choices(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[tuple[
         yield "Simulated failure", f"{second} fails while {first} is down"
 
 
-def _protected(forecast: MaintenanceForecast, cluster: Cluster) -> list[str]:
+def _protected_names(forecast: MaintenanceForecast, cluster: Cluster) -> list[str]:
     tags = [f"VMs with the tag {tag}" for tag in forecast.choices.protected_tags]
     return [*tags, *(vm_name(cluster, vm) for vm in forecast.choices.protected_vms)]
 
@@ -219,7 +219,7 @@ def _schedule_row(forecast: MaintenanceForecast, row: NodeNight, steps: Sequence
     return ScheduleRow(row, cells, end, duration)
 
 
-def _interrupted(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[Cells]:
+def _interrupted_rows(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[Cells]:
     """Generate a row for each VM that is interrupted, the longest downtime first, and then those of other runs."""
 
     def seconds(downtimes: Sequence[Downtime]) -> float:
@@ -257,8 +257,8 @@ def _interrupted(forecast: MaintenanceForecast, cluster: Cluster) -> Iterator[Ce
             yield vm.name, node_name(cluster, vm.first_node), f"Only in {count} of the {forecast.runs} runs", "", ""
 
 
-def _moved_for_good(forecast: MaintenanceForecast, cluster: Cluster) -> list[Cells]:
-    """Return a row for each pair of nodes between which VMs have moved for good."""
+def _permanent_moves(forecast: MaintenanceForecast, cluster: Cluster) -> list[Cells]:
+    """Return a row for each pair of nodes, with the VMs that end the night on the second and began on the first."""
     moved = defaultdict(list)
     for vm in forecast.night.vms:
         if vm.last_node != vm.first_node:

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
     from jinja2 import Environment
 
 _PIECES_PER_CHUNK = 50
-"""Jinja2 yields every tag and value separately. This many take less than a millisecond."""
+"""How many of Jinja2's pieces, one for each tag and value, make a chunk. This many take less than a millisecond."""
 _ROWS_PER_PIECE = 25
 
 

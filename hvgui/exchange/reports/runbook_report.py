@@ -38,7 +38,7 @@ def save_runbook(runbook: Runbook, path: Path) -> tuple[Path, Path]:
 
 
 def is_another_page(path: Path) -> bool:
-    """Return whether there is a file that isn't known to be the list of a runbook's steps, such as a plan's report."""
+    """Return whether a path has a file other than a runbook's report, which saving a runbook would overwrite."""
     try:
         if not path_exists(path) or not path.is_file():
             return False

@@ -16,7 +16,7 @@ _COLORS = {
     Verdict.NOT_APPLICABLE: "muted",
     Verdict.CANCELLED: "muted",
 }
-_OF_SEVERITY = {"critical": ("bad", "✖"), "warning": ("warning", "⚠"), "info": ("muted", "i")}
+_COLOR_AND_SIGN_BY_SEVERITY = {"critical": ("bad", "✖"), "warning": ("warning", "⚠"), "info": ("muted", "i")}
 """The color and the sign of a finding."""
 _SIGNS = {
     Verdict.SUCCESS: "✔",
@@ -48,7 +48,7 @@ def validation_html_pieces(report: ValidationReport, caveat: str = "") -> Iterat
         categories=categories,
         colors=_COLORS,
         signs=_SIGNS,
-        of_severity=_OF_SEVERITY,
+        of_severity=_COLOR_AND_SIGN_BY_SEVERITY,
     )
 
 

@@ -42,8 +42,8 @@ def what_if_html(report: WhatIfReport, cluster: Cluster, caveat: str = "") -> It
         report=report,
         conclusion=answer,
         remarks=(*reasons, *report.warnings),
-        room=_room(report, cluster),
-        pairs=_pairs(report, cluster),
+        room=_spare_capacity_text(report, cluster),
+        pairs=_pair_matrix(report, cluster),
         trials=trial_rows(cluster, report.outcomes),
     )
 
@@ -158,7 +158,7 @@ def trial_rows(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> list[Tria
     ]
 
 
-def _room(report: WhatIfReport, cluster: Cluster) -> str:
+def _spare_capacity_text(report: WhatIfReport, cluster: Cluster) -> str:
     room = report.room
     if room is None:
         return ""
@@ -169,7 +169,7 @@ def _room(report: WhatIfReport, cluster: Cluster) -> str:
     return f"{room.in_all} more virtual machines like {name} ({size}), {room.covered} of them with N-1 capacity"
 
 
-def _pairs(report: WhatIfReport, cluster: Cluster) -> list[tuple[str, list[WhatIfOutcome | None]]]:
+def _pair_matrix(report: WhatIfReport, cluster: Cluster) -> list[tuple[str, list[WhatIfOutcome | None]]]:
     """Return each node's name with the outcome of its failure together with each node, if any pair was tried."""
     crashes = {outcome.case.nodes: outcome for outcome in report.outcomes if outcome.case.kind is WhatIfKind.CRASH}
     if all(len(failed) <= 1 for failed in crashes):
@@ -210,7 +210,7 @@ def _details(outcome: WhatIfOutcome, cluster: Cluster) -> list[str]:
 def fate_sentences(outcome: WhatIfOutcome, cluster: Cluster, limit: int) -> tuple[list[str], int]:
     """Return up to `limit` sentences on why VMs stay offline or behind, and the number of VMs that they leave out.
 
-    VMs with the same reason share a sentence, if its words also fit several.
+    VMs with the same reason share a sentence, if its wording also fits a plural subject.
     """
     groups: dict[tuple[str, bool], list[str]] = {}
     for fate in (*outcome.stays_down, *outcome.left_behind):

@@ -1,4 +1,4 @@
-"""What a script checks before and after it adds disks, and what a failure can leave. See add-disk.ps1."""
+"""The checks around a step that adds disks, and what it can leave behind. They call functions of add-disk.ps1."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ _REPLICATED_DISKS = "($vm | Get-VMReplication).ReplicatedDisks"
 
 
 def commands_with_cleanup(request: AddDisks, cluster: Cluster) -> str:
-    """Return the commands of the step. Unlike pasted ones, they can call `Undo-NewDisk`."""
+    """Return the step's commands, which delete a new disk again if attaching it fails. Pasted commands can't."""
     return request.commands(cluster).text_with_cleanup()
 
 

@@ -1,4 +1,4 @@
-"""A table of functions by the type of request that they are for."""
+"""A registry of functions by the type of request that they apply to."""
 
 from __future__ import annotations
 
@@ -12,7 +12,10 @@ T = TypeVar("T")
 
 
 class ByRequest(Generic[P, T]):
-    """Functions that each yield something for some types of request, such as their checks. `P`: the other arguments."""
+    """Like `functools.singledispatch`, but all functions that match a request are called, and their results joined.
+
+    Each function takes the request and the arguments `P`, and yields values of the type `T`.
+    """
 
     def __init__(self) -> None:
         self._entries: list[tuple[tuple[type[Request], ...], Callable[Concatenate[Any, P], Iterable[T]]]] = []
@@ -22,11 +25,13 @@ class ByRequest(Generic[P, T]):
     ) -> Callable[[Callable[Concatenate[Any, P], Iterable[T]]], Callable[Concatenate[Any, P], Iterable[T]]]:
         """Return a decorator that enters a function for these types and their subclasses."""
 
-        def enter(function: Callable[Concatenate[Any, P], Iterable[T]]) -> Callable[Concatenate[Any, P], Iterable[T]]:
+        def decorator(
+            function: Callable[Concatenate[Any, P], Iterable[T]],
+        ) -> Callable[Concatenate[Any, P], Iterable[T]]:
             self._entries.append((kinds, function))
             return function
 
-        return enter
+        return decorator
 
     def of(self, request: Request, /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
         """Yield the results of all functions for a request, in the order in which they were registered."""

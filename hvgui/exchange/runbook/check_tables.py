@@ -10,14 +10,14 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.exchange.runbook.by_request import ByRequest
 
 NEEDS = ByRequest[[Cluster], str]()
-"""Checks before a step, from 2012 on."""
+"""The checks before a step. Like the next two tables, it's only used from Windows Server 2012 on."""
 VM_STATE_NEEDS = ByRequest[[Cluster, VirtualMachine], str]()
-"""Checks and waits on a VM, which is in `$vm`, that only make sense right before the step. From 2012 on."""
+"""The checks and waits on the VM in `$vm` that only make sense right before the step."""
 VM_NEEDS = ByRequest[[Cluster, VirtualMachine], str]()
-"""Checks on the VM in `$vm` that hold whether it's on or off. They're also made before it's shut down for the step."""
+"""The checks on the VM in `$vm` that apply whether it's on or off. They also run before it's shut down for the step."""
 RESULTS = ByRequest[[Cluster, Cluster], str]()
-"""Checks after a step, from the cluster before and after it. Settings of VMs are compared without an entry."""
+"""The checks after a step, given the cluster before and after it. Changed settings of VMs need no entry here."""
 VM_RESULTS = ByRequest[[Cluster, VirtualMachine], str]()
-"""Checks after a step on a VM that is still there, in `$vm`. They get the cluster before it and the VM afterward."""
+"""The checks after a step on the VM in `$vm`, given the cluster before the step and the VM after it."""
 LEFT_BEHIND = ByRequest[[Cluster], str]()
-"""Lines of `checks.left_if`, which name what a step has left behind when it fails. They get the cluster before it."""
+"""The `checks.left_if` lines that report what a failed step has left behind, given the cluster before it."""

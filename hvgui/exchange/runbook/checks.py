@@ -1,6 +1,7 @@
-"""The PowerShell checks on nodes, VMs, files and storage that runbooks are made of.
+"""Builds the PowerShell checks on nodes, VMs, files and storage that runbooks are made of.
 
-Which of them a request gets is in `request_checks` and `vm_checks`.
+Nothing is checked here: where a docstring says "Check that", the function returns lines of PowerShell that will.
+`request_checks` and `vm_checks` decide which of them a request gets.
 """
 
 from __future__ import annotations
@@ -209,7 +210,7 @@ def parameter_of(lookup: str, name: str) -> str:
 
 
 def new_lines(before: Iterable[str], after: Iterable[str]) -> list[str]:
-    """Return the checks that differ after a step, which are those of what it has changed."""
+    """Return the checks that are only in `after`, which are those of what a step has changed."""
     known = set(before)
     return [line for line in after if line not in known]
 

@@ -23,28 +23,29 @@ from hvgui.requests.vms.settings import RenameVm
 
 
 def early_checks(request: Request, step: RunbookStep, before: Cluster, earlier: Cluster) -> tuple[str, ...]:
-    """Return the checks of a step on a VM that already hold in an `earlier` cluster. `before` is that of the step.
+    """Return the checks of a step on a VM that can already run at an `earlier` state of the cluster.
 
-    A check that steps in between make true either reads differently then, or the request is still refused.
+    `before` is the cluster right before the step. A check is left out if the steps in between are what makes it pass:
+    then its line differs at the earlier state, or the request is still refused there.
     """
     vm = earlier.vms.get(getattr(request, "vm", VmId(-1)))
     if vm is None or not is_2012(earlier) or not earlier.nodes[vm.owner].is_up:
         return ()
-    later = before.vms[vm.id]
-    vm = replace(vm, guid=later.guid, state=later.state, assigned_bytes=later.assigned_bytes, task=None)
-    supposed = earlier.fork()
-    supposed.put(vm)
-    if request.refusals(supposed):
+    vm_at_step = before.vms[vm.id]
+    vm = replace(vm, guid=vm_at_step.guid, state=vm_at_step.state, assigned_bytes=vm_at_step.assigned_bytes, task=None)
+    hypothetical = earlier.fork()
+    hypothetical.put(vm)
+    if request.refusals(hypothetical):
         return ()
-    lines = [line for line in VM_NEEDS.of(request, supposed, vm) if line in step.before]
+    lines = [line for line in VM_NEEDS.of(request, hypothetical, vm) if line in step.before]
     if lines:
-        lines.insert(0, vm_into_variable(supposed, vm))
-    lines += [line for line in _around_vm(request, supposed) if line in step.before]
-    return with_roles_by_id(replace(step, before=tuple(lines)), role_ids(supposed, [vm.id])).before
+        lines.insert(0, vm_into_variable(hypothetical, vm))
+    lines += [line for line in _other_checks(request, hypothetical) if line in step.before]
+    return with_roles_by_id(replace(step, before=tuple(lines)), role_ids(hypothetical, [vm.id])).before
 
 
-def _around_vm(request: Request, cluster: Cluster) -> Iterator[str]:
-    # The other lines note values for their own step.
+def _other_checks(request: Request, cluster: Cluster) -> Iterator[str]:
+    # Only assertions can move: the other lines save values for their own step.
     yield from (line for line in NEEDS.of(request, cluster) if line.startswith("Assert-"))
     if isinstance(request, CloneVm | RenameVm):
         yield from name_is_free(cluster, request.name)

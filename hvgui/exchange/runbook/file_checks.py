@@ -1,4 +1,4 @@
-"""What a script checks before it creates, moves, merges or deletes the files of a VM. See files.ps1."""
+"""The checks before a step creates, moves, merges or deletes the files of a VM. They call functions of files.ps1."""
 
 from __future__ import annotations
 

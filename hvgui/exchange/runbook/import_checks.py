@@ -1,4 +1,4 @@
-"""What a step checks before it imports or copies a VM, and what it names after a failure."""
+"""The checks before a step imports or copies a VM, and the report of what it has left behind if it fails."""
 
 from __future__ import annotations
 
@@ -16,8 +16,8 @@ from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 from hvgui.requests.vms.import_script import export_ids, home_folder, is_by_hand, temporary_export
 
 
-def _scripted(request: ImportVm | CloneVm, cluster: Cluster) -> IncomingVm | None:
-    """Return the incoming VM, unless a person imports it."""
+def _scripted_import(request: ImportVm | CloneVm, cluster: Cluster) -> IncomingVm | None:
+    """Return the VM that the script imports, or None if the import is a manual step."""
     if isinstance(request, CloneVm) and not request.has_its_objects(cluster):
         return None
     incoming = request.incoming(cluster).on_real_cluster
@@ -38,7 +38,7 @@ def _own_folders(cluster: Cluster, incoming: IncomingVm) -> list[str]:
 
 @NEEDS.register(ImportVm)
 def _export_is_the_right_one(request: ImportVm, cluster: Cluster) -> Iterator[str]:
-    incoming = _scripted(request, cluster)
+    incoming = _scripted_import(request, cluster)
     if incoming is None:
         return
     node = quoted(node_name(cluster, incoming.vm.owner))
@@ -52,14 +52,14 @@ def _export_is_the_right_one(request: ImportVm, cluster: Cluster) -> Iterator[st
 
 @VM_STATE_NEEDS.register(CloneVm)
 def _export_and_copy_fit(request: CloneVm, cluster: Cluster, _original: VirtualMachine) -> Iterator[str]:
-    if incoming := _scripted(request, cluster):
+    if incoming := _scripted_import(request, cluster):
         folder = quoted(home_folder(cluster, incoming.vm))
         yield f"Assert-ImportFits {folder} (2 * (Get-DiskFilesSize $vm) + $vm.MemoryAssigned)"
 
 
 @NEEDS.register(ImportVm, CloneVm)
 def _destination_is_ready(request: ImportVm | CloneVm, cluster: Cluster) -> Iterator[str]:
-    incoming = _scripted(request, cluster)
+    incoming = _scripted_import(request, cluster)
     if incoming is None:
         return
     vm = incoming.vm
@@ -86,8 +86,8 @@ def _destination_is_ready(request: ImportVm | CloneVm, cluster: Cluster) -> Iter
 
 
 @LEFT_BEHIND.register(ImportVm, CloneVm)
-def _what_is_left(request: ImportVm | CloneVm, cluster: Cluster) -> Iterator[str]:
-    incoming = _scripted(request, cluster)
+def _import_leftovers(request: ImportVm | CloneVm, cluster: Cluster) -> Iterator[str]:
+    incoming = _scripted_import(request, cluster)
     if incoming is None:
         return
     vm = incoming.vm

@@ -1,6 +1,6 @@
-"""Names the VMs, roles and files that a failed step leaves behind.
+"""Builds the PowerShell lines that report which VMs, roles and files a failed step has left behind.
 
-For a step without an entry, the script tells which of its results are in place.
+For a request without an entry in `LEFT_BEHIND`, the script only reports which of the step's results are in place.
 """
 
 from __future__ import annotations

@@ -83,9 +83,10 @@ def maintenance_steps(
     plan: MaintenancePlan | None = None,
     saved: Collection[VmId] = (),
 ) -> Iterator[tuple[NodeId, str, RunbookStep]]:
-    """Return the steps of rolling maintenance, each with the first node of its batch and the part that takes its time.
+    """Yield the steps of rolling maintenance, each after the first node of its batch and its key in `TIMED_PARTS`.
 
-    `plan` is the record of how it went, which tells the VMs that can't move. Those in `saved` weren't shut down.
+    `plan` is the lab's record of the run, which has the VMs that can't move. Those in `saved` were saved instead of
+    shut down.
     """
     ids = role_ids(cluster, cluster.vms)
     for nodes in request.batches(cluster):
@@ -118,30 +119,35 @@ class _Batch:
         self._takes_down = request.restarts or self._is_upgrade
         self._restart_minutes = math.ceil(request.restart_limit_seconds / 60.0)
         # Windows itself stops and starts the VMs that aren't clustered.
-        self._homes = {
+        self._node_by_stopped_vm = {
             vm: turn.node
             for turn in turns
             for vm in turn.stopped
             if vm in cluster.vms and cluster.vms[vm].highly_available
         }
-        self._stops = {vm: SaveVm(vm) if vm in saved else ShutDownVm(vm) for vm in self._homes}
+        self._stops = {vm: SaveVm(vm) if vm in saved else ShutDownVm(vm) for vm in self._node_by_stopped_vm}
         # A VM that can't leave its node is off while the node restarts.
         bound = (vm for node in nodes for vm in bound_vms(cluster, node))
-        self._offline_vms = tuple(dict.fromkeys((*stopped, *self._homes, *bound)))
-        self._with_drives = [node for node in nodes if node in cluster.pool.nodes]
+        self._offline_vms = tuple(dict.fromkeys((*stopped, *self._node_by_stopped_vm, *bound)))
+        self._nodes_with_drives = [node for node in nodes if node in cluster.pool.nodes]
         self._awaits_repair = cluster.pool.exists and request.repair_wait is not RepairWait.BEFORE_NEXT_DRAIN
         self._repairs_first = self._awaits_repair and request.repair_wait is RepairWait.BEFORE_FAILBACK
         self._moves_back_itself = request.failback and (self._repairs_first or len(nodes) > 1)
-        """The cluster's own failback only works at the moment of resuming, and not after a repeated drain."""
+        """Whether the script moves VMs back. Failback only works on resuming, and not after a second drain."""
 
     def steps(self) -> Iterator[tuple[str, NightStep | None, RunbookStep]]:
-        """Yield each step with the part of the lab's record that is its time, and with its bar in the chart."""
+        """Yield each step after its key in `TIMED_PARTS`, or "" if it takes no time, and its bar in the chart."""
         cluster = self._cluster
         nodes = self._nodes
         if self._awaits_repair and any(recorded.step is PlanStep.WAITING for recorded in self._turns[0].steps):
             yield WAIT, NightStep.REPAIR, self._repair_step("before")
         drain = batch_drain_step(
-            cluster, nodes, self._stopped, self._stops, notes_vms=self._request.failback, with_drives=self._with_drives
+            cluster,
+            nodes,
+            self._stopped,
+            self._stops,
+            notes_vms=self._request.failback,
+            with_drives=self._nodes_with_drives,
         )
         if self._takes_down:
             drain = replace(
@@ -160,7 +166,7 @@ class _Batch:
     def _no_unclustered_vms(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
         return tuple(check for node in nodes for check in checks.has_no_unclustered_vms(self._cluster, node))
 
-    def _can_do_without(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
+    def _spare_node_checks(self, nodes: Sequence[NodeId]) -> tuple[str, ...]:
         """Check that the cluster can do without drained nodes."""
         cluster = self._cluster
         pool = (check for node in nodes for check in checks.pool_can_spare(cluster, node, is_paused=True))
@@ -182,7 +188,7 @@ class _Batch:
         run = (f"{WORK} {self._node_argument}",)
         after = (nodes_are(self._cluster, self._nodes, "Paused"),)
         return RunbookStep(
-            title, run, self._can_do_without(self._nodes), after, self._restart_minutes, hosts=self._names
+            title, run, self._spare_node_checks(self._nodes), after, self._restart_minutes, hosts=self._names
         )
 
     def _restart_step(self) -> RunbookStep:
@@ -200,7 +206,7 @@ class _Batch:
                 *(f"Save-Value {value}" for value in boot_times.values()),
                 f"Restart-Computer -ComputerName {self._node_argument} -Force{wait}",
             ),
-            (*self._can_do_without(self._nodes), *self._script_is_elsewhere()),
+            (*self._spare_node_checks(self._nodes), *self._script_is_elsewhere()),
             (
                 *(f"Assert-Changed {quoted(f'the boot time of {name}')} {value}" for name, value in boot_times.items()),
                 nodes_are(cluster, self._nodes, "Paused"),
@@ -218,48 +224,50 @@ class _Batch:
         If a step is repeated after an eviction, it continues from there.
         """
         cluster = self._cluster
-        first = first_build(capabilities(self._cluster.profile))
+        old_build = first_build(capabilities(self._cluster.profile))
         before: list[str] = []
-        evict: list[str] = []
-        instruct: list[str] = []
-        add: list[str] = []
-        left: list[str] = []
-        upgraded: list[str] = []
+        evictions: list[str] = []
+        instructions: list[str] = []
+        additions: list[str] = []
+        eviction_checks: list[str] = []
+        release_checks: list[str] = []
         for node, name in zip(self._nodes, self._names, strict=True):
             evict_command, instruction, add_command = installation_of(cluster, node)
             is_member = f"Test-Member {quoted(name)}"
-            before.append(f"if ({is_member}) {{ {'; '.join(self._can_do_without((node,)))} }}")
-            evict += (f"if ({is_member}) {{ {evict_command} }}", stop_if(is_member, f"{name} wasn't evicted."))
-            instruct.append(instruction)
-            add.append(f"if (-not ({is_member})) {{ {add_command} }}")
-            if node in self._with_drives:
-                add += end_of_storage_mode(quoted(name))
-            left.append(checks.value_is(f"The membership of {name}", f"({is_member})", False))
-            build = f"([int] ({get('Get-ClusterNode', name)}).BuildNumber -gt {first})"
-            upgraded.append(checks.value_is(f"A later release on {name}", build, True))
+            before.append(f"if ({is_member}) {{ {'; '.join(self._spare_node_checks((node,)))} }}")
+            evictions += (f"if ({is_member}) {{ {evict_command} }}", stop_if(is_member, f"{name} wasn't evicted."))
+            instructions.append(instruction)
+            additions.append(f"if (-not ({is_member})) {{ {add_command} }}")
+            if node in self._nodes_with_drives:
+                additions += end_of_storage_mode(quoted(name))
+            eviction_checks.append(checks.value_is(f"The membership of {name}", f"({is_member})", False))
+            build = f"([int] ({get('Get-ClusterNode', name)}).BuildNumber -gt {old_build})"
+            release_checks.append(checks.value_is(f"A later release on {name}", build, True))
         install = RunbookStep(
             f"Install {name_of_next(cluster)} on {self._node_title}",
-            unattended_commands(steps(*evict, *instruct)),
+            unattended_commands(steps(*evictions, *instructions)),
             (*before, *self._script_is_elsewhere()),
             outside=self._names,
             takes_down=self._names,
             takes_node_out=True,
         )
-        back = (
+        rejoin_checks = (
             nodes_are(cluster, self._nodes, "Up"),
-            *upgraded,
+            *release_checks,
             *self._drives_are_back(),
             *checks.has_storage(cluster),
         )
-        run = (*unattended_commands(steps(*add)), *self._start_commands())
+        run = (*unattended_commands(steps(*additions)), *self._start_commands())
         title = f"Add {self._node_title} to the cluster again"
-        join = RunbookStep(title, run, (), (*back, *self._start_checks()), self._restart_minutes, outside=self._names)
+        join = RunbookStep(
+            title, run, (), (*rejoin_checks, *self._start_checks()), self._restart_minutes, outside=self._names
+        )
         if self._request.install_seconds:
-            yield INSTALL, NightStep.INSTALL, replace(install, after=tuple(left))
+            yield INSTALL, NightStep.INSTALL, replace(install, after=tuple(eviction_checks))
             yield RESTART, NightStep.RESTART, join
-        elif self._with_drives or self._homes:
+        elif self._nodes_with_drives or self._node_by_stopped_vm:
             # More follows after the nodes are added. If that is repeated, they mustn't be evicted again.
-            yield RESTART, NightStep.INSTALL, replace(install, after=tuple(left))
+            yield RESTART, NightStep.INSTALL, replace(install, after=tuple(eviction_checks))
             yield "", NightStep.RESTART, join
         else:
             combined = replace(
@@ -268,15 +276,15 @@ class _Batch:
             yield RESTART, NightStep.INSTALL, combined
 
     def _drives_are_back(self) -> Iterator[str]:
-        return (checks.storage_maintenance_is(self._cluster, node, "Off") for node in self._with_drives)
+        return (checks.storage_maintenance_is(self._cluster, node, "Off") for node in self._nodes_with_drives)
 
     def _start_commands(self) -> Iterator[str]:
         cluster = self._cluster
-        for vm, node in self._homes.items():
+        for vm, node in self._node_by_stopped_vm.items():
             yield f"Start-Role {quoted(role_name(cluster, vm))} -On {quoted(node_name(cluster, node))}"
 
     def _start_checks(self) -> Iterator[str]:
-        return (checks.vm_is(self._cluster, vm, "Online") for vm in self._homes)
+        return (checks.vm_is(self._cluster, vm, "Online") for vm in self._node_by_stopped_vm)
 
     def _return_steps(self) -> Iterator[tuple[str, NightStep | None, RunbookStep]]:
         """Resume the nodes, and wait for the repair and for their VMs in the order of the plan."""
@@ -290,7 +298,7 @@ class _Batch:
             pass  # Nodes that were added again aren't paused.
         elif self._moves_back_itself or self._repairs_first:
             yield "", later[0][1], self._resume_step(failback=False)
-        elif self._request.failback or self._homes:
+        elif self._request.failback or self._node_by_stopped_vm:
             yield RETURN, NightStep.MOVE_BACK, self._resume_step(failback=self._request.failback)
         else:
             phase = NightStep.RESTART if self._takes_down else None
@@ -301,17 +309,17 @@ class _Batch:
         """Resume the nodes, start the VMs that were stopped, and wait until roles that fail back are online again."""
         cluster = self._cluster
         nodes = self._nodes
-        resting = self._offline_vms
+        offline_vms = self._offline_vms
         texts = [ResumeNode(node).powershell(cluster) for node in nodes]
         title = f"Resume {self._node_title}"
         if failback:
             (node,) = nodes
-            texts = [resume_with_failback(cluster, node, (vm for vm in cluster.vms_on(node) if vm not in resting))]
+            texts = [resume_with_failback(cluster, node, (vm for vm in cluster.vms_on(node) if vm not in offline_vms))]
             title = ResumeNode(node, failback=True).title(cluster)
-        if self._homes:
+        if self._node_by_stopped_vm:
             conjunction = ", then" if failback else " and"
-            title += f"{conjunction} start {vm_names(cluster, list(self._homes))}"
-        with_drives = node_names(cluster, self._with_drives)
+            title += f"{conjunction} start {vm_names(cluster, list(self._node_by_stopped_vm))}"
+        with_drives = node_names(cluster, self._nodes_with_drives)
         # The step can fail after a node has been resumed, and is then repeated.
         resumes = (if_paused(cluster, node, text) for node, text in zip(nodes, texts, strict=True))
         run = (
@@ -330,7 +338,7 @@ class _Batch:
             run += (f"Move-Home {self._move_home_arguments()} -AfterFailback",)
             after += (
                 f"Assert-Home {self._move_home_arguments()} -AfterFailback",
-                checks.is_healthy(cluster, resting)[0],
+                checks.is_healthy(cluster, offline_vms)[0],
             )
         before = (nodes_are(cluster, nodes, "'Paused', 'Up'"),)
         patience_minutes = 60 if failback else 15

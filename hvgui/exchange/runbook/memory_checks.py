@@ -1,4 +1,4 @@
-"""What a script checks before it changes a VM's memory, and what it names if that fails."""
+"""The checks before a step changes a VM's memory, and the report of what it has left behind if it fails."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def _can_have_the_sizes(
     else:
         settings = with_vm_size(vm, request.rounded_bytes(vm)).memory.settings
     yield from _sizes_stay_in_order(vm, settings)
-    yield from _node_has_the_rest(cluster, vm, settings)
+    yield from _node_has_extra_memory(cluster, vm, settings)
 
 
 def _sizes_stay_in_order(vm: VirtualMachine, new: MemorySettings) -> Iterator[str]:
@@ -49,7 +49,7 @@ def _size_afterward(name: str, old_bytes: int, new_bytes: int) -> str:
     return f"{new_bytes // MIB}MB"
 
 
-def _node_has_the_rest(cluster: Cluster, vm: VirtualMachine, new: MemorySettings) -> Iterator[str]:
+def _node_has_extra_memory(cluster: Cluster, vm: VirtualMachine, new: MemorySettings) -> Iterator[str]:
     # A running VM isn't shut down for a size that it couldn't start with.
     if new.startup_bytes <= vm.memory.settings.startup_bytes:
         return
@@ -61,7 +61,7 @@ def _node_has_the_rest(cluster: Cluster, vm: VirtualMachine, new: MemorySettings
 
 @LEFT_BEHIND.register(SetMemory)
 def _partly_resized(request: SetMemory, cluster: Cluster) -> Iterator[str]:
-    """A guest may give up only some of the memory that is to be removed."""
+    """Report a changed size after a failure, because a guest may have given up only part of the memory."""
     vm = cluster.vms.get(request.vm)
     if vm is None or not is_resized_while_running(vm, request.settings):
         return

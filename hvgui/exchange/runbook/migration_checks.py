@@ -1,4 +1,4 @@
-"""The checks before a VM moves, for what may have begun since the cluster was read."""
+"""The check before a step moves a VM: no backup may have begun since the cluster was read."""
 
 from __future__ import annotations
 

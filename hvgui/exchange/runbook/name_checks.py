@@ -51,7 +51,7 @@ def _vm_can_be_created(request: NewVm, cluster: Cluster) -> Iterator[str]:
 
 @NEEDS.register(AddSwitch)
 def _switch_name_is_free(request: AddSwitch, cluster: Cluster) -> Iterator[str]:
-    """Hyper-V would create a second switch of this name."""
+    """Check that no switch has the name yet, because Hyper-V would create a second one."""
     new_switch = request.made(cluster)
     existing = switch_named(cluster, request.name)
     for node in cluster.nodes:

@@ -1,7 +1,7 @@
-"""Settings that a maintenance plan changes only for its night, and the step that sets them back.
+"""Adds the step that restores the settings which a maintenance plan changes only for its night.
 
-The script notes what the real cluster had, because a lab may only assume that. What a plan changes so that VMs can move
-without an interruption is a repair, and stays.
+The script saves the values that the real cluster had, because the lab may only have assumed them. Changes that let VMs
+move without an interruption are repairs, and aren't restored.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class _NightSetting(NamedTuple):
     reading: str
     """The expression for its present value."""
     command: str
-    """Sets it to `$Value`."""
+    """The command that sets it to `$Value`."""
 
 
 _SETTINGS = ByRequest[[Cluster], _NightSetting]()
@@ -57,13 +57,13 @@ def _call(verb: str, setting: _NightSetting) -> str:
 
 
 @_SETTINGS.register(SetMigrationSettings, SetAutoBalancer)
-def _of_cluster(request: Request, cluster: Cluster) -> Iterator[_NightSetting]:
+def _cluster_settings(request: Request, cluster: Cluster) -> Iterator[_NightSetting]:
     for lookup, name, _ in constant_assignments(commands_of(request.powershell(cluster))):
         yield _NightSetting(name, f"{lookup}.{name}", f"{lookup}.{name} = $Value")
 
 
 @_SETTINGS.register(SetMigrationSettings)
-def _of_hosts(request: SetMigrationSettings, cluster: Cluster) -> Iterator[_NightSetting]:
+def _host_settings(request: SetMigrationSettings, cluster: Cluster) -> Iterator[_NightSetting]:
     members = [node for node in cluster.nodes.values() if node.is_member]
     for node in members:
         host = quoted(node.name)
@@ -78,7 +78,7 @@ def _of_hosts(request: SetMigrationSettings, cluster: Cluster) -> Iterator[_Nigh
 
 
 @_SETTINGS.register(SetRepairSpeed)
-def _of_pool(_request: SetRepairSpeed, _cluster: Cluster) -> Iterator[_NightSetting]:
+def _pool_settings(_request: SetRepairSpeed, _cluster: Cluster) -> Iterator[_NightSetting]:
     name = "VirtualDiskRepairQueueDepth"
     command = f"{checks.SUBSYSTEM} | Set-StorageSubSystem -CimSession $Cluster -{name} $Value"
     yield _NightSetting(name, f"({checks.SUBSYSTEM}).{name}", command)

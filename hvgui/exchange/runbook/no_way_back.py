@@ -1,10 +1,10 @@
-"""The rule for steps that can't be undone: right before one, the script checks on the cluster what the lab checked.
+"""The guards of steps that can't be undone: checks that run on the real cluster right before such a step.
 
 Such a step destroys data, interrupts a VM or changes a format for good. The lab has accepted it for the cluster as it
-was read, and after all earlier steps. Neither need be true on the day, so its guards look again. They're never brought
-forward into the preflight, because an earlier step may be what makes them true.
+was read, and assuming that all earlier steps have worked. Either may be wrong by then, so the guards check again.
+They're never moved into the preflight, because an earlier step may be what makes them pass.
 
-Checks that only find the right object, or that a file isn't needed elsewhere, are in `check_tables`.
+`NO_WAY_BACK` at the end lists the guards of each request. The ordinary checks are in `check_tables`.
 """
 
 from __future__ import annotations
@@ -60,7 +60,7 @@ def guards_of(request: Request, cluster: Cluster) -> tuple[str, ...]:
 
 
 def known_obstacles(request: Request, cluster: Cluster) -> Iterator[str]:
-    """Yield a sentence for each guard that already fails in the lab, which only warns."""
+    """Yield a warning for each guard that would already fail on the lab's cluster."""
     if not is_2012(cluster):
         return
     for need in _space_needs(request, cluster):
@@ -257,4 +257,4 @@ NO_WAY_BACK: dict[type[Request], tuple[_Guard, ...]] = {
     # A cluster without quorum doesn't answer, so the step leaves the decision to a person.
     ForceQuorum: (),
 }
-"""The guards of each kind of request whose step can't be undone. A test asks of every new kind whether it's one."""
+"""The guards of each kind of request that can't be undone. A test makes sure that every new kind is considered."""

@@ -91,9 +91,11 @@ def batch_drain_step(
     notes_vms: bool = False,
     with_drives: Sequence[NodeId] = (),
 ) -> RunbookStep:
-    """Drain nodes together. `stops` has the VMs that can't move. `notes_vms`: the script moves the others back.
+    """Return the step that drains several nodes together.
 
-    The drives of the nodes `with_drives` are in storage maintenance mode afterward.
+    `stopped` has the VMs that are already off, and `stops` the requests that stop those which can't move. With
+    `notes_vms`, the script notes where the VMs were, to move them back. The drives of the nodes in `with_drives` are in
+    storage maintenance mode afterward.
     """
     offline = [checks.vm_is(cluster, vm, "Offline") for vm in stops]
     run = steps(
@@ -221,5 +223,5 @@ def ending_storage_mode(resume: RunbookStep, cluster: Cluster, node: NodeId) -> 
 
 
 def end_of_storage_mode(name: str) -> tuple[str, ...]:
-    """Return the commands that end storage maintenance mode. `name` is a literal."""
+    """Return the commands that end storage maintenance mode. `name` is the node's name, already quoted."""
     return f"Stop-StorageMaintenance {name}", f"Clear-StorageMaintenance {name}"

@@ -1,4 +1,4 @@
-"""The PowerShell of a request as it has to be to run when it's pasted, on any computer with the management tools."""
+"""Rewrites a request's PowerShell so that it can be pasted into a console on any computer with the management tools."""
 
 from __future__ import annotations
 

@@ -23,7 +23,7 @@ from hvgui.exchange.inventory.format.properties import bad_states
 from hvgui.exchange.inventory.sections.nodes_and_hosts import has_failed_drain
 from hvgui.exchange.inventory.sections.replica_and_backup import is_among
 from hvgui.exchange.inventory.sections.storage_pool import REPAIR_JOB
-from hvgui.exchange.inventory.sections.witness_and_votes import WitnessState
+from hvgui.exchange.inventory.sections.witness_health import WitnessState
 
 _LOST_DATA = ("Unhealthy", "Unknown", "No Redundancy", "Detached")
 """States of a virtual disk that no repair ends."""
@@ -70,7 +70,7 @@ def _node_state_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[Repor
 def _role_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     # The role of a VM that is off is offline, and any other role may have been stopped on purpose.
     for section in ("resources", "groups"):
-        for number, entry in parts.of_roles[section].items():
+        for number, entry in parts.role_entries[section].items():
             vm = cluster.vms[number]
             states = bad_states(entry, f"{section}.State")
             if states and not vm.is_failed and (vm.is_running or "Failed" in states):

@@ -30,7 +30,7 @@ from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI, Imported
 from hvgui.exchange.inventory.format.powershell_json import LONGEST_NOTE, PsObject
 from hvgui.exchange.inventory.format.properties import FailedQuery, bad_states, entries_at, failed_queries, properties
 from hvgui.exchange.inventory.sections.host_needs import guardians_of
-from hvgui.exchange.inventory.sections.witness_and_votes import WitnessState
+from hvgui.exchange.inventory.sections.witness_health import WitnessState
 
 _CAUSES = (
     GapCause.FAILED,
@@ -136,7 +136,7 @@ class _GapSearch:
         self._lacks: dict[Topic, _Lack] = {}
         self._entries: dict[str, Mapping[int, PsObject]] = {
             **{section: parts.by_node(section) for section in ("nodes", "hosts")},
-            **{section: dict(parts.of_roles[section].items()) for section in ("groups", "resources")},
+            **{section: dict(parts.role_entries[section].items()) for section in ("groups", "resources")},
             "vms": dict(parts.vms.listed.items()),
             "sharedVolumes": dict(parts.storage.listed.items()),
         }
@@ -455,7 +455,7 @@ class _GapSearch:
         self._add(Topic.QUORUM, GapCause.MISSING, _Scope())
         if self._parts.witness is WitnessState.DOUBTFUL:
             self._add(Topic.WITNESS_STATE, GapCause.MISSING, _Scope())
-        elif self._parts.witness is WitnessState.NOT_TOLD:
+        elif self._parts.witness is WitnessState.UNKNOWN:
             # The state of the cluster's own group would have told.
             roles = self._lacks.get(Topic.ROLES)
             has_failed = roles is not None and roles.cause is GapCause.FAILED and not self._root.raw("groups")

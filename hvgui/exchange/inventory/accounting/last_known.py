@@ -1,4 +1,4 @@
-"""Reads and writes the marks on the parts of an inventory that were kept from an earlier one."""
+"""Reads and writes the marks `IsLastKnown` and `LastRead`, which a merge puts on entries that it has kept."""
 
 from __future__ import annotations
 
@@ -26,25 +26,25 @@ def with_last_known(gaps: FactGaps, cluster: Cluster, parts: ImportedParts, find
 
     A kept node that isn't down may still be running, so it's also reported as unanswered, unless it has a gap already.
     """
-    old_parts = (*_last_known_nodes(parts), *_last_known_vms(parts), *_last_known_queries(cluster, parts))
-    for part in old_parts:
+    kept = (*_last_known_nodes(parts), *_last_known_vms(parts), *_last_known_queries(cluster, parts))
+    for part in kept:
         findings.note("last known", last_known_sentence(cluster, part))
-    unread_nodes = {node for part in old_parts if part.topic is Topic.NODE for node in part.nodes}
+    unread_nodes = {node for part in kept if part.topic is Topic.NODE for node in part.nodes}
     unread_nodes.difference_update(node for gap in gaps.gaps if gap.topic is Topic.NODE for node in gap.nodes)
     silent_nodes = tuple(node for node in sorted(unread_nodes) if cluster.nodes[node].state is not NodeState.DOWN)
     if silent_nodes:
         reasons = (parts.quiet_hosts[node].text(WHY_NOT_READ) for node in silent_nodes)
         gap = FactGap(Topic.NODE, GapCause.UNANSWERED, silent_nodes, notes=tuple(filter(None, reasons)))
         gaps = replace(gaps, gaps=(gap, *gaps.gaps))
-    return replace(gaps, last_known=old_parts)
+    return replace(gaps, last_known=kept)
 
 
 def last_known_marks(gaps: FactGaps, topic: Topic) -> Mapping[int, dict[str, Value]]:
     """Return the properties that mark the last known nodes, or VMs, by their IDs."""
-    parts = (part for part in gaps.last_known if part.topic is topic)
+    kept = (part for part in gaps.last_known if part.topic is topic)
     return {
         object_id: {IS_LAST_KNOWN: True, LAST_READ: part.read_at}
-        for part in parts
+        for part in kept
         for object_id in part.nodes or part.vms
     }
 

@@ -1,4 +1,4 @@
-"""Finds the bad states that only the nodes' recent errors show."""
+"""Finds the faults that only show in the nodes' recent error events."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from hvgui.exchange.inventory.history.migration_events import logged_migrations
 from hvgui.exchange.inventory.sections.roles_and_rules import guid_in
 from hvgui.requests.checks.drain_checks import bound_vms
 
+# IDs of Windows events
 _VOLUME_PAUSED = 5120
 _VOLUME_LOST = 5142
 _NODE_REMOVED = 1135
@@ -25,7 +26,7 @@ _FILE_SYSTEM_DAMAGED = (55, 98)
 _HARMLESS_PAUSE = "c0130021"
 _NO_LOGON_RIGHT = "80070569"
 _MANY_EVENTS = 10
-"""Our own limit for a week's retries and harmless pauses, of which a sound node has a few."""
+"""From this many retries and harmless pauses in a week on, they are a fault. It's our own estimate."""
 _PATH_FAULTS = (
     BadState.SAN_PATHS_LOST,
     BadState.SAN_LUN_MISSING,
@@ -40,9 +41,9 @@ def logged_faults(cluster: Cluster, parts: ImportedParts, others: Sequence[Repor
     has_all_nodes = all(node.is_up for node in cluster.nodes.values())
     failed_migrations: list[tuple[Node, PsObject]] = []
     for log in parts.root.quiet_objects("errorLogs"):
-        if (number := parts.nodes.find(log.text("ComputerName"))) is None:
+        if (node_id := parts.nodes.find(log.text("ComputerName"))) is None:
             continue
-        node = cluster.nodes[number]
+        node = cluster.nodes[node_id]
         events = list(log.quiet_objects("Events"))
         counts = Counter(event.count("Id") for event in events)
         codes = Counter(event.text("Code").lower() for event in events)
@@ -65,7 +66,7 @@ def logged_faults(cluster: Cluster, parts: ImportedParts, others: Sequence[Repor
 def _still_failing(
     cluster: Cluster, parts: ImportedParts, failures: Sequence[tuple[Node, PsObject]]
 ) -> Iterator[ReportedFault]:
-    """Yield the VMs that haven't moved since, and that the lab would let move."""
+    """Yield a fault for each VM whose migration failed, unless it has moved since or the lab shows why it can't."""
     migrations = logged_migrations(parts.root.quietly(), parts.nodes, parts.measured.collected)
     last_moves: dict[str, datetime] = {migration.vm_guid: migration.end for migration in migrations}
     nodes = {node.id for node, _ in failures}

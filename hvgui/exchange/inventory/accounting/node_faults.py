@@ -1,4 +1,4 @@
-"""Finds the bad states of the nodes' Windows, adapters and names."""
+"""Finds the faults of nodes: pending restarts, services, clocks, firmware, adapters and the cluster's names."""
 
 from __future__ import annotations
 
@@ -27,31 +27,31 @@ _MAX_CLOCK_DIFFERENCE_SECONDS = 60
 _LONGEST_SECONDS = 10**10
 _MIN_FREE_BYTES = 10 * GIB
 _MIN_FREE_BYTES_OF_AZURE_LOCAL = 30 * GIB
-"""The first is our own limit. Azure Local demands the second for its updates."""
+"""The free space that Azure Local requires for its updates. The general limit above is our own."""
 _MIGRATION_PORT = 6600
 
 
 def node_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     """Yield the bad states of the nodes that answered, and of the cluster's names."""
-    hosts = [(cluster.nodes[NodeId(number)], host) for number, host in parts.quiet_hosts.items()]
+    hosts = [(cluster.nodes[NodeId(node_id)], host) for node_id, host in parts.quiet_hosts.items()]
     uses_iscsi = any(_may_use_iscsi(host) for _, host in hosts)
     used_switches: set[str] = set()
     if any(host.has("NetAdapters") for _, host in hosts):
         for vm in parts.vms.listed.values():
             used_switches.update(adapter.text("SwitchName").lower() for adapter in vm.quiet_objects("NetworkAdapters"))
     for node, host in hosts:
-        yield from _restarts(node, host)
-        yield from _services(node, host, uses_iscsi=uses_iscsi)
-        yield from _system_drive(node, host)
+        yield from _restart_faults(node, host)
+        yield from _service_faults(node, host, uses_iscsi=uses_iscsi)
+        yield from _system_drive_faults(node, host)
         yield from _lost_adapters(cluster, node, host, used_switches)
         yield from _unbound_switches(cluster, node, host)
-    yield from _clocks(hosts)
-    yield from _firmware(hosts)
-    yield from _packet_sizes(cluster, hosts)
-    yield from _migration_listeners(hosts)
-    yield from _migration_options(hosts)
-    yield from _mac_ranges(hosts)
-    yield from _network_names(parts.root)
+    yield from _clock_faults(hosts)
+    yield from _firmware_faults(hosts)
+    yield from _packet_size_faults(cluster, hosts)
+    yield from _migration_listener_faults(hosts)
+    yield from _migration_option_faults(hosts)
+    yield from _mac_range_faults(hosts)
+    yield from _network_name_faults(parts.root)
 
 
 def _may_use_iscsi(host: PsObject) -> bool:
@@ -62,7 +62,7 @@ def _may_use_iscsi(host: PsObject) -> bool:
     return any(service.text("Name").lower() == "msiscsi" and service.flag("Started") for service in services)
 
 
-def _restarts(node: Node, host: PsObject) -> Iterator[ReportedFault]:
+def _restart_faults(node: Node, host: PsObject) -> Iterator[ReportedFault]:
     restart = host.child("Restart")
     if restart.flag("RebootPending") or restart.flag("RebootRequired"):
         yield ReportedFault(BadState.RESTART_PENDING, node.name)
@@ -70,7 +70,7 @@ def _restarts(node: Node, host: PsObject) -> Iterator[ReportedFault]:
         yield ReportedFault(BadState.RESTART_SCHEDULED, node.name)
 
 
-def _services(node: Node, host: PsObject, *, uses_iscsi: bool) -> Iterator[ReportedFault]:
+def _service_faults(node: Node, host: PsObject, *, uses_iscsi: bool) -> Iterator[ReportedFault]:
     for service in host.quiet_objects("Services"):
         name = service.text("Name")
         mode = service.text("StartMode")
@@ -84,7 +84,7 @@ def _services(node: Node, host: PsObject, *, uses_iscsi: bool) -> Iterator[Repor
             yield ReportedFault(BadState.SERVICE_NOT_AUTOMATIC, node.name, state=mode, part=name)
 
 
-def _system_drive(node: Node, host: PsObject) -> Iterator[ReportedFault]:
+def _system_drive_faults(node: Node, host: PsObject) -> Iterator[ReportedFault]:
     free_bytes = host.child("SystemVolume").size("FreeSpace")
     is_azure_local = "azure" in host.child("OperatingSystem").text("Caption").lower()
     min_free_bytes = _MIN_FREE_BYTES_OF_AZURE_LOCAL if is_azure_local else _MIN_FREE_BYTES
@@ -119,7 +119,7 @@ def _lost_adapters(cluster: Cluster, node: Node, host: PsObject, used_switches: 
             yield ReportedFault(BadState.ADAPTER_DOWN, node.name, part=member, amount=len(members) - len(lost))
 
 
-def _clocks(hosts: Hosts) -> Iterator[ReportedFault]:
+def _clock_faults(hosts: Hosts) -> Iterator[ReportedFault]:
     # The collector's own clock may be wrong too. It only decides between two nodes that disagree.
     read_offsets = ((node.name, host.number("ClockOffsetSeconds")) for node, host in hosts)
     offsets = {
@@ -134,22 +134,22 @@ def _clocks(hosts: Hosts) -> Iterator[ReportedFault]:
             yield ReportedFault(BadState.CLOCK, name, amount=round(abs(seconds - usual)))
 
 
-def _unusual(values: Mapping[str, T]) -> list[str]:
+def _outliers(values: Mapping[str, T]) -> list[str]:
     """Return the nodes whose value isn't the most common one."""
     usual = Counter(values.values()).most_common(1)[0][0]
     return [name for name, value in values.items() if value != usual]
 
 
-def _firmware(hosts: Hosts) -> Iterator[ReportedFault]:
+def _firmware_faults(hosts: Hosts) -> Iterator[ReportedFault]:
     by_hardware: dict[tuple[str, str], dict[str, str]] = {}
     for node, host in hosts:
         if version := host.child("Bios").text("SMBIOSBIOSVersion"):
             by_hardware.setdefault((node.model, node.processor.model), {})[node.name] = version
     for versions in by_hardware.values():
-        yield from (ReportedFault(BadState.FIRMWARE, name, state=versions[name]) for name in _unusual(versions))
+        yield from (ReportedFault(BadState.FIRMWARE, name, state=versions[name]) for name in _outliers(versions))
 
 
-def _packet_sizes(cluster: Cluster, hosts: Hosts) -> Iterator[ReportedFault]:
+def _packet_size_faults(cluster: Cluster, hosts: Hosts) -> Iterator[ReportedFault]:
     sizes = {
         (node.id, adapter.text("Name")): adapter.count("MtuSize")
         for node, host in hosts
@@ -160,10 +160,10 @@ def _packet_sizes(cluster: Cluster, hosts: Hosts) -> Iterator[ReportedFault]:
         if size := sizes.get((link.node, link.adapter)):
             by_network.setdefault(cluster.networks[link.network].name, {})[cluster.nodes[link.node].name] = size
     for network, by_node in by_network.items():
-        yield from (ReportedFault(BadState.PACKET_SIZE, name, part=network) for name in _unusual(by_node))
+        yield from (ReportedFault(BadState.PACKET_SIZE, name, part=network) for name in _outliers(by_node))
 
 
-def _migration_listeners(hosts: Hosts) -> Iterator[ReportedFault]:
+def _migration_listener_faults(hosts: Hosts) -> Iterator[ReportedFault]:
     listens = {
         node.name: any(port.count("LocalPort") == _MIGRATION_PORT for port in host.quiet_objects("MigrationPorts"))
         for node, host in hosts
@@ -179,25 +179,25 @@ def _should_listen(node: Node, host: PsObject) -> bool:
         return False
     if host.child("VMHost").flag("VirtualMachineMigrationEnabled") is False:
         return False
-    return not any(fault.kind is BadState.SERVICE_STOPPED for fault in _services(node, host, uses_iscsi=False))
+    return not any(fault.kind is BadState.SERVICE_STOPPED for fault in _service_faults(node, host, uses_iscsi=False))
 
 
-def _migration_options(hosts: Hosts) -> Iterator[ReportedFault]:
+def _migration_option_faults(hosts: Hosts) -> Iterator[ReportedFault]:
     options = {}
     for node, host in hosts:
         if option := host.child("VMHost").one_of(TRANSPORTS, "VirtualMachineMigrationPerformanceOption"):
             options[node.name] = option
     if options:
-        yield from (ReportedFault(BadState.MIGRATION_OPTIONS, name) for name in _unusual(options))
+        yield from (ReportedFault(BadState.MIGRATION_OPTIONS, name) for name in _outliers(options))
 
 
-def _mac_ranges(hosts: Hosts) -> Iterator[ReportedFault]:
+def _mac_range_faults(hosts: Hosts) -> Iterator[ReportedFault]:
     starts = {node.name: host.child("VMHost").text("MacAddressMinimum").upper() for node, host in hosts}
     counts = Counter(filter(None, starts.values()))
     yield from (ReportedFault(BadState.MAC_RANGE, name) for name, start in starts.items() if counts[start] > 1)
 
 
-def _network_names(root: PsObject) -> Iterator[ReportedFault]:
+def _network_name_faults(root: PsObject) -> Iterator[ReportedFault]:
     has_accounts = root.child("cluster").text("AdministrativeAccessPoint").lower() in ("", "1", "activedirectoryanddns")
     if not has_accounts:
         return

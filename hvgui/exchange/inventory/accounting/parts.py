@@ -12,15 +12,15 @@ from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes
 from hvgui.exchange.inventory.sections.roles_and_rules import core_groups
 from hvgui.exchange.inventory.sections.shared_volumes_and_disks import InventoryStorage
 from hvgui.exchange.inventory.sections.virtual_machines import InventoryVms
-from hvgui.exchange.inventory.sections.witness_and_votes import WitnessState, cluster_group
+from hvgui.exchange.inventory.sections.witness_health import WitnessState, cluster_group
 
 WRITTEN_BY_HVGUI = "written by hvgui from a lab"
-"""The `collector` of an inventory that no collector wrote."""
+"""The value of `collector` in an inventory that was exported from a lab."""
 
 
 @dataclass(frozen=True)
 class ImportedParts:
-    """An inventory, and the readers that made a cluster of it."""
+    """An inventory with the readers that have imported it, so that later steps can look up an object's entry."""
 
     root: PsObject
     nodes: InventoryNodes
@@ -60,7 +60,7 @@ class ImportedParts:
         return tuple(sorted(name for name in names if name and name.lower() not in known))
 
     @cached_property
-    def of_roles(self) -> dict[str, dict[VmId, PsObject]]:
+    def role_entries(self) -> dict[str, dict[VmId, PsObject]]:
         """Return the entries of `groups` and of `resources`, each by the ID of their VM."""
         return {section: self._by_role(section) for section in ("groups", "resources")}
 

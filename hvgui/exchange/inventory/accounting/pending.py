@@ -1,4 +1,4 @@
-"""Marks what an inventory lacks only because the first reading of a followed cluster is still running."""
+"""Marks the gaps of an inventory as pending while the first full reading of a followed cluster is still running."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from hvgui.cluster.records.gaps import FactGap, FactGaps, GapCause, Topic
 from hvgui.exchange.inventory.format.powershell_json import PsObject
 
 IS_PARTIAL = "isPartial"
-_STILL_TO_COME = (
+_PENDING_TOPICS = (
     Topic.NODE,
     Topic.VMS,
     Topic.ROLES,
@@ -21,12 +21,12 @@ _STILL_TO_COME = (
 
 
 def with_pending(gaps: FactGaps, root: PsObject) -> FactGaps:
-    """Mark a partial inventory's gaps as pending, and put a general one first, which leaves every question open."""
+    """Mark a partial inventory's gaps as pending, and put a general gap first, so that no verdict is given yet."""
     if not root.flag(IS_PARTIAL):
         return gaps
     marked = [FactGap(Topic.UNKNOWN_QUERY, GapCause.PENDING)]
     for gap in gaps.gaps:
-        if gap.cause is GapCause.MISSING and gap.topic in _STILL_TO_COME:
+        if gap.cause is GapCause.MISSING and gap.topic in _PENDING_TOPICS:
             marked.append(replace(gap, cause=GapCause.PENDING))
         elif gap.topic not in (Topic.OTHER, Topic.UNKNOWN_QUERY):
             marked.append(gap)

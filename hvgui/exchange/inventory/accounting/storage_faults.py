@@ -17,7 +17,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.accounting.parts import ImportedParts
 from hvgui.exchange.inventory.format.properties import entries_at
 from hvgui.exchange.inventory.sections.san_paths import paths_by_lun, volume_accesses
-from hvgui.exchange.inventory.sections.witness_and_votes import WitnessState
+from hvgui.exchange.inventory.sections.witness_health import WitnessState
 from hvgui.requests.verdicts.storage_statements import fullness
 
 _MAX_CONNECTIONS = 1_000
@@ -25,7 +25,7 @@ _MAX_LUNS = 20
 
 
 def storage_faults(cluster: Cluster, parts: ImportedParts) -> list[ReportedFault]:
-    """Return the bad states of volumes and paths. A node's lost paths are reported once, by their surest sign."""
+    """Return the faults of volumes and paths. Of several signs of a node's lost paths, only the surest counts."""
     faults = list(_volume_faults(cluster, parts))
     if luns_outside_pool(cluster):
         reported_nodes = {fault.name for fault in faults if fault.kind is BadState.VOLUME_NOT_CONNECTED}
@@ -41,8 +41,8 @@ def _volume_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedF
     on_san = luns_outside_pool(cluster)
     listed = parts.storage.listed
     volumes_seen = Counter[str]()  # A disk can have several volumes, in the order of its partitions.
-    for number, entry in listed.items():
-        volume = cluster.volumes[number]
+    for volume_id, entry in listed.items():
+        volume = cluster.volumes[volume_id]
         position = volumes_seen[entry.where]
         volumes_seen[entry.where] += 1
         for info in entries_at(entry, "SharedVolumeInfo")[position : position + 1]:
@@ -66,40 +66,40 @@ def _volume_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedF
 def _path_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     # A disk that only one of several nodes has is its own, such as the one that it starts from.
     paths_of_hosts = (
-        (cluster.nodes[NodeId(number)].name, paths_by_lun(host)) for number, host in parts.quiet_hosts.items()
+        (cluster.nodes[NodeId(node_id)].name, paths_by_lun(host)) for node_id, host in parts.quiet_hosts.items()
     )
     by_node = {name: paths for name, paths in paths_of_hosts if paths}
     seen_by = Counter(serial for paths in by_node.values() for serial in paths)
     shared = [serial for serial, nodes in seen_by.items() if nodes > 1 or len(by_node) == 1]
-    most = {serial: max(paths.get(serial, 0) for paths in by_node.values()) for serial in shared}
+    max_paths = {serial: max(paths.get(serial, 0) for paths in by_node.values()) for serial in shared}
     for name, paths in by_node.items():
-        fewer = [serial for serial in shared if serial in paths and paths[serial] < most[serial]]
-        for serial in sorted(fewer, key=paths.__getitem__)[:_MAX_LUNS]:
+        degraded_luns = [serial for serial in shared if serial in paths and paths[serial] < max_paths[serial]]
+        for serial in sorted(degraded_luns, key=paths.__getitem__)[:_MAX_LUNS]:
             yield ReportedFault(
-                BadState.SAN_PATHS_LOST, name, part=serial.upper(), amount=paths[serial], usual_amount=most[serial]
+                BadState.SAN_PATHS_LOST, name, part=serial.upper(), amount=paths[serial], usual_amount=max_paths[serial]
             )
-        if any(most[serial] == 1 for serial in shared if serial in paths):
+        if any(max_paths[serial] == 1 for serial in shared if serial in paths):
             yield ReportedFault(BadState.SAN_SINGLE_PATH, name)
 
 
 def _missing_luns(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
     # A LUN that most nodes have is meant for all. Sites can have their own, so there all other nodes must have it.
-    by_node = {number: paths for number, host in parts.quiet_hosts.items() if (paths := paths_by_lun(host))}
+    by_node = {node_id: paths for node_id, host in parts.quiet_hosts.items() if (paths := paths_by_lun(host))}
     has_sites = sum(place.kind == "site" for place in places(cluster)) > 1
     fewest_nodes = max(2, len(by_node) - 1 if has_sites else len(by_node) // 2 + 1)
     seen_by = Counter(serial for paths in by_node.values() for serial in paths)
-    for number, paths in by_node.items():
-        if len(paths) < len(list(parts.quiet_hosts[number].quiet_objects("MpioDisks"))):
+    for node_id, paths in by_node.items():
+        if len(paths) < len(list(parts.quiet_hosts[node_id].quiet_objects("MpioDisks"))):
             continue  # The entry that couldn't be read may be that LUN.
         missing = [serial for serial, nodes in seen_by.items() if nodes >= fewest_nodes and serial not in paths]
         for serial in missing[:_MAX_LUNS]:
-            yield ReportedFault(BadState.SAN_LUN_MISSING, cluster.nodes[NodeId(number)].name, part=serial.upper())
+            yield ReportedFault(BadState.SAN_LUN_MISSING, cluster.nodes[NodeId(node_id)].name, part=serial.upper())
 
 
 def _iscsi_faults(cluster: Cluster, parts: ImportedParts, reported_nodes: set[str]) -> Iterator[ReportedFault]:
     connections: dict[str, int] = {}
-    for number, host in parts.quiet_hosts.items():
-        name = cluster.nodes[NodeId(number)].name
+    for node_id, host in parts.quiet_hosts.items():
+        name = cluster.nodes[NodeId(node_id)].name
         sessions = list(host.quiet_objects("IscsiSessions"))
         if any(session.flag("IsPersistent") is False for session in sessions):
             yield ReportedFault(BadState.ISCSI_NOT_PERSISTENT, name)

@@ -28,8 +28,8 @@ def vm_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
     yield from _duplicate_macs(cluster, parts)
     yield from _unknown_switches(cluster, parts)
     yield from _disks_used_twice(cluster, parts)
-    for number, entry in parts.vms.listed.items():
-        vm = cluster.vms[number]
+    for vm_id, entry in parts.vms.listed.items():
+        vm = cluster.vms[vm_id]
         for path in _paths_beside_disks(vm, entry):
             if is_share_inside(cluster, path):
                 yield ReportedFault(BadState.SHARE_INSIDE, vm=vm.id, part=path)
@@ -43,7 +43,7 @@ def vm_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]
 
 
 def _paths_beside_disks(vm: VirtualMachine, entry: PsObject) -> Iterator[str]:
-    """Yield what the VM needs for a start, and whose place the lab doesn't keep. Files beside a disk move with it."""
+    """Yield the paths on file servers that a VM needs to start, unless one of its disks is on the same server."""
     paths = [entry.text("ConfigurationLocation", longest=LONGEST_PATH)]
     if vm.snapshots:
         paths.append(entry.text("SnapshotFileLocation", longest=LONGEST_PATH))
@@ -62,8 +62,8 @@ def _unknown_switches(cluster: Cluster, parts: ImportedParts) -> Iterator[Report
         for node, host in parts.quiet_hosts.items()
     }
     known = {""}.union(*by_node.values())
-    for number, entry in parts.vms.listed.items():
-        vm = cluster.vms[number]
+    for vm_id, entry in parts.vms.listed.items():
+        vm = cluster.vms[vm_id]
         if not by_node.get(vm.owner) or not vm.can_run:
             continue
         for adapter in entry.quiet_objects("NetworkAdapters"):
@@ -72,10 +72,10 @@ def _unknown_switches(cluster: Cluster, parts: ImportedParts) -> Iterator[Report
 
 
 def _disks_used_twice(cluster: Cluster, parts: ImportedParts) -> Iterator[ReportedFault]:
-    # The lab has the file's path only in the first VM.
+    # The import gives a file's path only to the first VM that uses it, and leaves it empty in the others.
     first_users = {(disk.local_node, disk.path.lower()): vm.id for vm in cluster.vms.values() for disk in vm.disks}
-    for number, entry in parts.vms.listed.items():
-        vm = cluster.vms[number]
+    for vm_id, entry in parts.vms.listed.items():
+        vm = cluster.vms[vm_id]
         if all(disk.path for disk in vm.disks):
             continue
         for disk, drive in zip(vm.disks, entry.quiet_objects("HardDrives"), strict=False):
@@ -90,7 +90,7 @@ def _disks_used_twice(cluster: Cluster, parts: ImportedParts) -> Iterator[Report
 
 
 def _demand_bytes(vm: VirtualMachine, parts: ImportedParts) -> int:
-    # The lab's own load won't do, because with static memory it ends at what the VM has.
+    # The imported load can't be used, because with static memory it's capped at what the VM has.
     if (week := weekly_demand(vm, parts.measured)) is not None:
         return round(float(week.values.mean()))
     return parts.vms.listed[vm.id].quietly().memory("MemoryDemand") or 0
@@ -105,8 +105,8 @@ def _duplicate_macs(cluster: Cluster, parts: ImportedParts) -> Iterator[Reported
         if switch.one_of(SWITCH_KINDS, "SwitchType") in (SwitchKind.INTERNAL, SwitchKind.PRIVATE)
     }
     users: dict[tuple[str, int, object], set[VmId]] = {}
-    for number, entry in parts.vms.listed.items():
-        vm = cluster.vms[number]
+    for vm_id, entry in parts.vms.listed.items():
+        vm = cluster.vms[vm_id]
         for adapter in entry.quiet_objects("NetworkAdapters"):
             digits = re.sub("[^0-9A-F]", "", adapter.text("MacAddress").upper())
             switch = adapter.text("SwitchName")

@@ -1,4 +1,8 @@
-"""Writes a lab's gaps and faults into an inventory, whose assumed values would otherwise look as if they were read."""
+"""Writes the sections `gaps` and `faults` of an inventory.
+
+An inventory that is exported from a lab, or anonymized, needs them: otherwise its assumed values would look as if they
+had been read.
+"""
 
 from __future__ import annotations
 
@@ -13,7 +17,7 @@ from hvgui.cluster.rules.gaps import open_faults, open_gaps
 from hvgui.exchange.inventory.format.powershell_json import Value
 
 _DERIVED = (*FAULT_TOPICS, Topic.NUMA)
-"""These follow from other sections."""
+"""The topics that an import derives from other sections, so that they needn't be written."""
 
 
 def gap_sections(cluster: Cluster) -> dict[str, Value]:
@@ -24,7 +28,7 @@ def gap_sections(cluster: Cluster) -> dict[str, Value]:
 
 
 def lost_gaps(original: Cluster, copy: Cluster) -> list[Value]:
-    """Return entries of `gaps`, in the names of the copy, for the doubts that only the original has."""
+    """Return entries of `gaps` for the gaps that the original has and its copy lacks. They use the copy's names."""
     gaps_of_copy = {(gap.topic, gap.cause, gap.nodes, gap.vms, gap.volumes) for gap in open_gaps(copy)}
     has_same_objects = (
         original.nodes.keys() == copy.nodes.keys()
@@ -38,7 +42,7 @@ def lost_gaps(original: Cluster, copy: Cluster) -> list[Value]:
         if has_same_objects:
             entries.append(_gap_entry(copy, gap))
         else:
-            # Without its objects, the doubt is about all.
+            # The IDs don't match, so the gap is written for all objects.
             entries.append(_gap_entry(copy, replace(gap, nodes=(), vms=(), volumes=())))
     return entries
 

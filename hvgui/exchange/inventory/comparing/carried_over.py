@@ -1,4 +1,4 @@
-"""Carries a lab's own settings over to a newer reading of its cluster. What that has read is never replaced.
+"""Copies the settings that were made in a lab to a newer reading of its cluster, where that reading lacks them.
 
 VMs are matched by ID, and everything else by name.
 """
@@ -39,19 +39,19 @@ ROLE_FIELDS: dict[str, tuple[str, ...]] = {
     "preferred_site": (),
     "start_delay_seconds": (),
 }
-"""The settings of a clustered VM that are carried over, each unless the newer reading has one of these facts."""
+"""The fields of a clustered VM that are copied, each with the facts that prevent that if they were read."""
 VM_FIELDS: dict[str, tuple[str, ...]] = {
     "storage_pause_seconds": ("storage pause",),
     "start_order": (),
     "is_template": (),
     "tags": (),
 }
-"""The same for all VMs."""
+"""The fields that are copied for any VM, in the form of `ROLE_FIELDS`."""
 _DEFAULTS = {field.name: field.default for field in fields(VirtualMachine)}
 
 
 class LabSettings:
-    """The settings of a lab, for a newer cluster."""
+    """Matches the objects of a lab with those of a newer cluster, and copies settings from one to the other."""
 
     def __init__(self, lab: ClusterRecord, newer: ClusterRecord) -> None:
         self._lab = lab
@@ -67,7 +67,7 @@ class LabSettings:
         self._volume_ids = _new_ids(lab.volumes, newer.volumes)
 
     def carriers(self) -> Iterator[SettingCarrier]:
-        """Return a function for each setting that could have been a fix, so that it can be left out on its own."""
+        """Yield one function for each setting, so that the caller can skip those that were only tried as a fix."""
         yield from (partial(self._with_vm_field, field) for field in (*ROLE_FIELDS, *VM_FIELDS))
         yield from (self._with_sites, self._with_rules, self._with_sets)
         yield lambda newer: replace(newer, load_watch=self._lab.load_watch)
@@ -201,15 +201,16 @@ def with_manual_entries(newer: ClusterRecord, lab: ClusterRecord) -> ClusterReco
 
 
 def _with_places(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
+    """Return the newer cluster with its LUNs on the lab's storage systems, if only the lab knows their sites."""
     if newer.pool.exists or lab.pool.exists:
         return newer
     if not newer.sans or any(san.place for san in newer.sans) or not any(san.place for san in lab.sans):
         return newer
     read_san = newer.sans[0]
     named = {san.id: replace(read_san, name=san.name, site=san.site, rack=san.rack) for san in lab.sans}
-    homes = {lun.name.casefold(): named[lun.san] for lun in lab.luns}
-    unknown = read_san if len(named) > 1 else next(iter(named.values()))
-    placed = [homes.get(lun.name.casefold(), unknown) for lun in newer.luns]
+    san_by_lun_name = {lun.name.casefold(): named[lun.san] for lun in lab.luns}
+    default_san = read_san if len(named) > 1 else next(iter(named.values()))
+    placed = [san_by_lun_name.get(lun.name.casefold(), default_san) for lun in newer.luns]
     rows = {san: SanId(row) for row, san in enumerate(dict.fromkeys(placed))}
     return replace(
         newer,

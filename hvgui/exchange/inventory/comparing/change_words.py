@@ -1,4 +1,4 @@
-"""The words for a fact that differs between two readings."""
+"""Describes in words how one fact of an object differs between two readings. The facts are those of `facts.py`."""
 
 from __future__ import annotations
 
@@ -47,16 +47,16 @@ def change_words(fact: str, old: _Facts, new: _Facts) -> ChangeWords:
     """Describe how a fact differs between the old and the new facts of an object."""
     if fact in _SPECIAL:
         return _SPECIAL[fact](old, new)
-    if fact in _IS:
-        before = _IS[fact](old[fact])
-        now = _IS[fact](new[fact])
+    if fact in _IS_PHRASES:
+        before = _IS_PHRASES[fact](old[fact])
+        now = _IS_PHRASES[fact](new[fact])
         return ChangeWords(before, now, f"is {now} instead of {before}")
-    if fact in _IS_OR_NOT:
-        state = _IS_OR_NOT[fact]
+    if fact in _FLAG_PHRASES:
+        state = _FLAG_PHRASES[fact]
         if new[fact]:
             return ChangeWords(f"not {state}", state, f"is now {state}")
         return ChangeWords(state, f"not {state}", f"is no longer {state}")
-    return ChangeWords(_HAS[fact](old[fact]), _HAS[fact](new[fact]))
+    return ChangeWords(_HAS_PHRASES[fact](old[fact]), _HAS_PHRASES[fact](new[fact]))
 
 
 def _counted(number: int | str, noun: str) -> str:
@@ -128,7 +128,7 @@ def _switches(names: tuple[str, ...]) -> str:
     return _listed("virtual switch")(names)
 
 
-_HAS: dict[str, Callable[[Any], str]] = {
+_HAS_PHRASES: dict[str, Callable[[Any], str]] = {
     "name": str,
     "node": str,
     "stored on": lambda volumes: list_names(volumes, _MAX_NAMED) or "other storage",
@@ -205,8 +205,8 @@ _HAS: dict[str, Callable[[Any], str]] = {
         f"a storage pause of up to {format_seconds(int(seconds))}" if seconds else "the default storage pause"
     ),
 }
-"""Facts that an object has."""
-_IS: dict[str, Callable[[Any], str]] = {
+"""For facts that fit "HV01 has ...": the function that describes a value."""
+_IS_PHRASES: dict[str, Callable[[Any], str]] = {
     "node state": lambda state: label(NodeState(state)),
     "vm state": lambda state: label(VmState(state)),
     "volume state": lambda state: label(VolumeState(state)),
@@ -214,8 +214,8 @@ _IS: dict[str, Callable[[Any], str]] = {
     "place": lambda place: f"in {place or 'no fault domain'}",
     "up": lambda is_up: "up" if is_up else "down",
 }
-"""States that it is in."""
-_IS_OR_NOT = {
+"""For facts that fit "HV01 is ...": the function that describes a value."""
+_FLAG_PHRASES = {
     "clustered": "clustered",
     "storage maintenance": "in storage maintenance mode",
     "partitioned": "partitioned",
@@ -226,6 +226,7 @@ _IS_OR_NOT = {
     "numa spanning": "set to span NUMA nodes",
     "nesting": "set up for nested virtualization",
 }
+"""For yes-or-no facts: the words for yes."""
 
 
 def _used(old: _Facts, new: _Facts) -> ChangeWords:
@@ -277,7 +278,7 @@ def _serial(old: _Facts, new: _Facts) -> ChangeWords:
     return ChangeWords(f"serial number {old['serial']}", now, f"was replaced by the one with {now}")
 
 
-def _items(fact: str, noun: str) -> Callable[[_Facts, _Facts], ChangeWords]:
+def _list_change(fact: str, noun: str) -> Callable[[_Facts, _Facts], ChangeWords]:
     """Return the function that words the change of a list. It only names the items that came and went."""
 
     def names_in(items: Counter[str]) -> str:
@@ -305,6 +306,7 @@ _SPECIAL: dict[str, Callable[[_Facts, _Facts], ChangeWords]] = {
     "drive state": _drive_state,
     "warning": _warning,
     "serial": _serial,
-    "updates": _items("updates", "update"),
-    "checkpoints": _items("checkpoints", "checkpoint"),
+    "updates": _list_change("updates", "update"),
+    "checkpoints": _list_change("checkpoints", "checkpoint"),
 }
+"""For facts whose description needs other facts too: the function that describes the change."""

@@ -25,7 +25,7 @@ from hvgui.exchange.inventory.comparing.record_fields import FieldComparer, Fiel
 _NOTABLE_BYTES = 100 * GIB
 _NOTABLE_SHARE = 0.01
 _NOTABLE_SHARE_OF_FREE = 0.1
-"""The use of a volume always changes a little. It's reported from any of these amounts on, but not below 1 GB."""
+"""A volume's used space always changes a little. A change is reported from the least of these on, and from 1 GB."""
 _KNOWN_BY_NAME = ("VM", "node", "volume")
 """The kinds of objects whose names say what they are."""
 _SUPERSEDED_BY = {"warning": "drive state", "switches": "adapters"}
@@ -96,7 +96,7 @@ _FIELDS_OF_FACTS = {
 }
 """For each fact, the record fields that would only repeat its change, unless they are named like the fact."""
 _MoreChanges = Callable[[ObjectFacts, ObjectFacts, Sequence["InventoryChange"]], Iterable["InventoryChange"]]
-"""Gets an object before and now, with the changes of its facts, and returns further ones."""
+"""Called with an object's old and new facts and their changes. It returns further changes."""
 
 
 class ChangeKind(enum.Enum):
@@ -113,6 +113,7 @@ class InventoryChange(msgspec.Struct, frozen=True):
 
     kind: ChangeKind
     what: str
+    """The kind of object, such as `VM` or `node`."""
     name: str
     before: str = ""
     now: str = ""
@@ -146,8 +147,9 @@ def changes_between(
 ) -> tuple[InventoryChange, ...]:
     """Return everything that was added, removed, moved or changed between two clusters, VMs last.
 
-    A lab's own record includes what was rehearsed in it. `changes_since` compares what was read. `every_field`: both
-    are labs, so whatever no reading has counts too, and so do values that fluctuate or were assumed.
+    A lab's record includes what was rehearsed in it, so use `changes_since` to compare only what was read.
+    `every_field` is for two labs: it also compares the fields that no reading has, and values that fluctuate or were
+    assumed.
     """
     if every_field:
         return _LabComparison(Cluster(lab), Cluster(newer)).changes()
@@ -164,7 +166,7 @@ def changes_since(before: Reading, now: Reading) -> tuple[InventoryChange, ...]:
 
 
 class ReadingComparison(msgspec.Struct, frozen=True):
-    """What reading a lab's cluster again has found."""
+    """The differences between a new inventory of a lab's cluster and one of the lab's readings."""
 
     since: Reading
     changes: tuple[InventoryChange, ...]
@@ -193,12 +195,12 @@ def compare_with_lab(lab: Readings, newer: Readings, file: str) -> ReadingCompar
 def why_no_reading(lab: Readings, newer: Readings, file: str) -> str:
     """Return a sentence on why a file can't be one of a lab's readings. Empty: it can."""
     if not lab.is_of(newer.cluster, newer.domain):
-        ours = lab.cluster
-        theirs = newer.cluster
-        if ours.casefold() == theirs.casefold():
-            ours += f".{lab.domain}"
-            theirs += f".{newer.domain}"
-        return f"{file} can't be a reading of {ours} because it describes another cluster, {theirs}."
+        lab_cluster = lab.cluster
+        file_cluster = newer.cluster
+        if lab_cluster.casefold() == file_cluster.casefold():
+            lab_cluster += f".{lab.domain}"
+            file_cluster += f".{newer.domain}"
+        return f"{file} can't be a reading of {lab_cluster} because it describes another cluster, {file_cluster}."
     if not newer.origin:
         return f"{file} can't be added to the readings because it doesn't say when it was collected."
     return ""
@@ -229,7 +231,7 @@ def changes_in_facts(
 def _pairs(
     before: Sequence[ObjectFacts], now: Sequence[ObjectFacts]
 ) -> list[tuple[ObjectFacts | None, ObjectFacts | None]]:
-    """Return each object with itself in the other reading, kind by kind. Those that were removed end their kind."""
+    """Return the old and new facts of each object, with None for a missing side, sorted by kind of object."""
     old = {(facts.what, facts.key): facts for facts in before}
     paired_by_key = [(old.pop((facts.what, facts.key), None), facts) for facts in now]
     by_name = {(facts.what, facts.name): facts for facts in old.values()}
@@ -279,7 +281,7 @@ def _fact_changes(old: ObjectFacts, new: ObjectFacts) -> Iterator[InventoryChang
 
 
 def _differs(fact: str, old: ObjectFacts, value: Fact) -> bool:
-    """Windows doesn't always write the name of a node in the same case."""
+    """Return whether a fact has changed. Names are compared without case, because Windows varies that."""
     if fact in ("node", "preferred owners", "possible owners", "stored on"):
         return str(old.facts[fact]).casefold() != str(value).casefold()
     return old.facts[fact] != value

@@ -1,4 +1,4 @@
-"""Carries the values that were entered in a lab over to a new reading that can only guess them."""
+"""Copies the values that the user has entered in a lab to a newer reading, in place of that reading's guesses."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ _CURVES = {
 }
 _TABLES: dict[type, str] = {VirtualMachine: "vms", Node: "nodes", Link: "links", Volume: "volumes", San: "sans"}
 _Transfer = Callable[[Any, Any], Any]
-"""Returns the new reading's object with one value of the lab's, or None if that no longer fits."""
+"""Takes a new and an old object, and returns the new one with the old value, or None if that no longer fits."""
 
 
 def with_entered_values(newer: ClusterRecord, lab: ClusterRecord, inputs: Iterable[Input] = Input) -> ClusterRecord:
@@ -188,7 +188,7 @@ class _Transfers:
         return None
 
     def _processors(self, new: Node, old: Node) -> Node | None:
-        """Take only their number, because the running VMs have the features of the new reading."""
+        """Copy only the number of processors, because the running VMs depend on the newly read features."""
         counts = {name: getattr(old.processor, name) for name in ("sockets", "cores_per_socket", "threads_per_core")}
         is_enough = all(vm.vcpus <= old.processor.logical for vm in self._newer.vms if vm.owner == new.id)
         if is_enough:

@@ -1,7 +1,10 @@
-"""The facts of a cluster that are compared between two readings.
+"""Extracts the facts of a cluster that are compared between two readings.
 
-Values that always fluctuate aren't among them: loads, uptime, the memory of a VM with Dynamic Memory, the size of disk
-files, and the coordinators of volumes. Labs keep facts under these names and with these values, so neither may change.
+A *fact* is a named, plain value of an object, such as `"memory"` of a VM. Values that always fluctuate aren't facts:
+loads, uptime, dynamic memory, the size of disk files, and the coordinators of volumes. Labs store facts by these names
+and values, so neither may change.
+
+`gaps_of` finds the facts that an inventory lacks, and `facts_of` returns all others.
 """
 
 from __future__ import annotations
@@ -41,7 +44,7 @@ _ROLE_FACTS = frozenset(("node", "clustered", *_POLICIES))
 _HOST_FACTS = frozenset(("windows", "updates", "gpus"))
 """What a node that didn't answer is assumed to have in common with another one."""
 _Properties = Mapping[str, tuple[str, ...]]
-"""For some facts, the properties of which an object needs one. Without any, the import has used a default."""
+"""For some facts, the properties that they are read from. If an entry has none of them, the fact wasn't read."""
 _CLUSTER_PROPERTIES: _Properties = {
     "heartbeats": ("SameSubnetThreshold",),
     "balancer": ("AutoBalancerMode",),
@@ -68,8 +71,7 @@ _FACTS_BY_QUERY = {
     "Get-VMAssignableDevice": ("devices",),
     "Get-VMGpuPartitionAdapter": ("devices",),
 }
-"""The facts of a VM that depend on a query. If it fails, the collector writes an empty list, and a problem at
-`node: VM: query`."""
+"""The facts of a VM that are unknown if a query fails. The collector then notes a problem at `node: VM: query`."""
 _INPUTS = {
     Input.VM_MEMORY: ("memory", "dynamic memory"),
     Input.VM_PROCESSORS: ("processors",),
@@ -94,9 +96,9 @@ class Gaps:
     """What wasn't read of a cluster, although its record has a value for it."""
 
     unread: tuple[str, ...] = ()
-    """See `ClusterFacts.unread`."""
+    """The kinds of objects, and the nodes, that weren't read at all."""
     of_objects: Mapping[tuple[str, str], frozenset[str]] = field(default_factory=dict)
-    """Facts by the kind and key of their object. The key `*` stands for all of the kind."""
+    """The unread facts by the kind and key of their object. The key `*` stands for all objects of the kind."""
 
 
 FIRST_STATE = Gaps(
@@ -108,8 +110,7 @@ FIRST_STATE = Gaps(
         ("network", "*"): frozenset(("partitioned",)),
     },
 )
-"""For a lab of an earlier version: its policies may be those of yet another lab, it has no warnings of Windows, and
-its import may not have read every setting."""
+"""The gaps that are assumed for a lab of an earlier version, whose import didn't read all of these."""
 
 
 def gaps_of(cluster: Cluster, root: PsObject, vm_objects: list[PsObject]) -> Gaps:
@@ -276,7 +277,7 @@ def _storage_facts(cluster: Cluster) -> Iterator[ObjectFacts]:
 
 
 def has_real_drives(cluster: Cluster) -> bool:
-    """The drives that an import makes up have no model."""
+    """Return whether the pool's drives were read. Those that an import makes up have no model or serial number."""
     return not cluster.pool.assumed or any(drive.model or drive.serial for drive in cluster.pool.drives)
 
 
@@ -295,7 +296,7 @@ def _pool_facts(cluster: Cluster) -> Iterator[ObjectFacts]:
 
 
 def named_drives(cluster: Cluster) -> Iterator[tuple[str, str, Drive]]:
-    """Return each drive of the pool after its key and its name."""
+    """Yield the key, the name and the record of each drive in the pool."""
     drives = cluster.pool.drives
     # The numbers shift when a drive is taken out.
     has_serials = len({drive.serial for drive in drives} - {""}) == len(drives)
@@ -306,8 +307,8 @@ def named_drives(cluster: Cluster) -> Iterator[tuple[str, str, Drive]]:
 
 def _network_facts(cluster: Cluster) -> Iterator[ObjectFacts]:
     for network in cluster.networks.values():
-        is_parted = bool(network.partition) or network.is_reported_partitioned
-        yield _named("network", network.name, {"role": int(network.role), "partitioned": int(is_parted)})
+        is_partitioned = bool(network.partition) or network.is_reported_partitioned
+        yield _named("network", network.name, {"role": int(network.role), "partitioned": int(is_partitioned)})
     for link in cluster.links.values():
         node = cluster.nodes[link.node]
         name = cluster.networks[link.network].name

@@ -1,4 +1,4 @@
-"""The fields in which two labs differ. They are found from the records, so that a new field can't be forgotten.
+"""Compares two labs field by field. It walks the records, so that a new field can't be forgotten.
 
 A reading only has the facts of `facts.py`. A lab has much more, such as the load of a guest or the path to a SAN.
 """
@@ -26,7 +26,7 @@ from hvgui.exchange.inventory.comparing.facts import named_drives
 
 _MAX_NAMED = 6
 _NOT_SET = -1
-"""How records say that a moment or an amount isn't set."""
+"""The value with which records say that a moment or an amount isn't set."""
 _UNITS: dict[str, Callable[[Any], str]] = {
     "bytes_per_second": format_rate,
     "bytes": format_bytes,
@@ -57,8 +57,8 @@ _BOOKKEEPING = frozenset(
         "rewritten_bytes",
     )
 )
-"""Fields that follow from other changes or from time, as a growing disk file does. So do moments and the last IDs."""
-_WORDS = {
+"""Fields that only follow from other changes or from time, such as the size of a growing disk file."""
+_FIELD_LABELS = {
     "assigned_bytes": "assigned memory",
     "saved_bytes": "saved memory",
     "vcpus": "processors",
@@ -78,7 +78,7 @@ _WORDS = {
     "root_reserve_bytes": "host reserve",
     "risks": "",
 }
-"""For fields whose names aren't the words on screen."""
+"""The labels of the fields whose names aren't what users know them by."""
 
 
 class LabObject(NamedTuple):
@@ -102,12 +102,12 @@ class FieldDifference(NamedTuple):
 
     @property
     def is_bookkeeping(self) -> bool:
-        """Return whether it's only worth telling if nothing else differs."""
+        """Return whether it merely follows from other changes. It's then only reported if nothing else differs."""
         return any(name in _BOOKKEEPING or name.endswith("_ns") or name.startswith("last_") for name in self.path)
 
 
 def lab_objects(cluster: Cluster) -> Iterator[LabObject]:
-    """Return all records of a cluster. What is no object of its own is part of the cluster."""
+    """Yield all objects of a cluster. The first is the cluster itself, with the settings that no other object has."""
 
     def named(kind: str, name: str, record: msgspec.Struct, *parts_of: str) -> LabObject:
         return LabObject(kind, name.casefold(), name, record, tuple(part.casefold() for part in parts_of))
@@ -116,7 +116,7 @@ def lab_objects(cluster: Cluster) -> Iterator[LabObject]:
     yield from (named("node", node.name, node) for node in cluster.nodes.values())
     yield from (named("storage system", san.name, san) for san in cluster.sans.values())
     for server, san in product(cluster.nodes.values(), cluster.sans.values()):
-        # Only a path that has failed or has a speed of its own has a record, and the SAN's speed is told with the SAN.
+        # Only a path that has failed or has its own speed has a record, so the others get an empty one to compare.
         path = cluster.paths.get((server.id, san.id)) or StoragePath(server.id, san.id, _NOT_SET)
         parts_of = (f"node {server.name}", f"storage system {san.name}")
         yield named("storage path", f"{server.name} to {san.name}", path, *parts_of)
@@ -168,7 +168,7 @@ class FieldComparer:
             values = getattr(old, field), getattr(new, field)
             table = _table_of_ids(type(old), field)
             yield from self._value_differences(
-                *values, (*path, field), f"{label_prefix} {_field_words(field)}".strip(), table
+                *values, (*path, field), f"{label_prefix} {_field_label(field)}".strip(), table
             )
 
     def _value_differences(
@@ -217,9 +217,9 @@ def _unit_of(field: str) -> str:
     return next((unit for unit in _UNITS if f"_{field}".endswith(f"_{unit}")), "")
 
 
-def _field_words(field: str) -> str:
-    if field in _WORDS:
-        return _WORDS[field]
+def _field_label(field: str) -> str:
+    if field in _FIELD_LABELS:
+        return _FIELD_LABELS[field]
     if unit := _unit_of(field):
         field = field.removesuffix(f"_{unit}")
     return field.removeprefix("is_").replace("_", " ")

@@ -29,7 +29,7 @@ HOST_SETTINGS = {
     "transport": ("VMHost.VirtualMachineMigrationPerformanceOption",),
     "storage migrations": ("VMHost.MaximumStorageMigrations",),
 }
-"""Each host has them, but a lab has one value for the whole cluster."""
+"""The settings that each host has, but of which a lab has one value for the whole cluster."""
 VM_SETTINGS = {
     "memory buffer": ("Memory.Buffer",),
     "memory weight": ("Memory.Priority",),

@@ -1,4 +1,4 @@
-"""Sums a cluster up as the reading that a lab keeps of it."""
+"""Summarizes an imported cluster as a `Reading`: the totals, sizes and facts that a lab keeps to compare later."""
 
 from __future__ import annotations
 
@@ -61,13 +61,13 @@ TOTALS_COLUMNS: dict[str, Callable[[Reading], str]] = {
     "Volumes": lambda reading: _used_of_total(reading.totals.volume_used_bytes, reading.totals.volume_bytes),
     "Pool": lambda reading: _used_of_total(reading.totals.pool_used_bytes, reading.totals.pool_bytes),
 }
-"""The table of readings, as the window, the command and notebooks show it. What isn't known is empty."""
+"""The columns of the table of readings, each with the function for its cell. An unknown value is empty."""
 
 
 def readings_of(
     cluster: Cluster, collected: str, gaps: Gaps, findings: Iterable[Finding], history: Iterable[Series]
 ) -> Readings:
-    """Return the readings of a cluster that has just been imported: this one."""
+    """Return the readings of a cluster that has just been imported, which consist of this import alone."""
     reading = _reading(cluster, collected, gaps, findings, has_loads=True)
     return Readings((reading,), collected, _daily_history(history), cluster.name, cluster.domain)
 

@@ -25,6 +25,7 @@ T = TypeVar("T")
 
 
 def _table(*rows: tuple[tuple[int | str, ...], T]) -> dict[int | str, T]:
+    """Return a lookup from rows that each have the numbers and names of a value, and its meaning."""
     return {key: meaning for keys, meaning in rows for key in keys}
 
 
@@ -142,7 +143,7 @@ DISK_KINDS = _table(
 NO_HEARTBEAT = _table(
     ((1, "disabled", 2, 12, "nocontact", 3, "error"), True),
     (
-        *((0, "unknown", "ok", 5, "okapplicationsunknown", 6, "okapplicationshealthy", 7, "okapplicationscritical"),),
+        (0, "unknown", "ok", 5, "okapplicationsunknown", 6, "okapplicationshealthy", 7, "okapplicationscritical"),
         False,
     ),
     ((8, "paused"), False),

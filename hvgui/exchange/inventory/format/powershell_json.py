@@ -30,7 +30,7 @@ MAX_BYTES = 256 * MIB
 MAX_VALUES = 5_000_000
 """JSON with more brackets and commas than this is refused before decoding, because it would exhaust memory."""
 MAX_HISTORY_VALUES = 60_000_000
-"""The same for commas in texts. A series of the history is one text, and its values need much less memory."""
+"""The limit for commas inside texts. A series of the history is one text, and its values need much less memory."""
 
 Value = None | bool | int | float | str | list["Value"] | dict[str, "Value"]
 
@@ -41,7 +41,7 @@ LONGEST_NOTE = 4_000
 _FEWEST_MEGABYTES = 16
 """The smallest plausible memory size of a VM."""
 _SURELY_MEGABYTES = 512
-"""A smaller number may be gigabytes."""
+"""From here on, a small memory size is surely in megabytes. A smaller number may be gigabytes."""
 _DATE = re.compile(r"/Date\((-?\d{1,16})(?:[+-]\d{4})?\)/")
 _SPAN = re.compile(r"(-)?(?:(\d{1,8})\.)?(\d{1,4}):(\d{1,2}):(\d{1,2})(?:\.(\d{1,9}))?")
 _DIGITS = re.compile(r"[+-]?\d{1,25}(?:\.\d{1,25})?(?:[eE][+-]?\d{1,3})?")
@@ -55,7 +55,7 @@ class InventoryError(Exception):
 
 
 def read_inventory_json(path: Path, findings: Findings, content: bytes | None = None) -> Value:
-    """Like `read_json_file`, but a file of another kind is called what it is. Raises InventoryError."""
+    """Like `read_json_file`, but the error for a file of another kind names that kind. Raises InventoryError."""
     if content is None:
         content = _read_bytes(path)
         if message := wrong_file_message(path, FileKind.INVENTORY):
@@ -83,9 +83,10 @@ def read_json_file(path: Path, findings: Findings, content: bytes | None = None)
 
 def _exceeded_limit(text: bytes) -> int:
     """Return the limit on the number of values that JSON text exceeds, or 0."""
-    marks = _count_marks(text)
-    if marks <= MAX_VALUES:
+    mark_count = _count_marks(text)
+    if mark_count <= MAX_VALUES:
         return 0
+    # Count again without what is inside strings. After splitting at quotes, every second piece is outside.
     unescaped = text.replace(b"\\\\", b"").replace(b'\\"', b"")
     outside_texts = 0
     quotes = 0
@@ -95,7 +96,7 @@ def _exceeded_limit(text: bytes) -> int:
         quotes += len(pieces) - 1
         if outside_texts > MAX_VALUES:
             return MAX_VALUES
-    if marks - outside_texts > MAX_HISTORY_VALUES:
+    if mark_count - outside_texts > MAX_HISTORY_VALUES:
         return MAX_HISTORY_VALUES
     return 0
 
@@ -105,7 +106,7 @@ def _count_marks(text: bytes) -> int:
 
 
 def _whole_if_possible(text: str) -> int | float:
-    """Some programs write every number with decimals. 3.0 is then the state 3, and 1.0 is true."""
+    """Return a whole number as an int. Some programs write 3.0 for the state 3, and 1.0 for true."""
     number = float(text)
     if number.is_integer() and abs(number) < 2**63:
         return int(number)
@@ -199,7 +200,7 @@ def _unwrapped_list(value: Value) -> Value:
 
 
 def as_scalar(value: Value) -> bool | int | float | str | None:
-    """The text or number in a value that may be wrapped: an enum from a remote session, or an object with a Name."""
+    """Return the text or number in a value that may be wrapped, like a remote enum or an object with a Name."""
     for _ in range(4):
         if isinstance(value, list):
             value = value[0] if len(value) == 1 else None
@@ -400,11 +401,11 @@ class PsObject:
         yield from objects_in(self.raw(*names), f"{self.where}.{names[0]}", self._findings)
 
     def quiet_objects(self, name: str) -> Iterator[PsObject]:
-        """Like `objects`, for a second look at them: nothing that is read from these becomes a finding."""
+        """Like `objects`, but without findings. It's for properties that have already been read once."""
         return objects_in(self.raw(name), f"{self.where}.{name}", Findings())
 
     def quietly(self) -> PsObject:
-        """Return the object for a second look: nothing that is read from it becomes a finding."""
+        """Return a view of the object that causes no findings. It's for properties that have already been read once."""
         return PsObject(self._values, self.where, Findings())
 
     def child(self, *names: str) -> PsObject:

@@ -25,7 +25,7 @@ _FLAGS = ("nodes.StatusInformation",)
 
 
 class InventoryProperty(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A row of the table. The file explains its fields."""
+    """A row of the table. The comment at the top of `properties.toml` explains its fields."""
 
     use: str = ""
     unused: str = ""
@@ -47,14 +47,14 @@ class FailedQuery(NamedTuple):
     """A query of the collector that the `where` of a problem may stand for."""
 
     pattern: str
-    """As in the table: `{node}: updates`."""
+    """The query's pattern in the table, such as `{node}: updates`."""
     names: dict[str, str]
     """The text in place of each placeholder."""
     topics: tuple[Topic, ...]
 
     @property
     def is_only_names(self) -> bool:
-        """Return whether any text would fit, so that it's only this query if the cluster has such objects."""
+        """Return whether the pattern consists of placeholders only, so that any text matches it."""
         return self.pattern in ("{node}", "{node}: {vm}")
 
 
@@ -80,17 +80,17 @@ def bad_states(entry: PsObject, path: str) -> list[str]:
     if value is None:
         return []
     if isinstance(value, str | int):
-        return list(_bad_in_plain(value, path))
-    return _bad_in(value, path)
+        return list(_cached_bad_names(value, path))
+    return _bad_names(value, path)
 
 
 @lru_cache(maxsize=1_024, typed=True)
-def _bad_in_plain(value: str | int, path: str) -> tuple[str, ...]:
-    """Thousands of objects have the same few states."""
-    return tuple(_bad_in(value, path))
+def _cached_bad_names(value: str | int, path: str) -> tuple[str, ...]:
+    """Return `_bad_names` from a cache, because thousands of objects have the same few states."""
+    return tuple(_bad_names(value, path))
 
 
-def _bad_in(value: Value, path: str) -> list[str]:
+def _bad_names(value: Value, path: str) -> list[str]:
     keywords = set[str]()
     numbers = list[int]()
     for part in as_list(value):

@@ -1,4 +1,7 @@
-"""Replaces the texts in Windows' events. A field only stays if a code belongs in its place, and it looks like one."""
+"""Anonymizes the fields of Windows' events.
+
+A field is only kept if its event has a code at that position and the text looks like one. All others are replaced.
+"""
 
 from __future__ import annotations
 
@@ -22,7 +25,7 @@ _CODE_FORMS = (
     r"restart|shutdown|power off|NT AUTHORITY\\SYSTEM",
 )
 _CODE = re.compile("|".join(_CODE_FORMS), re.IGNORECASE)
-_PLACES_OF_CODES: dict[tuple[str, int], Collection[int]] = {
+_CODE_POSITIONS: dict[tuple[str, int], Collection[int]] = {
     (EventProvider.KERNEL_GENERAL, 1): range(3),
     (EventProvider.KERNEL_GENERAL, 12): range(7),
     (EventProvider.KERNEL_GENERAL, 13): (0,),
@@ -44,6 +47,7 @@ _PLACES_OF_CODES: dict[tuple[str, int], Collection[int]] = {
     (EventProvider.WORKER, 18604): range(2, 7),
     (EventProvider.VMMS, 19100): (2, 3),
 }
+"""For each provider and event ID, the positions of the fields that hold codes."""
 _HYPER_V_PROVIDERS = (EventProvider.WORKER, EventProvider.VMMS, EventProvider.HIGH_AVAILABILITY)
 _WIN32_RESULT = re.compile(r"\b0x8007[0-9a-f]{4}\b", re.IGNORECASE)
 _MIGRATION_FAILED = 21024
@@ -61,7 +65,7 @@ _PROVIDERS = frozenset(EventProvider)
 
 
 class EventNames(NamedTuple):
-    """The replacements of the inventory or recording that has the events."""
+    """The functions that replace names, and the one that says whether a name already has a replacement."""
 
     name: Callable[[str], str]
     computer: Callable[[str], str]
@@ -70,55 +74,55 @@ class EventNames(NamedTuple):
 
 
 def anonymous_excerpt(excerpt: LogExcerpt, names: EventNames) -> LogExcerpt:
-    """Return an excerpt that tells the same with other names. Every event keeps its number of fields."""
+    """Return an excerpt with its names replaced. Every event keeps its number of fields."""
     node = names.computer(excerpt.node)
     return replace(excerpt, node=node, events=tuple(_anonymous_event(event, names) for event in excerpt.events))
 
 
 def _anonymous_event(event: WindowsEvent, names: EventNames) -> WindowsEvent:
     kind = (event.provider, event.number)
-    fields = tuple(_field(kind, place, text, names) for place, text in enumerate(event.fields))
+    fields = tuple(_field(kind, position, text, names) for position, text in enumerate(event.fields))
     if event.provider not in _PROVIDERS:
         return replace(event, provider=names.name(event.provider), fields=fields)
     return replace(event, fields=fields)
 
 
-def _field(kind: tuple[str, int], place: int, text: str, names: EventNames) -> str:
-    if place in _PLACES_OF_CODES.get(kind, ()) and _CODE.fullmatch(text):
+def _field(kind: tuple[str, int], position: int, text: str, names: EventNames) -> str:
+    if position in _CODE_POSITIONS.get(kind, ()) and _CODE.fullmatch(text):
         return text
     if kind == _LAST_ALIVE and (times := _TWO_SYSTEM_TIMES.match(text)):
         return times[0]
     if _GUID.fullmatch(text):
         return names.guid(text)
     if kind[0] == EventProvider.CLUSTER:
-        return _cluster_field(kind[1], place, text, names)
+        return _cluster_field(kind[1], position, text, names)
     if kind[0] in _HYPER_V_PROVIDERS:
-        return _hyper_v_field(kind, place, text, names)
+        return _hyper_v_field(kind, position, text, names)
     return names.name(text)
 
 
-def _hyper_v_field(kind: tuple[str, int], place: int, text: str, names: EventNames) -> str:
-    if kind[0] == EventProvider.HIGH_AVAILABILITY and place == 0:
+def _hyper_v_field(kind: tuple[str, int], position: int, text: str, names: EventNames) -> str:
+    if kind[0] == EventProvider.HIGH_AVAILABILITY and position == 0:
         return _named_after_vm(text, names)
-    if kind == (EventProvider.VMMS, _MIGRATION_FAILED) and place == 2:
+    if kind == (EventProvider.VMMS, _MIGRATION_FAILED) and position == 2:
         return names.computer(text)
     # Of the text of an error, only its code stays.
-    if place >= 2 and (code := _WIN32_RESULT.search(text)):
+    if position >= 2 and (code := _WIN32_RESULT.search(text)):
         return code[0]
     return names.name(text)
 
 
-def _cluster_field(number: int, place: int, text: str, names: EventNames) -> str:
-    if number in _WITH_VM_LIST and place == 1:
+def _cluster_field(number: int, position: int, text: str, names: EventNames) -> str:
+    if number in _WITH_VM_LIST and position == 1:
         return _vm_list(text, names)
-    if number in _ABOUT_A_NODE and place == 0 and text:
+    if number in _ABOUT_A_NODE and position == 0 and text:
         if _HOST_NAME.fullmatch(text):
             return names.computer(text)
         # An event of an unknown form must not come to name a node.
         return f"({names.name(text)})"
-    if number == _RESOURCE_FAILED and place == 0:
+    if number == _RESOURCE_FAILED and position == 0:
         return _named_after_vm(text, names)
-    if number in _MOVES and place in (1, 2):
+    if number in _MOVES and position in (1, 2):
         return names.computer(text)
     return _role(text, names)
 
@@ -150,7 +154,8 @@ def _unquoted(item: str, names: EventNames) -> str:
 
 
 def _vm_list(text: str, names: EventNames) -> str:
-    """Names and separators take turns in the pieces, and a known name may have separators itself."""
+    """Return a list of VMs with each name replaced. A known name may itself contain a separator."""
+    # The pieces alternate between names and separators, so a name is an odd number of pieces.
     pieces = _LIST_SEPARATOR.split(text)
     replaced: list[str] = []
     while pieces:

@@ -24,10 +24,10 @@ _MAX_CLOCK_OFFSET_SECONDS = 50 * 366 * 86_400
 _MAX_RECORD_ID = 2**53
 _MAX_LEVEL = 255
 _LONGEST_FIELD = 32_000
-"""One field lists all VMs of a node."""
+"""The limit is high because one field can list all VMs of a node."""
 _LOGS = {log.value.lower(): log for log in WindowsLog}
 _PROVIDERS = {provider.lower(): provider.value for provider in EventProvider}
-_OF_PATCH_NIGHTS: dict[tuple[str, int], WindowsLog] = {
+_LOGS_OF_MAINTENANCE_EVENTS: dict[tuple[str, int], WindowsLog] = {
     (EventProvider.KERNEL_GENERAL, 12): WindowsLog.SYSTEM,
     (EventProvider.KERNEL_GENERAL, 13): WindowsLog.SYSTEM,
     (EventProvider.CLUSTER, 1641): WindowsLog.CLUSTER,
@@ -52,7 +52,7 @@ class _WrittenEvent(msgspec.Struct, rename="pascal", gc=False):
 
 
 def incident_logs_of(root: PsObject, nodes: InventoryNodes) -> tuple[LogExcerpt, ...]:
-    """Return the excerpts in an inventory. For a log without one, the events in its other sections stand in."""
+    """Return the log excerpts in an inventory, supplemented with the events in its other sections."""
     names = {short_name(node.name): node.name for node in nodes.records}
     clocks_ms = {key: _clock_ahead_ms(host.quietly()) for key, host in nodes.hosts.items()}
     excerpts = []
@@ -60,20 +60,20 @@ def incident_logs_of(root: PsObject, nodes: InventoryNodes) -> tuple[LogExcerpt,
         key = short_name(entry.text("ComputerName"))
         if key in names and (excerpt := excerpt_in(entry, names[key], clocks_ms.get(key))):
             excerpts.append(excerpt)
-    places = {(excerpt.node, excerpt.log): place for place, excerpt in enumerate(excerpts)}
-    strays: defaultdict[tuple[str, WindowsLog], list[WindowsEvent]] = defaultdict(list)
+    index_by_log = {(excerpt.node, excerpt.log): place for place, excerpt in enumerate(excerpts)}
+    other_events: defaultdict[tuple[str, WindowsLog], list[WindowsEvent]] = defaultdict(list)
     for key, log, event in _events_of_other_sections(root):
         if key not in names:
             continue
-        if (names[key], log) not in places or event.provider == EventProvider.STORAGE:
-            strays[key, log].append(event)
-    for (key, log), events in strays.items():
+        if (names[key], log) not in index_by_log or event.provider == EventProvider.STORAGE:
+            other_events[key, log].append(event)
+    for (key, log), events in other_events.items():
         events.sort(key=lambda event: event.time_ms)
-        place = places.get((names[key], log))
-        if place is not None:
-            excerpts[place] = _with_events(excerpts[place], events)
+        index = index_by_log.get((names[key], log))
+        if index is not None:
+            excerpts[index] = _with_events(excerpts[index], events)
             continue
-        # Those sections have only a few of the numbers, so they cover no time.
+        # Those sections only have a few kinds of events, so the excerpt doesn't claim to cover any time.
         end_ms = _time_ms(root.quietly().moment("collected")) or events[-1].time_ms
         excerpts.append(LogExcerpt(names[key], log, end_ms, end_ms, tuple(events), clocks_ms.get(key)))
     return joined_excerpts(excerpts)
@@ -96,7 +96,7 @@ def excerpt_in(entry: PsObject, node: str, clock_ahead_ms: int | None = None) ->
     listed = as_list(entry.raw("Events"))
     events = sorted(_events_in(listed), key=lambda event: (event.time_ms, event.record_id))
     from_ms = _time_ms(entry.moment("CompleteFrom"))
-    # An event that can't be read may have been any, at any time.
+    # If an event can't be read, no part of the time is known to be complete.
     if from_ms is None or len(events) < len(listed) or not entry.has("Events"):
         from_ms = until_ms
     if entry.has("ClockOffsetSeconds"):
@@ -175,7 +175,7 @@ def _events_of_other_sections(root: PsObject) -> Iterator[tuple[str, WindowsLog,
     """Yield what was collected for patch nights and for Health, each with the key of its node."""
     for entry in root.quiet_objects("maintenanceEvents"):
         event = _event_in(entry)
-        if event is not None and (log := _OF_PATCH_NIGHTS.get((event.provider, event.number))):
+        if event is not None and (log := _LOGS_OF_MAINTENANCE_EVENTS.get((event.provider, event.number))):
             yield short_name(entry.text("MachineName")), log, event
     for errors in root.quiet_objects("errorLogs"):
         key = short_name(errors.text("ComputerName"))
@@ -194,7 +194,7 @@ def _events_of_other_sections(root: PsObject) -> Iterator[tuple[str, WindowsLog,
 
 
 def _provider(name: str) -> str:
-    """Windows ignores the case of these names, and some releases write USER32."""
+    """Return a provider's name in its usual spelling. Windows ignores the case, and some releases write USER32."""
     return _PROVIDERS.get(name.lower()) or clean_text(name)
 
 
@@ -203,7 +203,7 @@ def _fields(*values: Value) -> tuple[str, ...]:
 
 
 def _field(value: Value) -> str:
-    """Line breaks stay, because they may be all that separates the names in a list."""
+    """Return a field as clean text. Line breaks stay, because they may separate the names in a list."""
     if isinstance(value, str) and "\n" in value:
         lines = value[:_LONGEST_FIELD].strip().splitlines()
         return "\n".join(clean_text(line, _LONGEST_FIELD) for line in lines)

@@ -42,11 +42,11 @@ from hvgui.exchange.inventory.history.measurements import (
 OLD_MEANING = "written by hvgui from a simulated cluster"
 """The `collector` of inventories in which CPUUsage is a share of the VM's own processors: those of hvgui up to 0.3."""
 DISAGREEMENT = 0.05
-"""The share of a host's processors by which its total may differ from that of its VMs: it has work of its own."""
+"""By this share of its processors, a host's load may differ from the sum of its VMs, since it has work of its own."""
 _LEAST_CPU = 0.001
 _LEAST_DEMAND = 0.05
 _LEAST_IOPS = 0.1
-"""No guest is entirely idle. A disk load of 0 stands for one that isn't known."""
+"""The floors of the loads, because no guest is entirely idle. A disk load of 0 means unknown."""
 _IMPOSSIBLE_PERCENT = 125.0
 """The VMs of a host can't use this much of it, even if they were asked one after the other."""
 _SMALLEST_IO_BYTES = 512.0
@@ -61,7 +61,7 @@ _NOT_MEASURED = Origin(Source.ASSUMED, "none, because it wasn't measured")
 _SCALED = Origin(Source.ESTIMATED, "scaled to the measured total of the hosts")
 
 
-class _Level(NamedTuple):
+class _SourcedLoad(NamedTuple):
     """A load with its origin: one value, or one for each hour of the week."""
 
     values: Values
@@ -80,7 +80,7 @@ class _Level(NamedTuple):
 
 
 def _in_three_digits(values: Values) -> Values:
-    """Return values that aren't negative with three significant digits. Powers of ten are exact, their inverses not."""
+    """Round non-negative values to three significant digits. Only whole powers of ten are used, as they are exact."""
     decimals = 2 - np.floor(np.log10(np.maximum(values, 1e-20)))
     up = 10.0 ** np.maximum(decimals, 0)
     down = 10.0 ** np.maximum(-decimals, 0)
@@ -88,16 +88,16 @@ def _in_three_digits(values: Values) -> Values:
     return rounded
 
 
-def _steady(value: float, origin: Origin) -> _Level:
-    return _Level(np.array([value], dtype=np.float64), origin)
+def _steady(value: float, origin: Origin) -> _SourcedLoad:
+    return _SourcedLoad(np.array([value], dtype=np.float64), origin)
 
 
-def _weekly(week: Week, factor: float | Values) -> _Level:
+def _weekly(week: Week, factor: float | Values) -> _SourcedLoad:
     days = max(1, round(week.measured_hours / 24))
     full_week = RECORDED_WEEK if week.is_recorded else MEASURED_WEEK
     source = "in the recording" if week.is_recorded else "of history"
     how = full_week.how if days == 7 else f"{days} of 7 days {source}; the others repeat them"
-    return _Level(week.values * factor, Origin(Source.MEASURED, how))
+    return _SourcedLoad(week.values * factor, Origin(Source.MEASURED, how))
 
 
 def _sampled(seconds: float | None) -> Origin:
@@ -113,8 +113,8 @@ def with_loads(
     """Return the cluster with the loads of its VMs. `listed`: what Get-VM gave for each VM that a node reported."""
     has_old_meaning = root.text("collector") == OLD_MEANING
     nothing = PsObject({}, "vms", findings)
-    guests = [_Guest(vm, listed.get(vm.id, nothing), record.nodes[vm.owner], measured) for vm in record.vms]
-    running: dict[NodeId, list[_Guest]] = {node.id: [] for node in record.nodes}
+    guests = [_GuestLoads(vm, listed.get(vm.id, nothing), record.nodes[vm.owner], measured) for vm in record.vms]
+    running: dict[NodeId, list[_GuestLoads]] = {node.id: [] for node in record.nodes}
     for guest in guests:
         if guest.vm.is_running:
             running[guest.vm.owner].append(guest)
@@ -122,10 +122,10 @@ def with_loads(
         is_own_share = has_old_meaning or _exceed_their_host(node, running[node.id], findings)
         for guest in running[node.id]:
             guest.cpu = guest.cpu_at_reading(is_own_share=is_own_share)
-        _match_sample(node, running[node.id], measured, findings)
+        _scale_to_sample(node, running[node.id], measured, findings)
     for guest in guests:
         guest.cpu = guest.cpu_of_week() or guest.cpu
-    _match_history(record.nodes, running, measured, findings)
+    _scale_to_history(record.nodes, running, measured, findings)
     loaded = replace(record, vms=tuple(guest.with_load(findings) for guest in guests))
     _report_sources(loaded, findings)
     return loaded
@@ -143,14 +143,14 @@ def weekly_demand(vm: VirtualMachine, measured: Measurements) -> Week | None:
     return replace(pressure, values=pressure.values * bytes_per_unit)
 
 
-class _Guest:
+class _GuestLoads:
     """What an inventory knows about the load of one VM."""
 
     def __init__(self, vm: VirtualMachine, listed: PsObject, node: Node, measured: Measurements) -> None:
         self.vm = vm
         self.listed = listed
         self._measured = measured
-        self._own_per_host_percent = node.processor.logical / vm.vcpus / 100.0
+        self._vm_share_per_host_percent = node.processor.logical / vm.vcpus / 100.0
         sample = measured.sample_of_vm(vm.guid) if vm.is_running else None
         counters, sample_seconds = sample or (None, None)
         self._sample: PsObject | None = counters
@@ -163,13 +163,13 @@ class _Guest:
     def _week(self, series: str) -> Week | None:
         return self._measured.week(series, self.vm.guid)
 
-    def _written_cpu(self) -> _Level | None:
+    def _written_cpu(self) -> _SourcedLoad | None:
         percent = amount(self.listed, "CpuPercent")
         if percent is None:
             return None
         return _steady(min(1.0, percent / 100.0), Origin(Source.READ))
 
-    def cpu_at_reading(self, *, is_own_share: bool) -> _Level:
+    def cpu_at_reading(self, *, is_own_share: bool) -> _SourcedLoad:
         """Return how busy the VM's processors were while the cluster was read."""
         percent = self._counter("CpuPercent")
         usage = amount(self.listed, "CPUUsage")
@@ -180,18 +180,18 @@ class _Guest:
         if is_own_share:
             return _steady(min(1.0, max(1.0, usage) / 100.0), _INSTANT)
         if usage:
-            return _steady(min(1.0, usage * self._own_per_host_percent), _INSTANT)
-        # On a large host one step is much of a small VM, and most VMs are below it without being half as busy.
-        return _steady(min(USUAL_CPU, 0.5 * self._own_per_host_percent), _BELOW_ONE_STEP)
+            return _steady(min(1.0, usage * self._vm_share_per_host_percent), _INSTANT)
+        # 0 means below 1 % of the host. On a large host, even half of that would overstate a small VM's load.
+        return _steady(min(USUAL_CPU, 0.5 * self._vm_share_per_host_percent), _BELOW_ONE_STEP)
 
-    def cpu_of_week(self) -> _Level | None:
+    def cpu_of_week(self) -> _SourcedLoad | None:
         """Return how busy its processors usually are, if the history says so."""
-        of_host = self._week("VM.Cpu.Usage")
-        week = fuller_week(of_host, self._week(OWN_CPU_SERIES))
+        host_share_week = self._week("VM.Cpu.Usage")
+        week = fuller_week(host_share_week, self._week(OWN_CPU_SERIES))
         if week is None:
             return None
-        level = _weekly(week, self._own_per_host_percent if week is of_host else 0.01)
-        return _Level(np.minimum(level.values, 1.0), level.origin)
+        level = _weekly(week, self._vm_share_per_host_percent if week is host_share_week else 0.01)
+        return _SourcedLoad(np.minimum(level.values, 1.0), level.origin)
 
     def with_load(self, findings: Findings) -> VirtualMachine:
         """Return the VM with all its loads, and with the writes to its memory that follow from them."""
@@ -210,7 +210,7 @@ class _Guest:
         # With Dynamic Memory, the demand can be many times the startup memory that the curve is a share of.
         settings = vm.memory.settings
         share = demand.values / settings.startup_bytes
-        wanted = _Level(share if settings.dynamic else np.minimum(share, 1.0), demand.origin)
+        wanted = _SourcedLoad(share if settings.dynamic else np.minimum(share, 1.0), demand.origin)
         load = Load(
             self.cpu.curve(CPU_NOISE, _LEAST_CPU),
             # Noise would make Dynamic Memory work every second of the days until a maintenance window.
@@ -223,7 +223,7 @@ class _Guest:
         memory = replace(vm.memory, regions=assumed_regions(known), cold_zero_share=assumed_cold_zero_share(known))
         return replace(vm, load=self._with_disk_operations(load), memory=memory)
 
-    def _demand_bytes(self) -> _Level:
+    def _demand_bytes(self) -> _SourcedLoad:
         """Return the memory that the guest wants. Windows gives 0 if the guest doesn't tell it."""
         vm = self.vm
         settings = vm.memory.settings
@@ -234,7 +234,7 @@ class _Guest:
         without_buffer = 100.0 / (100.0 + settings.buffer_percent)
         from_assigned = Origin(Source.ESTIMATED, "its assigned memory without the buffer")
         if settings.dynamic and assigned is not None and assigned.values.any():
-            return _Level(assigned.values * without_buffer, from_assigned)
+            return _SourcedLoad(assigned.values * without_buffer, from_assigned)
         if demand := self._counter("MemoryDemand"):
             return _steady(demand, self._sampled)
         if demand := self.listed.memory("MemoryDemand"):
@@ -247,7 +247,7 @@ class _Guest:
         values = [value for value in map(self._counter, counters) if value is not None]
         return sum(values) if values else None
 
-    def _measured_or_none(self, series: str, factor: float, *counters: str) -> _Level:
+    def _measured_or_none(self, series: str, factor: float, *counters: str) -> _SourcedLoad:
         week = self._week(series)
         total = self._sum(*counters)
         if week is not None:
@@ -256,10 +256,10 @@ class _Guest:
             return _steady(0.0, _NOT_MEASURED)
         return _steady(total, self._sampled)
 
-    def _iops(self) -> _Level:
+    def _iops(self) -> _SourcedLoad:
         return self._measured_or_none("VHD.IOPS.Total", 1.0, "ReadIops", "WriteIops", "TotalIops")
 
-    def _network(self) -> _Level:
+    def _network(self) -> _SourcedLoad:
         return self._measured_or_none("VMNetworkAdapter.Bandwidth.Total", 1.0 / 8.0, "NetworkBytesPerSecond")
 
     def _with_disk_operations(self, load: Load) -> Load:
@@ -279,7 +279,7 @@ class _Guest:
         return load
 
 
-def _exceed_their_host(node: Node, guests: Sequence[_Guest], findings: Findings) -> bool:
+def _exceed_their_host(node: Node, guests: Sequence[_GuestLoads], findings: Findings) -> bool:
     """Return whether CPUUsage can't be a share of the host, as in a file that was written by hand."""
     total = sum(amount(guest.listed, "CPUUsage") or 0.0 for guest in guests if not guest.listed.has("CpuPercent"))
     if total > _IMPOSSIBLE_PERCENT:
@@ -291,7 +291,7 @@ def _exceed_their_host(node: Node, guests: Sequence[_Guest], findings: Findings)
     return total > _IMPOSSIBLE_PERCENT
 
 
-def _match_sample(node: Node, guests: Sequence[_Guest], measured: Measurements, findings: Findings) -> None:
+def _scale_to_sample(node: Node, guests: Sequence[_GuestLoads], measured: Measurements, findings: Findings) -> None:
     """Scale the processor loads of a node's VMs to the node's sample, if they disagree with it."""
     sample = measured.sample_of_node(node.name)
     percent = None if sample is None else amount(sample, "CpuPercent")
@@ -301,12 +301,12 @@ def _match_sample(node: Node, guests: Sequence[_Guest], measured: Measurements, 
     vms_share = _busy_processors(guests).item() / node.processor.logical
     # A VM with history doesn't keep the load that it had during the sample.
     if abs(host - vms_share) > DISAGREEMENT and any(guest.cpu_of_week() is None for guest in guests):
-        _scale(guests, np.array([host * node.processor.logical]))
+        _scale_cpu_loads(guests, np.array([host * node.processor.logical]))
         findings.note(node.name, _disagreement("The host was", host, "its VMs", vms_share))
 
 
-def _match_history(
-    nodes: Sequence[Node], running: Mapping[NodeId, Sequence[_Guest]], measured: Measurements, findings: Findings
+def _scale_to_history(
+    nodes: Sequence[Node], running: Mapping[NodeId, Sequence[_GuestLoads]], measured: Measurements, findings: Findings
 ) -> None:
     """Scale the processor loads of all VMs to the history of the nodes, if they disagree with it.
 
@@ -322,7 +322,7 @@ def _match_history(
     vms_share = np.resize(_busy_processors(guests), WEEK_HOURS) / logical
     differs = np.abs(hosts - vms_share) > DISAGREEMENT
     if differs.any():
-        _scale(guests, np.where(differs, hosts, vms_share) * logical)
+        _scale_cpu_loads(guests, np.where(differs, hosts, vms_share) * logical)
         worst = np.abs(hosts - vms_share).argmax()
         hours = f"In {differs.sum()} of the week's {WEEK_HOURS} hours, the history of the hosts differs from the VMs'."
         findings.note(
@@ -337,19 +337,19 @@ def _disagreement(subject: str, host: float, vms: str, vms_share: float) -> str:
     )
 
 
-def _busy_processors(guests: Sequence[_Guest]) -> Values:
+def _busy_processors(guests: Sequence[_GuestLoads]) -> Values:
     """Return how many logical processors the VMs use together."""
     return sum((guest.cpu.values * guest.vm.vcpus for guest in guests), np.zeros(1))
 
 
-def _scale(guests: Sequence[_Guest], processors: Values) -> None:
+def _scale_cpu_loads(guests: Sequence[_GuestLoads], processors: Values) -> None:
     """Scale the loads so that they add up to this many processors. What one VM can't take goes to the others."""
     vcpus = np.array([[guest.vm.vcpus] for guest in guests], dtype=np.float64)
     loads = np.maximum([np.resize(guest.cpu.values, len(processors)) for guest in guests], _LEAST_CPU)
     for _ in range(_SCALING_ROUNDS):
         loads = np.minimum(loads * processors / np.maximum((loads * vcpus).sum(axis=0), _LEAST_CPU), 1.0)
     for guest, values in zip(guests, loads, strict=True):
-        guest.cpu = _Level(values, _SCALED)
+        guest.cpu = _SourcedLoad(values, _SCALED)
 
 
 def _report_sources(record: ClusterRecord, findings: Findings) -> None:

@@ -21,7 +21,7 @@ Values = NDArray[np.float64]
 MAX_SERIES_VALUES = 10_000
 """Windows keeps at most 840 values of a series."""
 MIN_HOURS = 20
-"""A shorter history doesn't show a day."""
+"""The hours that a series needs to give a usual week. Fewer don't show a whole day."""
 OWN_CPU_SERIES = "VM.Cpu.OwnUsage"
 """Only recordings have it: a VM's usage in percent of its own processors, whichever node it was on."""
 _DAY_HOURS = 24
@@ -29,7 +29,7 @@ _MAX_VALUE = 2.0**60
 _MAX_STEP_SECONDS = 31 * 86_400
 _MAX_OFFSET_MINUTES = 16 * 60
 _YEARS = range(1970, 9000)
-"""Dates to which a lab can add its own time."""
+"""The accepted years. They leave room for a lab to add its own time."""
 
 
 class Series(msgspec.Struct, frozen=True, eq=False):

@@ -20,7 +20,7 @@ MIGRATION_ENDS = (20415, 20417, 20418)
 _WITH_BLACKOUT = (20415, 20417)
 _SHORTEST_SECONDS = 0.5
 _LONGEST_SECONDS = 6 * 3600.0
-"""Outside of these, the two events don't belong together, or the clocks of two nodes differ."""
+"""The plausible durations. Otherwise, the two events don't belong together, or the nodes' clocks differ."""
 _YEARS = range(2000, 3000)
 _CLOCK_AHEAD = timedelta(days=1)
 
@@ -48,7 +48,7 @@ class _Event(NamedTuple):
     vm_guid: str
     node: NodeId | None
     properties: list[str]
-    """Without the first one, which is the VM's name and could look like a node's name or an ID."""
+    """The event's properties after the first, which is the VM's name and could look like a node's name or an ID."""
 
 
 def logged_time(entry: PsObject, name: str, collected: datetime | None) -> datetime | None:

@@ -1,5 +1,7 @@
-"""The events of an inventory that tell of patch nights, sorted by what they mean. Only numbers and properties count,
-because messages are translated."""
+"""Indexes the events in an inventory that show past patch nights, by node and meaning.
+
+Only event numbers and properties are used, because Windows translates the messages.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +20,7 @@ SYSTEM_LOG = "System"
 SETUP_LOG = "Setup"
 MIGRATION_LOG = "Microsoft-Windows-Hyper-V-VMMS-Admin"
 _MAX_MIGRATION_EVENTS = 1000
-"""The collector reads no more of a node, so what came before those is unknown."""
+"""The collector's limit for each node. If it's reached, the time before those events is unknown."""
 _MAX_OFFSET_MINUTES = 16 * 60
 
 
@@ -85,7 +87,7 @@ class LoggedMove(NamedTuple):
 
 
 class NightLogs:
-    """Moments are seconds since 1970 in UTC, and nodes are the names that the inventory has for them."""
+    """The maintenance events of all nodes. Times are seconds since 1970 in UTC, and nodes go by their names."""
 
     def __init__(self, root: PsObject, nodes: InventoryNodes, collected: datetime | None) -> None:
         self._nodes = nodes
@@ -98,7 +100,7 @@ class NightLogs:
         self._offsets: dict[float, float] = {}
         self._oldest: dict[tuple[str, str], float] = {}
         self.role_moves: list[LoggedMove] = []
-        """The log only has their starts."""
+        """The moves in the cluster's log, which only has their starts."""
         for event in root.objects("maintenanceEvents"):
             self._add_event(event)
         self.role_moves.sort()
@@ -107,10 +109,10 @@ class NightLogs:
                 self._oldest[self._name(log.text("MachineName")), log.text("LogName").lower()] = oldest
         self._note_cut_migration_logs(root)
         self.migrations = sorted(self._migrations(root))
-        """Also those of VMs that no longer exist."""
+        """The live migrations in Hyper-V's log, including those of VMs that no longer exist."""
 
     def times(self, node: str, *kinds: Happening, start: float = -inf, end: float = inf) -> list[float]:
-        """Return when these things happened to a node between two moments, in order. No node: to the cluster."""
+        """Return the sorted times of these events on a node in a span. An empty `node` means the cluster."""
         return sorted(time for kind in kinds for time in self._times.get((node, kind), ()) if start <= time <= end)
 
     def begins(self, node: str, log: str) -> float | None:

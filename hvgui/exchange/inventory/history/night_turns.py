@@ -1,4 +1,4 @@
-"""Finds the turns of nodes in the event logs: each restart, with the drain before it and the return of the VMs.
+"""Finds each node's turn in a patch night in the event logs: its drain, its restart, and the return of its VMs.
 
 =========  ==================================================  ===================================================
 Step       With Cluster-Aware Updating                         Without
@@ -34,7 +34,7 @@ _SECOND_RESTART_SECONDS = 2 * _HOUR
 _LONGEST_CAU_TURN_SECONDS = 12 * _HOUR
 _GAP_IN_DRAIN_SECONDS = 10 * _MINUTE
 _SIGN_OF_LIFE_SECONDS = 20 * _MINUTE
-"""What a node does this soon after its start shows when it was ready. Later, somebody was having a coffee."""
+"""Activity this soon after a start shows when the node was ready. Later activity may have waited for a person."""
 _STAGED_SECONDS = 24 * _HOUR
 """Updates that were installed this long before a restart were waiting for it."""
 _CLOCKS_DIFFER_SECONDS = 2 * _MINUTE
@@ -66,7 +66,7 @@ class LoggedTurn:
 
     @property
     def down(self) -> float:
-        """Return when the work on it ended with a restart, or without one."""
+        """Return when the node went down for its first restart. Without a restart, that is when it was back."""
         return self.restarts[0][0] if self.restarts else self.up
 
     @property
@@ -109,17 +109,25 @@ def turns_of(logs: NightLogs, history: Sequence[Series], *, has_pool: bool) -> l
     """Return the turns with their steps, in the order of their restarts."""
     bare_turns = (turn for node in logs.nodes for turn in _bare_turns(logs, node))
     turns = _joined(sorted(bare_turns, key=lambda turn: turn.down))
+
+    # Find the moves of each drain and return. Hyper-V's log is preferred, because it has their durations.
     for number, turn in enumerate(turns):
         earlier = [other for other in turns[max(0, number - len(logs.nodes)) : number] if other.up <= turn.down]
         since = max(((turn.paused or turn.down) - LONGEST_STEP_SECONDS, *(other.up for other in earlier)))
-        taken = {move for other in earlier if other.up >= since - LONGEST_STEP_SECONDS for move in other.returned}
+        earlier_returns = {
+            move for other in earlier if other.up >= since - LONGEST_STEP_SECONDS for move in other.returned
+        }
         for moves in (logs.migrations, logs.role_moves):
             away = [move for move in _between(moves, since, turn.down) if move.source == turn.node]
-            if drained := _largest_run([move for move in away if move not in taken and not _echoes(move, taken)]):
+            if drained := _largest_run(
+                [move for move in away if move not in earlier_returns and not _is_duplicate(move, earlier_returns)]
+            ):
                 following = next((other for other in turns[number + 1 :] if other.down > turn.up), None)
                 turn.drained = drained
                 turn.returned = _returned(turn, drained, moves, following)
                 break
+
+    # The return of a node is bounded by the first step of the next one, so all of those have to be known first.
     for turn in turns:
         _add_steps(turn, logs, has_pool=has_pool)
     history = [series for series in history if series.name in RESYNC_SERIES]
@@ -130,8 +138,9 @@ def turns_of(logs: NightLogs, history: Sequence[Series], *, has_pool: bool) -> l
 
 
 def _bare_turns(logs: NightLogs, node: str) -> Iterator[LoggedTurn]:
-    restarts = _pairs(logs, node, Happening.SHUT_DOWN, Happening.STARTED)
-    cau_restarts = _pairs(logs, node, Happening.RESTARTING, Happening.RESTARTED)
+    """Yield a node's turns without their steps: one for each pause by Cluster-Aware Updating or other restart."""
+    restarts = _spans_between(logs, node, Happening.SHUT_DOWN, Happening.STARTED)
+    cau_restarts = _spans_between(logs, node, Happening.RESTARTING, Happening.RESTARTED)
     for paused, following in pairwise((*logs.times(node, Happening.PAUSED), inf)):
         limit = min(following, paused + _LONGEST_CAU_TURN_SECONDS)
         resumed = next(iter(logs.times(node, Happening.RESUMED, start=paused, end=limit)), None)
@@ -142,7 +151,8 @@ def _bare_turns(logs: NightLogs, node: str) -> Iterator[LoggedTurn]:
     yield from (LoggedTurn(node, [span]) for span in restarts)
 
 
-def _pairs(logs: NightLogs, node: str, begins: Happening, ends: Happening) -> list[Span]:
+def _spans_between(logs: NightLogs, node: str, begins: Happening, ends: Happening) -> list[Span]:
+    """Return the span from each event `begins` to the first event `ends` after it."""
     spans = []
     for start, following in pairwise((*logs.times(node, begins), inf)):
         if later := logs.times(node, ends, start=start, end=min(following, start + LONGEST_STEP_SECONDS)):
@@ -169,8 +179,8 @@ def _between(moves: Sequence[LoggedMove], start: float, end: float) -> Sequence[
     return moves[first:last]
 
 
-def _echoes(move: LoggedMove, taken: set[LoggedMove]) -> bool:
-    """Return whether the cluster's log tells of a move back that Hyper-V's log has too."""
+def _is_duplicate(move: LoggedMove, taken: set[LoggedMove]) -> bool:
+    """Return whether a move in the cluster's log duplicates one of these, which Hyper-V's log has."""
     if move.start != move.end:
         return False  # Only the cluster's moves have no duration.
     return any(
@@ -213,31 +223,35 @@ def _add_steps(turn: LoggedTurn, logs: NightLogs, *, has_pool: bool) -> None:
     node = turn.node
     down = turn.down
     # Updates that an earlier restart has completed don't make this one part of a patch night.
-    done = max(logs.times(node, Happening.STARTED, end=down), default=-inf) + _SIGN_OF_LIFE_SECONDS
-    _note_updates(turn, logs, max(min(done, down), down - _STAGED_SECONDS))
-    begun = logs.times(node, Happening.UPDATE_BEGAN, start=max(done, down - _STAGED_SECONDS), end=down)
-    ready = turn.paused
+    earlier_updates_end = max(logs.times(node, Happening.STARTED, end=down), default=-inf) + _SIGN_OF_LIFE_SECONDS
+    _note_updates(turn, logs, max(min(earlier_updates_end, down), down - _STAGED_SECONDS))
+    update_starts = logs.times(
+        node, Happening.UPDATE_BEGAN, start=max(earlier_updates_end, down - _STAGED_SECONDS), end=down
+    )
+    install_start = turn.paused
     if turn.drained:
         first = turn.drained[0].start
         last = min(down, max(move.end for move in turn.drained))
-        ready = max(last, turn.paused or last)
-        turn.was_staged = bool(begun) and begun[-1] < first and turn.paused is None
+        install_start = max(last, turn.paused or last)
+        turn.was_staged = bool(update_starts) and update_starts[-1] < first and turn.paused is None
         oldest = logs.begins(node, MIGRATION_LOG)
         is_cut = oldest is not None and first - _GAP_IN_DRAIN_SECONDS < oldest <= first
         if is_cut:
             turn.unknown.append(NightStep.DRAIN)
         else:
-            turn.add(NightStep.DRAIN, min(first, turn.paused or first), ready)
+            turn.add(NightStep.DRAIN, min(first, turn.paused or first), install_start)
     else:
         oldest = logs.begins(node, MIGRATION_LOG)
         if oldest is None or oldest > down - LONGEST_STEP_SECONDS:
             turn.unknown += (NightStep.DRAIN, NightStep.MOVE_BACK)
-        ready = ready or next((time for time in begun if time >= down - LONGEST_STEP_SECONDS), None)
+        install_start = install_start or next(
+            (time for time in update_starts if time >= down - LONGEST_STEP_SECONDS), None
+        )
     is_over = bool(turn.restarts) or turn.resumed is not None
-    if ready is None or not is_over:
+    if install_start is None or not is_over:
         turn.unknown.append(NightStep.INSTALL)
     else:
-        turn.add(NightStep.INSTALL, ready, down)
+        turn.add(NightStep.INSTALL, install_start, down)
     if not turn.restarts:
         turn.unknown.append(NightStep.RESTART)
     for (start, end), later in zip(turn.restarts, (*turn.restarts[1:], None), strict=False):
@@ -245,7 +259,7 @@ def _add_steps(turn: LoggedTurn, logs: NightLogs, *, has_pool: bool) -> None:
             turn.add(NightStep.RESTART, start, end)
             turn.add(NightStep.INSTALL, end, later[0])
         else:
-            turn.add(NightStep.RESTART, start, _ready_again(turn, logs, has_pool=has_pool))
+            turn.add(NightStep.RESTART, start, _ready_time(turn, logs, has_pool=has_pool))
 
 
 def _note_updates(turn: LoggedTurn, logs: NightLogs, since: float) -> None:
@@ -257,14 +271,16 @@ def _note_updates(turn: LoggedTurn, logs: NightLogs, since: float) -> None:
     later = logs.times(node, Happening.UPDATE_INSTALLED, start=down, end=turn.up + _SIGN_OF_LIFE_SECONDS)
     ends_later = bool(later) and not logs.times(node, Happening.UPDATE_BEGAN, start=down, end=later[0])
     started = max(logs.times(node, Happening.STARTED, end=down), default=-inf)
-    is_asked = logs.times(node, Happening.UPDATE_NEEDS_RESTART, start=max(started, down - _STAGED_SECONDS), end=down)
-    is_open = max(begun, default=-inf) > max(ended, default=-inf)
-    turn.has_updates = turn.paused is not None or bool(is_asked) or is_open or ends_later
+    restart_requests = logs.times(
+        node, Happening.UPDATE_NEEDS_RESTART, start=max(started, down - _STAGED_SECONDS), end=down
+    )
+    is_still_installing = max(begun, default=-inf) > max(ended, default=-inf)
+    turn.has_updates = turn.paused is not None or bool(restart_requests) or is_still_installing or ends_later
     setup_begins = logs.begins(node, SETUP_LOG)
     turn.may_have_updates = bool(ended) and (setup_begins is None or setup_begins > since)
 
 
-def _ready_again(turn: LoggedTurn, logs: NightLogs, *, has_pool: bool) -> float:
+def _ready_time(turn: LoggedTurn, logs: NightLogs, *, has_pool: bool) -> float:
     """Return when a node was back in the cluster. After Windows has started, it still finishes its updates."""
     if turn.resumed is not None:
         return turn.up
@@ -279,29 +295,31 @@ def _ready_again(turn: LoggedTurn, logs: NightLogs, *, has_pool: bool) -> float:
 
 def _add_return(turn: LoggedTurn, following: LoggedTurn | None, history: Sequence[Series], *, has_pool: bool) -> None:
     """Add the repair and the move back. A repair that goes on while VMs move back counts from when they are done."""
-    back = turn.end
-    repaired = None
+    back_time = turn.end
+    repair_end = None
     if has_pool and (turn.restarts or turn.resumed):
         # Depending on the release, its drives leave the pool with the drain or with the shutdown.
-        left = {start for _, start, _ in turn.steps if start <= turn.down}
-        turn.resync = resync_of(history, turn.node, sorted(left or {turn.start}), back)
+        possible_leave_times = {start for _, start, _ in turn.steps if start <= turn.down}
+        turn.resync = resync_of(history, turn.node, sorted(possible_leave_times or {turn.start}), back_time)
     if turn.resync is not None:
-        repaired = back + turn.resync.seconds
+        repair_end = back_time + turn.resync.seconds
     # Cluster-Aware Updating goes on as soon as the pool is healthy.
-    is_followed = following is not None and bool(following.steps) and 0 <= following.start - back < LONGEST_STEP_SECONDS
+    is_followed = (
+        following is not None and bool(following.steps) and 0 <= following.start - back_time < LONGEST_STEP_SECONDS
+    )
     if following is not None and is_followed and NightStep.DRAIN not in following.unknown:
-        if repaired is not None:
-            repaired = min(repaired, following.start)
+        if repair_end is not None:
+            repair_end = min(repair_end, following.start)
         elif has_pool and turn.resumed is not None and following.paused is not None:
-            repaired = following.start
-    if has_pool and repaired is None:
+            repair_end = following.start
+    if has_pool and repair_end is None:
         turn.unknown.append(NightStep.REPAIR)
     if turn.returned:
         first = turn.returned[0].start
         last = max(move.end for move in turn.returned)
-        turn.repaired_first = repaired is not None and first - back > (repaired - back) / 2
-        if repaired is not None and turn.repaired_first:
-            turn.add(NightStep.REPAIR, back, min(repaired, first))
+        turn.repaired_first = repair_end is not None and first - back_time > (repair_end - back_time) / 2
+        if repair_end is not None and turn.repaired_first:
+            turn.add(NightStep.REPAIR, back_time, min(repair_end, first))
         turn.add(NightStep.MOVE_BACK, first, last)
-    if repaired is not None and not (turn.returned and turn.repaired_first):
-        turn.add(NightStep.REPAIR, back, repaired)
+    if repair_end is not None and not (turn.returned and turn.repaired_first):
+        turn.add(NightStep.REPAIR, back_time, repair_end)

@@ -38,8 +38,10 @@ def past_migrations_of(
         if as_list(root.raw("migrationEvents")):
             findings.note("migrations", "The event logs contain no complete live migration of a VM that still exists.")
         return PastMigrations()
-    crowds = zip(logged, _at_once(logged), strict=True)
-    return PastMigrations(tuple(_migration(past, by_guid[past.vm_guid], at_once, measured) for past, at_once in crowds))
+    with_concurrency = zip(logged, _at_once(logged), strict=True)
+    return PastMigrations(
+        tuple(_migration(past, by_guid[past.vm_guid], at_once, measured) for past, at_once in with_concurrency)
+    )
 
 
 def _migration(logged: MigrationEvent, vm: VirtualMachine, at_once: float, measured: Measurements) -> PastMigration:
@@ -68,9 +70,9 @@ def _memory_bytes(vm: VirtualMachine, time: datetime, measured: Measurements) ->
 
 
 def _at_once(logged: Sequence[MigrationEvent]) -> list[float]:
-    """Return for each migration how many left its source meanwhile, on average."""
+    """Return for each migration the average number of migrations that left its source meanwhile, itself included."""
     starts, ends = np.array([(past.start.timestamp(), past.end.timestamp()) for past in logged]).T
     sources = np.array([-1 if past.source is None else past.source for past in logged])
     overlaps = np.maximum(np.minimum.outer(ends, ends) - np.maximum.outer(starts, starts), 0.0)
     together = (overlaps * np.equal.outer(sources, sources)).sum(axis=1) / (ends - starts)
-    return [round(crowd, 2) for crowd in together.tolist()]
+    return [round(count, 2) for count in together.tolist()]

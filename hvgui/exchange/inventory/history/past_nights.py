@@ -1,6 +1,7 @@
-"""Puts the turns of nodes together as patch nights, and says in sentences what is odd or missing.
+"""Groups the turns of nodes into patch nights, and describes what is unusual or missing in each.
 
-A night needs an update that needed the restart. A crash, or a restart for another reason, is never one.
+Turns without a long break form an *evening*. Evenings on nearby days that patch different nodes form a *round*, which
+counts as one night. A night needs an update that required a restart, so crashes and other restarts don't count.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ _NEXT_EVENING_SECONDS = 3 * 86_400.0
 """Other nodes that follow within this time belong to the same round of updates."""
 _JUST_NOW_SECONDS = 1800.0
 _MAX_NAMES = 4
-_UNKNOWN = {
+_MISSING_STEP_NOTES = {
     NightStep.DRAIN: "The logs have no drain of {}: they were overwritten, or there were no VMs to move.",
     NightStep.INSTALL: "The logs don't show how long {} took to install.",
     NightStep.RESTART: "The logs have no restart of {}.",
@@ -99,7 +100,7 @@ def _why_no_night(logs: NightLogs) -> str:
 def _why_no_later_night(
     logs: NightLogs, evenings: Sequence[Evening], crashes: Sequence[tuple[float, str]]
 ) -> Iterator[str]:
-    """Tell of the latest restart and the latest crash, which users might take for a night."""
+    """Yield why the latest restart and the latest crash don't count, since users might mistake them for a night."""
     for evening in evenings[-1:]:
         names = _names(evening)
         day = format_day(logs.local(evening[0].start).date())
@@ -136,22 +137,23 @@ def _rounds(evenings: Sequence[Evening]) -> list[list[Evening]]:
     return rounds
 
 
-def _night(parts: Sequence[Evening], logs: NightLogs, crashes: Sequence[tuple[float, str]]) -> PastNight:
-    turns = [turn for part in parts for turn in part]
+def _night(evenings: Sequence[Evening], logs: NightLogs, crashes: Sequence[tuple[float, str]]) -> PastNight:
+    """Return the night of a round. Its steps are timed from its start, without the breaks between evenings."""
+    turns = [turn for evening in evenings for turn in evening]
     steps: dict[str, list[PastStep]] = {}
     elapsed = 0.0
-    for part in parts:
-        zero = part[0].start - elapsed
+    for part in evenings:
+        origin = part[0].start - elapsed
         for turn in part:
-            spans = (PastStep(step, round(start - zero, 1), round(end - start, 1)) for step, start, end in turn.steps)
+            spans = (PastStep(step, round(start - origin, 1), round(end - start, 1)) for step, start, end in turn.steps)
             steps.setdefault(turn.node, []).extend(spans)
-        elapsed = max(turn.end for turn in part) - zero
+        elapsed = max(turn.end for turn in part) - origin
     start = turns[0].start
     end = max(turn.end for turn in turns)
     others = [node for node in logs.nodes if node not in steps]
     unseen = [node for node in others if not logs.has_restarts_since(node, start - _BREAK_SECONDS)]
     is_running = bool(others) and logs.read - end < _JUST_NOW_SECONDS
-    notes = [*_gaps(turns), *_oddities(parts, logs)]
+    notes = [*_missing_step_notes(turns), *_unusual_notes(evenings, logs)]
     if unseen:
         notes.insert(0, f"The logs of {list_names(unseen, _MAX_NAMES)} weren't read, or don't go back to that night.")
     if skipped := [node for node in others if node not in unseen]:
@@ -169,7 +171,7 @@ def _night(parts: Sequence[Evening], logs: NightLogs, crashes: Sequence[tuple[fl
         at_once=max(sum(other.down <= turn.down < other.up for other in turns) or 1 for turn in turns),
         moved_back=2 * len(returned) >= len(drained),
         repaired_first=2 * sum(turn.repaired_first for turn in returned) >= len(returned),
-        last_evening=logs.local(parts[-1][0].start).isoformat() if len(parts) > 1 else "",
+        last_evening=logs.local(evenings[-1][0].start).isoformat() if len(evenings) > 1 else "",
     )
 
 
@@ -179,18 +181,18 @@ def _turn(node_turns: Sequence[LoggedTurn], steps: Sequence[PastStep]) -> PastTu
     return PastTurn(node_turns[0].node, tuple(steps), unknown, node_turns[0].resync, is_typical)
 
 
-def _gaps(turns: Sequence[LoggedTurn]) -> Iterator[str]:
-    for step, sentence in _UNKNOWN.items():
+def _missing_step_notes(turns: Sequence[LoggedTurn]) -> Iterator[str]:
+    for step, sentence in _MISSING_STEP_NOTES.items():
         if lacking := [turn for turn in turns if step in turn.unknown]:
             yield sentence.format(_names(lacking))
 
 
-def _oddities(parts: Sequence[Evening], logs: NightLogs) -> Iterator[str]:
-    turns = [turn for part in parts for turn in part]
-    if len(parts) > 1:
-        pause = sum(later[0].start - max(turn.end for turn in part) for part, later in pairwise(parts))
+def _unusual_notes(evenings: Sequence[Evening], logs: NightLogs) -> Iterator[str]:
+    turns = [turn for evening in evenings for turn in evening]
+    if len(evenings) > 1:
+        pause = sum(later[0].start - max(turn.end for turn in part) for part, later in pairwise(evenings))
         length = format_seconds(round(pause / 3600) * 3600)
-        yield f"The nodes were patched in {len(parts)} parts. The time in between, {length}, doesn't count."
+        yield f"The nodes were patched in {len(evenings)} parts. The time in between, {length}, doesn't count."
     restarts = Counter(turn.node for turn in turns for _ in turn.restarts)
     for count in sorted(set(restarts.values()) - {1}):
         names = _names([turn for turn in turns if restarts[turn.node] == count])

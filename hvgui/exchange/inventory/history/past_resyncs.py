@@ -20,55 +20,72 @@ _DEGRADED = "clusternode.storage.degraded"
 _WRITES = "volume.throughput.write"
 RESYNC_SERIES = (_DEGRADED, _WRITES)
 _COARSEST_STEP_SECONDS = 900.0
-"""That of the last eight days. The hourly averages of older nights can't tell a long repair from a large one."""
+"""The resolution of the last eight days. Older, hourly averages can't distinguish a long repair from a large one."""
 _SHORTEST_SECONDS = 30.0
 _LONGEST_SECONDS = 12 * 3600.0
 _DURATIONS = 240
+"""How many durations of the repair are tried."""
 _MAX_MISFIT = 0.35
-"""As a share of the values. Beyond it, something else has happened to the pool, such as a failed drive."""
+"""The largest relative error of a fit. Beyond it, something else has happened to the pool, such as a failed drive."""
 
 
-def resync_of(history: Sequence[Series], node: str, left: Sequence[float], back: float) -> PastResync | None:
+def resync_of(
+    history: Sequence[Series], node: str, leave_times: Sequence[float], return_time: float
+) -> PastResync | None:
     """Return the resync of a node, or None if the history doesn't show it.
 
     `left`: the moments at which its drives may have left the pool, as seconds since 1970. `back`: when they returned.
     """
-    own = (series for series in history if (series.name, series.subject) == (_DEGRADED, short_name(node)))
-    for series in sorted(own, key=lambda series: series.step_seconds):
-        if series.step_seconds <= _COARSEST_STEP_SECONDS and (fit := _fitted(series, left, back)):
+    node_series = (series for series in history if (series.name, series.subject) == (_DEGRADED, short_name(node)))
+    for series in sorted(node_series, key=lambda series: series.step_seconds):
+        if series.step_seconds <= _COARSEST_STEP_SECONDS and (
+            fit := _fit_rise_and_fall(series, leave_times, return_time)
+        ):
             left_at, missed_bytes, seconds = fit
             began = datetime.fromtimestamp(round(left_at), UTC).isoformat()
             return PastResync(
-                began, round(back - left_at), round(missed_bytes), seconds, _written(history, left_at, back)
+                began,
+                round(return_time - left_at),
+                round(missed_bytes),
+                seconds,
+                _written_bytes(history, left_at, return_time),
             )
     return None
 
 
-def _fitted(series: Series, left: Sequence[float], back: float) -> tuple[float, float, int] | None:
-    """Return when the rise began, its peak, and the seconds of the fall."""
+def _fit_rise_and_fall(
+    series: Series, leave_times: Sequence[float], return_time: float
+) -> tuple[float, float, int] | None:
+    """Fit a linear rise and fall to a series. Returns when the rise began, its peak, and the seconds of the fall."""
     step = series.step_seconds
     start = series.start.timestamp()
-    first = int((min(left) - start) // step)
-    returned = int((back - start) // step)
-    later = series.values[max(0, returned) + 1 : returned + int(_LONGEST_SECONDS // step)]
-    if first < 0 or not (later == 0).any():
+    first_index = int((min(leave_times) - start) // step)
+    return_index = int((return_time - start) // step)
+    later = series.values[max(0, return_index) + 1 : return_index + int(_LONGEST_SECONDS // step)]
+    if first_index < 0 or not (later == 0).any():
         return None
-    # The first step without any lies after the repair, whichever end of its step a value is dated by.
-    last = returned + 1 + int((later == 0).argmax())
-    values = series.values[first : last + 1]
-    edges = start + step * np.arange(first, last + 2)
-    known = ~np.isnan(values)
-    size = float((values[known] ** 2).sum())
-    if not size or not known[returned - first :].all():
+    # The first step with nothing degraded lies after the repair, whichever end of its step a value is dated by.
+    last_index = return_index + 1 + int((later == 0).argmax())
+    values = series.values[first_index : last_index + 1]
+    edges = start + step * np.arange(first_index, last_index + 2)
+    is_known = ~np.isnan(values)
+    sum_of_squares = float((values[is_known] ** 2).sum())
+    if not sum_of_squares or not is_known[return_index - first_index :].all():
         return None
-    # The longest first: of equally good fits, that is the careful one.
-    durations = np.linspace(edges[-1] - back, _SHORTEST_SECONDS, _DURATIONS).round()
+    # The longest comes first, so that it wins among equally good fits.
+    durations = np.linspace(edges[-1] - return_time, _SHORTEST_SECONDS, _DURATIONS).round()
     fits = []
-    for left_at, shift in product((moment for moment in left if moment < back), (0.0, step)):
-        shapes = np.diff(_area(np.subtract(edges, shift, dtype=np.float64), left_at, back, durations))[:, known] / step
+    # A value may be dated by the start or the end of its step, so both are tried. The peak is found by least squares.
+    for left_at, shift in product((moment for moment in leave_times if moment < return_time), (0.0, step)):
+        shapes = (
+            np.diff(_area(np.subtract(edges, shift, dtype=np.float64), left_at, return_time, durations))[:, is_known]
+            / step
+        )
         weights = (shapes**2).sum(axis=1)
-        peaks = (shapes * values[known]).sum(axis=1) / np.where(weights > 0, weights, np.inf)
-        misfits = np.sqrt(((peaks[:, np.newaxis] * shapes - values[known]) ** 2).sum(axis=1) / size).round(4)
+        peaks = (shapes * values[is_known]).sum(axis=1) / np.where(weights > 0, weights, np.inf)
+        misfits = np.sqrt(((peaks[:, np.newaxis] * shapes - values[is_known]) ** 2).sum(axis=1) / sum_of_squares).round(
+            4
+        )
         best = int(misfits.argmin())
         fits.append((float(misfits[best]), -int(durations[best]), left_at, float(peaks[best])))
     if not fits or min(fits)[0] > _MAX_MISFIT:
@@ -77,16 +94,16 @@ def _fitted(series: Series, left: Sequence[float], back: float) -> tuple[float, 
     return left_at, peak, -negative_seconds
 
 
-def _area(moments: Values, left_at: float, back: float, durations: Values) -> Values:
+def _area(moments: Values, left_at: float, return_time: float, durations: Values) -> Values:
     """Return the area up to each moment under a line that rises to 1 and falls to 0, for each duration of the fall."""
     seconds = durations[:, np.newaxis]
-    risen = np.clip(moments - left_at, 0, back - left_at)
-    fallen = np.clip(moments - back, 0, seconds)
-    area: Values = risen**2 / (2 * (back - left_at)) + fallen - fallen**2 / (2 * seconds)
+    risen = np.clip(moments - left_at, 0, return_time - left_at)
+    fallen = np.clip(moments - return_time, 0, seconds)
+    area: Values = risen**2 / (2 * (return_time - left_at)) + fallen - fallen**2 / (2 * seconds)
     return area
 
 
-def _written(history: Sequence[Series], start: float, end: float) -> float | None:
+def _written_bytes(history: Sequence[Series], start: float, end: float) -> float | None:
     """Return what was written to all volumes, or None if the history lacks some of it."""
     by_volume: dict[str, float] = {}
     for series in (series for series in history if series.name == _WRITES):

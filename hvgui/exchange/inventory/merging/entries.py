@@ -1,4 +1,4 @@
-"""Finds the entries of an inventory in its plain JSON, which merging edits."""
+"""Helpers that find entries in the plain JSON of an inventory, and the keys by which merging matches them."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def vm_key(entry: JsonObject) -> str:
 
 
 def name_key(entry: JsonObject) -> str:
-    """Return the name of an entry, to compare."""
+    """Return an entry's name in the form in which names are compared."""
     return clean_text(entry.get("Name")).casefold()
 
 

@@ -1,6 +1,7 @@
-"""Puts the last known values in place of those that a failed query has left out.
+"""Fills in the last known values for those that a failed query has left out.
 
-The problem stays, so the answers that depend on its values stay unknown. It gets the time when they were read.
+The inventory keeps its entry in `problems`, so verdicts that depend on the values stay unknown. That entry gets the
+time at which the values were last read.
 """
 
 from __future__ import annotations
@@ -32,7 +33,7 @@ _LOST_TOGETHER = {
         *("vms.TpmEnabled", "vms.TpmGuardians", "vms.FibreChannelSans"),
     ),
 }
-"""What else is lost with a property or a query. The table of properties only names the first of them."""
+"""The other properties that are lost with a property or a query. The table of properties only names the first."""
 _COUNTS = ("ScsiControllers", "AssignableDevices", "GpuPartitions")
 """The collector writes 0 if it can't list these."""
 _IDENTIFYING = ("UniqueId", "Path", "MacAddress", "LocationPath", "Name", "FriendlyName")
@@ -96,7 +97,7 @@ class _EarlierValues:
                     yield old
 
     def _in_scope(self, section: str, query: FailedQuery) -> list[tuple[JsonObject, JsonObject]]:
-        """Thousands of VMs can each have a problem, so their entries are found by node and name."""
+        """Return the old and new entries that a query covers. They are indexed, because thousands of VMs can fail."""
         if section not in self._pairs:
             self._pairs[section] = {}
             for old, new in _same_entries(self._known, self._read, section):
@@ -124,6 +125,7 @@ def _paths_of(pattern: str) -> list[str]:
 
 
 def _fill(old: JsonObject, new: JsonObject, path: Sequence[str]) -> bool:
+    """Copy the property at a path from the old entry if the new one lacks it. Returns whether anything was copied."""
     if path[-1] == "DiskNumber":
         return _add_pass_through_disks(old, new)
     name, *inner = path
@@ -137,7 +139,7 @@ def _fill(old: JsonObject, new: JsonObject, path: Sequence[str]) -> bool:
 
 
 def _add_pass_through_disks(old: JsonObject, new: JsonObject) -> bool:
-    """WMI has a query of its own for these, without which they aren't listed at all."""
+    """Copy the old pass-through disks if there are no new ones. They have their own query, so they go missing whole."""
     drives = entries_in(new, "HardDrives")
     passed = [drive for drive in entries_in(old, "HardDrives") if drive.get("DiskNumber") is not None]
     if not passed or any(drive.get("DiskNumber") is not None for drive in drives):

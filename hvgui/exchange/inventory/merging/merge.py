@@ -1,7 +1,7 @@
-"""Merges an inventory of any extent into the one that is known.
+"""Merges a new inventory, which may cover only some nodes or VMs, into the one that is known.
 
-A part that was read replaces the old one. A part that wasn't stays, with the time when it was read, and is marked as
-last known if it was asked for. An object is gone only if whoever would list it has answered.
+What was read replaces the old entry. What wasn't read is *kept*, with the time when it was read. If it was asked for
+and didn't answer, it's also marked as last known. An object is only removed if whoever would list it has answered.
 """
 
 from __future__ import annotations
@@ -32,8 +32,10 @@ from hvgui.exchange.inventory.merging.failed_queries import keep_values_of_faile
 from hvgui.exchange.inventory.sections.nodes_and_hosts import short_name
 from hvgui.exchange.inventory.sections.roles_and_rules import InventoryRoles, Role
 
-_OF_EACH_NODE = ("samples", "errorLogs", "replicaCertificates")
+_PER_NODE_SECTIONS = ("samples", "errorLogs", "replicaCertificates")
+"""The sections whose entries each come from one node."""
 _LOGS = ("migrationEvents", "maintenanceEvents", "eventLogs", "incidentLogs")
+# The patterns of the `where` of a problem, by what the failed query has left unread.
 _WHOLE_NODE = ("{node}", "{node}: node")
 _ALL_VMS = ("{node}: VMs", "{node}: Get-VM")
 _ONE_VM = "{node}: {vm}"
@@ -94,7 +96,7 @@ class _InventoryMerge:
         self._problems = entries_in(new, "problems")
         self._asked = set(map(short_name, self._extent.nodes))
         self._answered = self._asked.intersection(map(node_key, entries_in(new, "hosts")))
-        self._failures = {self._subject(problem): problem for problem in self._problems}
+        self._failures = {self._failure_key(problem): problem for problem in self._problems}
         """The new problems by the pattern of their query, its node and its VM."""
         failed_topics = {topic for problem in self._problems for query in queries_of(problem) for topic in query.topics}
         self._has_read_roles = self._extent.cluster and "groups" in new and Topic.ROLES not in failed_topics
@@ -102,22 +104,24 @@ class _InventoryMerge:
         self._kept_vms: dict[str, JsonObject] = {}
 
     def merged(self) -> JsonObject:
+        """Return the merged inventory. The order matters: later steps use the nodes and VMs that were kept."""
         self._merge_hosts()
         self._merge_vms()
-        self._merge_reports_of_nodes()
+        self._merge_per_node_sections()
         self._merge_history()
         self._keep_problems()
-        self._keep_written_doubts()
+        self._keep_gaps_and_faults()
         return self._result
 
     def _cluster_sections(self) -> JsonObject:
+        """Return the sections to start from: the new ones if the cluster itself was read, and otherwise the old."""
         if self._is_whole:
             return dict(self._new)
         if self._extent.cluster:
             return self._old | self._new
         sections = dict(self._old)
         if self._new.get(IS_PARTIAL):
-            # The outline of a new connection only adds nodes, and that all else is about to be read again.
+            # The outline that a new connection begins with only adds nodes, and marks the rest as about to be read.
             members = members_of(self._new) | members_of(self._old)
             return {**sections, IS_PARTIAL: True, "nodes": [*members.values()]}
         for section in ("groups", "resources"):
@@ -127,13 +131,13 @@ class _InventoryMerge:
         return sections
 
     def _query(self, problem: JsonObject) -> FailedQuery | None:
-        """Return the query of a problem. None: it wasn't one of a node."""
+        """Return the query of a problem, or None if it wasn't sent to a node."""
         for query in queries_of(problem):
             if query.pattern.startswith("{node}") and short_name(query.names["node"]) in self._members:
                 return query
         return None
 
-    def _subject(self, problem: JsonObject) -> tuple[str, str, str]:
+    def _failure_key(self, problem: JsonObject) -> tuple[str, str, str]:
         query = self._query(problem)
         if query is None:
             return "", "", ""
@@ -161,7 +165,7 @@ class _InventoryMerge:
         self._result["hosts"] = [*hosts]
 
     def _move_problem_to(self, host: JsonObject) -> None:
-        """As a problem, it would say that the node's hardware is assumed."""
+        """Turn the problem of a silent node into a note on its host, lest the kept hardware count as assumed."""
         for pattern in _WHOLE_NODE:
             if problem := self._failures.get((pattern, node_key(host), "")):
                 host[WHY_NOT_READ] = problem.get("message")
@@ -177,7 +181,7 @@ class _InventoryMerge:
         self._result["vms"] = [*vms, *self._kept_vms.values()]
 
     def _keep_vm(self, vm: JsonObject, role: Role | None) -> bool:
-        """Bring a VM that no node has listed up to what the cluster says. Return False if it's gone."""
+        """Update a VM that no node has listed from its cluster role. Returns False if the VM is gone."""
         if self._has_read_roles and role is not None:
             vm["ComputerName"] = role.owner or vm.get("ComputerName")
         elif self._has_read_roles and vm.get("IsClustered"):
@@ -196,22 +200,23 @@ class _InventoryMerge:
         if node in self._asked or vm_key(vm) in self._extent.vms:
             vm[IS_LAST_KNOWN] = True
         if self._has_read_roles:
-            _follow_cluster(vm, role, _as_object(self._members[node]))
+            _correct_vm_state(vm, role, _as_object(self._members[node]))
         return True
 
     def _would_be_listed(self, vm: JsonObject) -> bool:
+        """Return whether a VM's node has listed its VMs without a failure, so that a missing VM isn't there."""
         node = node_key(vm)
         queries = [(_ONE_VM, node, name_key(vm)), *((pattern, node, "") for pattern in _ALL_VMS)]
         return node in self._answered and self._failures.keys().isdisjoint(queries)
 
-    def _merge_reports_of_nodes(self) -> None:
+    def _merge_per_node_sections(self) -> None:
         for sample in entries_in(self._old, "samples"):
             if self._is_whole:
                 # The load of a VM that has failed over was measured again.
                 sample["VMs"] = [vm for vm in entries_in(sample, "VMs") if vm_key(vm) in self._kept_vms]
         # A reading that has skipped the logs must not look as if it had them.
         logs = [section for section in _LOGS if section in self._new]
-        for section in (*_OF_EACH_NODE, *logs):
+        for section in (*_PER_NODE_SECTIONS, *logs):
             kept_entries = [entry for entry in entries_in(self._old, section) if node_key(entry) in self._kept_nodes]
             read = [entry for entry in entries_in(self._new, section) if node_key(entry) not in self._kept_nodes]
             if kept_entries or read or section in self._result:
@@ -228,7 +233,7 @@ class _InventoryMerge:
         self._result["history"] = [*(series for series in kept_series if _series_key(series) not in renewed), *read]
 
     def _keep_problems(self) -> None:
-        """What a kept part lacked when it was read, it still lacks."""
+        """Keep the old problems that concern kept entries, because those still lack the values."""
         kept_vms = set(map(name_key, self._kept_vms.values()))
         read_vms = set(map(name_key, entries_in(self._new, "vms")))
         nodes_of_kept_vms = set(map(node_key, self._kept_vms.values()))
@@ -241,7 +246,7 @@ class _InventoryMerge:
         places = {clean_text(problem.get("where")) for problem in self._problems}
         for problem in entries_in(self._old, "problems"):
             query = self._query(problem)
-            _, node, vm = self._subject(problem)
+            _, node, vm = self._failure_key(problem)
             if query is None:
                 still_holds = not self._extent.cluster
             elif (path := query.names.get("path", "")) in nodes_of_kept_files:
@@ -257,7 +262,7 @@ class _InventoryMerge:
                 self._problems.append(problem)
         self._result["problems"] = [*self._problems]
 
-    def _keep_written_doubts(self) -> None:
+    def _keep_gaps_and_faults(self) -> None:
         """Keep the gaps and faults that an inventory written from a lab has in place of problems."""
         if not self._is_whole:
             return
@@ -289,7 +294,7 @@ def _series_key(series: JsonObject) -> tuple[str, ...]:
     return tuple(clean_text(series.get(name)).lower() for name in ("Series", "Id", "Name", "StepSeconds"))
 
 
-def _follow_cluster(vm: JsonObject, role: Role | None, node: PsObject) -> None:
+def _correct_vm_state(vm: JsonObject, role: Role | None, node: PsObject) -> None:
     """Correct the old state of a VM where its role or its node's state contradicts it."""
     if "Isolated" in (*bad_states(node, "nodes.StatusInformation"), node.text("State")):
         return  # The cluster doesn't know either.

@@ -23,7 +23,7 @@ _HEARTBEATS: dict[int | str, GuestHeartbeat] = {
 
 
 def guest_report_of(vm: VirtualMachine, listed: PsObject) -> GuestReport:
-    """Return what a VM's entry has. An odd value is no finding, because no verdict depends on it."""
+    """Return the guest's facts in a VM's entry. Invalid values cause no finding, because no verdict depends on them."""
     entry = listed.quietly()
     adapters = list(entry.quiet_objects("NetworkAdapters"))
     has_every_vlan = all(adapter.count("VlanId", most=HIGHEST_VLAN) is not None for adapter in adapters)
@@ -45,6 +45,7 @@ def guest_report_of(vm: VirtualMachine, listed: PsObject) -> GuestReport:
 
 
 def _vlan_ranges(adapters: Sequence[PsObject], name: str) -> tuple[tuple[int, int], ...]:
+    """Return the VLAN IDs in a property of these adapters, as ranges from first to last."""
     numbers = (as_number(value) for adapter in adapters for value in as_list(adapter.raw(name)))
     ranges: list[tuple[int, int]] = []
     for vlan in sorted({int(number) for number in numbers if number is not None and 1 <= number <= HIGHEST_VLAN}):

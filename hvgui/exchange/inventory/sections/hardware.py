@@ -1,4 +1,4 @@
-"""Details that the checks of a job need: slots, controllers, nesting, memory status, NUMA nodes and workgroups.
+"""Reads and writes hardware details: slots, controllers, nesting, memory status, NUMA nodes and workgroups.
 
 What an inventory lacks stays None in the records. It is no gap of the cluster, because only some jobs depend on it.
 """
@@ -28,8 +28,8 @@ _LAST_LOCATION = 63
 _MAX_NUMA_MEGABYTES = 2**32
 _MEMORY_STATUSES = {status.value.lower(): status for status in ReportedMemoryStatus}
 _MAY_BE_SHORT = (ReportedMemoryStatus.WARNING, ReportedMemoryStatus.OTHER)
-_LEAST_SHORTAGE = 0.05
-"""A smaller share of its memory may be a rise of the last seconds. An estimate."""
+_MIN_SHORTAGE_SHARE = 0.05
+"""A smaller shortage, as a share of the VM's memory, may just be a rise in the last seconds. It's an estimate."""
 _BOOT_SECONDS = 300
 """A guest that has just started may not have loaded its memory driver yet. An estimate."""
 
@@ -124,15 +124,16 @@ def with_stuck_memory(record: ClusterRecord, listed: Mapping[VmId, PsObject]) ->
     if not short:
         return record
     cluster = Cluster(record)
-    stuck = {vm.id for vm in short if _takes_no_memory(cluster, vm, listed[vm.id].quietly())}
+    stuck = {vm.id for vm in short if _is_stuck_short_of_memory(cluster, vm, listed[vm.id].quietly())}
     vms = (replace(vm, memory_status=ReportedMemoryStatus.STUCK) if vm.id in stuck else vm for vm in record.vms)
     return replace(record, vms=tuple(vms))
 
 
-def _takes_no_memory(cluster: Cluster, vm: VirtualMachine, entry: PsObject) -> bool:
+def _is_stuck_short_of_memory(cluster: Cluster, vm: VirtualMachine, entry: PsObject) -> bool:
+    """Return whether a guest stays short of memory although its maximum and its node would allow more."""
     wanted_bytes = min(entry.memory("MemoryDemand") or 0, vm.memory.settings.most_bytes)
     lacking_bytes = wanted_bytes - vm.assigned_bytes
-    if lacking_bytes < _LEAST_SHORTAGE * vm.assigned_bytes or lacking_bytes > cluster.free_bytes_on(vm.owner):
+    if lacking_bytes < _MIN_SHORTAGE_SHARE * vm.assigned_bytes or lacking_bytes > cluster.free_bytes_on(vm.owner):
         return False
     file_room = memory_file_room(cluster, vm)
     if file_room is not None and file_room[1] < lacking_bytes:

@@ -1,4 +1,4 @@
-"""What ties a VM to some nodes: files beside its disks, DVD drives, its virtual TPM and virtual SANs."""
+"""Reads and writes what ties a VM to certain nodes: local files, DVD drives, its virtual TPM and virtual SANs."""
 
 from __future__ import annotations
 
@@ -23,10 +23,10 @@ _FOLDERS = {
     FileUse.CHECKPOINTS: "SnapshotFileLocation",
     FileUse.SMART_PAGING: "SmartPagingFilePath",
 }
-_OF_CHECKPOINTS = (".avhd", ".avhdx")
+_CHECKPOINT_SUFFIXES = (".avhd", ".avhdx")
 
 
-def with_host_offers(node: Node, host: PsObject | None) -> Node:
+def with_host_resources(node: Node, host: PsObject | None) -> Node:
     """Return the node with its certificates and virtual SANs, as far as they were read."""
     if host is None:
         return node
@@ -49,16 +49,16 @@ def with_host_needs(vm: VirtualMachine, entry: PsObject, owner: Node, storage: I
         virtual_sans=tuple(dict.fromkeys(entry.names("FibreChannelSans"))),
     )
     if vm.state.holds_memory and not can_unlock_tpm(owner, vm):
-        # It runs nonetheless, so the certificates don't tell where else it would. That is a gap.
+        # It runs without the certificates, so they don't show where else it could. That stays unknown.
         vm = replace(vm, tpm_guardians=())
     vm = with_discs(vm, discs_of(entry, vm.owner, storage))
     if vm.highly_available and vm.state.holds_memory:
-        for topic, path in _needed_beside_disks(vm, entry):
+        for topic, path in _other_needed_paths(vm, entry):
             storage.doubt_if_unavailable(path, vm, topic)
     return vm
 
 
-def _needed_beside_disks(vm: VirtualMachine, entry: PsObject) -> Iterator[tuple[Topic, str]]:
+def _other_needed_paths(vm: VirtualMachine, entry: PsObject) -> Iterator[tuple[Topic, str]]:
     yield Topic.VM_FOLDERS, entry.text("ConfigurationLocation", longest=LONGEST_PATH)
     for drive in entry.quiet_objects("HardDrives"):
         for parent in drive.names("ParentPaths", "ParentPath", longest=LONGEST_PATH):
@@ -83,7 +83,7 @@ def _local_parents(drive: PsObject, storage: InventoryStorage) -> Iterator[str]:
     child = drive.text("Path", longest=LONGEST_PATH)
     parents = drive.names("ParentPaths", longest=LONGEST_PATH) or drive.names("ParentPath", longest=LONGEST_PATH)
     for upper, parent in pairwise((child, *parents)):
-        is_same_disk = upper.lower().endswith(_OF_CHECKPOINTS) and storage.is_local(upper)
+        is_same_disk = upper.lower().endswith(_CHECKPOINT_SUFFIXES) and storage.is_local(upper)
         if storage.is_local(parent) and not is_same_disk:
             yield parent
 
@@ -105,7 +105,7 @@ def discs_of(entry: PsObject, owner: NodeId, storage: InventoryStorage) -> Itera
             yield DvdImage(path, local_node, drive.flag("Exists") is False)
 
 
-def host_offers_table(node: Node) -> dict[str, Value]:
+def host_resources_table(node: Node) -> dict[str, Value]:
     """Return a node's certificates and virtual SANs in inventory format, without those that aren't known."""
     lists = {"TpmCertificates": node.tpm_certificates, "VirtualSans": node.virtual_sans}
     return {name: list(values) for name, values in lists.items() if values is not None}

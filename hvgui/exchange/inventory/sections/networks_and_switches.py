@@ -25,8 +25,8 @@ from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes, sh
 
 MAX_NETWORKS = 256
 MAX_SWITCHES = 4_096
-"""Virtual switches, and adapters, that are compared by name; a cluster has a handful of each."""
-_FASTEST = 1e12
+"""The limit for switches and for adapters, which are compared by name. A real cluster has a handful of each."""
+_MAX_BYTES_PER_SECOND = 1e12
 _FIRST_METRIC_WITH_GATEWAY = 10_000
 """2008 R2 numbers networks with a gateway from 10,000 on and the others from 1,000."""
 
@@ -53,7 +53,7 @@ class InventoryNetworks:
             raise InventoryError(f"The inventory contains {len(listed):,} networks, but the maximum is {MAX_NETWORKS}.")
         self._ids: dict[str, NetworkId] = {}
         interfaces = list(root.objects("networkInterfaces"))
-        named = self._named(listed)
+        named = self._networks_by_name(listed)
         for row, name in enumerate(named):
             self._ids[name.lower()] = NetworkId(row)
         self._has_any_role = any(entry.text("Role").replace(" ", "").lower() in _ROLE_TEXTS for entry in named.values())
@@ -86,7 +86,7 @@ class InventoryNetworks:
         if not switch:
             return None
         if switch not in self._by_switch:
-            self._by_switch[switch] = self._named_like(switch)
+            self._by_switch[switch] = self._network_for_switch_name(switch)
         matched = self._by_switch[switch]
         if matched is not None:
             return matched
@@ -99,7 +99,7 @@ class InventoryNetworks:
         return chosen.id
 
     def _migration_order(self, cluster: PsObject, named: dict[str, PsObject]) -> tuple[NetworkId, ...] | None:
-        """MigrationNetworkOrder, or else the usual order, without MigrationExcludeNetworks. None: neither is set."""
+        """Return the live migration networks in order, or None if neither their order nor exclusions are set."""
         by_id = {
             entry.text("Id").lower(): NetworkId(row) for row, entry in enumerate(named.values()) if entry.has("Id")
         }
@@ -121,7 +121,7 @@ class InventoryNetworks:
         allowed = tuple(network for network in dict.fromkeys(chosen_order or usual_order) if network not in barred)
         return allowed or tuple(network for network in usual_order if network not in barred)
 
-    def _named_like(self, switch: str) -> NetworkId | None:
+    def _network_for_switch_name(self, switch: str) -> NetworkId | None:
         """Return the network whose adapter (`vEthernet (Client)`) or whose own name contains the switch's name."""
         if len(self._by_switch) > MAX_SWITCHES:
             return None
@@ -133,7 +133,7 @@ class InventoryNetworks:
                 return record.id
         return None
 
-    def _named(self, listed: list[PsObject]) -> dict[str, PsObject]:
+    def _networks_by_name(self, listed: list[PsObject]) -> dict[str, PsObject]:
         named: dict[str, PsObject] = {}
         taken: set[str] = set()
         for entry in listed:
@@ -167,11 +167,11 @@ class InventoryNetworks:
                 name,
             )
         address = entry.text("Address")
-        is_parted = entry.text("State").lower() in ("2", "partitioned")
-        if is_parted:
+        is_partitioned = entry.text("State").lower() in ("2", "partitioned")
+        if is_partitioned:
             self._findings.fault(name, "It's partitioned. Its nodes were assumed to communicate where links are up.")
         metric = 1000 if metric is None else metric
-        return Network(network, name, role, gateway, metric, address, is_reported_partitioned=is_parted)
+        return Network(network, name, role, gateway, metric, address, is_reported_partitioned=is_partitioned)
 
     def _adapters_by_address(self) -> dict[tuple[NodeId, str], PsObject]:
         """Return the hosts' adapters by node and address."""
@@ -257,7 +257,7 @@ class InventoryNetworks:
 def _speed(adapter: PsObject | None) -> float | None:
     """Return bytes per second. Windows reports bits, and 2^63 - 1 or 0 for a disconnected cable."""
     bits = adapter.number("Speed") if adapter is not None else None
-    return bits / 8 if bits is not None and 0 < bits / 8 <= _FASTEST else None
+    return bits / 8 if bits is not None and 0 < bits / 8 <= _MAX_BYTES_PER_SECOND else None
 
 
 def _ids_in(text: str) -> tuple[str, ...]:
@@ -322,7 +322,7 @@ class InventorySwitches:
         self._by_name[name] = replace(before, nodes=(*(before.nodes or ()), node))
 
     def _compare_spellings(self, name: str, entries: list[tuple[NodeId, PsObject]]) -> None:
-        """Names are trimmed when they are read, but a VM finds its switch on another node by name."""
+        """Report a switch whose name differs between nodes before it's trimmed. A VM finds its switch by that name."""
         spellings = Counter(str(entry.raw("Name")) for _, entry in entries)
         usual = max(spellings, key=lambda spelling: (spellings[spelling], spelling == name))
         for node, entry in entries:
@@ -370,10 +370,10 @@ class InventorySwitches:
         """Return the switches that differ from each network's default switch, and the missing ones."""
         if not self._by_name:
             return ()
-        silent = [node for node in self._all_nodes if node not in self._nodes_with_switches]
+        nodes_without_list = [node for node in self._all_nodes if node not in self._nodes_with_switches]
         switches = {}
         for switch in self._by_name.values():
-            nodes = tuple(sorted({*(switch.nodes or ()), *silent}))
+            nodes = tuple(sorted({*(switch.nodes or ()), *nodes_without_list}))
             is_everywhere = len(nodes) == len(self._all_nodes)
             switches[switch.name] = replace(switch, nodes=None if is_everywhere else nodes)
         defaults = {network.name: default_switch(network) for network in self._networks.records}
@@ -385,9 +385,7 @@ class InventorySwitches:
         return network.role is NetworkRole.CLUSTER_AND_CLIENT and network.name not in self._by_name
 
     def connection(self, adapter: PsObject, vm: str) -> tuple[NetworkId | None, str]:
-        """Return the network that an adapter is connected to, and its switch's name if that isn't the network's
-        default.
-        """
+        """Return an adapter's network, and the name of its switch unless that is the network's default switch."""
         name = adapter.text("SwitchName")
         switch = self._by_name.get(name) or self._unlisted(name, vm)
         if switch is None:

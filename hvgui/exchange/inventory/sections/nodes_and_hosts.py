@@ -1,4 +1,8 @@
-"""The nodes of an inventory: their hardware, Windows release, fault domains and GPUs."""
+"""Reads and writes the nodes of an inventory.
+
+The section `nodes` has what the cluster says about each member, and `hosts` what each computer says about itself. The
+parts of this module are: nodes, their memory, the release of Windows, fault domains, and GPUs.
+"""
 
 from __future__ import annotations
 
@@ -49,10 +53,10 @@ _QUARANTINED = 2
 """Flags of StatusInformation, the only property that shows that a node is isolated or quarantined."""
 _TRADE_MARKS = re.compile(r"\((?:r|tm|c)\)", re.IGNORECASE)
 
-_BY_LEVEL = {7: "2012 R2", 8: "2012 R2", 9: "2016", 10: "2019", 11: "2022", 12: "2025"}
+_PROFILE_BY_LEVEL = {7: "2012 R2", 8: "2012 R2", 9: "2016", 10: "2019", 11: "2022", 12: "2025"}
 """Get-Cluster's ClusterFunctionalLevel, integer part (2019 is 10.x); 7 is 2012, which has no profile of its own."""
 
-_BY_BUILD = (
+_PROFILE_BY_BUILD = (
     (7600, "2008 R2"),
     (7601, "2008 R2 SP1"),
     (9200, "2012 R2"),
@@ -69,8 +73,8 @@ _FIRST_VM_VERSION = 5.0
 """That of 2012 R2."""
 
 _MAX_SYSTEMS = 1_000
-_DEEPEST = 8
-"""Four levels: site, rack, chassis and node."""
+_MAX_FAULT_DOMAIN_DEPTH = 8
+"""It ends a cycle. A real tree has four levels: site, rack, chassis and node."""
 
 _WHOLE_COUNT = "AssignableDevices"
 _PARTITION_COUNT = "GpuPartitions"
@@ -96,6 +100,7 @@ def short_name(name: str) -> str:
     return name.split(".", maxsplit=1)[0].strip().lower()
 
 
+# Nodes
 class InventoryNodes:
     """The nodes of an inventory, found by name in whatever form a property gives it."""
 
@@ -119,18 +124,23 @@ class InventoryNodes:
             raise InventoryError(f"The inventory contains {len(names):,} nodes, but the maximum is {MAX_NODES:,}.")
         self._ids = {key: NodeId(row) for row, key in enumerate(names)}
         domain = root.child("cluster").text("Domain")
-        nothing = PsObject({}, "nodes", findings)
+        empty_entry = PsObject({}, "nodes", findings)
         described = [
             self._node(
-                self._ids[key], name, listed.get(key, nothing), self.hosts.get(key, nothing), domain, bool(self.hosts)
+                self._ids[key],
+                name,
+                listed.get(key, empty_entry),
+                self.hosts.get(key, empty_entry),
+                domain,
+                bool(self.hosts),
             )
             for key, name in names.items()
         ]
         self.records = [self._completed_from_others(node, described) for node in described]
-        self._doubt_unrecognized(described)
+        self._report_unknown_processors(described)
 
-    def _doubt_unrecognized(self, described: Sequence[Node]) -> None:
-        """Processors of one model have the same features, whichever these are. Others can't be compared."""
+    def _report_unknown_processors(self, described: Sequence[Node]) -> None:
+        """Report processors with unknown features. That only matters if the nodes have different models."""
         read = [node for node in described if node.processor.model != _UNKNOWN]
         if len({node.processor.model for node in read}) < 2:
             return
@@ -178,7 +188,7 @@ class InventoryNodes:
         return entries
 
     def _names_without_cluster(self, vms: list[PsObject]) -> dict[str, str]:
-        """Without Get-ClusterNode the hosts are the nodes, or else the computers that the VMs are on."""
+        """Return the node names if Get-ClusterNode wasn't read: those of the hosts, and the computers of the VMs."""
         names = {key: host.text("ComputerName", "Name", "PSComputerName") for key, host in self.hosts.items()}
         for vm in vms:
             name = vm.text("ComputerName", "PSComputerName")
@@ -196,8 +206,8 @@ class InventoryNodes:
     def _node(self, node: NodeId, name: str, member: PsObject, host: PsObject, domain: str, any_hosts: bool) -> Node:
         if any_hosts and not host.property_names():
             self._findings.missing(name, "The collector couldn't read this node. Its hardware was assumed.")
-        cut_off = _isolation_flags(member)
-        state = NodeState.ISOLATED if cut_off else _state(member)
+        isolation_flags = _isolation_flags(member)
+        state = NodeState.ISOLATED if isolation_flags else _state(member)
         system = host.child("ComputerSystem")
         installed = self._memory_bytes(name, host, system)
         if not installed:
@@ -221,8 +231,8 @@ class InventoryNodes:
             drain=DrainState.FAILED if is_drain_failed else DrainState.NONE,
             installation=_installation(host),
             # Both periods restart when the lab is created, because no cmdlet reports when they began.
-            isolated_since_ns=0 if cut_off & _ISOLATED else None,
-            quarantined_until_ns=0 if cut_off & _QUARANTINED else None,
+            isolated_since_ns=0 if isolation_flags & _ISOLATED else None,
+            quarantined_until_ns=0 if isolation_flags & _QUARANTINED else None,
         )
 
     def _completed_from_others(self, node: Node, described: list[Node]) -> Node:
@@ -287,10 +297,10 @@ class InventoryNodes:
         slat = bool(reports_slat) or assumed_slat(vendor, model)
         return Processor(model or f"{vendor} processor", vendor, len(sockets), cores, threads, features, slat)
 
-    def _compare_counts(self, name: str, sockets: list[PsObject], assumed: int, of_hyper_v: int | None) -> None:
+    def _compare_counts(self, name: str, sockets: list[PsObject], assumed: int, hyper_v_count: int | None) -> None:
         # The lab takes every socket to be like the first, and Hyper-V to use them all.
         by_socket = [socket.quietly().count("NumberOfLogicalProcessors") for socket in sockets]
-        fewest = of_hyper_v or assumed
+        fewest = hyper_v_count or assumed
         if all(by_socket):
             fewest = min(fewest, sum(filter(None, by_socket)))
         if fewest < assumed:
@@ -351,6 +361,7 @@ def _vm_host(host: PsObject) -> PsObject:
     return host.child("VMHost") if host.has("VMHost") else host
 
 
+# Memory
 def _assumed_reserve(installed: int) -> int:
     return min(default_host_reserve_bytes(installed), installed // 2)
 
@@ -417,6 +428,7 @@ def _with_memory(node: Node, installed: int, reserve: int) -> Node:
     return msgspec.structs.replace(node, memory_bytes=installed, root_reserve_bytes=reserve)
 
 
+# The release of Windows
 def profile_of(
     cluster: PsObject, versions: dict[str, str], modern_files: bool, findings: Findings, vm_version: float = 0.0
 ) -> Profile:
@@ -427,7 +439,7 @@ def profile_of(
     """
     level = cluster.number("ClusterFunctionalLevel")
     if level is not None:
-        name = _BY_LEVEL.get(int(level))
+        name = _PROFILE_BY_LEVEL.get(int(level))
         if name is not None:
             return _profile_with_note(name, int(level) == 7, findings)
         findings.note(
@@ -446,7 +458,7 @@ def profile_of(
     profile = profile_named("2012 R2") if modern_files else DEFAULT_PROFILE
     if vm_version > max(profile.vm_version, _FIRST_VM_VERSION):
         # An older release would refuse to run the VMs that it has.
-        later = map(profile_named, _BY_LEVEL.values())
+        later = map(profile_named, _PROFILE_BY_LEVEL.values())
         profile = next((release for release in later if release.vm_version >= vm_version), profile)
     findings.came_from(Input.RELEASE, 0, Origin(Source.ASSUMED, "the inventory doesn't specify it"))
     findings.missing(
@@ -467,7 +479,7 @@ def _build(version: str) -> int | None:
 
 
 def _profile_name(build: int) -> str:
-    return [name for first, name in _BY_BUILD if build >= first][-1]
+    return [name for first, name in _PROFILE_BY_BUILD if build >= first][-1]
 
 
 def _profile_with_note(name: str, is_2012: bool, findings: Findings) -> Profile:
@@ -478,21 +490,22 @@ def _profile_with_note(name: str, is_2012: bool, findings: Findings) -> Profile:
 
 def first_build(profile: Profile) -> int:
     """Return the build number of a platform's Windows."""
-    return max((build for build, name in _BY_BUILD if name == profile.name), default=_FIRST_BUILD_OF_HYPER_V_R2)
+    return max((build for build, name in _PROFILE_BY_BUILD if name == profile.name), default=_FIRST_BUILD_OF_HYPER_V_R2)
 
 
+# Fault domains, and the storage systems in them
 def with_fault_domains(nodes: Sequence[Node], root: PsObject) -> tuple[Node, ...]:
     """Return the nodes with their site, rack and chassis."""
     domains = {entry.text("Name").lower(): entry for entry in root.objects("faultDomains")}
     if domains:
-        return tuple(_placed(node, domains) for node in nodes)
+        return tuple(_with_fault_domain(node, domains) for node in nodes)
     return tuple(nodes)
 
 
-def _placed(node: Node, domains: dict[str, PsObject]) -> Node:
+def _with_fault_domain(node: Node, domains: dict[str, PsObject]) -> Node:
     names_by_kind = dict[str, str]()
     name = node.name.lower()
-    for _ in range(_DEEPEST):
+    for _ in range(_MAX_FAULT_DOMAIN_DEPTH):
         domain = domains.get(name)
         if domain is None:
             break
@@ -576,6 +589,7 @@ def storage_systems_table(record: ClusterRecord) -> list[Value]:
     ]
 
 
+# GPUs and other devices for VMs
 class _Gpus(NamedTuple):
     """The GPUs that a node offers to VMs."""
 
@@ -588,7 +602,7 @@ def devices_of(vm: PsObject) -> tuple[HostDevice, ...]:
     """Return the host devices that are assigned to a VM, whole or partitioned."""
     whole_count = vm.count(_WHOLE_COUNT, most=_MAX_DEVICES) or 0
     partition_count = vm.count(_PARTITION_COUNT, most=_MAX_DEVICES) or 0
-    others = [HostDevice(DeviceKind.ASSIGNED, name, is_gpu=False) for name in _names_of_others(vm)][:whole_count]
+    others = [HostDevice(DeviceKind.ASSIGNED, name, is_gpu=False) for name in _non_gpu_names(vm)][:whole_count]
     gpus = [HostDevice(DeviceKind.ASSIGNED, _GPU)] * (whole_count - len(others))
     partitions = [HostDevice(DeviceKind.PARTITION, _GPU)] * partition_count
     return (*gpus, *others, *partitions)
@@ -694,7 +708,7 @@ def _commonest(names: Iterable[str]) -> str:
     return Counter(names).most_common(1)[0][0]
 
 
-def _names_of_others(vm: PsObject) -> Iterator[str]:
+def _non_gpu_names(vm: PsObject) -> Iterator[str]:
     """Return the names of a VM's directly assigned devices that aren't GPUs."""
     for device in vm.objects(_ASSIGNED_DEVICES):
         if not _is_gpu(device):

@@ -41,7 +41,7 @@ _Meaning = TypeVar("_Meaning")
 _FIRST_YEAR = 2000
 """Windows writes a date in 1601 for `never`."""
 _CHECKPOINT_TIME = timedelta(hours=1)
-"""A checkpoint that is this much younger than a failure isn't the one that failed."""
+"""A checkpoint that was created this long after a failure shows that checkpoints work again."""
 _CHECKPOINT_QUERIES = ("{node}: {vm}: Get-VMSnapshot", "{node}: {vm}: checkpoints")
 
 
@@ -161,7 +161,7 @@ class InventoryProtection:
 
 
 def _without_contradiction(replication: Replication) -> Replication:
-    """On some hosts, Get-VM calls a working replication one that waits for its first copy. Its last cycle decides."""
+    """Correct a replication that Get-VM calls not started although it has replicated, as some hosts do."""
     if replication.state is not ReplicationState.NOT_STARTED or replication.age_seconds is None:
         return replication
     if replication.health is ReplicationHealth.NORMAL:
@@ -185,6 +185,7 @@ def _is_checkpoint_file(path: str) -> bool:
 
 
 def _borrowed_files(vm: VirtualMachine, entry: PsObject) -> Iterator[tuple[Slot, str]]:
+    """Yield the slots and paths of the files that another disk already uses, so that the import left them out."""
     if all(disk.path for disk in vm.disks):
         return
     for disk, drive in zip(vm.disks, entry.quiet_objects("HardDrives"), strict=False):
@@ -196,19 +197,24 @@ def _borrowed_files(vm: VirtualMachine, entry: PsObject) -> Iterator[tuple[Slot,
 def _chains(
     vm: VirtualMachine, drives: Sequence[tuple[VirtualDisk, PsObject]], *, is_settled: bool
 ) -> Iterator[DiskChain]:
-    """`is_settled`: each checkpoint file should have a checkpoint in the list."""
+    """Yield the disks with files that no checkpoint explains, or with a missing parent.
+
+    `is_settled` means that the list of checkpoints was read and no merge is running, so each file should be in it.
+    """
     # Without the checkpoint that the VM is based on, any of them may be below it.
     below = checkpoints_below(vm.snapshots, vm.current_snapshot) or vm.snapshots[::-1]
     for disk, drive in drives:
         # A checkpoint from before the disk was added has no file of it.
-        listed = sum(not held.disks or any(other.slot == disk.slot for other in held.disks) for held in below)
+        checkpoint_count = sum(
+            not checkpoint.disks or any(other.slot == disk.slot for other in checkpoint.disks) for checkpoint in below
+        )
         parents = [clean_text(path, LONGEST_PATH) for path in as_list(drive.raw("ParentPaths", "ParentPath"))]
         files = [disk.path, *filter(None, parents)]
         # Of an older file with only the first parent, the oldest checkpoint can still show what is below it.
         oldest = [other.path for held in below[-1:] for other in held.disks if other.slot == disk.slot]
-        unlisted = max(sum(map(_is_checkpoint_file, files)) - listed, sum(map(_is_checkpoint_file, oldest)))
+        unlisted = max(sum(map(_is_checkpoint_file, files)) - checkpoint_count, sum(map(_is_checkpoint_file, oldest)))
         unlisted = drive.count("UnlistedFiles") or (unlisted if is_settled else 0)
-        hidden = drive.count("HiddenLinks") or max(unlisted, len(files) - 1 - listed)
+        hidden = drive.count("HiddenLinks") or max(unlisted, len(files) - 1 - checkpoint_count)
         missing = drive.text("MissingParent", longest=LONGEST_PATH)
         if hidden or missing:
             own_files = {file.path.lower() for file in disk_files(vm)}
@@ -216,7 +222,7 @@ def _chains(
             yield DiskChain(disk.slot, hidden, unlisted, missing, others)
 
 
-def _before(collected: datetime, seconds: int | None) -> str | None:
+def _iso_time_before(collected: datetime, seconds: int | None) -> str | None:
     if seconds is None:
         return None
     return (collected - timedelta(seconds=seconds)).isoformat(timespec="seconds")
@@ -228,7 +234,7 @@ def protection_table(vm: VirtualMachine, collected: datetime) -> dict[str, Value
     replication = vm.protection.replication
     table: dict[str, Value] = {"ReplicationMode": "None"} if protection.is_unreplicated else {}
     if protection.backup_age_seconds is not None:
-        table["LastSuccessfulBackupTime"] = _before(collected, protection.backup_age_seconds)
+        table["LastSuccessfulBackupTime"] = _iso_time_before(collected, protection.backup_age_seconds)
     if protection.is_backing_up:
         table["OperationalStatus"] = ["BackingUpVirtualMachine"]
     if replication is None:
@@ -237,7 +243,7 @@ def protection_table(vm: VirtualMachine, collected: datetime) -> dict[str, Value
     replicated = [] if left_out is None else [disk.slot for disk in vm.disks if disk.slot not in left_out]
     is_primary = replication.role is ReplicationRole.PRIMARY
     details: dict[str, Value] = {
-        "LastReplicationTime": _before(collected, replication.age_seconds),
+        "LastReplicationTime": _iso_time_before(collected, replication.age_seconds),
         "ReplicationFrequencySec": replication.frequency_seconds,
         "ReplicaServerName" if is_primary else "PrimaryServerName": replication.partner,
         "CertificateThumbprint": replication.thumbprint,
@@ -283,12 +289,12 @@ def protection_sections(vms: Sequence[VirtualMachine], collected: datetime) -> d
             "ComputerName": copy.node_name,
             "Thumbprint": thumbprint,
             "IsPresent": copy.is_present,
-            "NotAfter": None if copy.valid_seconds is None else _before(collected, -copy.valid_seconds),
+            "NotAfter": None if copy.valid_seconds is None else _iso_time_before(collected, -copy.valid_seconds),
         }
         for thumbprint, copy in copies
     ]
     events: list[Value] = [
-        {"TimeCreated": _before(collected, age_seconds), "VmIds": [vm.guid]}
+        {"TimeCreated": _iso_time_before(collected, age_seconds), "VmIds": [vm.guid]}
         for vm in vms
         if (age_seconds := vm.protection.failed_checkpoint_age_seconds) is not None
     ]

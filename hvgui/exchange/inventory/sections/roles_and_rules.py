@@ -1,4 +1,8 @@
-"""The cluster settings of an inventory: roles, heartbeats, affinity rules, start order, resiliency and migration."""
+"""Reads and writes the failover settings of an inventory.
+
+The parts of this module are: roles, heartbeats, affinity rules and group sets (the start order), and the settings for
+migration, resiliency and balancing.
+"""
 
 from __future__ import annotations
 
@@ -46,8 +50,8 @@ from hvgui.exchange.inventory.format.enumerations import (
 from hvgui.exchange.inventory.format.powershell_json import PsObject, Value, as_number
 from hvgui.requests.failover.failover_policy import LONGEST_SECONDS, MOVE_TYPES
 
-_USUAL_THRESHOLD = 4_294_967_295
-_USUAL_PERIOD = 4_294_967_295
+_UNSET_THRESHOLD = 4_294_967_295
+_UNSET_PERIOD = 4_294_967_295
 """What an unset FailoverThreshold or ResiliencyPeriod is written as (-1 as an unsigned number)."""
 _MAX_FAILURES = 1_000_000
 _LONGEST_HOURS = 10_000.0
@@ -55,7 +59,7 @@ _GUID = re.compile(r"\{?([0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f
 
 K = TypeVar("K", VmId, VolumeId)
 _LONGEST_NAME = 100
-_ALL = 4_294_967_295
+_ALL_GROUPS = 4_294_967_295
 """How the cluster writes a StartupCount of all groups."""
 
 _OTHER_ROLES = "It lists roles that aren't virtual machines in this inventory. These roles were left out."
@@ -69,6 +73,7 @@ _TRANSPORT = "VirtualMachineMigrationPerformanceOption"
 _STORAGE_MIGRATIONS = "MaximumStorageMigrations"
 
 
+# Roles
 class Role(msgspec.Struct):
     """A clustered VM as the cluster sees it."""
 
@@ -168,7 +173,7 @@ class InventoryRoles:
         threshold = group.number("FailoverThreshold")
         period = group.number("FailoverPeriod")
         most_failures = None
-        if threshold is not None and 0 <= threshold < _USUAL_THRESHOLD:
+        if threshold is not None and 0 <= threshold < _UNSET_THRESHOLD:
             most_failures = int(threshold)
         if most_failures is not None and most_failures > _MAX_FAILURES:
             self._findings.note(group.where, f"FailoverThreshold is {most_failures:,}. The default value was assumed.")
@@ -212,7 +217,7 @@ class InventoryRoles:
 
 def _resiliency_seconds(group: PsObject) -> float:
     """Return a role's own period. 0 means the cluster's period, which also applies after a reset to -1."""
-    if group.number("ResiliencyPeriod") in (-1, _USUAL_PERIOD):
+    if group.number("ResiliencyPeriod") in (-1, _UNSET_PERIOD):
         return 0.0
     return float(group.count("ResiliencyPeriod", most=7 * 86_400) or 0)
 
@@ -234,6 +239,7 @@ def core_groups(root: PsObject) -> frozenset[str]:
     return frozenset(names)
 
 
+# Heartbeats
 def heartbeat_of(about: PsObject, profile: Profile, findings: Findings) -> HeartbeatSettings:
     """Return the cluster's heartbeat settings. Missing or invalid values get their defaults."""
     usual = usual_heartbeat(profile)
@@ -264,6 +270,7 @@ def heartbeat_of(about: PsObject, profile: Profile, findings: Findings) -> Heart
     return replace(usual, **valid_values)
 
 
+# Affinity rules and group sets
 def with_rules(record: ClusterRecord, root: PsObject, findings: Findings) -> ClusterRecord:
     """Return the cluster with its affinity rules and sets, limited to objects that exist."""
     features = capabilities(record.profile).features
@@ -290,7 +297,7 @@ def _volumes(record: ClusterRecord, root: PsObject) -> dict[str, tuple[VolumeId,
     return by_name
 
 
-def _named(root: PsObject, section: str, topic: Topic, findings: Findings) -> Iterator[tuple[str, PsObject]]:
+def _uniquely_named(root: PsObject, section: str, topic: Topic, findings: Findings) -> Iterator[tuple[str, PsObject]]:
     """Return the objects of a section by their names, each name once."""
     taken: set[str] = set()
     for entry in root.objects(section):
@@ -307,7 +314,7 @@ def _named(root: PsObject, section: str, topic: Topic, findings: Findings) -> It
 def _rules(
     root: PsObject, roles: Mapping[str, VmId], volumes: Mapping[str, tuple[VolumeId, ...]], findings: Findings
 ) -> Iterator[AffinityRule]:
-    for name, entry in _named(root, "affinityRules", Topic.AFFINITY_RULES, findings):
+    for name, entry in _uniquely_named(root, "affinityRules", Topic.AFFINITY_RULES, findings):
         text = entry.text("RuleType", longest=40)
         key = text.replace(" ", "").lower()
         kind = AFFINITY_KINDS.get(int(key) if key.isdecimal() else key)
@@ -330,7 +337,7 @@ def _rules(
 
 def _sets(root: PsObject, roles: Mapping[str, VmId], findings: Findings) -> Iterator[GroupSet]:
     taken: set[VmId] = set()
-    for name, entry in _named(root, "groupSets", Topic.GROUP_SETS, findings):
+    for name, entry in _uniquely_named(root, "groupSets", Topic.GROUP_SETS, findings):
         members = [member.lower() for member in entry.names("GroupNames")]
         if any(member not in roles for member in members):
             findings.assumed(_OTHER_ROLES, name)
@@ -339,7 +346,7 @@ def _sets(root: PsObject, roles: Mapping[str, VmId], findings: Findings) -> Iter
         taken.update(vms)
         usual = GroupSet(name, vms)
         startup = entry.one_of(STARTUP_SETTINGS, "StartupDelayTrigger", "StartupSetting")
-        count = entry.count("StartupCount", most=_ALL) or 0
+        count = entry.count("StartupCount", most=_ALL_GROUPS) or 0
         delay = entry.count("StartupDelay", most=int(LONGEST_SECONDS))
         yield GroupSet(
             name,
@@ -392,9 +399,6 @@ def _set_in_cycle(after: Mapping[str, Sequence[str]]) -> list[str]:
     return []
 
 
-# Export
-
-
 def rules_table(record: ClusterRecord, roles: Mapping[VmId, str]) -> list[Value]:
     """Return the affinity rules in inventory format. `roles` has the role names of the VMs."""
     disks = {lun.id: lun.name for lun in record.luns}
@@ -418,7 +422,7 @@ def sets_table(record: ClusterRecord, roles: Mapping[VmId, str]) -> list[Value]:
             "GroupNames": _existing_names(group_set.vms, roles),
             "ProviderNames": list(group_set.after),
             "StartupDelayTrigger": next(key for key, kind in STARTUP_SETTINGS.items() if kind is group_set.startup),
-            "StartupCount": group_set.startup_count or _ALL,
+            "StartupCount": group_set.startup_count or _ALL_GROUPS,
             "StartupDelay": round(group_set.startup_delay_seconds),
             "IsGlobal": group_set.is_global,
         }
@@ -431,6 +435,7 @@ def _existing_names(members: Sequence[K], names: Mapping[K, str]) -> list[Value]
     return [names[member] for member in members if member in names]
 
 
+# Other settings of the cluster and of VMs
 def migration_of(root: PsObject, profile: Profile, findings: Findings) -> MigrationSettings:
     """Return the cluster's own settings and those that all its hosts share. Platform defaults stay None."""
     about = root.child("cluster")
@@ -522,7 +527,7 @@ def balancer_of(about: PsObject) -> AutoBalancer:
 
 
 def affinity_of(about: PsObject) -> AffinityRules:
-    """Whether VMs with the same anti-affinity class are always kept apart."""
+    """Read whether VMs with the same anti-affinity class are always kept apart."""
     return AffinityRules(enforces_classes=bool(about.flag("ClusterEnforcedAntiAffinity")))
 
 

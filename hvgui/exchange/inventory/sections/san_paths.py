@@ -17,7 +17,7 @@ from hvgui.exchange.inventory.sections.nodes_and_hosts import InventoryNodes, sh
 
 
 class VolumeAccess(NamedTuple):
-    """How a node reached a shared volume."""
+    """How one node reached one shared volume, as Get-ClusterSharedVolumeState reports it."""
 
     volume: VolumeId
     node: NodeId
@@ -58,6 +58,7 @@ def volume_accesses(
 
 
 def _has_flag(row: PsObject, name: str, flag: str, bit: int) -> bool:
+    """Return whether a property has a flag. PowerShell writes flags as a number or as their names."""
     number = as_number(row.raw(name))
     if number is None:
         return flag.lower() in row.text(name).lower()
@@ -73,7 +74,9 @@ def with_san_paths(
 ) -> ClusterRecord:
     """Return the cluster with each node's numbers of paths. A LUN isn't presented to nodes that can't connect to it."""
     counts = {name: tuple(sorted(paths_by_lun(host).values())) for name, host in nodes.hosts.items()}
-    servers = tuple(replace(node, paths_per_lun=counts.get(short_name(node.name), ())) for node in record.nodes)
+    nodes_with_paths = tuple(
+        replace(node, paths_per_lun=counts.get(short_name(node.name), ())) for node in record.nodes
+    )
     lun_of = {volume.id: volume.lun for volume in record.volumes}
     cut_off: dict[LunId, set[NodeId]] = {}
     for access in volume_accesses(root, nodes, listed):
@@ -92,7 +95,7 @@ def with_san_paths(
             cut_off[volume.lun].discard(volume.coordinator)
             text = "Its owner node has no connection to its disk. A connection was assumed."
             findings.unsure(Topic.VOLUME_ACCESS, volume.name, text)
-    return replace(record, nodes=servers, luns=tuple(_luns_with_paths(record, cut_off, pools)))
+    return replace(record, nodes=nodes_with_paths, luns=tuple(_luns_with_paths(record, cut_off, pools)))
 
 
 def _luns_with_paths(record: ClusterRecord, cut_off: Mapping[LunId, set[NodeId]], pools: set[SanId]) -> Iterator[Lun]:

@@ -22,7 +22,7 @@ MAX_VOLUMES = 10_000
 _SHARED_FOLDER = "clusterstorage"
 _SAN_RATE_PER_NODE = 200e6
 _HEADROOM = 2.0
-"""How much faster than its busiest hour a SAN is taken to be."""
+"""A SAN is assumed to be this many times as fast as its busiest hour needs."""
 _UNSIZED = Origin(Source.ASSUMED, "the inventory doesn't specify it")
 _DEEPEST_FOLDER = 64
 """How many folder levels of a path are tried as mount points."""
@@ -84,14 +84,14 @@ class InventoryStorage:
         parts = key.split("\\")
         if _SHARED_FOLDER in parts[1:3] and len(parts) > 3:
             folder = path.replace("/", "\\").split("\\")[parts.index(_SHARED_FOLDER) + 1]
-            return FileLocation(volume=self._shared_folder(folder, where))
+            return FileLocation(volume=self._volume_in_folder(folder, where))
         if key.startswith("\\\\?\\volume{"):
             return self._by_volume_path("\\".join(parts[:4]), owner, where, clustered)
         if key.startswith("\\\\") and len(parts) > 4 and parts[2] not in ("?", "."):
-            return FileLocation(volume=self._share(parts[2], parts[3], where))
+            return FileLocation(volume=self._file_share_volume(parts[2], parts[3], where))
         lun = self._mounted_lun(parts)
         if lun is None:
-            return self._local(path, owner, where, clustered)
+            return self._local_location(path, owner, where, clustered)
         return FileLocation(lun=lun)
 
     def is_local(self, path: str) -> bool:
@@ -106,7 +106,7 @@ class InventoryStorage:
         return not is_on_share and not is_on_volume and self._mounted_lun(parts) is None
 
     def doubt_if_unavailable(self, path: str, vm: VirtualMachine, topic: Topic) -> None:
-        """Note a file on a shared volume that isn't listed or online. The lab only ties a VM to those of its disks."""
+        """Report a file of a VM on a shared volume that is unlisted or offline. The lab only tracks its disks."""
         parts = path.lower().replace("/", "\\").rstrip("\\").split("\\")
         if parts[1:2] != [_SHARED_FOLDER] or len(parts) < 3:
             return
@@ -201,7 +201,7 @@ class InventoryStorage:
             return NodeId(0)
         return owner
 
-    def _shared_folder(self, folder: str, where: str) -> VolumeId:
+    def _volume_in_folder(self, folder: str, where: str) -> VolumeId:
         volume = self._volume_at.get(folder.lower())
         if volume is None:
             self._findings.missing(
@@ -213,7 +213,7 @@ class InventoryStorage:
             self._volume_at.setdefault(folder.lower(), volume)
         return volume
 
-    def _share(self, server: str, share: str, where: str) -> VolumeId:
+    def _file_share_volume(self, server: str, share: str, where: str) -> VolumeId:
         key = f"\\\\{server}\\{share}"
         volume = self._volume_at.get(key)
         if volume is None:
@@ -231,9 +231,9 @@ class InventoryStorage:
             return FileLocation(volume=self._volume_at[start])
         if start in self._lun_at:
             return FileLocation(lun=self._lun_at[start])
-        return self._local(start, owner, where, clustered)
+        return self._local_location(start, owner, where, clustered)
 
-    def _local(self, path: str, owner: NodeId, where: str, clustered: bool) -> FileLocation:
+    def _local_location(self, path: str, owner: NodeId, where: str, clustered: bool) -> FileLocation:
         if clustered:
             self._findings.fault(
                 where,
@@ -245,7 +245,7 @@ class InventoryStorage:
     def _add_volume(
         self, name: str, size: int, used: int, owner: NodeId, state: VolumeState, resource: str = ""
     ) -> VolumeId:
-        """`resource` is the name of the volume's cluster disk, which cmdlets use to find the volume."""
+        """Add a volume with its LUN. `resource` is the name of its cluster disk, by which cmdlets find it."""
         unique = name
         while unique.lower() in self._volume_names:
             unique = f"{name} ({len(self.volumes) + 1})" if unique == name else f"{unique}'"

@@ -73,7 +73,7 @@ _TIERED = {
 _PARITIES = (Resiliency.DUAL_PARITY, Resiliency.NESTED_PARITY)
 _WARNINGS = {"predictivefailure": "Predictive Failure", "abnormallatency": "Abnormal Latency"}
 _RACK = ("5", "storagerack")
-_WEAKEST = "A two-way mirror was assumed."
+_TWO_WAY_ASSUMED = "A two-way mirror was assumed."
 
 
 class _UnknownResiliencyError(Exception):
@@ -111,19 +111,19 @@ def has_pool(root: PsObject) -> bool:
 
 
 class _PoolReader:
-    """Reads the pool of one inventory, and collects the doubts about it. Call `record` once."""
+    """Reads the pool of one inventory, and collects what it had to assume. Call `record` once."""
 
     def __init__(self, record: ClusterRecord, root: PsObject, nodes: InventoryNodes, findings: Findings) -> None:
         self._record = record
         self._root = root
         self._nodes = nodes
         self._findings = findings
-        self._about = root.child("storagePool")
+        self._pool_section = root.child("storagePool")
         self._members = [node.id for node in record.nodes if node.is_member] or [node.id for node in record.nodes]
         self._names = {node.id: node.name for node in record.nodes}
         self._away = {node.id for node in record.nodes if not (node.is_member and node.is_up)}
         self._luns = {lun.id: lun for lun in record.luns}
-        self._doubts: list[str] = []
+        self._assumptions: list[str] = []
         self._in_maintenance: set[NodeId] = set()
 
     def record(self) -> ClusterRecord:
@@ -132,7 +132,7 @@ class _PoolReader:
         drives = self._drives()
         pool = StoragePool(_POOL, drives or self._usual_drives(USUAL_DRIVES))
         volumes = [self._volume(pool, lun, disk) for lun, disk in disks.items()]
-        volumes += self._undescribed(pool, disks)
+        volumes += self._assumed_volumes(pool, disks)
         pool = replace(
             pool, volumes=tuple(sorted(volumes, key=lambda volume: volume.lun)), repair_speed=self._repair_speed()
         )
@@ -143,23 +143,23 @@ class _PoolReader:
             for node in self._record.nodes:
                 if node.id in self._in_maintenance and node.state is NodeState.PAUSED:
                     pool = pool.with_drained(node.id)
-        record = self._placed(pool)
+        record = self._with_luns_in_pool(pool)
         cluster = Cluster(replace(record, vms=()))
-        self._check(cluster, disks, has_drives=bool(drives))
+        self._report_contradictions(cluster, disks, has_drives=bool(drives))
         sans = (pool_capacity.as_san(cluster), *record.sans[1:])
-        return replace(record, sans=sans, pool=replace(pool, assumed=self._summary_of_doubts()))
+        return replace(record, sans=sans, pool=replace(pool, assumed=self._summary_of_assumptions()))
 
-    def _summary_of_doubts(self) -> str:
-        if len(self._doubts) <= 2:
-            return " ".join(self._doubts)
-        first, *others = self._doubts
+    def _summary_of_assumptions(self) -> str:
+        if len(self._assumptions) <= 2:
+            return " ".join(self._assumptions)
+        first, *others = self._assumptions
         return f"{first} {len(others):,} more findings of the import concern it."
 
-    def _doubt(self, sentence: str, *, is_first: bool = False) -> None:
+    def _note_assumption(self, sentence: str, *, is_first: bool = False) -> None:
         """Report what was assumed, and keep it for the verdicts."""
-        if sentence not in self._doubts:
+        if sentence not in self._assumptions:
             self._findings.missing("pool", sentence)
-            self._doubts.insert(0 if is_first else len(self._doubts), sentence)
+            self._assumptions.insert(0 if is_first else len(self._assumptions), sentence)
 
     def _listed(self, section: str) -> list[PsObject]:
         entries = list(self._root.objects(section))
@@ -167,12 +167,12 @@ class _PoolReader:
             raise InventoryError(f"it wasn't read because {section} has more than {MAX_POOL_OBJECTS:,} entries.")
         return entries
 
-    def _placed(self, pool: StoragePool) -> ClusterRecord:
+    def _with_luns_in_pool(self, pool: StoragePool) -> ClusterRecord:
         """Move the pool's LUNs to it. Of the other storage systems, those remain that still have LUNs."""
         inside = {volume.lun for volume in pool.volumes}
         used = sorted({lun.san for lun in self._luns.values() if lun.id not in inside})
         rows = {san: SanId(row) for row, san in enumerate(used, start=1)}
-        pool_san = San(_POOL, self._about.text("FriendlyName") or "Storage Spaces Direct", 1.0e9, is_pool=True)
+        pool_san = San(_POOL, self._pool_section.text("FriendlyName") or "Storage Spaces Direct", 1.0e9, is_pool=True)
         others = [replace(self._record.sans[san], id=row) for san, row in rows.items()]
         if others:
             self._findings.note(
@@ -185,7 +185,7 @@ class _PoolReader:
 
     def _repair_speed(self) -> RepairSpeed:
         speeds: dict[int | str, RepairSpeed] = {speed.queue_depth: speed for speed in RepairSpeed}
-        return self._about.one_of(speeds, "VirtualDiskRepairQueueDepth") or RepairSpeed.MEDIUM
+        return self._pool_section.one_of(speeds, "VirtualDiskRepairQueueDepth") or RepairSpeed.MEDIUM
 
     # Drives
 
@@ -194,7 +194,7 @@ class _PoolReader:
         by_id: dict[str, PsObject] = {}
         for entry in self._listed("physicalDisks"):
             if by_id.setdefault(entry.text("UniqueId").lower() or entry.where, entry) is not entry:
-                self._doubt(f"The drive {entry.where} is listed twice. It was counted once.")
+                self._note_assumption(f"The drive {entry.where} is listed twice. It was counted once.")
         owned = [(self._nodes.find(listed.text("Node")), listed) for listed in by_id.values()]
         owned.sort(key=lambda pair: (pair[0] is None, pair[1].count("SlotNumber") or 0))
         counts = Counter[NodeId]()
@@ -202,7 +202,9 @@ class _PoolReader:
         for owner, entry in owned:
             node = min(self._members, key=counts.__getitem__) if owner is None else owner
             if owner is None:
-                self._doubt(f"The node of the drive {entry.where} isn't known. {self._names[node]} was assumed.")
+                self._note_assumption(
+                    f"The node of the drive {entry.where} isn't known. {self._names[node]} was assumed."
+                )
             counts[node] += 1
             drives.append(self._drive(entry, node, counts[node]))
         cache = {drive.media for drive in drives if drive.is_cache}
@@ -218,7 +220,7 @@ class _PoolReader:
         name = f"drive {number} of {self._names[node]}"
         size = entry.size("Size") or 0
         if not _DRIVE_BYTES[0] <= size <= _DRIVE_BYTES[1]:
-            self._doubt(f"The size of {name} is missing or implausible. It was assumed to add no room.")
+            self._note_assumption(f"The size of {name} is missing or implausible. It was assumed to add no room.")
             size = _DRIVE_BYTES[0]
         media = entry.one_of(enumerations.DRIVE_MEDIA, "MediaType")
         if entry.text("BusType").lower() in ("nvme", "17"):
@@ -227,7 +229,7 @@ class _PoolReader:
             self._findings.assumed("The type of this drive isn't specified. HDD was assumed.", name)
         usage = entry.one_of(enumerations.DRIVE_USAGE, "Usage")
         if usage is None:
-            self._doubt("The usage of some drives isn't known. They were assumed to add capacity.")
+            self._note_assumption("The usage of some drives isn't known. They were assumed to add capacity.")
         state = DriveState.RETIRED if usage == "retired" else self._state(entry, node, name)
         if "maintenance" in map(enumerations.DRIVE_STATUS.get, _status_words(entry)):
             self._in_maintenance.add(node)
@@ -243,7 +245,7 @@ class _PoolReader:
         states = {enumerations.DRIVE_STATUS.get(word, "failed") for word in _status_words(entry)}
         is_healthy = entry.one_of(enumerations.STORAGE_IS_HEALTHY, "HealthStatus")
         if not states and is_healthy is None:
-            self._doubt("The state of some drives isn't known. They were assumed to work.")
+            self._note_assumption("The state of some drives isn't known. They were assumed to work.")
             return DriveState.OK
         is_explained = states - {"works"} and "failed" not in states and ("lost" not in states or node in self._away)
         if is_explained or (states <= {"works"} and is_healthy is not False):
@@ -262,7 +264,7 @@ class _PoolReader:
         multiple = max(1, math.ceil(footprint / usable_drives / USUAL_DRIVE_BYTES))
         size = min(_DRIVE_BYTES[1], USUAL_DRIVE_BYTES * multiple)
         volumes = "" if is_described else f", with each volume as a {pool_capacity.usual_resiliency(nodes).value}"
-        self._doubt(
+        self._note_assumption(
             f"The inventory doesn't list its drives. {USUAL_DRIVES} working SSDs of {size / 1e12:g} TB per node were "
             f"assumed{volumes}. Run the current collector to read the real pool.",
             is_first=True,
@@ -281,7 +283,7 @@ class _PoolReader:
             known = (by_name.get(entry.text("ClusterDisk").lower()), by_name.get(lun_name_of(name).lower()))
             lun = next((lun for lun in (*known, by_folder.get(name.lower())) if lun is not None), None)
             if lun in by_lun:
-                self._doubt(f"Two virtual disks claim to be {self._luns[lun].name}. The first one was used.")
+                self._note_assumption(f"Two virtual disks claim to be {self._luns[lun].name}. The first one was used.")
             if lun is None or lun in by_lun:
                 lun = LunId(len(self._luns))
                 size = min(entry.size("Size") or GIB, _MAX_BYTES)
@@ -289,7 +291,7 @@ class _PoolReader:
             by_lun[lun] = entry
         return by_lun
 
-    def _undescribed(self, pool: StoragePool, disks: dict[LunId, PsObject]) -> Iterator[PoolVolume]:
+    def _assumed_volumes(self, pool: StoragePool, disks: dict[LunId, PsObject]) -> Iterator[PoolVolume]:
         """Return volumes for the cluster's disks that are neither virtual disks nor known to be stored elsewhere."""
         elsewhere = {
             name.lower() for system in self._root.objects("storageSystems") for name in system.names("ClusterDisks")
@@ -304,7 +306,7 @@ class _PoolReader:
             resiliency = usual
             if disks or self._root.raw("physicalDisks"):
                 resiliency = Resiliency.TWO_WAY
-                self._doubt(f"No virtual disk is listed for {lun.name}. {_WEAKEST}")
+                self._note_assumption(f"No virtual disk is listed for {lun.name}. {_TWO_WAY_ASSUMED}")
             yield PoolVolume(lun.id, resiliency, _footprint(pool, resiliency, lun.size_bytes))
 
     def _volume(self, pool: StoragePool, lun: LunId, disk: PsObject) -> PoolVolume:
@@ -320,11 +322,11 @@ class _PoolReader:
                 raise _UnknownResiliencyError(f"takes {taken} of the pool, too little for a {resiliency.value}.")
         except _UnprotectedError as why:
             effect = "In the lab it's listed as a two-way mirror, but goes offline with any node or drive."
-            self._doubt(f"The virtual disk {name} {why} {effect}", is_first=True)
+            self._note_assumption(f"The virtual disk {name} {why} {effect}", is_first=True)
             volume = PoolVolume(lun, Resiliency.TWO_WAY, footprint or min(size, _MAX_BYTES), is_unprotected=True)
             return self._thin(volume, 1.0, footprint) if is_thin else volume
         except _UnknownResiliencyError as why:
-            self._doubt(f"The virtual disk {name} {why} {_WEAKEST}", is_first=True)
+            self._note_assumption(f"The virtual disk {name} {why} {_TWO_WAY_ASSUMED}", is_first=True)
             resiliency = Resiliency.TWO_WAY
             share = USUAL_MIRROR_SHARE
         volume = PoolVolume(lun, resiliency, footprint or _footprint(pool, resiliency, size, share), share)
@@ -379,7 +381,7 @@ class _PoolReader:
         names = {lun: disk.text("FriendlyName").lower() for lun, disk in disks.items()}
         healthy = {lun: disk.one_of(enumerations.STORAGE_IS_HEALTHY, "HealthStatus") for lun, disk in disks.items()}
         if None in healthy.values():
-            self._doubt("The health of some virtual disks isn't known. They were assumed to be healthy.")
+            self._note_assumption("The health of some virtual disks isn't known. They were assumed to be healthy.")
         unhealthy = {lun for lun, is_healthy in healthy.items() if is_healthy is False}
         # An administrator who takes a volume offline makes its health unknown, without any loss of copies.
         unhealthy -= {volume.lun for volume in self._record.volumes if volume.state is VolumeState.OFFLINE}
@@ -398,15 +400,15 @@ class _PoolReader:
         return replace(pool, volumes=tuple(volumes))
 
     def _repairs(self, pool: StoragePool, volume: PoolVolume, jobs: list[_Job]) -> tuple[Repair, ...]:
-        """Return what a volume lacks that isn't healthy or has jobs."""
+        """Return the repairs that a volume needs, given that it's unhealthy or has repair jobs."""
         keys = {*((node, 0) for node in pool.nodes), *(drive.key for drive in pool.drives)}
-        given = {
+        written_repairs = {
             (job.repair.node, job.repair.drive): _sized(job.repair, job.total_bytes, job.left_bytes)
             for job in jobs
             if job.repair is not None and (job.repair.node, job.repair.drive) in keys
         }
-        if jobs and len(given) == len(jobs):
-            return tuple(given.values())
+        if jobs and len(written_repairs) == len(jobs):
+            return tuple(written_repairs.values())
         away = [node for node in pool.nodes if node in self._away or node in self._in_maintenance]
         lost = [drive for drive in pool.drives if drive.state is not DriveState.OK]
         repairs = [Repair(node) for node in away]
@@ -423,7 +425,7 @@ class _PoolReader:
             return tuple(
                 _sized(repair, job.total_bytes / len(repairs), job.left_bytes / len(repairs)) for repair in repairs
             )
-        # Without a job to say how much, all of it is assumed to be missing from whatever isn't simply away.
+        # No job gives a size. So a rebuild, or a repair without a known cause, is assumed to copy all of its data.
         complete_repairs = []
         for repair in repairs:
             if repair.is_rebuild or repair.is_assumed:
@@ -433,36 +435,38 @@ class _PoolReader:
 
     # Contradictions
 
-    def _check(self, cluster: Cluster, disks: dict[LunId, PsObject], *, has_drives: bool) -> None:
+    def _report_contradictions(self, cluster: Cluster, disks: dict[LunId, PsObject], *, has_drives: bool) -> None:
         pool = cluster.pool
-        if self._about.flag("IsAssumed"):
-            self._doubt("The inventory was written from a lab in which parts of it were assumed.")
+        if self._pool_section.flag("IsAssumed"):
+            self._note_assumption("The inventory was written from a lab in which parts of it were assumed.")
         if not self._root.child("cluster").flag("S2DEnabled"):
-            self._doubt("The inventory lists a pool, although S2DEnabled isn't set. The pool was used.")
+            self._note_assumption("The inventory lists a pool, although S2DEnabled isn't set. The pool was used.")
         if why := pool_capacity.why_no_pool(cluster.profile, len(pool.nodes)):
-            self._doubt(f"{why} The pool was simulated anyway.")
+            self._note_assumption(f"{why} The pool was simulated anyway.")
         if not has_drives:
             return
         for node in (node for node in self._members if node not in pool.nodes):
-            self._doubt(f"No drives are listed for {self._names[node]}. It was assumed to have none.")
-        size = self._about.size("Size") or 0
+            self._note_assumption(f"No drives are listed for {self._names[node]}. It was assumed to have none.")
+        size = self._pool_section.size("Size") or 0
         listed = sum(drive.size_bytes for drive in pool.drives)
         if size - listed >= _TOLERANCE * min(drive.size_bytes for drive in pool.drives):
             pool_text, listed_text = format_compared_bytes(size, listed)
-            self._doubt(f"The pool has {pool_text}, but the listed drives only {listed_text}.")
+            self._note_assumption(f"The pool has {pool_text}, but the listed drives only {listed_text}.")
         footprint = sum(volume.footprint_bytes for volume in pool.volumes)
         if footprint > listed:
             footprint_text, listed_text = format_compared_bytes(footprint, listed)
-            self._doubt(f"The volumes take {footprint_text}, but the drives have only {listed_text}.")
+            self._note_assumption(f"The volumes take {footprint_text}, but the drives have only {listed_text}.")
         states = health(cluster)
         for lun, disk in disks.items():
             name = pool_volume_name(cluster, lun)
             is_offline = states[lun] is Health.OFFLINE
             is_lost = disk.text("HealthStatus").lower() in ("unhealthy", "2")
             if is_lost and not is_offline:
-                self._doubt(f"Windows reports {name} as unhealthy, which its drives don't explain.", is_first=True)
+                self._note_assumption(
+                    f"Windows reports {name} as unhealthy, which its drives don't explain.", is_first=True
+                )
             elif is_offline and disk.text("HealthStatus").lower() in ("healthy", "warning", "0", "1"):
-                self._doubt(
+                self._note_assumption(
                     f"Windows reports {name} as online. In the lab it isn't, because {why_offline(cluster, lun)}."
                 )
 

@@ -1,4 +1,7 @@
-"""The VMs of an inventory, with their disks, network adapters, checkpoints and settings."""
+"""Reads the VMs of an inventory, with their disks, network adapters, checkpoints and settings.
+
+Begin with `InventoryVms.build`. The parts after that class are: disks and adapters, checkpoints, and single settings.
+"""
 
 from __future__ import annotations
 
@@ -98,7 +101,7 @@ _TIMEOUT = "AutomaticCriticalErrorActionTimeout"
 
 
 class InventoryVms:
-    """Creates the VMs of an inventory, without their loads: see `loads.py`."""
+    """Creates the VMs of an inventory. `history/loads.py` adds their loads afterward."""
 
     def __init__(
         self,
@@ -177,6 +180,7 @@ class InventoryVms:
         return bool(entry.number("MemoryAssigned")) and not other.number("MemoryAssigned")
 
     def _vm(self, vm: VmId, guid: str, entry: PsObject) -> VirtualMachine:
+        """Create a VM from its entry and its role. Whatever is missing is assumed, with a finding."""
         name = self._name(entry)
         role = self._roles.of(guid, name)
         owner = self._owner(entry, name, role)
@@ -233,20 +237,20 @@ class InventoryVms:
         if not machine.disks or self._devices.assumed_sizes > assumed_sizes:
             self._findings.came_from(Input.DISK_SIZES, vm, _UNSPECIFIED)
         machine = with_host_needs(machine, entry, self._nodes.records[owner], self._devices.storage)
-        self._note_differences(machine, entry)
+        self._report_lab_differences(machine, entry)
         if role is not None and role.is_failed and state in (VmState.OFF, VmState.CRITICAL):
             machine = self._left_failed(machine)
         return with_checkpoints(with_coded_doubt(machine), entry, self._devices, self._findings)
 
     def _generation(self, entry: PsObject) -> int:
-        """Generation 1 only starts from IDE, so a VM with nothing but SCSI disks is of generation 2."""
+        """Return a VM's generation. If it's missing, only SCSI disks mean 2, because generation 1 starts from IDE."""
         if entry.has("Generation") or not self._profile.functional_level:
             return 2 if entry.count("Generation") == 2 else 1
         drives = entry.quiet_objects("HardDrives")
         controllers = {drive.one_of(CONTROLLERS, "ControllerType") for drive in drives}
         return 2 if controllers == {Controller.SCSI} else 1
 
-    def _note_differences(self, vm: VirtualMachine, entry: PsObject) -> None:
+    def _report_lab_differences(self, vm: VirtualMachine, entry: PsObject) -> None:
         """Note where the VM works in the lab although it may not in the real cluster."""
         if vm.state is VmState.RUNNING and _heartbeat(entry) in LOST_HEARTBEAT:
             self._findings.note(vm.name, "The guest has stopped answering the heartbeat. In the lab, it works.")
@@ -257,7 +261,7 @@ class InventoryVms:
             self._findings.note(vm.name, f"{text} Every node was assumed to have the disk.")
 
     def _left_failed(self, vm: VirtualMachine) -> VirtualMachine:
-        """Hyper-V calls the VM of a failed role off, which would look as if nothing were wrong."""
+        """Return the VM in the failed state of its role. Hyper-V just calls it off, which would hide the failure."""
         text = "The VM's role has failed. In the lab, the cluster tries to start it again after an hour."
         self._findings.fault(vm.name, text)
         why = "Its role was in the failed state when the cluster was read."
@@ -499,6 +503,7 @@ def _scheduling(table: PsObject) -> Scheduling:
     )
 
 
+# Disks and network adapters
 class InventoryDevices:
     """Reads disks and adapters, and ensures that no file or MAC address belongs to two VMs."""
 
@@ -580,7 +585,7 @@ class InventoryDevices:
             size,
             kind,
             size if file_bytes is None and kind is DiskKind.FIXED else file_bytes or 0,
-            path if shared else self._own_path(path, place, vm),
+            path if shared else self._claim_path(path, place, vm),
             controller,
             number,
             location,
@@ -603,7 +608,8 @@ class InventoryDevices:
             return DiskKind.DIFFERENCING
         return DiskKind.DYNAMIC
 
-    def _own_path(self, path: str, place: FileLocation, vm: str) -> str:
+    def _claim_path(self, path: str, place: FileLocation, vm: str) -> str:
+        """Return the path, or an empty one if another disk already uses that file."""
         if not path:
             return ""
         key = (place.local_node, path.lower())
@@ -659,6 +665,7 @@ def _free_position(controller: Controller, taken: set[tuple[Controller, int, int
     )
 
 
+# Checkpoints
 def with_checkpoints(
     vm: VirtualMachine, entry: PsObject, devices: InventoryDevices, findings: Findings
 ) -> VirtualMachine:
@@ -758,6 +765,7 @@ def _based_on(
     return tuple(based(disk) if _is_of_checkpoint(disk) and below.get(disk.slot) else disk for disk in disks)
 
 
+# Automatic actions and integration services
 def automatic_actions_of(vm: PsObject, *, clustered: bool) -> AutomaticActions:
     """Return the VM's automatic actions.
 
