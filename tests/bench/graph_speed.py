@@ -26,7 +26,8 @@ from PySide6.QtWidgets import QApplication
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.graphs.graph_panel import REFRESH_MS, GraphPanel
-from hvgui.gui.graphs.history import MetricHistory, history_of
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.graphs.metric_history import MetricHistory
 from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
 from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.messages.frames import Frame, Pace
@@ -87,7 +88,7 @@ def feeding(vms: int, nodes: int, seconds: float) -> None:
 
     def second() -> None:
         moment[0] += 1.0
-        history.take(moment[0], columns)
+        history.add(moment[0], columns)
 
     mean, _ = timed(second, seconds)
     print(f"history of {vms:,} VMs: {mean:.3f} ms a simulated second, {60 * mean:.1f} ms for the most that a frame has")  # noqa: T201

@@ -8,7 +8,6 @@ from typing import Any, NamedTuple
 from PySide6.QtCore import QEvent, QMetaMethod, QPoint, QPointF, QRect, QRectF, Qt, Signal
 from PySide6.QtGui import (
     QAccessible,
-    QColor,
     QContextMenuEvent,
     QFocusEvent,
     QFont,
@@ -25,21 +24,21 @@ from PySide6.QtWidgets import QScrollArea, QToolTip, QWidget
 from hvgui.gui.cards.card_style import CardStyle, box, current_style
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.painting import Color, smooth_painter
 from hvgui.gui.style.theme import colors
 
-_FAR = 1_000_000
+_TO_THE_END = 1_000_000
+_SCROLL_MARGIN = 8
 _KEYS = {
     Qt.Key.Key_Left: (-1, 0),
     Qt.Key.Key_Right: (1, 0),
     Qt.Key.Key_Up: (0, -1),
     Qt.Key.Key_Down: (0, 1),
-    Qt.Key.Key_Home: (-_FAR, 0),
-    Qt.Key.Key_End: (_FAR, 0),
-    Qt.Key.Key_PageUp: (0, -_FAR),
-    Qt.Key.Key_PageDown: (0, _FAR),
+    Qt.Key.Key_Home: (-_TO_THE_END, 0),
+    Qt.Key.Key_End: (_TO_THE_END, 0),
+    Qt.Key.Key_PageUp: (0, -_TO_THE_END),
+    Qt.Key.Key_PageDown: (0, _TO_THE_END),
 }
-_LEFT = Qt.AlignmentFlag.AlignLeft
-_RIGHT = Qt.AlignmentFlag.AlignRight
 _MOVED_BY_USER = (Qt.FocusReason.MouseFocusReason, Qt.FocusReason.TabFocusReason, Qt.FocusReason.BacktabFocusReason)
 
 
@@ -52,14 +51,14 @@ class PictureSpot(NamedTuple):
 
 
 class PaintedChart(QWidget):
-    """A subclass paints itself and lists its `spots`. One that has too many to list defines its `items` instead, with
-    their rectangles and texts.
+    """A picture whose parts can be pointed at, selected and opened, by mouse or keyboard.
 
-    An item can be a number, an ID or a cell. One item can be selected. With mouse tracking, items are links.
+    A subclass implements `paint` and lists its parts in `spots`. If there are too many to list, it overrides `items`,
+    `place_of` and `text_of` instead. An item can be a number, an ID or a cell. With mouse tracking, items are links.
     """
 
     chosen = Signal(object)
-    """Emitted with a tuple of what the selected item represents (see `told`), like the selection of a table."""
+    """Emitted with a tuple of what the selected item represents (see `subject_of`), like the selection of a table."""
     opened = Signal(object)
     """Emitted with what an item represents when it is double-clicked or opened with Enter."""
     menu_wanted = Signal(object, object)
@@ -72,11 +71,11 @@ class PaintedChart(QWidget):
     takes_input = True
     """False for a picture that is only looked at. Keys and clicks then go to the widget behind it."""
 
-    def __init__(self, name: str, spoken: str, parent: QWidget | None = None) -> None:
+    def __init__(self, name: str, accessible_name: str, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.setObjectName(name)
         set_accessible_role(self, QAccessible.Role.Chart)
-        self.setAccessibleName(spoken)
+        self.setAccessibleName(accessible_name)
         if self.takes_input:
             self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.current: Any = None
@@ -119,11 +118,11 @@ class PaintedChart(QWidget):
         """Return the text for the whole chart."""
         return " ".join(spot.tooltip for spot in self.spots())
 
-    def paint(self, painter: QPainter, sight: QRegion) -> None:
+    def paint(self, painter: QPainter, visible: QRegion) -> None:
         """Paint the visible part."""
         raise NotImplementedError
 
-    def told(self, item: Any) -> Any:
+    def subject_of(self, item: Any) -> Any:
         """Return the object that an item represents, or None."""
         return self._numbered_spot(item).ref if self.spots() else item
 
@@ -177,7 +176,7 @@ class PaintedChart(QWidget):
         description = "" if self.current is None else self.text_of(self.current).replace("\n", ". ")
         self.setAccessibleDescription(description or self.summary())
 
-    def reveal(self, place: QRectF, margin: int = 8) -> None:
+    def reveal(self, place: QRectF) -> None:
         """Scroll to a rectangle if the chart is in a scroll area."""
         area = self.parentWidget()
         while area is not None and not isinstance(area, QScrollArea):
@@ -186,7 +185,7 @@ class PaintedChart(QWidget):
         if area is not None and content is not None:
             for corner in (place.bottomRight(), place.topLeft()):
                 point = self.mapTo(content, corner.toPoint())
-                area.ensureVisible(point.x(), point.y(), margin, margin)
+                area.ensureVisible(point.x(), point.y(), _SCROLL_MARGIN, _SCROLL_MARGIN)
 
     # Qt functions
 
@@ -259,12 +258,10 @@ class PaintedChart(QWidget):
             super().keyPressEvent(event)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        painter = QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        self.paint(painter, event.region())
-        if self.hasFocus() and self.current is not None and self.spots():
-            box(painter, self.place_of(self.current), 4, None, self.inks.text, 2)
-        painter.end()
+        with smooth_painter(self) as painter:
+            self.paint(painter, event.region())
+            if self.hasFocus() and self.current is not None and self.spots():
+                box(painter, self.place_of(self.current), 4, None, self.inks.text, 2)
 
     def _move_to(self, item: Any) -> None:
         if item is None:
@@ -276,7 +273,7 @@ class PaintedChart(QWidget):
             QToolTip.showText(below, self.tooltip_of(item), self)
 
     def _object_of(self, item: Any) -> Any:
-        return None if item is None else self.told(item)
+        return None if item is None else self.subject_of(item)
 
     def _open(self, item: Any) -> None:
         if (subject := self._object_of(item)) is not None:
@@ -285,7 +282,7 @@ class PaintedChart(QWidget):
 
 def fitting(painter: QPainter, room: float, text: str, short_text: str) -> str:
     """Return the text if there is room for it, and otherwise the shorter one."""
-    if QFontMetrics(painter.font()).horizontalAdvance(text) <= room:
+    if painter.fontMetrics().horizontalAdvance(text) <= room:
         return text
     return short_text
 
@@ -294,18 +291,18 @@ def write(
     painter: QPainter,
     place: QRectF,
     text: str,
-    color: str | QColor,
+    color: Color,
     *,
     bold: bool = False,
     is_right: bool = False,
-    cut: Qt.TextElideMode = Qt.TextElideMode.ElideRight,
 ) -> None:
     """Draw a vertically centered line of text, shortened if necessary."""
     before = painter.font()
     font = QFont(before)
     font.setBold(bold)
     painter.setFont(font)
-    painter.setPen(QColor(color))
-    shown = QFontMetrics(font).elidedText(text, cut, round(place.width()))
-    painter.drawText(place, (_RIGHT if is_right else _LEFT) | Qt.AlignmentFlag.AlignVCenter, shown)
+    painter.setPen(color)
+    text = QFontMetrics(font).elidedText(text, Qt.TextElideMode.ElideRight, round(place.width()))
+    side = Qt.AlignmentFlag.AlignRight if is_right else Qt.AlignmentFlag.AlignLeft
+    painter.drawText(place, side | Qt.AlignmentFlag.AlignVCenter, text)
     painter.setFont(before)

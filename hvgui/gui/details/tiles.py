@@ -361,7 +361,8 @@ class TileRow(QWidget):
 def trends(bridge: Bridge, ref: Ref) -> dict[str, Sequence[float]]:
     """Return the last minute of an object's values, by the names that its tiles use."""
     # This imports numpy, which the first paint must not wait for.
-    from hvgui.gui.graphs.history import StoredMetrics, history_of  # noqa: PLC0415
+    from hvgui.gui.graphs.history import history_of  # noqa: PLC0415
+    from hvgui.gui.graphs.metric_history import StoredMetrics  # noqa: PLC0415
 
     history = history_of(bridge)
     since = history.now_seconds - _TREND_SECONDS

@@ -1,8 +1,9 @@
 """Live graphs: stores recent measurements with numpy and draws them with pyqtgraph.
 
-`history` and `recordings` keep the data in `ring_buffers`. `plot` wraps pyqtgraph, `chart` adds the title and legend,
-and a `graph_panel` stacks charts. Dialogs use `live_chart`, and charts that paint themselves use `painted_chart`,
-as `bar_chart` does.
+`history` holds the measurements of the open lab. They are stored by `metric_history` and `recordings` in
+`ring_buffers`, and `past_metrics` reads older ones. `plot` wraps pyqtgraph, `chart` adds the title and `legend`, and a
+`graph_panel` stacks charts. Dialogs use `live_chart`. Charts that paint themselves, such as `bar_chart`, derive from
+`painted_chart`.
 
 Call `history.history_of(bridge)` once as soon as the bridge exists, so that graphs include what happened before they
 are opened. pyqtgraph is imported only after a lab has opened, because it would double the start time.

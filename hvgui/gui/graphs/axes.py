@@ -6,7 +6,7 @@ import enum
 import math
 
 import msgspec
-from PySide6.QtCore import QEvent, QRectF, QSize, Qt
+from PySide6.QtCore import QRectF, QSize, Qt
 from PySide6.QtGui import QFont, QFontMetricsF, QPainter, QPaintEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
@@ -14,9 +14,10 @@ from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_rate, f
 from hvgui.gui.model.terms import clock_text, is_simulated, real_tick_text, round_moments
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import FontSizedWidget
 
-_ROUND = (1.0, 2.0, 5.0, 10.0)
-_ROUND_BINARY = (1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0)
+_ROUND_STEPS = (1.0, 2.0, 5.0, 10.0)
+_ROUND_BINARY_STEPS = (1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0)
 _MAX_TICKS = 4
 _ROOM_ABOVE = 1.12
 
@@ -47,21 +48,22 @@ class Quantity(enum.Enum):
     """A small share with one decimal."""
     COUNT = "count"
 
-    def words(self, value: float) -> str:
+    def format(self, value: float) -> str:
         """Format a value: `340 MB`, `117 MB/s`, `42 %`, `1.8 s`."""
         match self:
             case Quantity.BYTES:
                 return format_bytes(value)
             case Quantity.RATE:
                 return format_rate(value)
-            case Quantity.SHARE:
-                return f"{100 * value:.0f} %"
             case Quantity.SECONDS | Quantity.LATENCY:
                 return format_seconds(value)
-            case Quantity.OVERHEAD:
-                return f"{100 * value:.1f} %"
-            case Quantity.OPERATIONS | Quantity.COUNT:
-                return f"{value:,.0f}" + (" IOPS" if self is Quantity.OPERATIONS else "")
+            case Quantity.SHARE | Quantity.OVERHEAD:
+                decimals = 1 if self is Quantity.OVERHEAD else 0
+                return f"{100 * value:.{decimals}f} %"
+            case Quantity.OPERATIONS:
+                return f"{value:,.0f} IOPS"
+            case Quantity.COUNT:
+                return f"{value:,.0f}"
 
 
 class AxisScale(msgspec.Struct, frozen=True):
@@ -73,7 +75,7 @@ class AxisScale(msgspec.Struct, frozen=True):
     """The size of the unit in the base quantity."""
     unit: str
 
-    def ticks(self) -> list[tuple[float, str]]:
+    def ticks(self) -> Ticks:
         """Return the positions in the base quantity with their labels."""
         count = math.floor(self.top / (self.step * self.factor) + 1e-9)
         return [(i * self.step * self.factor, self._label(i)) for i in range(count + 1)]
@@ -118,9 +120,9 @@ def scale_for(quantity: Quantity, greatest: float) -> AxisScale:
 def _step(span: float, *, binary: bool) -> float:
     least = span / _MAX_TICKS
     if binary and least >= 1:
-        return next((step for step in _ROUND_BINARY if step >= least), 512.0)
+        return next((step for step in _ROUND_BINARY_STEPS if step >= least), 512.0)
     power = 10.0 ** math.floor(math.log10(least))
-    return next(power * step for step in _ROUND if power * step >= least * (1 - 1e-9))
+    return next(power * step for step in _ROUND_STEPS if power * step >= least * (1 - 1e-9))
 
 
 class Clock(enum.Enum):
@@ -129,18 +131,18 @@ class Clock(enum.Enum):
     LAB = "lab"
     SINCE = "since"
 
-    def words(self, moment_seconds: float) -> str:
+    def format(self, moment_seconds: float) -> str:
         """Format a moment."""
         if self is Clock.SINCE:
             return format_seconds(moment_seconds)
         return clock_text(nanoseconds(max(0.0, moment_seconds)))
 
 
-def time_ticks(clock: Clock, start_seconds: float, end_seconds: float, most: int) -> list[tuple[float, str]]:
-    """Return up to `most` round moments in a span with their labels."""
+def time_ticks(clock: Clock, start_seconds: float, end_seconds: float, max_ticks: int) -> Ticks:
+    """Return up to `max_ticks` round moments in a span with their labels."""
     span = max(end_seconds - start_seconds, 1e-6)
-    whole_days_step = math.ceil(span / most / 86_400) * 86_400.0
-    step = next((seconds for seconds in _TIME_STEPS if span / seconds <= most), whole_days_step)
+    whole_days_step = math.ceil(span / max_ticks / 86_400) * 86_400.0
+    step = next((seconds for seconds in _TIME_STEPS if span / seconds <= max_ticks), whole_days_step)
     if clock is not Clock.SINCE and not is_simulated():
         step_ns = nanoseconds(step)
         moments_ns = round_moments(nanoseconds(max(0.0, start_seconds)), nanoseconds(max(0.0, end_seconds)), step_ns)
@@ -150,19 +152,15 @@ def time_ticks(clock: Clock, start_seconds: float, end_seconds: float, most: int
     return [(i * step, _time_label(clock, i * step, step)) for i in range(first, last + 1)]
 
 
-def ticks_around_now(
-    start_seconds: float, end_seconds: float, now_seconds: float, most: int
-) -> list[tuple[float, str]]:
-    """Return up to `most` round distances from the present: `-2 min`, `now`, `+30 s`."""
-    distances = [
-        seconds for seconds, _ in time_ticks(Clock.SINCE, start_seconds - now_seconds, end_seconds - now_seconds, most)
-    ]
-    return [(now_seconds + at, _distance_label(at)) for at in distances]
+def ticks_around_now(start_seconds: float, end_seconds: float, now_seconds: float, max_ticks: int) -> Ticks:
+    """Return up to `max_ticks` round distances from the present: `-2 min`, `now`, `+30 s`."""
+    distances = time_ticks(Clock.SINCE, start_seconds - now_seconds, end_seconds - now_seconds, max_ticks)
+    return [(now_seconds + seconds, _distance_label(seconds)) for seconds, _ in distances]
 
 
-def ticks_since(began_seconds: float, end_seconds: float, most: int) -> Ticks:
-    """Return up to `most` round durations since something began: `0 s`, `10 s`, `20 s`."""
-    durations = time_ticks(Clock.SINCE, 0.0, end_seconds - began_seconds, most)
+def ticks_since(began_seconds: float, end_seconds: float, max_ticks: int) -> Ticks:
+    """Return up to `max_ticks` round durations since something began: `0 s`, `10 s`, `20 s`."""
+    durations = time_ticks(Clock.SINCE, 0.0, end_seconds - began_seconds, max_ticks)
     return [(began_seconds + seconds, label) for seconds, label in durations]
 
 
@@ -195,16 +193,16 @@ def _since_label(seconds: float, decimals: int) -> str:
     return f"{seconds:.{decimals}f} s"
 
 
-class Ruler(QWidget):
+class Ruler(FontSizedWidget):
     """Ticks between two values: vertical at the left of a plot, or horizontal below it."""
 
-    def __init__(self, parent: QWidget, *, upright: bool) -> None:
+    def __init__(self, parent: QWidget, *, is_vertical: bool) -> None:
         super().__init__(parent)
-        self._upright = upright
+        self._is_vertical = is_vertical
         self._ticks: Ticks = []
         self._from = 0.0
         self._to = 1.0
-        self._fit()
+        self.fit_to_font()
 
     def label_font(self) -> QFont:
         """Return the font of the labels, which is a little smaller than other text."""
@@ -212,14 +210,8 @@ class Ruler(QWidget):
         font.setPointSizeF(max(7.0, font.pointSizeF() - 1))
         return font
 
-    def changeEvent(self, event: QEvent) -> None:
-        """Follow a new size of text."""
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.FontChange:
-            self._fit()
-
-    def _fit(self) -> None:
-        if self._upright:
+    def fit_to_font(self) -> None:
+        if self._is_vertical:
             self.setFixedWidth(round(LEFT_WIDTH * text_scale(self)))
             self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Ignored)
         else:
@@ -240,29 +232,24 @@ class Ruler(QWidget):
 
     def paintEvent(self, _event: QPaintEvent) -> None:
         """Paint labels beside or below their ticks. Labels at the ends are moved inwards."""
-        painter = QPainter(self)
-        painter.setPen(self.palette().placeholderText().color())
-        painter.setFont(self.label_font())
-        metrics = QFontMetricsF(painter.font())
-        for value, label in self._ticks:
-            share = (value - self._from) / (self._to - self._from) if self._to > self._from else 0.0
-            if self._upright:
-                self._paint_left(painter, metrics, share, label)
-            else:
-                self._paint_below(painter, metrics, share, label)
-        painter.end()
+        metrics = QFontMetricsF(self.label_font())
+        with QPainter(self) as painter:
+            painter.setPen(self.palette().placeholderText().color())
+            painter.setFont(self.label_font())
+            for value, label in self._ticks:
+                share = (value - self._from) / (self._to - self._from or 1.0)
+                if self._is_vertical:
+                    self._paint_left(painter, metrics.height(), share, label)
+                else:
+                    self._paint_below(painter, metrics.horizontalAdvance(label), share, label)
 
-    def _paint_left(self, painter: QPainter, metrics: QFontMetricsF, share: float, label: str) -> None:
-        height = metrics.height()
+    def _paint_left(self, painter: QPainter, height: float, share: float, label: str) -> None:
         top = min(max(self.height() * (1 - share) - height / 2, 0.0), self.height() - height)
         space = QRectF(0.0, top, self.width() - _GAP, height)
         painter.drawText(space, Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter, label)
 
-    def _paint_below(self, painter: QPainter, metrics: QFontMetricsF, share: float, label: str) -> None:
-        width = metrics.horizontalAdvance(label)
-        left = self.width() * share - width / 2
-        if left < -width / 2 - 1 or left > self.width() - width / 2 + 1:
-            return
-        left = min(max(left, 0.0), self.width() - width)
-        space = QRectF(left, 2.0, width + 1, self.height() - 2)
-        painter.drawText(space, Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignTop, label)
+    def _paint_below(self, painter: QPainter, width: float, share: float, label: str) -> None:
+        middle = self.width() * share
+        if -1 <= middle <= self.width() + 1:
+            left = min(max(middle - width / 2, 0.0), self.width() - width)
+            painter.drawText(QRectF(left, 2.0, width + 1, self.height() - 2), label)

@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from PySide6.QtCore import QPointF, QRectF, QSize, Qt
-from PySide6.QtGui import QAccessible, QColor, QPainter, QPen, QRegion
+from PySide6.QtCore import QRectF, QSize
+from PySide6.QtGui import QAccessible, QPainter, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.card_style import box
 from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.painting import draw_line, line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox
@@ -69,8 +71,8 @@ class BarChart(PaintedChart):
 
     takes_input = False
 
-    def __init__(self, name: str, spoken: str, style: BarStyle, parent: QWidget | None = None) -> None:
-        super().__init__(name, spoken, parent)
+    def __init__(self, name: str, accessible_name: str, style: BarStyle, parent: QWidget | None = None) -> None:
+        super().__init__(name, accessible_name, parent)
         if style.has_track:
             self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self._style = style
@@ -80,9 +82,8 @@ class BarChart(PaintedChart):
         """Show these rows."""
         if tuple(bars) != self.bars:
             self.bars = tuple(bars)
-            self.describe()
             self.updateGeometry()
-            self.update()
+            self.show_change()
 
     def items(self) -> range:
         return range(len(self.bars))
@@ -110,7 +111,7 @@ class BarChart(PaintedChart):
             left, row.center().y() - style.bar_height / 2, max(0, row.width() - left - right), style.bar_height
         )
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         scheme = colors()
         has_track = self._style.has_track
         label_color = scheme.muted if any(bar.heading for bar in self.bars) else scheme.text
@@ -146,28 +147,23 @@ class BarChart(PaintedChart):
             share = min(1.0, max(0.0, value) / (bar.full or 1.0))
             return QRectF(track.left(), track.top(), track.width() * share, track.height())
 
-        color = line_color(bar.color) if isinstance(bar.color, ColorRole) else QColor(getattr(scheme, bar.color))
+        color = line_color(bar.color) if isinstance(bar.color, ColorRole) else getattr(scheme, bar.color)
+        is_contrast = scheme.name == "contrast"
         filled = up_to(bar.value)
         if self._style.has_track:
-            painter.fillRect(track, QColor(scheme.base if scheme.name == "contrast" else scheme.border))
+            painter.fillRect(track, scheme.base if is_contrast else scheme.border)
             painter.fillRect(filled, color)
         else:
             filled.setWidth(max(_MIN_LENGTH, filled.width()))
-            painter.setPen(Qt.PenStyle.NoPen)
-            painter.setBrush(color)
-            painter.drawRoundedRect(filled, _CORNER, _CORNER)
-        painter.fillRect(up_to(bar.used), QColor(scheme.muted))
-        painter.setBrush(Qt.BrushStyle.NoBrush)
-        if self._style.has_track and scheme.name == "contrast":
-            painter.setPen(QColor(scheme.border))
-            painter.drawRect(track)
+            box(painter, filled, _CORNER, color)
+        painter.fillRect(up_to(bar.used), scheme.muted)
+        if self._style.has_track and is_contrast:
+            box(painter, track, 0, None, scheme.border)
         if bar.before is not None:
-            painter.setPen(QPen(QColor(scheme.muted), 1, Qt.PenStyle.DashLine))
-            painter.drawRect(up_to(bar.before))
+            box(painter, up_to(bar.before), 0, None, scheme.muted, is_dashed=True)
         if bar.limit is not None:
             x = up_to(bar.limit).right()
-            painter.setPen(QPen(QColor(scheme.bad), 1.5))
-            painter.drawLine(QPointF(x, track.top() - 3), QPointF(x, track.bottom() + 3))
+            draw_line(painter, line_pen(scheme.bad, 1.5), x, track.top() - 3, x, track.bottom() + 3)
         return filled.right()
 
 
@@ -180,16 +176,18 @@ class CapacityBar(QWidget):
         self.title = Label(role="section")
         self.bar = BarChart(f"{name} bar", "", BarStyle(12, 12, width=200, min_height=12, has_track=True))
         set_accessible_role(self.bar, QAccessible.Role.ProgressBar)
-        self.words = WrappedLabel(role="muted", name=f"{name} words")
-        self.setLayout(vbox(self.title, self.bar, self.words, margins=0, spacing=5))
+        self.caption = WrappedLabel(role="muted", name=f"{name} words")
+        self.setLayout(vbox(self.title, self.bar, self.caption, margins=0, spacing=5))
         self.hide()
 
-    def show_room(self, title: str, used_bytes: float, new_bytes: float, all_bytes: float, words: str = "") -> None:
-        """Set the total and what will be used. `words` replace the usual line below the bar."""
+    def show_room(self, title: str, used_bytes: float, new_bytes: float, all_bytes: float, caption: str = "") -> None:
+        """Set the total and what will be used. `caption` replaces the usual line below the bar."""
         used, new, free = map(format_bytes, (used_bytes, new_bytes, max(0.0, all_bytes - used_bytes - new_bytes)))
         self.title.setText(title)
-        self.words.setText(words or tr("Used {used}, new {new}, free {free}", used=used, new=new, free=free))
-        total_bytes = max(0.0, used_bytes) + (max(new_bytes, _MIN_NEW_SHARE * all_bytes) if new_bytes > 0 else 0.0)
-        self.bar.show_bars([ChartBar("", total_bytes, "", all_bytes, "accent", used=used_bytes)])
-        self.bar.setAccessibleName(f"{title}: {self.words.text()}")
+        self.caption.setText(caption or tr("Used {used}, new {new}, free {free}", used=used, new=new, free=free))
+        drawn_bytes = max(0.0, used_bytes)
+        if new_bytes > 0:
+            drawn_bytes += max(new_bytes, _MIN_NEW_SHARE * all_bytes)
+        self.bar.show_bars([ChartBar("", drawn_bytes, "", all_bytes, "accent", used=used_bytes)])
+        self.bar.setAccessibleName(f"{title}: {self.caption.text()}")
         self.show()

@@ -19,11 +19,11 @@ if TYPE_CHECKING:
 
 SIZE = QSizeF(960, 540)
 """The video is painted at this size, and scaled."""
-_RAIL = 440.0
-_CAR = 110.0
-_PITCH = 118.0
+_RAIL_TOP = 440.0
+_CAR_LENGTH = 110.0
+_CAR_DISTANCE = 118.0
 _CARS = 5
-_SPEED = 46.0
+_TRAIN_SPEED = 46.0
 """Speed in pixels per second."""
 _HILLS = (
     (270.0, 46.0, 0.0062, 2.0, "#8f7f95"),
@@ -48,7 +48,7 @@ class PlayedVideo:
         return self.buffer_seconds <= 0.0
 
     @property
-    def words(self) -> str:
+    def summary(self) -> str:
         """Describe the interruptions that a viewer would have noticed."""
         if not self.stalls:
             return tr("No interruption")
@@ -69,20 +69,20 @@ def played_video(bridge: Bridge, vm: VmId) -> PlayedVideo | None:
 
 def paint_landscape(painter: QPainter, video: PlayedVideo) -> None:
     """Paint only the picture. It's dimmed while the video stalls."""
-    at = video.played_seconds
-    sky = QLinearGradient(0, 0, 0, _RAIL)
+    seconds = video.played_seconds
+    sky = QLinearGradient(0, 0, 0, _RAIL_TOP)
     for place, color in ((0.0, "#2d4d7a"), (0.55, "#c99a86"), (0.75, "#f2b27a"), (1.0, "#f6d79a")):
         sky.setColorAt(place, QColor(color))
     painter.fillRect(QRectF(QPointF(), SIZE), sky)
     painter.setPen(Qt.PenStyle.NoPen)
-    painter.setBrush(QColor("#fdeec4"))
+    painter.setBrush("#fdeec4")
     painter.drawEllipse(QPointF(650, 250), 44, 44)
     for height, swing, frequency, speed, color in _HILLS:
-        painter.setBrush(QColor(color))
-        painter.drawPath(_hill(height, swing, frequency, at * speed))
-    painter.fillRect(QRectF(0, _RAIL, SIZE.width(), SIZE.height() - _RAIL), QColor("#1f3542"))
-    painter.fillRect(QRectF(0, _RAIL, SIZE.width(), 4), QColor("#d9dfe2"))
-    _paint_train(painter, at)
+        painter.setBrush(color)
+        painter.drawPath(_hill(height, swing, frequency, seconds * speed))
+    painter.fillRect(QRectF(0, _RAIL_TOP, SIZE.width(), SIZE.height() - _RAIL_TOP), "#1f3542")
+    painter.fillRect(QRectF(0, _RAIL_TOP, SIZE.width(), 4), "#d9dfe2")
+    _paint_train(painter, seconds)
     if video.is_stalled:
         painter.fillRect(QRectF(QPointF(), SIZE), QColor(10, 14, 20, 150))
 
@@ -96,15 +96,14 @@ def _hill(height: float, swing: float, frequency: float, moved: float) -> QPaint
     return path
 
 
-def _paint_train(painter: QPainter, at: float) -> None:
+def _paint_train(painter: QPainter, seconds: float) -> None:
     # Each car comes back as soon as it has left, so that a small picture always has something that moves.
     for car in range(_CARS):
-        left = (at * _SPEED + 700 - _PITCH * car) % (SIZE.width() + _PITCH) - _PITCH
-        painter.setPen(Qt.PenStyle.NoPen)
-        painter.setBrush(QColor("#c8443a" if car == 0 else "#eceef2"))
-        painter.drawRoundedRect(QRectF(left, _RAIL - 44, _CAR, 36), 7, 7)
-        painter.setBrush(QColor("#2d4258"))
+        left = (seconds * _TRAIN_SPEED + 700 - _CAR_DISTANCE * car) % (SIZE.width() + _CAR_DISTANCE) - _CAR_DISTANCE
+        painter.setBrush("#c8443a" if car == 0 else "#eceef2")
+        painter.drawRoundedRect(QRectF(left, _RAIL_TOP - 44, _CAR_LENGTH, 36), 7, 7)
+        painter.setBrush("#2d4258")
         for window in range(5):
-            painter.drawRoundedRect(QRectF(left + 10 + 19 * window, _RAIL - 37, 13, 12), 2, 2)
-        for wheel in (22, _CAR - 22):
-            painter.drawEllipse(QPointF(left + wheel, _RAIL - 5), 5, 5)
+            painter.drawRoundedRect(QRectF(left + 10 + 19 * window, _RAIL_TOP - 37, 13, 12), 2, 2)
+        for wheel in (22, _CAR_LENGTH - 22):
+            painter.drawEllipse(QPointF(left + wheel, _RAIL_TOP - 5), 5, 5)

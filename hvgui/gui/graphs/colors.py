@@ -27,26 +27,28 @@ class ColorRole(enum.Enum):
     STEP = "step"
 
 
-_LIGHT = {
-    ColorRole.MAIN: "#1f5fbf",
-    ColorRole.SECOND: "#b54a00",
-    ColorRole.THIRD: "#00795a",
-    ColorRole.LIMIT: "#6b6f78",
-    ColorRole.BLACKOUT: "#b3261e",
-    ColorRole.PAUSE: "#7b4bb7",
-    ColorRole.STALL: "#a05195",
-    ColorRole.STEP: "#1f5fbf",
+_LIGHT_AND_DARK = {
+    ColorRole.MAIN: ("#1f5fbf", "#74aaf7"),
+    ColorRole.SECOND: ("#b54a00", "#f5994e"),
+    ColorRole.THIRD: ("#00795a", "#3fcf9f"),
+    ColorRole.LIMIT: ("#6b6f78", "#a2a9b5"),
+    ColorRole.BLACKOUT: ("#b3261e", "#ff7b72"),
+    ColorRole.PAUSE: ("#7b4bb7", "#c3a2f5"),
+    ColorRole.STALL: ("#a05195", "#dd9bd3"),
+    ColorRole.STEP: ("#1f5fbf", "#74aaf7"),
 }
-_DARK = {
-    ColorRole.MAIN: "#74aaf7",
-    ColorRole.SECOND: "#f5994e",
-    ColorRole.THIRD: "#3fcf9f",
-    ColorRole.LIMIT: "#a2a9b5",
-    ColorRole.BLACKOUT: "#ff7b72",
-    ColorRole.PAUSE: "#c3a2f5",
-    ColorRole.STALL: "#dd9bd3",
-    ColorRole.STEP: "#74aaf7",
-}
+HUES = (
+    ("#0063a6", "#5db4f0"),
+    ("#b54a00", "#f5994e"),
+    ("#00795a", "#3fcf9f"),
+    ("#a05195", "#dd9bd3"),
+    ("#7a6a00", "#e0cf5a"),
+    ("#c0392b", "#ff8a7d"),
+    ("#4b5fc7", "#9fb0ff"),
+    ("#5f8a1f", "#a8d35f"),
+    ("#7b8190", "#98a1b0"),
+)
+"""Colors without a meaning, which tell the areas of a stack apart. The last one is gray."""
 _BAND_OPACITY = {ColorRole.STEP: 26, ColorRole.BLACKOUT: 110, ColorRole.PAUSE: 110, ColorRole.STALL: 110}
 _STACK_SHADES = (0.46, 0.24, 0.35, 0.57)
 _WIDE_BAND_OPACITY = {ColorRole.STEP: 26, ColorRole.BLACKOUT: 44, ColorRole.PAUSE: 60, ColorRole.STALL: 60}
@@ -54,25 +56,29 @@ _WIDE_BAND_OPACITY = {ColorRole.STEP: 26, ColorRole.BLACKOUT: 44, ColorRole.PAUS
 
 def line_color(role: ColorRole) -> QColor:
     """Return the color of a line in the current scheme."""
-    palette = _DARK if colors().is_dark else _LIGHT
-    return QColor(palette[role])
+    return QColor(_LIGHT_AND_DARK[role][colors().is_dark])
 
 
 def band_color(role: ColorRole, *, strong: bool = True, wide: bool = False) -> QColor:
     """Return the translucent color of an area. Every other pass and large areas are paler."""
-    colour = line_color(role)
+    color = line_color(role)
     opacity = (_WIDE_BAND_OPACITY if wide else _BAND_OPACITY).get(role, 40)
-    colour.setAlpha(opacity if strong else opacity // 3)
-    return colour
+    color.setAlpha(opacity if strong else opacity // 3)
+    return color
 
 
-def stack_color(role: ColorRole, place: int) -> QColor:
-    """Return the opaque color of an area in a stack: the main one strong, the others in alternating pale shades."""
+def stack_color(role: ColorRole, place: int, hue: int | None = None) -> QColor:
+    """Return the opaque color of an area in a stack.
+
+    Without one of the `HUES`, the main area is strong, and the others have alternating pale shades.
+    """
+    if hue is not None:
+        return _on_ground(QColor(HUES[hue][colors().is_dark]), 0.8)
     if role is ColorRole.MAIN:
         return line_color(role)
-    colour = line_color(role if role is ColorRole.LIMIT else ColorRole.MAIN)
+    color = line_color(role if role is ColorRole.LIMIT else ColorRole.MAIN)
     share = 0.22 if role is ColorRole.LIMIT else _STACK_SHADES[place % len(_STACK_SHADES)]
-    return _on_ground(colour, share)
+    return _on_ground(color, share)
 
 
 def tint_color(role: ColorRole) -> QColor:
@@ -80,17 +86,17 @@ def tint_color(role: ColorRole) -> QColor:
     return _on_ground(line_color(role), 0.16)
 
 
-def _on_ground(colour: QColor, share: float) -> QColor:
+def _on_ground(color: QColor, share: float) -> QColor:
     ground = QColor(colors().base)
     return QColor.fromRgbF(
-        ground.redF() + share * (colour.redF() - ground.redF()),
-        ground.greenF() + share * (colour.greenF() - ground.greenF()),
-        ground.blueF() + share * (colour.blueF() - ground.blueF()),
+        ground.redF() + share * (color.redF() - ground.redF()),
+        ground.greenF() + share * (color.greenF() - ground.greenF()),
+        ground.blueF() + share * (color.blueF() - ground.blueF()),
     )
 
 
 def fill_color(role: ColorRole) -> QColor:
     """Return the color below a filled line."""
-    colour = line_color(role)
-    colour.setAlpha(38)
-    return colour
+    color = line_color(role)
+    color.setAlpha(38)
+    return color

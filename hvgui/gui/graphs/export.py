@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 from PySide6.QtCore import QBuffer, QIODevice, QPoint, QRect, QSize
-from PySide6.QtGui import QColor, QGuiApplication, QPainter, QPixmap
+from PySide6.QtGui import QGuiApplication, QPainter, QPixmap
 from PySide6.QtSvg import QSvgGenerator
 from PySide6.QtWidgets import QWidget
 
@@ -26,6 +26,7 @@ _UNITS = {
     Quantity.OPERATIONS: "operations per second",
     Quantity.LATENCY: "seconds",
     Quantity.OVERHEAD: "share",
+    Quantity.COUNT: "count",
 }
 
 _SCALE = 2.0
@@ -73,9 +74,8 @@ def save_painting(size: QSize, paint: Paint, title: str, path: Path) -> None:
         generator.setSize(size)
         generator.setViewBox(QRect(QPoint(), size))
         generator.setTitle(title)
-        painter = QPainter(generator)
-        paint(painter)
-        painter.end()
+        with QPainter(generator) as painter:
+            paint(painter)
     else:
         _picture(size, paint).save(written, "PNG")
     write_files_atomically({path: bytes(written.data().data())})
@@ -90,8 +90,7 @@ def _picture(size: QSize, paint: Paint) -> QPixmap:
     scale = min(_SCALE, max(1.0, math.sqrt(_MAX_PIXELS / area)))
     picture = QPixmap(size * scale)
     picture.setDevicePixelRatio(scale)
-    picture.fill(QColor(colors().window))
-    painter = QPainter(picture)
-    paint(painter)
-    painter.end()
+    picture.fill(colors().window)
+    with QPainter(picture) as painter:
+        paint(painter)
     return picture

@@ -15,10 +15,10 @@ _STYLE = BarStyle(row_height=30, bar_height=14, has_track=True, width=400)
 
 
 class FormBars(BarChart):
-    """Asks for its bars again whenever the form changes. The longest has the full length."""
+    """A bar chart that is recalculated whenever its form changes. The longest bar has the full length."""
 
-    def __init__(self, page: FormPage, spoken: str, bars: Callable[[], Sequence[ChartBar]]) -> None:
-        super().__init__(f"{page.objectName()} bars", spoken, _STYLE)
+    def __init__(self, page: FormPage, accessible_name: str, bars: Callable[[], Sequence[ChartBar]]) -> None:
+        super().__init__(f"{page.objectName()} bars", accessible_name, _STYLE)
         self._bars_of_form = bars
         page.changed.connect(self._update_bars)
         self._update_bars()
@@ -33,12 +33,12 @@ class FormBars(BarChart):
 
 
 def form_bar(label: str, value: float, text: str, *, is_chosen: bool = False, present: float = 0.0) -> ChartBar:
-    """Return a bar that is gray unless the form is about it. `present`: the part of a chosen one that exists."""
+    """Return a bar, which is gray unless `is_chosen`. Of a chosen one, only the part `present` is gray."""
     if is_chosen:
         return ChartBar(label, value, text, value, is_bold=True, used=present)
     return ChartBar(label, value, text, value, used=value)
 
 
 def bars_beside(page: FormPage, title: str, bars: Callable[[], Sequence[ChartBar]], *below: QWidget) -> QWidget:
-    """Return the picture of a `RequestForm`."""
+    """Return the bars with their title, for the right side of a `RequestForm`."""
     return titled(title, FormBars(page, title, bars), *below)

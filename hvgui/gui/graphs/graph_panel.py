@@ -6,7 +6,6 @@ import math
 from functools import partial
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QTimer
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QComboBox, QMenu, QToolButton, QWidget
 
@@ -15,10 +14,11 @@ from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.export import copy_picture, save
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.plot import ChartStyle
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.settings import remember, remembered_number
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import ElidedLabel, hbox, vbox
+from hvgui.gui.widgets.controls import ElidedLabel, hbox, vbox, with_name
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 
 if TYPE_CHECKING:
@@ -28,7 +28,7 @@ REFRESH_MS = 66
 SPANS_SECONDS = (60.0, 600.0, 3600.0)
 """The time spans to choose from: one minute, ten minutes, one hour."""
 _LONG_SPANS_SECONDS = (86_400.0, 7 * 86_400.0, math.inf)
-"""Those that only a recording has. None reaches back before its beginning."""
+"""Further spans, for a followed cluster that is being recorded. They end at the beginning of the recording."""
 
 
 class GraphPanel(QWidget):
@@ -40,37 +40,31 @@ class GraphPanel(QWidget):
         self.history = history_of(bridge)
         self.setAccessibleName(title)
         self.status = ElidedLabel(self)
-        self.choice = QComboBox(self)
-        self.choice.setAccessibleName(tr("Time span"))
-        self.choice.currentIndexChanged.connect(self._chosen)
+        self.choice = with_name(QComboBox(self), "time span", tr("Time span"))
+        self.choice.currentIndexChanged.connect(self._on_span_chosen)
         self.charts = QWidget(self)
         self.charts.setAccessibleName(title)
         self._column = vbox(margins=0, spacing=6)
         self.charts.setLayout(self._column)
-        self._build(title)
-        self._timer = QTimer(self)
-        self._timer.setObjectName("graph refresh")
-        self._timer.setSingleShot(True)
-        self._timer.setInterval(REFRESH_MS)
-        self._timer.timeout.connect(self.refresh_if_seen)
-        bridge.frame_arrived.connect(self._frame_arrived)
+        self.export_button = self._export_button(title)
+        controls = hbox((self.status, 1), self.choice, self.export_button, margins=0)
+        self.page_column = vbox(controls, (self.charts, 1), margins=(8, 6, 8, 6), spacing=4)
+        self.setLayout(self.page_column)
+        self._timer = timer("graph refresh", self, self.refresh_if_seen, REFRESH_MS)
+        bridge.frame_arrived.connect(self._refresh_soon)
         self.history.past_came.connect(self._refresh_soon)
 
-    def _build(self, title: str) -> None:
-        controls = hbox((self.status, 1), self.choice, self._export_button(title), margins=0)
-        self.setLayout(vbox(controls, (self.charts, 1), margins=(8, 6, 8, 6), spacing=4))
-
     def _export_button(self, title: str) -> QToolButton:
-        self.export_button = QToolButton(self)
-        self.export_button.setIcon(icon("download", "muted"))
-        self.export_button.setToolTip(tr("Copy or save these graphs"))
-        self.export_button.setAccessibleName(tr("Copy or save the graphs: {title}", title=title))
-        self.export_button.setPopupMode(QToolButton.ToolButtonPopupMode.InstantPopup)
-        menu = QMenu(self.export_button)
-        menu.addAction(tr("Copy as picture")).triggered.connect(self.copy)
-        menu.addAction(tr("Save as PNG, SVG or CSV...")).triggered.connect(self.ask_where_to_save)
-        self.export_button.setMenu(menu)
-        return self.export_button
+        button = QToolButton(self)
+        button.setIcon(icon("download", "muted"))
+        button.setToolTip(tr("Copy or save these graphs"))
+        button.setAccessibleName(tr("Copy or save the graphs: {title}", title=title))
+        button.setPopupMode(QToolButton.ToolButtonPopupMode.InstantPopup)
+        menu = QMenu(button)
+        menu.addAction(tr("Copy as picture"), self.copy)
+        menu.addAction(tr("Save as PNG, SVG or CSV..."), self.ask_where_to_save)
+        button.setMenu(menu)
+        return button
 
     def add_chart(self, style: ChartStyle, *, shows_time: bool = True, stretch: int = 1) -> Chart:
         """Add a chart below the others."""
@@ -81,12 +75,11 @@ class GraphPanel(QWidget):
 
     def offer_spans(self) -> None:
         """Let the user select the time span, which is remembered for all panels."""
-        for seconds, words in zip(SPANS_SECONDS, (tr("1 min"), tr("10 min"), tr("1 h")), strict=True):
-            self.choice.addItem(words, seconds)
+        for seconds, label in zip(SPANS_SECONDS, ("1 min", "10 min", "1 h"), strict=True):
+            self.choice.addItem(tr(label), seconds)
         if self._recorded_seconds() is not None:
-            labels = (tr("1 day"), tr("1 week"), tr("Whole recording"))
-            for seconds, words in zip(_LONG_SPANS_SECONDS, labels, strict=True):
-                self.choice.addItem(words, seconds)
+            for seconds, label in zip(_LONG_SPANS_SECONDS, ("1 day", "1 week", "Whole recording"), strict=True):
+                self.choice.addItem(tr(label), seconds)
         wanted = remembered_number("graphs/span-seconds", SPANS_SECONDS[0])
         index = SPANS_SECONDS.index(wanted) if wanted in SPANS_SECONDS else 0
         if self.history.long_span_seconds is not None:
@@ -126,14 +119,11 @@ class GraphPanel(QWidget):
             if chart is not self.sender():
                 chart.read_at(moment_seconds)
 
-    def _frame_arrived(self, _frame: object) -> None:
-        self._refresh_soon()
-
     def _refresh_soon(self) -> None:
         if self.isVisible() and not self._timer.isActive():
             self._timer.start()
 
-    def _chosen(self, _index: int) -> None:
+    def _on_span_chosen(self) -> None:
         if self.isVisible():
             chosen = self.choice.currentData()
             if chosen in SPANS_SECONDS:

@@ -89,7 +89,7 @@ class IncidentChartView(PaintedChart):
             return tr("{row}\nClick or press Enter to show them.", row=text)
         return tr("{row}\nClick or press Enter to gather them.", row=text)
 
-    def told(self, item: _SpotIndex) -> Ref | None:
+    def subject_of(self, item: _SpotIndex) -> Ref | None:
         row = self.rows[item[0]]
         if row.vm is not None:
             return vm_ref(row.vm)
@@ -177,14 +177,13 @@ class IncidentChartView(PaintedChart):
             self.setFixedHeight(round(self.chart.height))
         if self.current not in self.items():
             self.current = None
-        self.describe()
-        self.update()
+        self.show_change()
 
-    def paint(self, painter: QPainter, sight: QRegion) -> None:
+    def paint(self, painter: QPainter, visible: QRegion) -> None:
         if self.chart is None:
             return
         marks = MarkPainter(painter, INCIDENT_COLORS)
-        marks.paint_in_sight(self.chart.marks, sight)
+        marks.paint_visible(self.chart.marks, visible)
         if self.hasFocus():
             place = self.place_of(self.current or (0, 0)).adjusted(0.5, 0.5, -0.5, -0.5)
             frame = ChartBox(place.x(), place.y(), place.width(), place.height(), edge="accent", radius=3.0)

@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import math
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from typing import Any
 
 import numpy as np
-from PySide6.QtCore import QLineF, Qt
-from PySide6.QtGui import QBrush, QColor, QPen, QTransform
+from PySide6.QtCore import Qt
+from PySide6.QtGui import QBrush, QColor, QTransform
 from PySide6.QtWidgets import QGraphicsLineItem, QGraphicsPathItem, QGraphicsRectItem, QGraphicsSimpleTextItem, QWidget
 
 from hvgui.cluster.records.tasks import Guess
@@ -36,13 +36,16 @@ from hvgui.gui.style.translate import tr
 MAIN_PLOT_HEIGHT = 150
 """The minimum height in pixels of the area with the lines, in a dialog's main graph."""
 _LINE_WIDTH = 1.6
-_YOUNG_LAB_SPANS_SECONDS = (30.0, 60.0, 120.0)
+_NEW_LAB_SPANS_SECONDS = (30.0, 60.0, 120.0)
 """A new lab has little history, so the axis grows with it in steps instead of being mostly empty."""
+_MIN_SECONDS_AFTER = 60.0
 _ROOM_AHEAD = 0.06
-_LABEL_GROUND = 0.8
+_LABEL_OPACITY = 0.8
 _BAND_ALPHA = 48
 _SAMPLE_SECONDS = 1.0
-_JUMP_SHARE, _JUMP_SECONDS = 0.5, 0.001
+_JUMP_SHARE = 0.5
+"""A rate that changes by more than this share between two distant samples is drawn as a jump."""
+_JUMP_SECONDS = 0.001
 _EDGE_LABELS = {
     Guess.STORAGE_SPEED: ("fast storage", "slow storage"),
     Guess.EARLIER_COPIES: ("fast copy", "slow copy"),
@@ -67,8 +70,8 @@ class Curve:
     filled: bool = False
     stepped: bool = False
     stacked: bool = False
-    """An area on top of the stacked curves before it. `ColorRole.MAIN` stands out, `LIMIT` is gray, others are
-    pale."""
+    """An area on top of the stacked curves before it. See `stack_color` for its color."""
+    hue: int | None = None
     hatched: bool = False
     """A hatched area of this height on top of the first curve, such as a memory balloon."""
     keeps_forecast: bool = False
@@ -100,7 +103,7 @@ class LimitLine:
 
 
 class LiveChart(Chart):
-    """Draws the curves that it is given. Their number may change at any time."""
+    """A chart of measured curves and their forecasts, with "now" between them. The curves may change at any time."""
 
     def __init__(
         self,
@@ -109,17 +112,13 @@ class LiveChart(Chart):
         parent: QWidget | None = None,
         *,
         seconds_before: float = 180.0,
-        seconds_after: float = 60.0,
         min_plot_height: int = MAIN_PLOT_HEIGHT,
-        shows_time: bool = True,
         has_readings: bool = False,
     ) -> None:
         """`has_readings`: the solid lines may have gaps. Unlike with `is_measured`, the dashed ones stay whole."""
-        super().__init__(
-            ChartStyle(title, quantity, ()), parent, shows_time=shows_time, min_plot_height=min_plot_height
-        )
+        super().__init__(ChartStyle(title, quantity, ()), parent, min_plot_height=min_plot_height)
         self.seconds_before = seconds_before
-        self.seconds_after = seconds_after
+        self.seconds_after = _MIN_SECONDS_AFTER
         self.has_readings = has_readings
         self.curves: tuple[Curve, ...] = ()
         self.now_seconds = 0.0
@@ -168,7 +167,7 @@ class LiveChart(Chart):
 
     def _span(self, began_seconds: float | None) -> tuple[float, float]:
         origin = self.now_seconds if began_seconds is None else began_seconds
-        young_spans = [seconds for seconds in _YOUNG_LAB_SPANS_SECONDS if seconds >= origin]
+        young_spans = [seconds for seconds in _NEW_LAB_SPANS_SECONDS if seconds >= origin]
         before = min((self.seconds_before, *young_spans))
         ends = (float(curve.forecast[0][-1]) for curve in self.curves if len(curve.forecast[0]))
         start = origin - before
@@ -189,14 +188,14 @@ class LiveChart(Chart):
             has_entry = bool(len(ahead[0])) and bool(curve.forecast_name or (curve.name and not len(curve.measured[0])))
             text = ""
             if moment is not None and (expected := value_at(ahead, moment, stepped=curve.stepped)) is not None:
-                text = self.style_of_chart.quantity.words(expected)
+                text = self.style_of_chart.quantity.format(expected)
             figure = self._figure_of(number, curve.measured, moment)
             measured.append(text if text and figure and not has_entry else figure)
             forecast.append(text if has_entry else None)
         return measured + forecast
 
     def _new_plot(self) -> Plot:
-        return _LivePlot(self.style_of_chart.lines, self, shows_time=self._shows_time)
+        return _LivePlot(self.style_of_chart.lines, self)
 
     def _time_ticks(self, drawing: Drawing, most: int) -> Ticks:
         start_seconds = drawing.start_seconds
@@ -213,8 +212,9 @@ class LiveChart(Chart):
     def _paint(self, plot: Plot, drawing: Drawing) -> None:
         count = len(self.curves)
         lines = tuple(_held_until_now(line, self.now_seconds) for line in drawing.lines[:count])
-        is_rate = self.style_of_chart.quantity is Quantity.RATE
-        measured = _stacked_lines(self.curves, tuple(map(with_jumps, lines)) if is_rate else lines)
+        if self.style_of_chart.quantity is Quantity.RATE:
+            lines = tuple(map(with_jumps, lines))
+        measured = _stacked_lines(self.curves, lines)
         forecast = _stacked_lines(self.curves, drawing.lines[count:])
         tops = [limit.value for limit in self._limits if limit.always_in_view]
         self._min_top = max(tops, default=0.0)
@@ -244,6 +244,7 @@ def _styles(curves: tuple[Curve, ...]) -> tuple[LineStyle, ...]:
                 stepped=curve.stepped,
                 stacked=curve.stacked,
                 hatched=curve.hatched,
+                hue=curve.hue,
             )
         )
         name = curve.forecast_name or _forecast_name(curve)
@@ -317,25 +318,26 @@ def _stacked_lines(curves: tuple[Curve, ...], lines: tuple[Line, ...]) -> list[L
 
 
 class _LivePlot(Plot):
-    """Has few points, so it can afford smooth lines. Adds areas, limits and the "now" line."""
+    """Adds areas, limits and the "now" line to a plot. It has few points, so it can afford smooth lines."""
 
     has_time_grid = False
 
-    def __init__(self, lines: tuple[LineStyle, ...], parent: QWidget, *, shows_time: bool) -> None:
+    def __init__(self, lines: tuple[LineStyle, ...], parent: QWidget) -> None:
         self._now = QGraphicsLineItem()
         self._hatch = QGraphicsPathItem()
         self._band = QGraphicsPathItem()
         self._edge_labels = (QGraphicsSimpleTextItem(self._band), QGraphicsSimpleTextItem(self._band))
         self._limits: list[tuple[QGraphicsLineItem, QGraphicsSimpleTextItem, QGraphicsRectItem]] = []
-        super().__init__(lines, parent, shows_time=shows_time)
+        super().__init__(lines, parent, shows_time=True)
         for item, height in ((self._now, 30), (self._hatch, -5), (self._band, -20)):
             item.setZValue(height)
             self._box.addItem(item, ignoreBounds=True)
 
     def dress(self) -> None:
         super().dress()
-        self._now.setPen(cosmetic_pen(QColor(colors().text), 1.0))
-        self._hatch.setPen(QPen(Qt.PenStyle.NoPen))
+        self._now.setPen(cosmetic_pen(colors().text))
+        for area in (self._hatch, self._band):
+            area.setPen(Qt.PenStyle.NoPen)
         for place, (style, curve) in enumerate(zip(self._styles, self._curves, strict=True)):
             # pyqtgraph fills an area in strips, whose seams would show with antialiasing.
             curve.opts["antialias"] = not style.stacked
@@ -344,7 +346,7 @@ class _LivePlot(Plot):
             curve.setPen(None if style.stacked or style.hatched else pen)
             if style.stacked:
                 curve.setFillLevel(0.0)
-                curve.setBrush(QBrush(stack_color(style.role, place)))
+                curve.setBrush(stack_color(style.role, place, style.hue))
             if style.hatched:
                 self._hatch.setBrush(QBrush(line_color(style.role), Qt.BrushStyle.BDiagPattern))
 
@@ -352,31 +354,23 @@ class _LivePlot(Plot):
         """Hatch the area between an upper and a lower line, or nothing without lines."""
         self._hatch.setVisible(bool(edges) and all(len(times) for times, _ in edges))
         if self._hatch.isVisible():
-            upper, lower = edges
-            self._hatch.setPath(
-                pyqtgraph().arrayToQPath(np.append(upper[0], lower[0][::-1]), np.append(upper[1], lower[1][::-1]))
-            )
+            self._hatch.setPath(_area_between(*edges))
 
     def show_band(self, curve: Curve | None) -> None:
         """Tint the area between the edges of a curve's forecast, or nothing."""
         self._band.setVisible(curve is not None)
         if curve is None:
             return
-        fast, slow = curve.edges
-        outline = np.append(fast[0], slow[0][::-1]), np.append(fast[1], slow[1][::-1])
         color = line_color(curve.role)
-        self._band.setPath(pyqtgraph().arrayToQPath(*outline))
-        self._band.setPen(QPen(Qt.PenStyle.NoPen))
-        self._band.setBrush(QBrush(QColor(color.red(), color.green(), color.blue(), _BAND_ALPHA)))
+        color.setAlpha(_BAND_ALPHA)
+        self._band.setPath(_area_between(*curve.edges))
+        self._band.setBrush(color)
         self._label_edges(curve)
 
     def _label_edges(self, curve: Curve) -> None:
         """Write at the foot of each edge what it stands for: inside the band, or outside if that is too narrow."""
         for label, text, (times, _) in zip(self._edge_labels, curve.edge_labels, curve.edges, strict=True):
-            label.setFlag(QGraphicsSimpleTextItem.GraphicsItemFlag.ItemIgnoresTransformations)
-            label.setBrush(QColor(colors().muted))
-            label.setFont(self._left.label_font())
-            label.setText(text)
+            self._style_label(label, text, QColor(colors().muted))
             label.setPos(float(times[-1]), 0.0)
         fast, slow = self._edge_labels
         start, end, _ = self._range
@@ -390,39 +384,54 @@ class _LivePlot(Plot):
         fast.setTransform(QTransform.fromTranslate(fast_left, top))
         slow.setTransform(QTransform.fromTranslate(-slow_size.width() - 4 * _LABEL_GAP, top))
 
+    def _style_label(self, label: QGraphicsSimpleTextItem, text: str, color: QColor) -> None:
+        label.setFlag(label.GraphicsItemFlag.ItemIgnoresTransformations)
+        label.setBrush(color)
+        label.setFont(self._left.label_font())
+        label.setText(text)
+
     def show_marks(self, now_seconds: float, limits: Sequence[LimitLine]) -> None:
-        """Position the "now" line and the limits."""
-        start, end, top = self._range
-        self._now.setLine(QLineF(now_seconds, 0.0, now_seconds, top))
-        while len(self._limits) < len(limits):
-            line = QGraphicsLineItem()
-            label = QGraphicsSimpleTextItem()
-            label.setFlag(QGraphicsSimpleTextItem.GraphicsItemFlag.ItemIgnoresTransformations)
-            label.setZValue(25)
-            for item in (line, label):
-                self._box.addItem(item, ignoreBounds=True)
-            ground = QGraphicsRectItem(label)  # so that no grid line strikes the label through
-            ground.setFlag(QGraphicsRectItem.GraphicsItemFlag.ItemStacksBehindParent)
-            ground.setPen(QPen(Qt.PenStyle.NoPen))
-            ground.setOpacity(_LABEL_GROUND)
-            self._limits.append((line, label, ground))
-        for number, (line, label, ground) in enumerate(self._limits):
-            limit = None
-            if number < len(limits) and math.isfinite(limits[number].value):
-                limit = limits[number]
-            line.setVisible(limit is not None and limit.value <= top)
+        """Position the "now" line and the limits that are within the axis."""
+        top = self._range[2]
+        self._now.setLine(now_seconds, 0.0, now_seconds, top)
+        visible_limits = [limit for limit in limits if limit.value <= top]
+        while len(self._limits) < len(visible_limits):
+            self._add_limit_items()
+        for number, (line, label, _) in enumerate(self._limits):
+            line.setVisible(number < len(visible_limits))
             label.setVisible(line.isVisible())
-            if limit is not None:
-                color = line_color(limit.role)
-                line.setPen(cosmetic_pen(color, 1.0, dashed=True))
-                line.setLine(QLineF(start, limit.value, end, limit.value))
-                label.setBrush(color)
-                label.setFont(self._left.label_font())
-                label.setText(limit.label)
-                label.setPos(start, limit.value)
-                ground.setRect(label.boundingRect().adjusted(-2, 2, 2, -2))
-                ground.setBrush(QColor(colors().base))
-                # Above its line where there is room, because curves stay below a maximum.
-                height = label.boundingRect().height()
-                has_room = (1 - limit.value / top) * self.canvas.height() >= height
-                label.setTransform(QTransform.fromTranslate(6, -height if has_room else 1))
+        for limit, items in zip(visible_limits, self._limits, strict=False):
+            self._place_limit(limit, *items)
+
+    def _add_limit_items(self) -> None:
+        line = QGraphicsLineItem()
+        label = QGraphicsSimpleTextItem()
+        label.setZValue(25)
+        for item in (line, label):
+            self._box.addItem(item, ignoreBounds=True)
+        ground = QGraphicsRectItem(label)  # so that no grid line strikes the label through
+        ground.setFlag(ground.GraphicsItemFlag.ItemStacksBehindParent)
+        ground.setPen(Qt.PenStyle.NoPen)
+        ground.setOpacity(_LABEL_OPACITY)
+        self._limits.append((line, label, ground))
+
+    def _place_limit(
+        self, limit: LimitLine, line: QGraphicsLineItem, label: QGraphicsSimpleTextItem, ground: QGraphicsRectItem
+    ) -> None:
+        start, end, top = self._range
+        color = line_color(limit.role)
+        line.setPen(cosmetic_pen(color, dashed=True))
+        line.setLine(start, limit.value, end, limit.value)
+        self._style_label(label, limit.label, color)
+        label.setPos(start, limit.value)
+        ground.setRect(label.boundingRect().adjusted(-2, 2, 2, -2))
+        ground.setBrush(QColor(colors().base))
+        # Above its line where there is room, because curves stay below a maximum.
+        height = label.boundingRect().height()
+        has_room = (1 - limit.value / top) * self.canvas.height() >= height
+        label.setTransform(QTransform.fromTranslate(6, -height if has_room else 1))
+
+
+def _area_between(first: Line, second: Line) -> Any:
+    """Return the path that goes along one line and back along the other."""
+    return pyqtgraph().arrayToQPath(np.append(first[0], second[0][::-1]), np.append(first[1], second[1][::-1]))

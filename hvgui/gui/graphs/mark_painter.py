@@ -19,7 +19,7 @@ def measure_in(font: QFont) -> Measure:
 
 
 class MarkPainter:
-    """Serves one paint event."""
+    """Paints boxes, paths and captions during one paint event."""
 
     def __init__(self, painter: QPainter, own_colors: Mapping[str, tuple[str, str]]) -> None:
         """`own_colors`: those that the theme lacks, for a light and for a dark background."""
@@ -27,11 +27,11 @@ class MarkPainter:
         self._own_colors = own_colors
         self._fonts = _normal_and_bold(painter.font())
 
-    def paint_in_sight(self, marks: Iterable[ChartMark], sight: QRegion) -> None:
+    def paint_visible(self, marks: Iterable[ChartMark], visible: QRegion) -> None:
         """Paint the marks that aren't scrolled away."""
         line_height = self._painter.fontMetrics().height()
-        top = sight.boundingRect().top() - line_height
-        bottom = sight.boundingRect().bottom() + line_height
+        top = visible.boundingRect().top() - line_height
+        bottom = visible.boundingRect().bottom() + line_height
         for mark in marks:
             if _is_between(mark, top, bottom):
                 self.paint(mark)

@@ -8,13 +8,15 @@ from typing import TYPE_CHECKING
 import numpy as np
 from PySide6.QtWidgets import QBoxLayout, QWidget
 
-from hvgui.cluster.records.storage import Lun, San
+from hvgui.cluster.records.storage import Lun, San, Volume
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.graph_panel import GraphPanel
-from hvgui.gui.graphs.history import GraphHistory, StoredMetrics
+from hvgui.gui.graphs.history import GraphHistory
+from hvgui.gui.graphs.metric_history import StoredMetrics
 from hvgui.gui.graphs.migration_drawing import blackout_bands, draw_stream, series_of, stream_style
 from hvgui.gui.graphs.plot import EMPTY_LINE, ChartStyle, Drawing, LineStyle, ShadedBand
 from hvgui.gui.graphs.ring_buffers import Series
@@ -29,6 +31,14 @@ _ROLES = (ColorRole.MAIN, ColorRole.SECOND, ColorRole.THIRD, ColorRole.LIMIT)
 def usual_lines(*names: str) -> tuple[LineStyle, ...]:
     """Return line styles. The first line is the most important one, filled and in the strongest color."""
     return tuple(LineStyle(tr(name), _ROLES[place], filled=not place) for place, name in enumerate(names))
+
+
+def _cpu_style(*names: str) -> ChartStyle:
+    return ChartStyle(tr("Processor"), Quantity.SHARE, usual_lines(*names), min_top=1.0)
+
+
+def _memory_style(lines: tuple[LineStyle, ...], min_top_bytes: float) -> ChartStyle:
+    return ChartStyle(tr("Memory"), Quantity.BYTES, lines, min_top=min_top_bytes)
 
 
 class MetricsPanel(GraphPanel):
@@ -67,37 +77,21 @@ class MetricsPanel(GraphPanel):
 class NodePanel(MetricsPanel):
     """Processor, memory and network of a node."""
 
-    def __init__(self, bridge: Bridge, node: NodeId, parent: QWidget | None = None) -> None:
+    def __init__(self, bridge: Bridge, node: NodeId) -> None:
         record = bridge.cluster.nodes.get(node)
         name = record.name if record is not None else tr("a node that was removed")
-        super().__init__(bridge, tr("Graphs of {name}", name=name), parent)
+        super().__init__(bridge, tr("Graphs of {name}", name=name))
         self.node = node
-        self.cpu = self.add_chart(
-            ChartStyle(tr("Processor"), Quantity.SHARE, usual_lines("Used", "Hypervisor"), min_top=1.0),
-            shows_time=False,
+        self.cpu = self.add_chart(_cpu_style("Used", "Hypervisor"), shows_time=False)
+        memory_lines = (
+            LineStyle(tr("Used"), ColorRole.MAIN, filled=True),
+            LineStyle(tr("Available"), ColorRole.THIRD),
+            LineStyle(tr("Reserved for host"), ColorRole.LIMIT, dashed=True),
         )
-        capacity = float(record.memory_bytes) if record is not None else 0.0
-        self.memory = self.add_chart(
-            ChartStyle(
-                tr("Memory"),
-                Quantity.BYTES,
-                (
-                    LineStyle(tr("Used"), ColorRole.MAIN, filled=True),
-                    LineStyle(tr("Available"), ColorRole.THIRD),
-                    LineStyle(tr("Reserved for host"), ColorRole.LIMIT, dashed=True),
-                ),
-                min_top=capacity,
-            ),
-            shows_time=False,
-        )
-        self.network = self.add_chart(
-            ChartStyle(
-                tr("Network"),
-                Quantity.RATE,
-                (LineStyle(tr("Sent"), ColorRole.SECOND), LineStyle(tr("Received"), ColorRole.MAIN)),
-                min_top=1e6,
-            )
-        )
+        memory_bytes = record.memory_bytes if record is not None else 0
+        self.memory = self.add_chart(_memory_style(memory_lines, memory_bytes), shows_time=False)
+        network_lines = (LineStyle(tr("Sent"), ColorRole.SECOND), LineStyle(tr("Received"), ColorRole.MAIN))
+        self.network = self.add_chart(ChartStyle(tr("Network"), Quantity.RATE, network_lines))
 
     def refresh(self) -> None:
         """Update the graphs of the node."""
@@ -109,16 +103,15 @@ class NodePanel(MetricsPanel):
         times, cpu, memory, sent, received = self.history.node_series(self.node, start)
         self.explain_if_empty(times)
         overhead_times, overhead, _shadow = self.history.overhead_series(self.node, start)
-        figures: dict[int, str | None] = {1: f"{100 * overhead[-1]:.1f} %" if len(overhead) else None}
-        self.cpu.draw(Drawing(((times, cpu), (overhead_times, overhead)), start, end, figures=figures))
+        overhead_text = Quantity.OVERHEAD.format(overhead[-1]) if len(overhead) else None
+        self.cpu.draw(Drawing(((times, cpu), (overhead_times, overhead)), start, end, figures={1: overhead_text}))
         # A node that is down uses no memory, and has none available either.
         free = np.where(memory <= 0.0, 0.0, np.maximum(0.0, record.memory_bytes - memory))
         reserve = np.array([start, end]), np.full(2, float(record.root_reserve_bytes))
-        installed = Quantity.BYTES.words(record.memory_bytes)
         is_known = len(memory) and not np.isnan(memory[-1]) and record.unanswered_since_ns is None
         used = None
         if is_known:
-            used = tr("{used} of {whole}", used=Quantity.BYTES.words(float(memory[-1])), whole=installed)
+            used = tr("{used} of {whole}", used=format_bytes(memory[-1]), whole=format_bytes(record.memory_bytes))
         self.memory.draw(Drawing(((times, memory), (times, free), reserve), start, end, figures={0: used}))
         self.draw(self.network, times, sent, received)
 
@@ -126,24 +119,15 @@ class NodePanel(MetricsPanel):
 class VmPanel(MetricsPanel):
     """Processor, memory, disks and video buffer of a VM."""
 
-    def __init__(self, bridge: Bridge, vm: VmId, parent: QWidget | None = None) -> None:
+    def __init__(self, bridge: Bridge, vm: VmId) -> None:
         record = bridge.cluster.vms.get(vm)
         name = record.name if record is not None else tr("a virtual machine that was deleted")
-        super().__init__(bridge, tr("Graphs of {name}", name=name), parent)
+        super().__init__(bridge, tr("Graphs of {name}", name=name))
         self.vm = vm
-        self.cpu = self.add_chart(
-            ChartStyle(tr("Processor"), Quantity.SHARE, usual_lines("Used", "Demand"), min_top=1.0),
-            shows_time=False,
-        )
-        self.memory = self.add_chart(
-            ChartStyle(
-                tr("Memory"),
-                Quantity.BYTES,
-                usual_lines("Assigned", "Demand", "Target", "Balloon"),
-                min_top=float(record.memory.settings.startup_bytes) if record is not None else 0.0,
-            ),
-            shows_time=False,
-        )
+        self.cpu = self.add_chart(_cpu_style("Used", "Demand"), shows_time=False)
+        memory_lines = usual_lines("Assigned", "Demand", "Target", "Balloon")
+        startup_bytes = record.memory.settings.startup_bytes if record is not None else 0
+        self.memory = self.add_chart(_memory_style(memory_lines, startup_bytes), shows_time=False)
         self.disks = self.add_chart(ChartStyle(tr("Disks"), Quantity.OPERATIONS, usual_lines("Used", "Demand")))
         self.stream = self.add_chart(stream_style())
 
@@ -168,7 +152,7 @@ class VmPanel(MetricsPanel):
         if track is not None:
             self.stream.draw(draw_stream(track, start, end, self._blackouts_since(start)))
         else:
-            self.stream.draw(Drawing((EMPTY_LINE,), start, end, words=tr("nothing streamed yet")))
+            self.stream.draw(Drawing((EMPTY_LINE,), start, end, description=tr("nothing streamed yet")))
 
     def _blackouts_since(self, start_seconds: float) -> tuple[ShadedBand, ...]:
         bands: list[ShadedBand] = []
@@ -197,10 +181,8 @@ class SummaryGraphs(MetricsPanel):
             control.hide()
         self._column.setDirection(QBoxLayout.Direction.LeftToRight)
         self._column.setSpacing(12)
-        busy = usual_lines("Used")
-        used = usual_lines(memory_name)
-        self.cpu = self.add_chart(ChartStyle(tr("Processor"), Quantity.SHARE, busy, min_top=1.0))
-        self.memory = self.add_chart(ChartStyle(tr("Memory"), Quantity.BYTES, used, min_top=max(1e9, whole_bytes)))
+        self.cpu = self.add_chart(_cpu_style("Used"))
+        self.memory = self.add_chart(_memory_style(usual_lines(memory_name), max(1e9, whole_bytes)))
 
     def refresh(self) -> None:
         """Update both graphs."""
@@ -214,16 +196,16 @@ class StoragePanel(MetricsPanel):
 
     ends_with_latency = True
 
-    def __init__(self, bridge: Bridge, name: str, rates: tuple[str, ...], parent: QWidget | None) -> None:
-        super().__init__(bridge, tr("Graphs of {name}", name=name), parent)
+    def __init__(self, bridge: Bridge, record: Lun | San | Volume | None, *rates: str) -> None:
+        """`rates`: the names of the lines of throughput."""
+        super().__init__(bridge, tr("Graphs of {name}", name="–" if record is None else record.name))
         operations = ChartStyle(tr("Operations"), Quantity.OPERATIONS, usual_lines("IOPS"))
         self.operations = self.add_chart(operations, shows_time=False)
         self.rate = self.add_chart(
             ChartStyle(tr("Throughput"), Quantity.RATE, usual_lines(*rates)),
             shows_time=self.is_measured and self.ends_with_latency,
         )
-        takes = (LineStyle(tr("Latency per operation"), ColorRole.MAIN),)
-        latency = ChartStyle(tr("Latency"), Quantity.LATENCY, takes)
+        latency = ChartStyle(tr("Latency"), Quantity.LATENCY, (LineStyle(tr("Latency per operation"), ColorRole.MAIN),))
         self.latency = self.add_chart(latency, shows_time=self.ends_with_latency)
         if self.is_measured:
             self.latency.hide()
@@ -231,9 +213,6 @@ class StoragePanel(MetricsPanel):
 
 class LunsPanel(StoragePanel):
     """Several LUNs together. The latency is that of the busiest one."""
-
-    def __init__(self, bridge: Bridge, record: Lun | San | None, parent: QWidget | None) -> None:
-        super().__init__(bridge, record.name if record is not None else "–", ("Read and written",), parent)
 
     def luns(self) -> list[LunId]:
         """The LUNs that are shown."""
@@ -261,8 +240,8 @@ class LunsPanel(StoragePanel):
 class LunPanel(LunsPanel):
     """One LUN."""
 
-    def __init__(self, bridge: Bridge, lun: LunId, parent: QWidget | None = None) -> None:
-        super().__init__(bridge, bridge.cluster.luns.get(lun), parent)
+    def __init__(self, bridge: Bridge, lun: LunId) -> None:
+        super().__init__(bridge, bridge.cluster.luns.get(lun), "Read and written")
         self.lun = lun
 
     def luns(self) -> list[LunId]:
@@ -272,8 +251,8 @@ class LunPanel(LunsPanel):
 class SanPanel(LunsPanel):
     """All LUNs of a SAN."""
 
-    def __init__(self, bridge: Bridge, san: SanId, parent: QWidget | None = None) -> None:
-        super().__init__(bridge, bridge.cluster.sans.get(san), parent)
+    def __init__(self, bridge: Bridge, san: SanId) -> None:
+        super().__init__(bridge, bridge.cluster.sans.get(san), "Read and written")
         self.san = san
 
     def luns(self) -> list[LunId]:
@@ -285,10 +264,9 @@ class VolumePanel(StoragePanel):
 
     ends_with_latency = False
 
-    def __init__(self, bridge: Bridge, volume: VolumeId, parent: QWidget | None = None) -> None:
-        record = bridge.cluster.volumes.get(volume)
-        rates = ("Direct" if bridge.following is None else "Read and written by VMs", "Redirected")
-        super().__init__(bridge, record.name if record is not None else "–", rates, parent)
+    def __init__(self, bridge: Bridge, volume: VolumeId) -> None:
+        direct = "Direct" if bridge.following is None else "Read and written by VMs"
+        super().__init__(bridge, bridge.cluster.volumes.get(volume), direct, "Redirected")
         self.volume = volume
         free = (LineStyle(tr("Free"), ColorRole.THIRD, filled=True),)
         self.free = self.add_chart(ChartStyle(tr("Free space"), Quantity.BYTES, free))

@@ -9,7 +9,7 @@ from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.releases.profiles import MigrationTimings
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.graphs.axes import Clock, Quantity
+from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.migration_series import MigrationSeries, series_of_ended, series_of_running
@@ -34,7 +34,9 @@ def series_of(bridge: Bridge, task: Task) -> MigrationSeries:
 
 def forecast_series(forecast: Forecast | None, vm: VmId, timings: MigrationTimings) -> MigrationSeries | None:
     """Return the forecast data for a VM."""
-    tasks = [task for task in forecast.tasks if task.vm == vm and task.kind.is_migration] if forecast else []
+    if forecast is None:
+        return None
+    tasks = [task for task in forecast.tasks if task.vm == vm and task.kind.is_migration]
     return series_of_ended(tasks[-1], timings=timings) if tasks else None
 
 
@@ -53,27 +55,16 @@ def pause_bands(series: MigrationSeries) -> tuple[ShadedBand, ...]:
     return tuple(replace(band, role=ColorRole.PAUSE) for band in blackout_bands(series))
 
 
-def stream_style(clock: Clock = Clock.LAB) -> ChartStyle:
+def stream_style() -> ChartStyle:
     """Return the style of the chart for one player."""
-    return ChartStyle(
-        tr("Client's video buffer"),
-        Quantity.SECONDS,
-        (LineStyle(tr("Buffered"), ColorRole.THIRD, filled=True),),
-        clock,
-        min_top=2.0,
-    )
+    buffered = LineStyle(tr("Buffered"), ColorRole.THIRD, filled=True)
+    return ChartStyle(tr("Client's video buffer"), Quantity.SECONDS, (buffered,), min_top=2.0)
 
 
-def draw_stream(
-    track: StreamTrack,
-    start_seconds: float,
-    end_seconds: float,
-    bands: tuple[ShadedBand, ...] = (),
-) -> Drawing:
-    """Draw a stream between two moments, with its stalls."""
-    stalls = track.stalls()
-    times, buffer = track.line()
-    return Drawing(((times, buffer),), start_seconds, end_seconds, (*bands, *stall_bands(stalls)), stream_text(track))
+def draw_stream(track: StreamTrack, start_seconds: float, end_seconds: float, bands: tuple[ShadedBand, ...]) -> Drawing:
+    """Return the drawing of a stream between two moments, with these bands and its stalls."""
+    bands += stall_bands(track.stalls())
+    return Drawing((track.line(),), start_seconds, end_seconds, bands, stream_text(track))
 
 
 def stall_bands(stalls: tuple[StallSpan, ...]) -> tuple[ShadedBand, ...]:

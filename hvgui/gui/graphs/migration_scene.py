@@ -70,7 +70,9 @@ def step_moments(scene: MigrationScene, series: MigrationSeries | None, timings:
 
     `series` is the migration from its start to its end, as it happened or as it is forecast.
     """
-    ended = scene.task if scene.task is not None and scene.task.state.has_ended else scene.expected
+    ended = scene.expected
+    if scene.task is not None and scene.task.state.has_ended:
+        ended = scene.task
     if series is None or ended is None or ended.state is not TaskState.SUCCEEDED:
         return ()
     start = series.start_seconds
@@ -114,12 +116,12 @@ def _explanations(bridge: Bridge, scene: MigrationScene, series: MigrationSeries
         if series is not None and series.blackout is None and not scene.vm.state.holds_memory:
             return tr("Not needed: it isn't running"), tr("{node} takes over its disks", **values), tr("Not needed")
         return tr("Its clients are disconnected"), tr("{node} takes over its disks", **values), tr("The guest boots")
-    switch = tr("The blackout begins: sends the rest", **values)
+    switch = tr("The blackout begins: sends the rest")
     most = bridge.cluster.profile.pass_rule.max_passes
     repeating = "Until little is left, {most} passes at most" if most else "Pass after pass, until little is left"
     if series is not None and series.passes and series.blackout is not None:
         rest = format_bytes(series.passes[-1].rest_bytes or 0.0)
-        switch = tr("The blackout begins: sends {rest}", rest=rest, **values)
+        switch = tr("The blackout begins: sends {rest}", rest=rest)
     return (
         tr("Reserves {memory} on {node}", **values),
         _first_pass_text(bridge, scene),
@@ -130,7 +132,7 @@ def _explanations(bridge: Bridge, scene: MigrationScene, series: MigrationSeries
 
 
 def _first_pass_text(bridge: Bridge, scene: MigrationScene) -> str:
-    """While it runs, say why more memory remains than its percentage leaves."""
+    """Describe the first pass. While it runs, explain why more memory remains than its percentage suggests."""
     usual_text = tr("All of it, while {vm} keeps running", vm=scene.vm.name)
     task = scene.task
     if task is None or task.state.has_ended or task.phase is not Phase.COPYING:
@@ -150,8 +152,10 @@ def _first_pass_text(bridge: Bridge, scene: MigrationScene) -> str:
 
 def _progress(bridge: Bridge, task: Task | None, spans: list[_Span]) -> list[tuple[StepState, float]]:
     """Return each step's state and progress. The task gives the current step, and the forecast how far along it is."""
-    if task is None or task.state is TaskState.SUCCEEDED:
-        return [(StepState.PENDING, 0.0) if task is None else (StepState.DONE, 1.0)] * len(spans)
+    if task is None:
+        return [(StepState.PENDING, 0.0)] * len(spans)
+    if task.state is TaskState.SUCCEEDED:
+        return [(StepState.DONE, 1.0)] * len(spans)
     recording = history_of(bridge).migrations.of_task(task.id)
     latest = None if recording is None else recording.latest
     if task.state.has_ended and latest is not None:  # It has stopped in the step that was last seen.

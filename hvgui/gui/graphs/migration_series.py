@@ -14,6 +14,7 @@ import numpy as np
 from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.releases.profiles import MigrationTimings
 from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.graphs.plot import EMPTY_LINE, Line
 from hvgui.gui.graphs.recordings import (
     COLUMNS,
     DIRTY,
@@ -34,11 +35,12 @@ from hvgui.gui.graphs.recordings import (
 )
 from hvgui.gui.graphs.ring_buffers import Series
 
-_STANDING_CODES = tuple(float(code_of(phase)) for phase in (Phase.BLACKOUT, Phase.ARP))
+_PAUSED_CODES = tuple(float(code_of(phase)) for phase in (Phase.BLACKOUT, Phase.ARP))
 _COPYING_CODE = float(code_of(Phase.COPYING))
 _ENOUGH_ROWS = 60
 """With fewer points (at high speed), averages per pass are more accurate than lines between points."""
-_EMPTY = (np.empty(0), np.empty(0))
+
+_Span = tuple[float, float] | None
 
 
 @dataclass(frozen=True)
@@ -67,12 +69,15 @@ class MigrationSeries:
     end_seconds: float
     """When it ended, or the last known moment of a running one."""
     has_ended: bool
-    rest: tuple[Series, Series] = _EMPTY
-    sent: tuple[Series, Series] = _EMPTY
-    dirty: tuple[Series, Series] = _EMPTY
-    link: tuple[Series, Series] = _EMPTY
+    rest: Line = EMPTY_LINE
+    """The remaining memory, in bytes."""
+    sent: Line = EMPTY_LINE
+    dirty: Line = EMPTY_LINE
+    """How fast the guest changes its memory, in bytes per second."""
+    link: Line = EMPTY_LINE
+    """How fast memory is sent, in bytes per second."""
     passes: tuple[PassSpan, ...] = ()
-    blackout: tuple[float, float] | None = None
+    blackout: _Span = None
     """When the VM was paused."""
     result: MigrationResult | None = None
 
@@ -127,27 +132,25 @@ def series_of_ended(
     with equal times for writing and reading the state.
     """
     result = task.result or MigrationResult(0.0, 0, 0.0, 0, converged=True)
-    start = in_seconds(task.started_ns if task.started_ns is not None else task.asked_ns)
+    start = _start_seconds(task)
     end = in_seconds(task.ended_ns if task.ended_ns is not None else task.asked_ns)
     blackout = _blackout_of(task, result, end)
     passes = _pass_spans(result.memory_passes)
-    rows = recording.rows() if recording is not None else np.empty((0, COLUMNS))
+    rows = _rows_of(recording)
     uses_rows = len(rows) >= _ENOUGH_ROWS or not passes
-    rates = _rates_of_rows(rows) if uses_rows else _rates_of_passes(passes)
+    dirty, link = _rates_of_rows(rows) if uses_rows else _rates_of_passes(passes)
     if task.kind is TaskKind.LIVE_MIGRATION:
         sent = _sent_of_passes(start, passes, blackout, result)
-        is_complete = task.state is TaskState.SUCCEEDED and blackout is not None
-        complete_seconds = None
-        if blackout is not None and is_complete:
-            complete_seconds = blackout[1]
-        rest = _remaining(start, passes, rows, complete_seconds)
-        if not is_complete:  # It ended in the middle of a pass, for which the result only has the total.
+        if task.state is TaskState.SUCCEEDED and blackout is not None:
+            rest = _remaining(start, passes, rows, complete_seconds=blackout[1])
+        else:  # It ended in the middle of a pass, for which the result only has the total.
+            rest = _remaining(start, passes, rows)
             known = (rows[:, TIME], rows[:, SENT]) if len(rows) else sent
             sent = np.append(known[0], end), np.append(known[1], result.sent_bytes)
             if len(rows) and rows[-1, PASS] > (passes[-1].number if passes else 0):
-                passes += _present_pass(passes, rows)
+                passes += _running_pass(passes, rows)
     else:
-        sent, rest = _saved_state(result, blackout, marks or _placed_marks(blackout, timings))
+        sent, rest = _saved_state(result, blackout, marks or _estimated_marks(blackout, timings))
     return MigrationSeries(
         task.kind,
         start,
@@ -155,8 +158,8 @@ def series_of_ended(
         has_ended=True,
         rest=rest,
         sent=sent,
-        dirty=rates[0],
-        link=rates[1],
+        dirty=dirty,
+        link=link,
         passes=passes,
         blackout=blackout,
         result=task.result,
@@ -165,8 +168,8 @@ def series_of_ended(
 
 def series_of_running(task: Task, recording: MigrationRecording | None, now_seconds: float) -> MigrationSeries:
     """Return the data of a running task up to now. Later measurements are ignored when looking at the past."""
-    start = in_seconds(task.started_ns if task.started_ns is not None else task.asked_ns)
-    rows = recording.rows() if recording is not None else np.empty((0, COLUMNS))
+    start = _start_seconds(task)
+    rows = _rows_of(recording)
     rows = rows[rows[:, TIME] <= now_seconds + 1e-6]
     if not len(rows):
         end = max(start, now_seconds)
@@ -188,10 +191,18 @@ def series_of_running(task: Task, recording: MigrationRecording | None, now_seco
         sent=(rows[:, TIME], rows[:, SENT]),
         dirty=dirty,
         link=link,
-        passes=(*passes, *_present_pass(passes, rows)),
+        passes=(*passes, *_running_pass(passes, rows)),
         # A quick migration interrupts the VM from the start.
         blackout=_blackout_of_rows(passes, rows) if is_live else (start, end),
     )
+
+
+def _start_seconds(task: Task) -> float:
+    return in_seconds(task.started_ns if task.started_ns is not None else task.asked_ns)
+
+
+def _rows_of(recording: MigrationRecording | None) -> Series:
+    return recording.rows() if recording is not None else np.empty((0, COLUMNS))
 
 
 def _pass_spans(passes: tuple[MemoryPass, ...]) -> tuple[PassSpan, ...]:
@@ -213,7 +224,7 @@ def _pass_spans(passes: tuple[MemoryPass, ...]) -> tuple[PassSpan, ...]:
     )
 
 
-def _blackout_of(task: Task, result: MigrationResult, end_seconds: float) -> tuple[float, float] | None:
+def _blackout_of(task: Task, result: MigrationResult, end_seconds: float) -> _Span:
     """Return the blackout, which follows the last pass of a live migration and ends with other tasks."""
     if result.blackout_seconds <= 0:
         return None
@@ -225,7 +236,7 @@ def _blackout_of(task: Task, result: MigrationResult, end_seconds: float) -> tup
 
 def _remaining(
     start_seconds: float, passes: tuple[PassSpan, ...], rows: Series, complete_seconds: float | None = None
-) -> tuple[Series, Series]:
+) -> Line:
     """Return the remaining memory. `complete_seconds`: when the target had all of it."""
     points = dict(zip(rows[:, TIME].tolist(), rows[:, REMAINING].tolist(), strict=True))
     if passes and passes[0].number == 1:
@@ -237,7 +248,7 @@ def _remaining(
     return np.array(times), np.array([points[moment] for moment in times])
 
 
-def _placed_marks(blackout: tuple[float, float] | None, timings: MigrationTimings | None) -> dict[str, float]:
+def _estimated_marks(blackout: _Span, timings: MigrationTimings | None) -> dict[str, float]:
     """Estimate the times of a quick migration's steps.
 
     Writing and reading the state take equally long, and the owner changes at once, as on a Cluster Shared Volume.
@@ -249,12 +260,10 @@ def _placed_marks(blackout: tuple[float, float] | None, timings: MigrationTiming
     return {MOVING_OWNERSHIP: saved, READING: saved}
 
 
-def _saved_state(
-    result: MigrationResult, blackout: tuple[float, float] | None, marks: dict[str, float]
-) -> tuple[tuple[Series, Series], tuple[Series, Series]]:
+def _saved_state(result: MigrationResult, blackout: _Span, marks: dict[str, float]) -> tuple[Line, Line]:
     """Return how much state was saved, and how much remains to be read on the other node."""
     if blackout is None or not result.sent_bytes or MOVING_OWNERSHIP not in marks or READING not in marks:
-        return _EMPTY, _EMPTY
+        return EMPTY_LINE, EMPTY_LINE
     size = float(result.sent_bytes)
     saved = np.array([blackout[0], marks[MOVING_OWNERSHIP], blackout[1]]), np.array([0.0, size, size])
     return saved, (np.array([blackout[0], marks[READING], blackout[1]]), np.array([size, size, 0.0]))
@@ -267,9 +276,7 @@ def saved_after_seconds(series: MigrationSeries | None) -> float | None:
     return float(series.sent[0][1] - series.sent[0][0])
 
 
-def _sent_of_passes(
-    start: float, passes: tuple[PassSpan, ...], blackout: tuple[float, float] | None, result: MigrationResult
-) -> tuple[Series, Series]:
+def _sent_of_passes(start: float, passes: tuple[PassSpan, ...], blackout: _Span, result: MigrationResult) -> Line:
     times, sent = [start], [0.0]
     for span in passes:
         times += [span.start_seconds, span.end_seconds]
@@ -280,7 +287,7 @@ def _sent_of_passes(
     return np.array(times), np.array(sent)
 
 
-def _rates_of_passes(passes: tuple[PassSpan, ...]) -> tuple[tuple[Series, Series], tuple[Series, Series]]:
+def _rates_of_passes(passes: tuple[PassSpan, ...]) -> tuple[Line, Line]:
     """Return the average rates of changed and sent memory per pass, as steps."""
     lasting = [span for span in passes if span.end_seconds > span.start_seconds]
     times = np.array([(span.start_seconds, span.end_seconds) for span in lasting]).ravel()
@@ -290,11 +297,11 @@ def _rates_of_passes(passes: tuple[PassSpan, ...]) -> tuple[tuple[Series, Series
     return (times, np.repeat(dirty / lengths, 2)), (times, np.repeat(sent / lengths, 2))
 
 
-def _rates_of_rows(rows: Series) -> tuple[tuple[Series, Series], tuple[Series, Series]]:
+def _rates_of_rows(rows: Series) -> tuple[Line, Line]:
     return (rows[:, TIME], rows[:, DIRTY]), (rows[:, TIME], rows[:, LINK])
 
 
-def _present_pass(finished: tuple[PassSpan, ...], rows: Series) -> tuple[PassSpan, ...]:
+def _running_pass(finished: tuple[PassSpan, ...], rows: Series) -> tuple[PassSpan, ...]:
     """Return the pass that is running in the last row, if there is one."""
     last = rows[-1]
     if last[PHASE] != _COPYING_CODE:
@@ -308,7 +315,7 @@ def _present_pass(finished: tuple[PassSpan, ...], rows: Series) -> tuple[PassSpa
     return (PassSpan(int(last[PASS]), start, float(last[TIME]), sent, None, memory, threshold, done),)
 
 
-def _blackout_of_rows(finished: tuple[PassSpan, ...], rows: Series) -> tuple[float, float] | None:
-    if rows[-1, PHASE] not in _STANDING_CODES or not finished:
+def _blackout_of_rows(finished: tuple[PassSpan, ...], rows: Series) -> _Span:
+    if rows[-1, PHASE] not in _PAUSED_CODES or not finished:
         return None
     return finished[-1].end_seconds, float(rows[-1, TIME])

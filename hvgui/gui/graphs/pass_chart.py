@@ -13,6 +13,7 @@ from hvgui.cluster.values.units import GIB, MIB, PAGE_BYTES, format_bytes, forma
 from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.graphs.colors import ColorRole, line_color, tint_color
 from hvgui.gui.graphs.migration_series import MigrationSeries
+from hvgui.gui.style.painting import draw_line, line_pen, semibold
 from hvgui.gui.style.theme import colors, text_scale
 from hvgui.gui.style.translate import counted, tr
 
@@ -20,16 +21,16 @@ PLOT_HEIGHT = 150
 """The height in pixels that the bars get wherever there is room for it."""
 _GAP = 6
 _CORNER = 3.0
-_SAMPLE = 18
+_SAMPLE_WIDTH = 18
 _BAR_SHARE = 0.62
 _MAX_BAR = 76.0
-_AROUND = 4.0
+_FORECAST_MARGIN = 4.0
 _ROOM_BELOW, _MIN_RATIO = 2.5, 12.0
 """The scale starts this far below the smallest bar, and spans enough to include a grid line."""
-_LINES = tuple(float(count * unit) for unit in (1024, MIB, GIB, 1024 * GIB) for count in (1, 10, 100))
+_GRID_LINES = tuple(float(count * unit) for unit in (1024, MIB, GIB, 1024 * GIB) for count in (1, 10, 100))
 """Round sizes, each about ten times the previous one."""
 _CENTER = int(Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextSingleLine)
-_BESIDE = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
+_RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
 
 
 @dataclass(frozen=True)
@@ -126,7 +127,10 @@ def forced_stop_text(bars: tuple[PassBar, ...], max_passes: int) -> str:
 
 
 class PassChart(PaintedChart):
-    """Filled bars have been sent, pale ones are forecast. Below the threshold, the VM is paused to send the rest."""
+    """A bar for each pass of a live migration, on a logarithmic scale.
+
+    Filled bars have been sent, pale ones are forecast. Below the threshold, the VM is paused to send the rest.
+    """
 
     takes_input = False
 
@@ -134,8 +138,8 @@ class PassChart(PaintedChart):
         super().__init__("passes", tr("Memory to copy in each pass"), parent)
         self.bars: tuple[PassBar, ...] = ()
         self._vm = ""
-        self._empty = ""
-        self._stop = ""
+        self._empty_text = ""
+        self._stop_text = ""
         self.setToolTip(
             tr("Filled: sent. Dashed: forecast. The last bar is sent in the blackout, while the VM doesn't run.")
         )
@@ -158,30 +162,30 @@ class PassChart(PaintedChart):
 
     def show_passes(self, bars: tuple[PassBar, ...], vm: str = "", empty: str = "", max_passes: int = 0) -> None:
         """Set the bars of the VM with this name. `empty` is shown if there are none."""
-        if (bars, vm, empty) != (self.bars, self._vm, self._empty):
+        if (bars, vm, empty) != (self.bars, self._vm, self._empty_text):
             self.bars = bars
             self._vm = vm
-            self._empty = empty
-            self._stop = forced_stop_text(bars, max_passes)
+            self._empty_text = empty
+            self._stop_text = forced_stop_text(bars, max_passes)
             bar_texts = [bar.text for bar in bars]
-            self.setAccessibleDescription("; ".join(filter(None, (*bar_texts, self._stop))))
+            self.setAccessibleDescription("; ".join(filter(None, (*bar_texts, self._stop_text))))
             self.update()
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
-        area = self.plot_area
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         self._paint_heading(painter)
-        if self.bars:
-            scale = self._scale(area)
-            width = area.width() / len(self.bars)
-            self._paint_ground(painter, area, scale)
-            for place, bar in enumerate(self.bars):
-                slot = QRectF(area.left() + place * width, area.top(), width, area.height())
-                self._paint_bar(painter, slot, bar, scale)
-            self._paint_threshold(painter, area, scale)
-            self._paint_stop(painter, area)
-        else:
-            painter.setPen(QColor(colors().muted))
-            painter.drawText(self.rect(), _CENTER, self._empty or tr("No passes to show"))
+        if not self.bars:
+            painter.setPen(colors().muted)
+            painter.drawText(self.rect(), _CENTER, self._empty_text or tr("No passes to show"))
+            return
+        area = self.plot_area
+        scale = self._scale(area)
+        width = area.width() / len(self.bars)
+        self._paint_grid(painter, area, scale)
+        for place, bar in enumerate(self.bars):
+            slot = QRectF(area.left() + place * width, area.top(), width, area.height())
+            self._paint_bar(painter, slot, bar, scale)
+        self._paint_threshold(painter, area, scale)
+        self._paint_stop(painter, area)
 
     def _paint_heading(self, painter: QPainter) -> None:
         metrics = self.fontMetrics()
@@ -189,46 +193,42 @@ class PassChart(PaintedChart):
         row = QRectF(2, 0, self.width() - 4, metrics.height())
         write(painter, row, title, colors().text, bold=True)
         if any(bar.note is not None for bar in self.bars):
-            self._paint_legend(painter, row)
+            rest_of_row = row
+            if any(bar.forecast_bytes for bar in self.bars):
+                rest_of_row = self._paint_legend_entry(painter, row, tr("Forecast"), _forecast_pen())
+            self._paint_legend_entry(painter, rest_of_row, tr("Measured"), line_pen(line_color(ColorRole.MAIN), 2.0))
         if not self.bars or not self.bars[-1].threshold_bytes:
             return
         size = format_bytes(self.bars[-1].threshold_bytes)
         room = row.width() - 1.3 * metrics.horizontalAdvance(title)
         legend = tr("Threshold: below {size}, {vm} switches over", size=size, vm=self._vm)
-        if not self._vm or metrics.horizontalAdvance(legend) + _SAMPLE + _GAP > room:
+        if not self._vm or metrics.horizontalAdvance(legend) + _SAMPLE_WIDTH + _GAP > room:
             legend = tr("Threshold {size}", size=size)
-        write(painter, row, legend, colors().text, is_right=True)
-        end = row.right() - metrics.horizontalAdvance(legend) - _GAP
+        self._paint_legend_entry(painter, row, legend, _threshold_pen())
+
+    def _paint_legend_entry(self, painter: QPainter, row: QRectF, name: str, pen: QPen) -> QRectF:
+        """Paint a sample of a line and its name at the right end of a row, and return what is left of the row."""
+        write(painter, row, name, colors().text, is_right=True)
+        end = row.right() - self.fontMetrics().horizontalAdvance(name) - _GAP
         middle = row.center().y()
-        painter.setPen(_threshold_pen())
-        painter.drawLine(QPointF(end - _SAMPLE, middle), QPointF(end, middle))
+        draw_line(painter, pen, end - _SAMPLE_WIDTH, middle, end, middle)
+        return row.adjusted(0, 0, end - _SAMPLE_WIDTH - 3 * _GAP - row.right(), 0)
 
-    def _paint_legend(self, painter: QPainter, row: QRectF) -> None:
-        entries = []
-        if any(bar.forecast_bytes for bar in self.bars):
-            entries.append((tr("Forecast"), _forecast_pen()))
-        for name, pen in (*entries, (tr("Measured"), QPen(line_color(ColorRole.MAIN), 2.0))):
-            write(painter, row, name, colors().text, is_right=True)
-            end = row.right() - self.fontMetrics().horizontalAdvance(name) - _GAP
-            middle = row.center().y()
-            painter.setPen(pen)
-            painter.drawLine(QPointF(end - _SAMPLE, middle), QPointF(end, middle))
-            row = row.adjusted(0, 0, end - _SAMPLE - 3 * _GAP - row.right(), 0)
-
-    def _scale(self, area: QRectF) -> _Decades:
-        sizes = [
-            size for bar in self.bars for size in (bar.to_send_bytes, bar.threshold_bytes, bar.forecast_bytes) if size
-        ] or [MIB]
+    def _scale(self, area: QRectF) -> _LogScale:
+        sizes = []
+        for bar in self.bars:
+            sizes += filter(None, (bar.to_send_bytes, bar.threshold_bytes, bar.forecast_bytes))
+        sizes = sizes or [MIB]
         low = min(sizes) / _ROOM_BELOW
         high = max(sizes)
         low = min(low, high / _MIN_RATIO)
-        if self._stop:  # The last bars leave a line free for that label.
+        if self._stop_text:  # The last bars leave a line free for that label.
             share = min(0.5, (self.fontMetrics().height() + 2) / max(1.0, area.height()))
             last = max(bar.to_send_bytes for bar in self.bars[len(self.bars) // 2 - 1 :])
             high = max(high, low * (last / low) ** (1 / (1 - share)))
-        return _Decades(tuple(line for line in _LINES if low <= line <= high), low, high, area)
+        return _LogScale(tuple(line for line in _GRID_LINES if low <= line <= high), low, high, area)
 
-    def _paint_ground(self, painter: QPainter, area: QRectF, scale: _Decades) -> None:
+    def _paint_grid(self, painter: QPainter, area: QRectF, scale: _LogScale) -> None:
         scheme = colors()
         has_room = area.height() >= self.fontMetrics().height() * math.log10(scale.high / scale.low)
         painter.fillRect(QRectF(area.left(), round(area.bottom()), area.width(), 1), QColor(scheme.border))
@@ -236,9 +236,9 @@ class PassChart(PaintedChart):
         for line in scale.lines[:: 1 if has_room else 2]:
             top = round(scale.y_of(line))
             painter.fillRect(QRectF(area.left(), top, area.width(), 1), QColor(scheme.border))
-            painter.drawText(QRectF(0, top - 20, area.left() - _GAP, 40), _BESIDE, format_bytes(line))
+            painter.drawText(QRectF(0, top - 20, area.left() - _GAP, 40), _RIGHT, format_bytes(line))
 
-    def _paint_threshold(self, painter: QPainter, area: QRectF, scale: _Decades) -> None:
+    def _paint_threshold(self, painter: QPainter, area: QRectF, scale: _LogScale) -> None:
         # It follows the speed of the migration, so each pass has its own.
         slot = area.width() / len(self.bars)
         edge = [
@@ -253,18 +253,16 @@ class PassChart(PaintedChart):
 
     def _paint_stop(self, painter: QPainter, area: QRectF) -> None:
         """Draw a line between the last pass and the pause, if it isn't the threshold that ends the passes."""
-        if not self._stop:
+        if not self._stop_text:
             return
-        color = line_color(ColorRole.PAUSE)
         line = self.fontMetrics().height()
         x = round(area.right() - area.width() / len(self.bars)) + 0.5
-        width = self.fontMetrics().horizontalAdvance(self._stop)
-        painter.setPen(QPen(color, 1.0))
-        painter.drawLine(QPointF(x, area.top() - line), QPointF(x, area.bottom()))
+        width = self.fontMetrics().horizontalAdvance(self._stop_text)
+        draw_line(painter, line_color(ColorRole.PAUSE), x, area.top() - line, x, area.bottom())
         label = QRectF(x - width - 2 * _GAP, area.top() - line - 2, width + 2 * _GAP - 1, line)
-        self._write(painter, label, self._stop)
+        self._write(painter, label, self._stop_text)
 
-    def _paint_bar(self, painter: QPainter, slot: QRectF, bar: PassBar, scale: _Decades) -> None:
+    def _paint_bar(self, painter: QPainter, slot: QRectF, bar: PassBar, scale: _LogScale) -> None:
         width = min(_MAX_BAR, slot.width() * _BAR_SHARE)
         line = self.fontMetrics().height()
         top = min(scale.y_of(bar.to_send_bytes), slot.bottom() - 2)
@@ -275,12 +273,12 @@ class PassChart(PaintedChart):
         if bar.forecast_bytes:
             painter.setPen(_forecast_pen())
             painter.setBrush(Qt.BrushStyle.NoBrush)
-            painter.drawRoundedRect(area.adjusted(-_AROUND, forecast_top - top, _AROUND, 0), _CORNER, _CORNER)
+            painter.drawRoundedRect(
+                area.adjusted(-_FORECAST_MARGIN, forecast_top - top, _FORECAST_MARGIN, 0), _CORNER, _CORNER
+            )
             top = min(top, forecast_top)
-        bold = QFont(self.font())
-        bold.setWeight(QFont.Weight.DemiBold if bar.to_send_bytes else QFont.Weight.Normal)
-        painter.setFont(bold)
-        painter.setPen(QColor(colors().text if bar.to_send_bytes else colors().muted))
+        painter.setFont(semibold(self.font()) if bar.to_send_bytes else self.font())
+        painter.setPen(colors().text if bar.to_send_bytes else colors().muted)
         if bar.threshold_bytes > 0 and 0 < top - scale.y_of(bar.threshold_bytes) < line + 2:
             top = scale.y_of(bar.threshold_bytes)  # The line would cross the label.
         size = tr("Nothing")
@@ -299,8 +297,7 @@ class PassChart(PaintedChart):
         role = ColorRole.PAUSE if bar.is_pause else ColorRole.MAIN
         shape = QPainterPath()
         shape.addRoundedRect(area, _CORNER, _CORNER)
-        outline = Qt.PenStyle.SolidLine if bar.sent > 0 else Qt.PenStyle.DashLine
-        painter.setPen(QPen(line_color(role), 1.2, outline))
+        painter.setPen(line_pen(line_color(role), 1.2, is_dashed=bar.sent <= 0))
         painter.setBrush(tint_color(role))
         painter.drawPath(shape)
         painter.setClipRect(QRectF(area.left(), area.top(), area.width() * min(1.0, bar.sent), area.height()))
@@ -331,15 +328,15 @@ class PassChart(PaintedChart):
 
 
 def _forecast_pen() -> QPen:
-    return QPen(line_color(ColorRole.LIMIT), 1.4, Qt.PenStyle.DashLine)
+    return line_pen(line_color(ColorRole.LIMIT), 1.4, is_dashed=True)
 
 
 def _threshold_pen() -> QPen:
-    return QPen(line_color(ColorRole.SECOND), 1.6, Qt.PenStyle.DashLine)
+    return line_pen(line_color(ColorRole.SECOND), 1.6, is_dashed=True)
 
 
 @dataclass(frozen=True)
-class _Decades:
+class _LogScale:
     """A logarithmic scale with its labeled lines."""
 
     lines: tuple[float, ...]

@@ -18,14 +18,15 @@ from PySide6.QtWidgets import QFrame, QGraphicsPathItem, QGraphicsRectItem, QGri
 from hvgui.gui.graphs.axes import Clock, Quantity, Ruler, Ticks
 from hvgui.gui.graphs.colors import ColorRole, band_color, fill_color, line_color
 from hvgui.gui.graphs.ring_buffers import Series
+from hvgui.gui.style.painting import Color, line_pen
 from hvgui.gui.style.theme import colors
 
 _BELOW_ZERO = 0.02
 """Space below zero as a share of the top, so that a line at zero is visible."""
 _MIN_BAND_PIXELS = 3.0
 _WIDE_BAND_PIXELS = 48.0
-_LABEL_PIXELS_A_LETTER = 7.0
-_LABEL_GROUND = 170
+_LABEL_PIXELS_PER_LETTER = 7.0
+_LABEL_ALPHA = 170
 """Opacity of the background of labels that lines may cross."""
 
 _LABEL_ROWS = {ColorRole.BLACKOUT: 1, ColorRole.PAUSE: 1, ColorRole.STALL: 2}
@@ -33,6 +34,7 @@ _LABEL_ROW_HEIGHTS = 0.75
 """Distance between rows of labels, relative to their height."""
 
 Line = tuple[Series, Series]
+"""Times in seconds, and the value at each."""
 EMPTY_LINE: Line = (np.empty(0), np.empty(0))
 
 
@@ -51,8 +53,8 @@ class Plot:
         self.widget = QWidget(parent)
         # A PlotWidget would also create four axes, buttons and a menu, which takes three times as long.
         self._view = pg.GraphicsView(parent=self.widget, background=None)
-        self._left = Ruler(self.widget, upright=True)
-        self._below = Ruler(self.widget, upright=False) if shows_time else None
+        self._left = Ruler(self.widget, is_vertical=True)
+        self._below = Ruler(self.widget, is_vertical=False) if shows_time else None
         self._box = pg.ViewBox(enableMenu=False)
         self._view.setCentralItem(self._box)
         self._lay_out()
@@ -110,7 +112,7 @@ class Plot:
     def dress(self) -> None:
         """Use the colors of the current scheme."""
         scheme = colors()
-        self._view.setBackground(QColor(scheme.base))
+        self._view.setBackground(scheme.base)
         grid = QColor(scheme.border)
         grid.setAlpha(150)
         self._grid.setPen(cosmetic_pen(grid))
@@ -118,28 +120,28 @@ class Plot:
             curve.setPen(cosmetic_pen(line_color(style.role), dashed=style.dashed))
             if style.filled:
                 curve.setFillLevel(0.0)
-                curve.setBrush(QBrush(fill_color(style.role)))
-        self._cursor.setPen(cosmetic_pen(QColor(scheme.muted)))
+                curve.setBrush(fill_color(style.role))
+        self._cursor.setPen(cosmetic_pen(scheme.muted))
         for band in self._bands:
-            band.forget_look()
+            band.forget_colors()
 
     @property
     def columns(self) -> int:
         """The width of the lines' area in pixels."""
         return max(1, self.canvas.width())
 
-    def show_range(self, start: float, end: float, top: float, across: Ticks, up: Ticks) -> None:
+    def show_range(self, start: float, end: float, top: float, horizontal: Ticks, vertical: Ticks) -> None:
         """Set the time span and the top of the axis, with their ticks."""
         moved = (start, end, top) != self._range
         if moved:
             self._box.setRange(xRange=(start, end), yRange=(-_BELOW_ZERO * top, top), padding=0, disableAutoRange=True)
             self._range = (start, end, top)
-        if moved or (across, up) != self._ticks:
-            self._ticks = (across, up)
-            self._grid.setPath(_grid_path(start, end, top, across if self.has_time_grid else [], up))
-        self._left.show_ticks(-_BELOW_ZERO * top, top, up)
+        if moved or (horizontal, vertical) != self._ticks:
+            self._ticks = (horizontal, vertical)
+            self._grid.setPath(_grid_path(start, end, top, horizontal if self.has_time_grid else [], vertical))
+        self._left.show_ticks(-_BELOW_ZERO * top, top, vertical)
         if self._below is not None:
-            self._below.show_ticks(start, end, across)
+            self._below.show_ticks(start, end, horizontal)
 
     def show_line(self, number: int, line: Line) -> None:
         """Set the decimated points of a line. NaN interrupts it."""
@@ -149,23 +151,20 @@ class Plot:
 
     def show_bands(self, bands: tuple[ShadedBand, ...]) -> None:
         """Replace the highlighted areas."""
-        pg = pyqtgraph()
         while len(self._bands) < len(bands):
-            self._bands.append(_BandItems(self._box, pg))
+            self._bands.append(_BandItems(self._box))
         start, end, top = self._range
-        seconds_a_pixel = (end - start) / self.columns
+        seconds_per_pixel = (end - start) / self.columns
         for items, band in zip(self._bands, bands, strict=False):
-            items.show(band, start, end, top, seconds_a_pixel)
+            items.show(band, start, end, top, seconds_per_pixel)
         for items in self._bands[len(bands) :]:
             items.hide()
 
     def show_cursor(self, moment_seconds: float | None) -> None:
         """Show the vertical line under the pointer, or hide it for None."""
-        if moment_seconds is None:
-            self._cursor.hide()
-            return
-        self._cursor.setValue(moment_seconds)
-        self._cursor.show()
+        self._cursor.setVisible(moment_seconds is not None)
+        if moment_seconds is not None:
+            self._cursor.setValue(moment_seconds)
 
     def pixel_of(self, value: float) -> float:
         """Return the pixel of a value, counted from the top of the canvas."""
@@ -177,19 +176,19 @@ class Plot:
         return start + (end - start) * pixel / self.columns
 
 
-def cosmetic_pen(color: QColor, width: float = 1.0, *, dashed: bool = False) -> QPen:
+def cosmetic_pen(color: Color, width: float = 1.0, *, dashed: bool = False) -> QPen:
     """Return a pen that is so many pixels wide at any scale."""
-    pen = QPen(color, width, Qt.PenStyle.DashLine if dashed else Qt.PenStyle.SolidLine)
+    pen = line_pen(color, width, is_dashed=dashed)
     pen.setCosmetic(True)
     return pen
 
 
-def _grid_path(start: float, end: float, top: float, across: Ticks, up: Ticks) -> QPainterPath:
+def _grid_path(start: float, end: float, top: float, horizontal: Ticks, vertical: Ticks) -> QPainterPath:
     path = QPainterPath()
-    for moment, _ in across:
+    for moment, _ in horizontal:
         path.moveTo(moment, -_BELOW_ZERO * top)
         path.lineTo(moment, top)
-    for value, _ in up:
+    for value, _ in vertical:
         path.moveTo(start, value)
         path.lineTo(end, value)
     return path
@@ -198,21 +197,21 @@ def _grid_path(start: float, end: float, top: float, across: Ticks, up: Ticks) -
 class _BandItems:
     """A reusable rectangle behind the lines with its label."""
 
-    def __init__(self, item: Any, pg: Any) -> None:
+    def __init__(self, view_box: Any) -> None:
         self._rectangle = QGraphicsRectItem()
-        self._rectangle.setPen(QPen(Qt.PenStyle.NoPen))
+        self._rectangle.setPen(Qt.PenStyle.NoPen)
         self._rectangle.setZValue(-20)
-        self._label = pg.TextItem("", anchor=(0.5, 0.0))
+        self._label = pyqtgraph().TextItem("", anchor=(0.5, 0.0))
         self._label.setZValue(20)
         self._look: tuple[ColorRole, bool, bool] | None = None
         self._text = ""
         self._place: tuple[float, float, float] | None = None
-        item.addItem(self._rectangle, ignoreBounds=True)
-        item.addItem(self._label, ignoreBounds=True)
+        view_box.addItem(self._rectangle, ignoreBounds=True)
+        view_box.addItem(self._label, ignoreBounds=True)
 
-    def show(self, band: ShadedBand, start: float, end: float, top: float, seconds_a_pixel: float) -> None:
+    def show(self, band: ShadedBand, start: float, end: float, top: float, seconds_per_pixel: float) -> None:
         """Place it in the visible time span, at least a few pixels wide. The label is omitted if it doesn't fit."""
-        least = _MIN_BAND_PIXELS * seconds_a_pixel
+        least = _MIN_BAND_PIXELS * seconds_per_pixel
         left = band.start_seconds
         right = max(band.end_seconds, left + least)
         visible_left = max(left, start)
@@ -223,22 +222,22 @@ class _BandItems:
         if (left, right, top) != self._place:
             self._rectangle.setRect(QRectF(left, -_BELOW_ZERO * top, right - left, top * (1 + _BELOW_ZERO)))
             self._place = (left, right, top)
-        room = (visible_right - visible_left) / seconds_a_pixel
-        self._dress(band, wide=room > _WIDE_BAND_PIXELS)
+        room = (visible_right - visible_left) / seconds_per_pixel
+        self._set_color(band, wide=room > _WIDE_BAND_PIXELS)
         self._rectangle.show()
-        fits = band.role is not ColorRole.STEP or room >= _LABEL_PIXELS_A_LETTER * len(band.label) + 4
+        fits = band.role is not ColorRole.STEP or room >= _LABEL_PIXELS_PER_LETTER * len(band.label) + 4
         if not band.label or not fits:
             self._label.hide()
             return
         self._set_text(band)
         middle = (visible_left + visible_right) / 2
         self._label.setPos(middle, top)
-        across = _anchor(
-            (middle - start) / seconds_a_pixel,
-            (end - start) / seconds_a_pixel,
+        horizontal = _anchor(
+            (middle - start) / seconds_per_pixel,
+            (end - start) / seconds_per_pixel,
             self._label.textItem.boundingRect().width(),
         )
-        self._label.setAnchor((across, -_LABEL_ROW_HEIGHTS * _LABEL_ROWS.get(band.role, 0)))
+        self._label.setAnchor((horizontal, -_LABEL_ROW_HEIGHTS * _LABEL_ROWS.get(band.role, 0)))
         self._label.show()
 
     def hide(self) -> None:
@@ -246,25 +245,29 @@ class _BandItems:
         self._rectangle.hide()
         self._label.hide()
 
-    def forget_look(self) -> None:
+    def forget_colors(self) -> None:
         """Update the colors at the next `show`."""
         self._look = None
         self._text = ""
 
-    def _dress(self, band: ShadedBand, *, wide: bool) -> None:
+    def _set_color(self, band: ShadedBand, *, wide: bool) -> None:
         if (band.role, band.strong, wide) != self._look:
-            self._rectangle.setBrush(QBrush(band_color(band.role, strong=band.strong, wide=wide)))
+            self._rectangle.setBrush(band_color(band.role, strong=band.strong, wide=wide))
             self._look = (band.role, band.strong, wide)
             self._text = ""
 
     def _set_text(self, band: ShadedBand) -> None:
-        if band.label != self._text:
-            color = QColor(colors().muted) if band.role is ColorRole.STEP else line_color(band.role)
-            ground = QColor(colors().base)
-            ground.setAlpha(_LABEL_GROUND)
-            self._label.fill = QBrush(ground if band.role is not ColorRole.STEP else Qt.BrushStyle.NoBrush)
-            self._label.setText(band.label, color=color)
-            self._text = band.label
+        if band.label == self._text:
+            return
+        self._text = band.label
+        if band.role is ColorRole.STEP:
+            self._label.fill = QBrush()
+            self._label.setText(band.label, color=colors().muted)
+            return
+        ground = QColor(colors().base)
+        ground.setAlpha(_LABEL_ALPHA)
+        self._label.fill = QBrush(ground)
+        self._label.setText(band.label, color=line_color(band.role))
 
 
 def _anchor(middle: float, plot_width: float, width: float) -> float:
@@ -287,6 +290,8 @@ class LineStyle:
     stacked: bool = False
     hatched: bool = False
     """This and `stacked` are areas without a line. Only a `LiveChart` draws them."""
+    hue: int | None = None
+    """The color of a stacked area among `HUES`, instead of that of its role."""
 
 
 @dataclass(frozen=True)
@@ -320,8 +325,8 @@ class Drawing:
     start_seconds: float
     end_seconds: float
     bands: tuple[ShadedBand, ...] = ()
-    words: str = ""
-    """A description for screen readers. If empty, the current values are read."""
+    description: str = ""
+    """For screen readers. If empty, the current values are read."""
     figures: dict[int, str | None] = field(default_factory=dict)
     """Values in the legend that aren't simply the line's last value. None omits the line, "" its value."""
 
@@ -331,12 +336,9 @@ def value_at(line: Line, moment_seconds: float, *, stepped: bool = False) -> flo
     times, values = line
     if not len(times) or not times[0] <= moment_seconds <= times[-1]:
         return None
-    after = int(np.searchsorted(times, moment_seconds, side="right"))
-    if stepped or after >= len(times) or after == 0:
-        return float(values[min(max(after - 1, 0), len(values) - 1)])
-    span = times[after] - times[after - 1]
-    share = (moment_seconds - times[after - 1]) / span if span > 0 else 0.0
-    return float(values[after - 1] + share * (values[after] - values[after - 1]))
+    if stepped:
+        return float(values[np.searchsorted(times, moment_seconds, side="right") - 1])
+    return float(np.interp(moment_seconds, times, values))
 
 
 def as_steps(line: Line) -> Line:

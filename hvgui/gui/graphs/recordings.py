@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections import OrderedDict
+from collections import Counter, OrderedDict
 
 import msgspec
 import numpy as np
@@ -12,16 +12,17 @@ from hvgui.cluster.records.tasks import EndedTask, Phase, Task
 from hvgui.cluster.results.metrics import MigrationProgress, StreamProgress
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.graphs.plot import Line
 from hvgui.gui.graphs.ring_buffers import RowRing, Series, ThinningRing
 
 RECORDED_AT_ONCE = 64
 """If more migrations are running, only watched VMs are recorded. The others are drawn from their results."""
 KEPT_RECORDINGS = 128
 KEPT_TASKS = 2_000
-ENDED_A_VM = 6
+KEPT_TASKS_PER_VM = 6
 _ROWS = 2_048
 _GAP_SECONDS = 2.0
-_AGREEMENT = 0.02
+_MAX_DEVIATION = 0.02
 """How much the data sent during a gap may differ from a preview's, as a share."""
 _CODES = {phase: code for code, phase in enumerate(Phase)}
 
@@ -34,6 +35,9 @@ COLUMNS = 12
 TIME, PHASE, PASS, PASS_SENT, REST, SENT, DIRTY, LINK, REMAINING, PASS_MEMORY, THRESHOLD, PASS_DONE = range(COLUMNS)
 """Columns of a recording."""
 
+_STREAM_COLUMNS = 5
+_BUFFER, _IS_STALLED, _STALLS, _STALL_SECONDS = range(1, _STREAM_COLUMNS)
+"""Columns of a stream after `TIME`. The last two are totals since it began."""
 FEW_STREAMS = 100
 _ROWS_FOR_FEW = 4_096
 _ROWS_FOR_MANY = 512
@@ -55,7 +59,7 @@ class MigrationRecording:
         self.latest: MigrationProgress | None = None
         self._filled_seconds = -np.inf
 
-    def take(self, progress: MigrationProgress) -> None:
+    def add(self, progress: MigrationProgress) -> None:
         """Add a row, unless the time hasn't changed."""
         if self.latest is not None and progress.time_ns <= self.latest.time_ns:
             if progress.time_ns == self.latest.time_ns:
@@ -97,8 +101,8 @@ class MigrationRecording:
         for place in np.flatnonzero(gaps):
             before, after = rows[place], rows[place + 1]
             missed = expected[(expected[:, TIME] > before[TIME]) & (expected[:, TIME] < after[TIME])]
-            due = np.interp(after[TIME], expected[:, TIME], expected[:, SENT])
-            if len(missed) and abs(due - after[SENT]) <= _AGREEMENT * (after[SENT] - before[SENT]):
+            expected_bytes = np.interp(after[TIME], expected[:, TIME], expected[:, SENT])
+            if len(missed) and abs(expected_bytes - after[SENT]) <= _MAX_DEVIATION * (after[SENT] - before[SENT]):
                 gap = (float(before[TIME]), float(after[TIME]))
                 later = rows[place + 1 :].copy()
                 self._filled_seconds = gap[1]
@@ -117,29 +121,24 @@ class MigrationRecordings:
         self._ended: OrderedDict[TaskId, Task] = OrderedDict()
         self._ended_of: dict[VmId, list[TaskId]] = {}
         self._marks: OrderedDict[TaskId, dict[str, float]] = OrderedDict()
-        self._watched: dict[VmId, int] = {}
+        self._watched = Counter[VmId]()
 
     def watch(self, vm: VmId) -> None:
         """Record this VM's migrations, however many are running."""
-        self._watched[vm] = self._watched.get(vm, 0) + 1
+        self._watched[vm] += 1
 
     def unwatch(self, vm: VmId) -> None:
         """Stop recording this VM's migrations."""
-        self._watched[vm] = self._watched.get(vm, 1) - 1
-        if self._watched[vm] <= 0:
-            del self._watched[vm]
+        self._watched -= Counter((vm,))
 
-    def take(self, migrations: tuple[MigrationProgress, ...], running: dict[TaskId, Task]) -> None:
+    def add(self, migrations: tuple[MigrationProgress, ...], running: dict[TaskId, Task]) -> None:
         """Record a frame's migrations. `running` contains the running tasks."""
-        all_of_them = len(migrations) <= RECORDED_AT_ONCE
+        records_all = len(migrations) <= RECORDED_AT_ONCE
         for progress in migrations:
             task = running.get(progress.task)
-            if all_of_them or self._is_watched(task):
+            if records_all or (task is not None and task.vm in self._watched):
                 asked_ns = None if task is None else task.asked_ns
-                self._recording(progress.task, asked_ns).take(progress)
-
-    def _is_watched(self, task: Task | None) -> bool:
-        return task is not None and task.vm in self._watched
+                self._recording(progress.task, asked_ns).add(progress)
 
     def _recording(self, task: TaskId, asked_ns: int | None) -> MigrationRecording:
         recording = self._recordings.get(task)
@@ -149,7 +148,7 @@ class MigrationRecordings:
                 self._recordings.popitem(last=False)
         return recording
 
-    def take_events(self, events: tuple[Event, ...]) -> None:
+    def add_events(self, events: tuple[Event, ...]) -> None:
         """Record the exact times of a quick migration's steps from a frame's events."""
         for event in events:
             if event.task is not None and event.code in MARKS:
@@ -161,25 +160,25 @@ class MigrationRecordings:
         """Return the times of a task's steps in seconds, by event code."""
         return self._marks.get(task, {})
 
-    def take_ended(self, tasks: tuple[Task, ...]) -> None:
+    def add_ended_tasks(self, tasks: tuple[Task, ...]) -> None:
         """Record a frame's finished tasks with their results."""
         for task in tasks:
             if not task.kind.is_migration:
                 continue
             self._ended[task.id] = task
-            of_vm = self._ended_of.setdefault(task.vm, [])
-            if task.id not in of_vm:  # Otherwise the video stream has recovered, and the result is final.
-                of_vm.append(task.id)
-            if len(of_vm) > ENDED_A_VM:
-                self._ended.pop(of_vm.pop(0), None)
+            task_ids = self._ended_of.setdefault(task.vm, [])
+            if task.id not in task_ids:  # Otherwise the video stream has recovered, and the result is final.
+                task_ids.append(task.id)
+            if len(task_ids) > KEPT_TASKS_PER_VM:
+                self._ended.pop(task_ids.pop(0), None)
             if len(self._ended) > KEPT_TASKS:
                 self._forget(self._ended.popitem(last=False)[1])
 
     def _forget(self, task: Task) -> None:
-        of_vm = self._ended_of.get(task.vm, [])
-        if task.id in of_vm:
-            of_vm.remove(task.id)
-        if not of_vm:
+        task_ids = self._ended_of.get(task.vm, [])
+        if task.id in task_ids:
+            task_ids.remove(task.id)
+        if not task_ids:
             self._ended_of.pop(task.vm, None)
 
     def forget_after(self, time_ns: int) -> None:
@@ -204,8 +203,8 @@ class MigrationRecordings:
         self._ended.clear()
         self._ended_of.clear()
         self._marks.clear()
-        self.take_ended((*older, *(entry.task for entry in ended)))
-        self.take_events(events)
+        self.add_ended_tasks((*older, *(entry.task for entry in ended)))
+        self.add_events(events)
 
     def of_task(self, task: TaskId) -> MigrationRecording | None:
         """Return the recording of a task."""
@@ -223,11 +222,6 @@ class MigrationRecordings:
         """Return the last finished migrations of a VM, oldest first."""
         return tuple(self._ended[task] for task in self._ended_of.get(vm, ()) if task in self._ended)
 
-    def clear(self) -> None:
-        """Forget everything except the watched VMs."""
-        for records in (self._recordings, self._ended, self._ended_of, self._marks):
-            records.clear()
-
 
 class StallSpan(msgspec.Struct, frozen=True):
     """A stall between two moments of the lab's clock."""
@@ -237,38 +231,38 @@ class StallSpan(msgspec.Struct, frozen=True):
 
 
 class StreamTrack:
-    """The last rows of one stream: time, buffer, whether it is stalled, number and duration of stalls."""
+    """The last rows of one video stream: its buffer and its stalls over time."""
 
     def __init__(self, rows: int) -> None:
-        self._ring = RowRing(rows, 5)
+        self._ring = RowRing(rows, _STREAM_COLUMNS)
         self.shown_until_seconds = np.inf
         """Later rows are kept but not returned: they come after the moment that is shown."""
 
     def _rows(self) -> Series:
         rows = self._ring.view()
-        return rows[: int(np.searchsorted(rows[:, 0], self.shown_until_seconds, side="right"))]
+        return rows[: np.searchsorted(rows[:, TIME], self.shown_until_seconds, side="right")]
 
     def forget_after(self, time_seconds: float) -> None:
         """Remove rows later than a moment, because the lab was rewound."""
         self._ring.forget_after(time_seconds)
 
-    def take(self, progress: StreamProgress) -> None:
+    def add(self, progress: StreamProgress) -> None:
         """Add a row, unless it is close to the last one and contains nothing new."""
         time = in_seconds(progress.time_ns)
         if len(self._ring):
             last = self._ring.view()[-1]
-            if time < last[0]:
+            if time < last[TIME]:
                 self._ring.forget_after(time)
-            elif time - last[0] < _MIN_STEP_SECONDS and bool(last[2]) == progress.stalled:
+            elif time - last[TIME] < _MIN_STEP_SECONDS and bool(last[_IS_STALLED]) == progress.stalled:
                 return
         self._ring.append((time, progress.buffer_seconds, progress.stalled, progress.stalls, progress.stall_seconds))
 
-    def buffer(self) -> tuple[Series, Series]:
+    def buffer(self) -> Line:
         """Return times and the buffered video in seconds."""
         rows = self._rows()
-        return rows[:, 0], rows[:, 1]
+        return rows[:, TIME], rows[:, _BUFFER]
 
-    def line(self) -> tuple[Series, Series]:
+    def line(self) -> Line:
         """Return the line to draw. During an interruption, the buffer is empty, also between two measurements."""
         times, left = self.buffer()
         empty = [moment for stall in self.stalls() for moment in (stall.start_seconds, stall.end_seconds)]
@@ -280,34 +274,31 @@ class StreamTrack:
     def totals(self) -> tuple[int, float]:
         """Return the number and total duration of stalls since the stream began."""
         rows = self._rows()
-        return (int(rows[-1, 3]), float(rows[-1, 4])) if len(rows) else (0, 0.0)
+        return (int(rows[-1, _STALLS]), float(rows[-1, _STALL_SECONDS])) if len(rows) else (0, 0.0)
 
     def stalls(self) -> tuple[StallSpan, ...]:
         """Return the stalls as precisely as the rows allow. Adjacent ones are joined."""
         rows = self._rows()
-        if len(rows) < 2:
-            return ()
-        grown = np.flatnonzero(np.diff(rows[:, 4]) > 1e-9) + 1
         spans: list[StallSpan] = []
-        for index in grown:
-            length = float(rows[index, 4] - rows[index - 1, 4])
-            start, end = _stall_span(rows[index - 1], rows[index], length)
+        for index in np.flatnonzero(np.diff(rows[:, _STALL_SECONDS]) > 1e-9):
+            start, end = _stall_span(rows[index], rows[index + 1])
             if spans and start - spans[-1].end_seconds < 1e-3:
                 start = spans.pop().start_seconds
             spans.append(StallSpan(start, end))
         return tuple(spans)
 
 
-def _stall_span(before: Series, after: Series, length_seconds: float) -> tuple[float, float]:
-    """Place a stall of known duration between two rows, at the one where the player was stalled."""
-    start = float(before[0])
-    end = float(after[0])
-    if after[2]:
+def _stall_span(before: Series, after: Series) -> tuple[float, float]:
+    """Return when the player was stalled between two rows, which only tell for how long."""
+    length_seconds = float(after[_STALL_SECONDS] - before[_STALL_SECONDS])
+    start = float(before[TIME])
+    end = float(after[TIME])
+    if after[_IS_STALLED]:
         return max(start, end - length_seconds), end
-    if before[2]:
+    if before[_IS_STALLED]:
         return start, min(end, start + length_seconds)
     # The stall ended between the rows: the buffer lasted a while first, and was filled again afterwards.
-    first = min(end - length_seconds, start + float(before[1]))
+    first = min(end - length_seconds, start + float(before[_BUFFER]))
     return max(start, first), min(end, max(start, first) + length_seconds)
 
 
@@ -317,14 +308,14 @@ class StreamHistory:
     def __init__(self) -> None:
         self._tracks: dict[int, StreamTrack] = {}
 
-    def take(self, streams: tuple[StreamProgress, ...]) -> None:
+    def add(self, streams: tuple[StreamProgress, ...]) -> None:
         """Record a frame's streams."""
         rows = _ROWS_FOR_FEW if len(streams) <= FEW_STREAMS else _ROWS_FOR_MANY
         for progress in streams:
             track = self._tracks.get(progress.vm)
             if track is None:
                 track = self._tracks[progress.vm] = StreamTrack(rows)
-            track.take(progress)
+            track.add(progress)
 
     def track(self, vm: int) -> StreamTrack | None:
         """Return the stream of a VM, if it has one."""

@@ -52,8 +52,8 @@ class RowRing:
 
     def forget_after(self, time_seconds: float) -> None:
         """Remove rows later than a moment, because the lab was rewound."""
-        kept = int(np.searchsorted(self.view()[:, 0], time_seconds, side="right"))
-        self._end = self._start + kept
+        kept_rows = int(np.searchsorted(self.view()[:, 0], time_seconds, side="right"))
+        self._end = self._start + kept_rows
 
 
 class ThinningRing(RowRing):
@@ -67,10 +67,10 @@ class ThinningRing(RowRing):
     def append(self, row: Sequence[float]) -> None:
         """Add a row. A full buffer is thinned first, keeping the oldest and the newest row."""
         if len(self) == self._capacity:
-            kept = self.view()[::2].copy()
-            self._rows[: len(kept)] = kept
+            kept_rows = self.view()[::2].copy()
+            self._rows[: len(kept_rows)] = kept_rows
             self._start = 0
-            self._end = len(kept)
+            self._end = len(kept_rows)
         super().append(row)
 
 
@@ -109,15 +109,9 @@ class BlockRing:
         """The time of the newest row, or minus infinity if there is none."""
         return float(self._times[self._next - 1]) if self.count else -np.inf
 
-    def push(self, time_seconds: float, columns: Sequence[Series] | Series) -> None:
-        """Add a row with one column per object."""
-        row = self._blocks[self._next]
-        if isinstance(columns, np.ndarray) and columns.shape == row.shape:
-            row[:] = columns
-        else:
-            for index, column in enumerate(columns):
-                row[index, : len(column)] = column
-                row[index, len(column) :] = self._absent
+    def push(self, time_seconds: float, block: Series) -> None:
+        """Add a row: (quantities, objects)."""
+        self._blocks[self._next] = block
         self._times[self._next] = time_seconds
         self._next = (self._next + 1) % len(self._times)
         self.has_lost_rows |= self.count == len(self._times)
@@ -147,14 +141,15 @@ class BlockRing:
 
     def forget_after(self, time_seconds: float) -> None:
         """Remove rows later than a moment, because the lab was rewound."""
-        kept = int(np.searchsorted(self.times(), time_seconds, side="right"))
-        self._next = (self._next - (self.count - kept)) % len(self._times)
-        self.count = kept
+        kept_rows = int(np.searchsorted(self.times(), time_seconds, side="right"))
+        self._next = (self._next - (self.count - kept_rows)) % len(self._times)
+        self.count = kept_rows
 
     def _in_order(self, column: NDArray[np.floating[Any]]) -> Series:
         first = self._next - self.count
-        filled = column[first : self._next] if first >= 0 else np.concatenate((column[first:], column[: self._next]))
-        return filled.astype(np.float64)
+        if first >= 0:
+            return column[first : self._next].astype(np.float64)
+        return np.concatenate((column[first:], column[: self._next]), dtype=np.float64)
 
 
 def gap_moments(times: Series) -> Series:
@@ -187,15 +182,13 @@ def decimate(
         return times, values
     column = ((times - start_seconds) * (columns / (end_seconds - start_seconds))).astype(np.int64)
     starts = np.flatnonzero(np.diff(column, prepend=column[0] - 1))
-    kept = np.union1d(_extreme(values, starts, least=True), _extreme(values, starts, least=False))
-    return times[kept], values[kept]
+    extremes = np.union1d(_extremes(values, starts, np.minimum), _extremes(values, starts, np.maximum))
+    return times[extremes], values[extremes]
 
 
-def _extreme(
-    values: Series, starts: np.ndarray[tuple[int], np.dtype[np.int64]], *, least: bool
-) -> np.ndarray[tuple[int], np.dtype[np.int64]]:
+def _extremes(values: Series, starts: NDArray[np.int64], extreme: np.ufunc) -> NDArray[np.int64]:
     """Return the position of the first minimum or maximum in each group that begins at `starts`."""
-    bound = np.minimum.reduceat(values, starts) if least else np.maximum.reduceat(values, starts)
+    bound = extreme.reduceat(values, starts)
     lengths = np.diff(np.append(starts, len(values)))
     hits = np.flatnonzero(values == np.repeat(bound, lengths))
     groups = np.searchsorted(starts, hits, side="right")

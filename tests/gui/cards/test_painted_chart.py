@@ -31,7 +31,7 @@ class Squares(PaintedChart):
     def summary(self) -> str:
         return "Forty squares"
 
-    def told(self, item: int) -> str | None:
+    def subject_of(self, item: int) -> str | None:
         return None if item == 39 else f"no. {item}"
 
     def paint(self, painter: QPainter, sight: QRegion) -> None:

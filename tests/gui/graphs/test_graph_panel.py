@@ -10,6 +10,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
+import numpy as np
 import pytest
 from PySide6.QtCore import QEvent, QPoint, QPointF, Qt
 from PySide6.QtGui import QGuiApplication, QMouseEvent
@@ -19,11 +20,13 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.chart import Chart
+from hvgui.gui.graphs.export import save
 from hvgui.gui.graphs.graph_panel import GraphPanel
 from hvgui.gui.graphs.history import history_of
-from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
-from hvgui.gui.graphs.plot import _anchor
+from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel, usual_lines
+from hvgui.gui.graphs.plot import ChartStyle, Drawing, _anchor
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.theme import DARK, LIGHT, Theme, palette
 from hvgui.lab.messages.frames import Frame, Pace
@@ -84,7 +87,7 @@ def test_node_memory_shows_free_memory_and_root_reserve(qtbot: QtBot, bridge: Br
     play(bridge, session, seconds(3))
     panel.refresh()
     memory = next(chart for chart in panel.findChildren(Chart) if chart.accessibleName() == "Memory")
-    assert memory.legend_figures() == {"Used": "10 GB of 32 GB", "Available": "22 GB", "Reserved for host": "2 GB"}
+    assert memory.legend.figures() == {"Used": "10 GB of 32 GB", "Available": "22 GB", "Reserved for host": "2 GB"}
     assert memory.accessibleDescription() == "Used 10 GB of 32 GB, Available 22 GB, Reserved for host 2 GB"
 
 
@@ -94,7 +97,7 @@ def test_vm_graph_shows_usage_against_demand(qtbot: QtBot, bridge: Bridge, sessi
     panel.refresh()
     cpu, memory, _, _ = panel.findChildren(Chart)
     assert cpu.accessibleDescription() == "Used 33 %, Demand 38 %"
-    assert memory.legend_figures()["Assigned"] == "4 GB"
+    assert memory.legend.figures()["Assigned"] == "4 GB"
 
 
 def test_panel_explains_why_it_is_empty_before_the_clock_starts(qtbot: QtBot, bridge: Bridge) -> None:
@@ -121,13 +124,13 @@ def test_the_pointer_reads_every_chart_of_the_panel_at_one_moment(
     play(bridge, session, seconds(60))
     panel.refresh()
     cpu, _, network = panel.findChildren(Chart)
-    newest = dict(network.legend_figures())
+    newest = dict(network.legend.figures())
     point_into(cpu, 0.4)
-    assert network.legend_figures() != newest
+    assert network.legend.figures() != newest
     assert network.accessibleDescription().startswith("At 00:00:")
     viewport = cpu._plot.canvas
     QApplication.sendEvent(viewport, QEvent(QEvent.Type.Leave))
-    assert network.legend_figures() == newest
+    assert network.legend.figures() == newest
 
 
 def point_into(chart: Chart, share: float) -> None:
@@ -150,12 +153,12 @@ def test_keyboard_reads_values_too(qtbot: QtBot, bridge: Bridge, session: Script
     play(bridge, session, seconds(61))
     panel.refresh()
     cpu = panel.findChildren(Chart)[0]
-    newest = cpu.legend_figures()["Used"]
+    newest = cpu.legend.figures()["Used"]
     for _ in range(40):
         qtbot.keyClick(cpu, Qt.Key.Key_Left)
-    assert cpu.accessibleDescription().startswith(f"At 00:00:36.0: Used {cpu.legend_figures()['Used']}, ")
+    assert cpu.accessibleDescription().startswith(f"At 00:00:36.0: Used {cpu.legend.figures()['Used']}, ")
     qtbot.keyClick(cpu, Qt.Key.Key_Escape)
-    assert cpu.legend_figures()["Used"] == newest
+    assert cpu.legend.figures()["Used"] == newest
 
 
 def test_the_colours_follow_the_scheme(
@@ -180,6 +183,16 @@ def corner_of(panel: GraphPanel) -> str:
     """The background color of the first plot, in its upper right corner, which is still empty."""
     canvas: QWidget = panel.findChildren(Chart)[0]._plot.canvas
     return canvas.grab().toImage().pixelColor(canvas.width() - 3, canvas.height() - 12).name()
+
+
+@pytest.mark.parametrize("quantity", Quantity)
+def test_every_quantity_can_be_saved_as_a_table(qtbot: QtBot, tmp_path: Path, quantity: Quantity) -> None:
+    charts = QWidget()
+    qtbot.addWidget(charts)
+    chart = Chart(ChartStyle("Title", quantity, usual_lines("Cluster")), charts)
+    chart.draw(Drawing(((np.array([1.0]), np.array([2.0])),), 0.0, 1.0))
+    save(charts, tmp_path / "graph.csv")
+    assert "Title,Cluster,1,2," in (tmp_path / "graph.csv").read_text(encoding="utf-8")
 
 
 @pytest.mark.thorough

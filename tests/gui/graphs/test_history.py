@@ -8,7 +8,8 @@ import pytest
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.graphs.history import LONGEST_SECONDS, PastMetrics
+from hvgui.gui.graphs.metric_history import LONGEST_SECONDS
+from hvgui.gui.graphs.past_metrics import PastMetrics
 from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.messages.frames import GRAPHED_SECONDS, FigureHistory, Timeline
 from stand_in import StandInSession

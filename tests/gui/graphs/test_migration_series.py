@@ -31,8 +31,8 @@ def recorded(until: float = 1.0) -> tuple[MigrationRecordings, list[float]]:
     recordings = MigrationRecordings()
     frames = list(Script(live_task()).frames())
     for frame in frames[: int(len(frames) * until)]:
-        recordings.take(frame.migrations, {})
-        recordings.take_ended(frame.ended_tasks)
+        recordings.add(frame.migrations, {})
+        recordings.add_ended_tasks(frame.ended_tasks)
     return recordings, [frame.time_ns / NANOSECONDS for frame in frames]
 
 
@@ -97,7 +97,7 @@ def test_a_recording_of_hours_is_thinned_and_keeps_its_beginning() -> None:
     recordings = MigrationRecordings()
     script = Script(live_task(), frames_a_second=200)
     for frame in script.frames():
-        recordings.take(frame.migrations, {})
+        recordings.add(frame.migrations, {})
     recording = recordings.of_task(TaskId(0))
     assert recording is not None
     assert len(recording.rows()) <= 2048
@@ -141,7 +141,7 @@ def test_only_watched_vms_are_recorded_per_frame_in_a_storm() -> None:
     tasks = {TaskId(n): live_task(n, vm=n) for n in range(200)}
     first = next(iter(Script(live_task()).frames())).migrations[0]
     storm = tuple(msgspec.structs.replace(first, task=task) for task in tasks)
-    recordings.take(storm, tasks)
+    recordings.add(storm, tasks)
     assert recordings.of_task(TaskId(7)) is not None
     assert recordings.of_task(TaskId(8)) is None
     recordings.unwatch(VmId(7))
@@ -153,7 +153,7 @@ def test_finished_migrations_are_capped_and_cleared_on_rewind() -> None:
     many = tuple(
         msgspec.structs.replace(ended, id=TaskId(n), vm=VmId(n % 1000), ended_ns=n) for n in range(KEPT_TASKS + 500)
     )
-    recordings.take_ended(many)
+    recordings.add_ended_tasks(many)
     assert recordings.ended_task(TaskId(0)) is None
     assert len(recordings.ended_of(VmId(499))) == 2
     recordings.forget_after(1_600)

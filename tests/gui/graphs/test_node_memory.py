@@ -1,4 +1,4 @@
-"""The chart of a host's memory by VM: each VM keeps its color, and the time axis is at the bottom."""
+"""The chart of a host's memory by VM: each VM keeps its color, and leaves the legend with the node."""
 
 from __future__ import annotations
 
@@ -6,24 +6,35 @@ import numpy as np
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.graphs.node_memory import MAX_LAYERS, Layer, Stack, StackView
+from hvgui.gui.graphs.node_memory import MAX_LAYERS, Layer, Stack, StackChart
 
 
-def _stack(*names: str) -> Stack:
-    values = np.full(2, float(GIB))
-    layers = (Layer("others", values, is_rest=True), *(Layer(name, values) for name in names))
+def _stack(*names: str, last_bytes: float = GIB) -> Stack:
+    others = Layer("others", np.full(2, float(GIB)), is_rest=True)
+    layers = (others, *(Layer(name, np.array([GIB, last_bytes])) for name in names))
     return Stack(np.array([0.0, 60.0]), layers, 0.0, 60.0, 32.0 * GIB)
 
 
+def _hues(chart: StackChart, *names: str) -> dict[str, int | None]:
+    chart.show_stack(_stack(*names))
+    return {curve.name: curve.hue for curve in chart.curves}
+
+
 def test_vm_keeps_its_color_when_others_change(qtbot: QtBot) -> None:
-    view = StackView()
-    qtbot.addWidget(view)
-    view.show_stack(_stack("A", "B", "C"))
-    before = {name: view._color_of(Layer(name, np.empty(0))).name() for name in "ABC"}
-    view.show_stack(_stack("C", "D", "A"))
-    after = {name: view._color_of(Layer(name, np.empty(0))).name() for name in "ACD"}
+    chart = StackChart()
+    qtbot.addWidget(chart)
+    before = _hues(chart, "A", "B", "C")
+    after = _hues(chart, "C", "D", "A")
     assert (after["A"], after["C"]) == (before["A"], before["C"])
-    assert len(set(after.values())) == 3
+    assert len(set(after.values())) == 4
     many = [f"VM{number}" for number in range(MAX_LAYERS)]
-    view.show_stack(_stack(*many))
-    assert len({view._color_of(Layer(name, np.empty(0))).name() for name in many}) == MAX_LAYERS
+    assert len(set(_hues(chart, *many).values())) == MAX_LAYERS + 1
+
+
+def test_vm_that_has_left_is_only_named_at_earlier_moments(qtbot: QtBot) -> None:
+    chart = StackChart()
+    qtbot.addWidget(chart)
+    chart.show_stack(_stack("A", last_bytes=0.0))
+    assert chart.legend.figures() == {"others": "1 GB"}
+    chart.read_at(0.0)
+    assert chart.legend.figures() == {"others": "1 GB", "A": "1 GB"}

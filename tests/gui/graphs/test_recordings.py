@@ -20,11 +20,11 @@ def moment(
 
 def test_a_stall_that_was_watched_is_one_band() -> None:
     track = StreamTrack(64)
-    track.take(moment(10, 2.0))
-    track.take(moment(12, 0.0))
+    track.add(moment(10, 2.0))
+    track.add(moment(12, 0.0))
     for second in range(13, 17):
-        track.take(moment(second, 0.0, stalled=True, stalls=1, length=second - 12))
-    track.take(moment(17, 2.0, stalls=1, length=4.5))
+        track.add(moment(second, 0.0, stalled=True, stalls=1, length=second - 12))
+    track.add(moment(17, 2.0, stalls=1, length=4.5))
     (stall,) = track.stalls()
     assert (stall.start_seconds, stall.end_seconds) == pytest.approx((12.0, 16.5))
     assert track.totals() == (1, 4.5)
@@ -32,8 +32,8 @@ def test_a_stall_that_was_watched_is_one_band() -> None:
 
 def test_a_stall_between_two_frames_of_fast_playback_is_still_marked_with_its_length() -> None:
     track = StreamTrack(64)
-    track.take(moment(10, 2.0))
-    track.take(moment(60, 2.0, stalls=1, length=38.0))
+    track.add(moment(10, 2.0))
+    track.add(moment(60, 2.0, stalls=1, length=38.0))
     (stall,) = track.stalls()
     assert stall.end_seconds - stall.start_seconds == pytest.approx(38.0)
     assert stall.start_seconds >= 12.0
@@ -43,14 +43,14 @@ def test_a_stall_between_two_frames_of_fast_playback_is_still_marked_with_its_le
 def test_unchanged_samples_are_not_kept() -> None:
     track = StreamTrack(64)
     for tick in range(100):
-        track.take(moment(tick * 0.01, 2.0))
+        track.add(moment(tick * 0.01, 2.0))
     assert len(track.buffer()[0]) <= 11
 
 
 def test_line_drops_to_zero_during_an_unsampled_stall() -> None:
     track = StreamTrack(64)
-    track.take(moment(10.0, 2.0))
-    track.take(moment(40.0, 2.0, stalls=1, length=25.0))
+    track.add(moment(10.0, 2.0))
+    track.add(moment(40.0, 2.0, stalls=1, length=25.0))
     times, left = track.line()
     assert times.tolist() == [10.0, 12.0, 37.0, 40.0]
     assert left.tolist() == [2.0, 0.0, 0.0, 2.0]
@@ -58,16 +58,16 @@ def test_line_drops_to_zero_during_an_unsampled_stall() -> None:
 
 def test_change_is_kept_however_soon_it_follows() -> None:
     track = StreamTrack(64)
-    track.take(moment(1.0, 0.01))
-    track.take(moment(1.01, 0.0, stalled=True, stalls=1, length=0.005))
+    track.add(moment(1.0, 0.01))
+    track.add(moment(1.01, 0.0, stalled=True, stalls=1, length=0.005))
     assert len(track.buffer()[0]) == 2
 
 
 def test_rewind_drops_later_data() -> None:
     history = StreamHistory()
     for second in (1, 2, 3):
-        history.take((moment(second, 2.0),))
-    history.take((moment(1.5, 1.0),))
+        history.add((moment(second, 2.0),))
+    history.add((moment(1.5, 1.0),))
     track = history.track(VmId(0))
     assert track is not None
     assert track.buffer()[0].tolist() == [1.0, 1.5]
@@ -79,7 +79,7 @@ def recording_of(seconds: tuple[int, ...], bytes_per_second: int) -> MigrationRe
     for second in seconds:
         values = {"time_ns": nanoseconds(second), "sent_bytes": second * bytes_per_second, "phase": Phase.COPYING}
         row = blank | values | {"dirty_bytes_per_second": second**2}
-        recording.take(MigrationProgress(**row))  # type: ignore[arg-type]
+        recording.add(MigrationProgress(**row))  # type: ignore[arg-type]
     return recording
 
 

@@ -9,7 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hvgui.gui.graphs.history import MetricHistory
+from hvgui.gui.graphs.metric_history import MetricHistory
 from hvgui.gui.graphs.recordings import KEPT_RECORDINGS, RECORDED_AT_ONCE, MigrationRecording
 from hvgui.gui.graphs.ring_buffers import BlockRing, RowRing, ThinningRing
 
@@ -66,7 +66,7 @@ def test_rewind_drops_later_rows() -> None:
 def test_block_ring_returns_each_objects_values_oldest_first(rows: int, pushes: int) -> None:
     ring = BlockRing(rows, 2, 3)
     for time in range(pushes):
-        ring.push(float(time), (np.arange(3.0) + time, np.arange(3.0) * 10))
+        ring.push(float(time), np.array((np.arange(3.0) + time, np.arange(3.0) * 10)))
     expected = [float(time) for time in range(pushes)][-rows:]
     assert ring.times().tolist() == expected
     assert ring.values(0, 2).tolist() == [time + 2 for time in expected]
@@ -75,15 +75,15 @@ def test_block_ring_returns_each_objects_values_oldest_first(rows: int, pushes: 
 
 def test_node_that_joins_later_has_no_earlier_data() -> None:
     history = MetricHistory(1, 2)
-    history.take(0.0, (np.ones(2),))
-    history.take(1.0, (np.ones(3),))
+    history.add(0.0, (np.ones(2),))
+    history.add(1.0, (np.ones(3),))
     assert history.series(2, (0,), 0.0)[1].tolist() == [0.0, 1.0]
 
 
 def test_added_server_has_no_earlier_data_in_any_tier() -> None:
     history = MetricHistory(1, 2, np.nan)
     for second in range(400):
-        history.take(float(second), (np.ones(2 if second < 95 else 3 if second < 250 else 2),))
+        history.add(float(second), (np.ones(2 if second < 95 else 3 if second < 250 else 2),))
     for since in (399.0, 0.0, -4000.0):
         old, new = (history.series(row, (0,), since)[1] for row in (0, 2))
         assert (old == 1.0).all(), "the others go on without a gap"
@@ -99,7 +99,7 @@ def test_added_server_has_no_earlier_data_in_any_tier() -> None:
 def test_ten_minutes_are_kept_per_second_and_hours_as_means() -> None:
     history = MetricHistory(1, 1)
     for second in range(7200):
-        history.take(float(second), (np.array([float(second)]),))
+        history.add(float(second), (np.array([float(second)]),))
     fine = history.series(0, (0,), 7200.0 - 500)
     assert np.all(np.diff(fine[0]) == 1.0)
     coarse = history.series(0, (0,), 7200.0 - 3000)
@@ -113,10 +113,10 @@ def test_ten_minutes_are_kept_per_second_and_hours_as_means() -> None:
 def test_rewind_keeps_earlier_data_and_drops_later_data(back_to: int) -> None:
     history = MetricHistory(1, 1)
     for second in range(1_000):
-        history.take(second, (np.array([1.0 if second <= back_to else 99.0]),))
+        history.add(second, (np.array([1.0 if second <= back_to else 99.0]),))
     history.forget_after(back_to)
     for second in range(back_to + 1, back_to + 100):
-        history.take(second, (np.array([1.0]),))
+        history.add(second, (np.array([1.0]),))
     for since in (0, back_to - 30, back_to + 50):
         times, values = history.series(0, (0,), since)
         assert times[0] <= max(since, 0) + 10

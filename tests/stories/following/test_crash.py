@@ -113,7 +113,7 @@ def test_no_vm_fits_on_a_node_that_is_down(follow):
     followed = follow(SteppedSource(FailingCluster()))
     followed.simulated.apply(CrashNode(2))
     followed.read(300, every=30)
-    panel = HostMemoryPanel(followed.bridge, 2, followed.window)
+    panel = HostMemoryPanel(followed.bridge, 2)
     panel.refresh()
     assert panel.figures.text().endswith("is down, so it has no memory for VMs.")
     assert not panel.counter.text()

@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from types import SimpleNamespace
 
+import numpy as np
 import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QDesktopServices
@@ -106,7 +107,7 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
                 followed.read(0)
                 assert not list(_wrong_texts(followed.panes.page)), (ref, details.tabs.tabText(tab))
     memory = stack_of(followed.cluster, history_of(followed.bridge), silent.node, (0.0, followed.bridge.time_ns / 1e9))
-    assert [memory.times[part][-1] for part in memory.measured] == [9 * 3600 + 60]
+    assert {memory.times[~np.isnan(layer.values)][-1] for layer in memory.layers} == {9 * 3600 + 60}
     assert not followed.notifications
 
     followed.simulated.answer_again(last)

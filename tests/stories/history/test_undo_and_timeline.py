@@ -549,7 +549,7 @@ def test_open_graphs_draw_history_as_it_loads_while_paused(story: Story, tmp_pat
     story.until(lambda: story.app.session is not None and story.app.session.path == path)
     story.until(lambda: story.bridge.timeline is not None)
     vm = story.running()[0]
-    panel = VmPanel(story.bridge, vm, story.window)
+    panel = VmPanel(story.bridge, vm)
     panel.resize(400, 300)
     panel.show()
     story.until(lambda: panel.memory.drawing is not None and len(panel.memory.drawing.lines[0][0]) >= 3)

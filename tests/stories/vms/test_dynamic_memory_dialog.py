@@ -91,7 +91,7 @@ def assert_ends_at_the_engines_values(qtbot, dialog):
     assert graphs.gauge.shares.balloon_bytes == sample_.vm_memory_balloon_bytes[vm.id]
     if graphs.node_chart.isHidden():
         assert (
-            f"{format_bytes(dialog.bridge.cluster.free_bytes_on(vm.owner))} available" in graphs.node_bar.words.text()
+            f"{format_bytes(dialog.bridge.cluster.free_bytes_on(vm.owner))} available" in graphs.node_bar.caption.text()
         )
         return
     assert last_value(graphs.node_chart, vm.name) == pytest.approx(assigned)

@@ -112,11 +112,10 @@ def test_host_shows_a_stack_of_its_vms_and_how_many_more_fit(qtbot: QtBot, furni
     tabs.setCurrentIndex(names.index("Memory"))
     qtbot.waitUntil(lambda: bool(panes.details.findChildren(HostMemoryPanel)))
     panel = panes.details.findChildren(HostMemoryPanel)[0]
-    qtbot.waitUntil(lambda: panel.stack.stack is not None and len(panel.stack.stack.times) > 5)
-    stack = panel.stack.stack
-    assert stack is not None
-    assert [layer.is_rest for layer in stack.layers] == [False] * 8 + [True]
-    total = sum(float(layer.values[-1]) for layer in stack.layers)
+    qtbot.waitUntil(lambda: any(len(curve.measured[0]) > 5 for curve in panel.stack.curves))
+    curves = panel.stack.curves
+    assert ["other VMs" in curve.name for curve in curves] == [False] * 8 + [True]
+    total = sum(float(curve.measured[1][-1]) for curve in curves)
     assert total == pytest.approx(sum(vm.assigned_bytes for vm in bridge.cluster.vms.values()), rel=0.02)
     assert "6.00 × the memory for VMs" in panel.figures.text()
     assert "with Dynamic Memory" in panel.counter.text()

@@ -85,7 +85,7 @@ def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, 
     run_command(app, "new-vm.create")
     page = visible_widget(app, NewVmForm)
     qtbot.waitUntil(lambda: main_button(page).isEnabled())
-    assert "new 2 GB" in page.window().picture.memory_bar.words.text()
+    assert "new 2 GB" in page.window().picture.memory_bar.caption.text()
     assert page.window().picture.space_bar.isVisible()
     assert page.volumes.chosen_option.needed_bytes > 2 * GIB, "its memory file counts"
     page.more.set_open(True)

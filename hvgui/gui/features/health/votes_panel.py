@@ -183,7 +183,7 @@ class VoteDiagram(PaintedChart):
         """Describe the result of the vote count."""
         return self._count.sentence if self._count is not None else ""
 
-    def told(self, item: int) -> Ref | None:
+    def subject_of(self, item: int) -> Ref | None:
         """Return the object that a voter represents, or None for a share."""
         return self.ballots[item].ref if item < len(self.ballots) else None
 

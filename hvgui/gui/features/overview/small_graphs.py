@@ -159,7 +159,7 @@ class SmallGraphs(QWidget):
             values = values[is_in_span]
             style = STYLES[total]
             highest = float(values.max(initial=0.0))
-            figure = style.quantity.words(float(values[-1])) if len(values) else "–"
+            figure = style.quantity.format(float(values[-1])) if len(values) else "–"
             top = 1.25 * highest
             if total is Total.CPU:
                 top = 1.0
@@ -168,7 +168,7 @@ class SmallGraphs(QWidget):
                     figure = part_of(float(values[-1]), memory_bytes)
                 top = max(highest, memory_bytes)
             elif total is Total.CLIENTS:
-                figure = style.quantity.words(cut_off)
+                figure = style.quantity.format(cut_off)
             if not is_simulated():
                 is_recent = len(times) and now - times[-1] <= 4 * GAP_SECONDS and answering
                 if not is_recent:

@@ -63,7 +63,7 @@ def test_observed_times_are_relative_to_the_migration_start() -> None:
     for second in range(90, 150):
         stalled = 104 <= second < 110
         length = float(min(max(0, second - 104), 6))
-        track.take(StreamProgress(VmId(0), second * NANOSECONDS, 0.0 if stalled else 2.0, stalled, 1, length))
+        track.add(StreamProgress(VmId(0), second * NANOSECONDS, 0.0 if stalled else 2.0, stalled, 1, length))
     task = msgspec.structs.replace(QUICK, started_ns=100 * NANOSECONDS, ended_ns=140 * NANOSECONDS)
     buffer, (stall,) = recorded_stream(track, series_of_ended(task), 30.0)
     assert buffer[0][0] == -1.0

@@ -500,7 +500,7 @@ def test_closing_leaves_nothing_behind_and_the_size_is_remembered(context: OpenD
     dialog = context.open()
     dialog.resize(780, 700)
     dialog.redraw()
-    free = dialog.page.room.words.text().rpartition("free ")[2]
+    free = dialog.page.room.caption.text().rpartition("free ")[2]
     assert dialog.page.form.targets.rows[0].note == f"Leaves {free} of memory free"
     press(qtbot, dialog, Qt.Key.Key_Escape)
     assert context.window.findChildren(QDialog) == []

@@ -92,7 +92,7 @@ class CourseBuilder:
             return self._last_run.series
         recording = MigrationRecording()
         for progress in preview.progress:
-            recording.take(progress)
+            recording.add(progress)
         marks: dict[str, float] = {}
         if _is_same(scene.task, expected):
             marks.update(self._recordings.marks_of(expected.id))
@@ -116,7 +116,7 @@ class CourseBuilder:
         if has_come_true and last_seen is not None:
             missed = [progress for progress in run.preview.progress if progress.time_ns > last_seen.time_ns]
             for progress in missed:
-                recording.take(progress)
+                recording.add(progress)
             if missed:
                 gaps.append((in_seconds(last_seen.time_ns), in_seconds(task.ended_ns or 0)))
         sent_metric, _ = metrics_of(task.vm, task.source)

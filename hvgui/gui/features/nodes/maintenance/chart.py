@@ -81,7 +81,7 @@ class MaintenanceChart(PaintedChart):
 
     def choose_node(self, name: str) -> None:
         """Select the row of a node and scroll to it, without a signal."""
-        self.show_chosen(next((item for item in self.items() if self.told(item) == name), None))
+        self.show_chosen(next((item for item in self.items() if self.subject_of(item) == name), None))
 
     # Items
 
@@ -97,7 +97,7 @@ class MaintenanceChart(PaintedChart):
     def tooltip_of(self, item: SpotIndex) -> str:
         return "\n".join(textwrap.fill(line, _TOOLTIP_COLUMNS) for line in self.text_of(item).splitlines())
 
-    def told(self, item: SpotIndex) -> str | None:
+    def subject_of(self, item: SpotIndex) -> str | None:
         return self._spot(item).node
 
     def summary(self) -> str:
@@ -159,13 +159,13 @@ class MaintenanceChart(PaintedChart):
             for chart in night_chart_in_steps(self._forecast, width, measure, line, self._actual):
                 if chart is None:
                     yield
-        node = None if self.current is None else self.told(self.current)
+        node = None if self.current is None else self.subject_of(self.current)
         self.chart = chart
         if self.chart is not None:
             self.setFixedHeight(round(self.chart.height))
             self.laid_out.emit()
-        if self.current not in self.items() or self.told(self.current) != node:
-            self.current = next((item for item in self.items() if node and self.told(item) == node), None)
+        if self.current not in self.items() or self.subject_of(self.current) != node:
+            self.current = next((item for item in self.items() if node and self.subject_of(item) == node), None)
         self.describe()
         self.update()
 
@@ -176,7 +176,7 @@ class MaintenanceChart(PaintedChart):
             return
         painter.setOpacity(_STALE_OPACITY if self._is_stale else 1.0)
         marks = MarkPainter(painter, CHART_COLORS)
-        marks.paint_in_sight(self.chart.marks, sight)
+        marks.paint_visible(self.chart.marks, sight)
         self._paint_now(marks, self.chart)
         item = self.current or ((0, 0) if self.hasFocus() else None)
         if item is not None:

@@ -17,9 +17,10 @@ from hvgui.gui.features.vms.memory.outlook import ASSIGNED, BALLOON, DEMAND, USE
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.history import StoredMetrics, history_of
+from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.job_bands import job_bands
 from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
+from hvgui.gui.graphs.metric_history import StoredMetrics
 from hvgui.gui.graphs.node_memory import stack_of
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line, ShadedBand, value_at
 from hvgui.gui.graphs.ring_buffers import Series
