@@ -17,10 +17,8 @@ from hvgui.gui.features.network.switch_dialogs import SwitchFields
 from hvgui.gui.model.labels.network import KIND_TEXTS, ROLE_TEXTS
 from hvgui.gui.model.labels.states import first_names
 from hvgui.gui.settings.page import SettingsPage
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import options, quantity, text
 from hvgui.gui.widgets.forms.quantity_field import LATENCY, LINK_SPEED
 from hvgui.requests.core.request import Request
@@ -45,6 +43,7 @@ def _links_of(cluster: Cluster, record: Network | Link) -> list[Link]:
 class NetworkRolePage(SettingsPage[Network]):
     """What the cluster uses a network for. A link leads to the role of its network."""
 
+    object_name = "network settings"
     topics = (Topic.NETWORKS,)
 
     @staticmethod
@@ -52,11 +51,11 @@ class NetworkRolePage(SettingsPage[Network]):
         """Name the role."""
         return tr(ROLE_TEXTS[_network_of(cluster, record).role])
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "network settings")
-        roles = [Choice(role, tr(ROLE_TEXTS[role])) for role in _ROLES]
+    def build(self) -> None:
         self.role = self.setting(
-            options("network role", tr("Role"), NetworkRole.NONE, roles), tr("role"), lambda network: network.role
+            options("network role", tr("Role"), NetworkRole.NONE, {role: tr(ROLE_TEXTS[role]) for role in _ROLES}),
+            tr("role"),
+            lambda network: network.role,
         )
         names = first_names([network.name for network in self.records])
         self.explain(tr("What the cluster uses {networks} for, on all nodes.", networks=names))
@@ -75,6 +74,8 @@ class NetworkRolePage(SettingsPage[Network]):
 class LinksPage(SettingsPage[Link]):
     """Single links, or all links of networks."""
 
+    object_name = "link settings"
+
     @staticmethod
     def summary(cluster: Cluster, record: Network | Link) -> str:
         """List the speeds."""
@@ -84,8 +85,7 @@ class LinksPage(SettingsPage[Link]):
         speeds = dict.fromkeys(format_link_speed(link.bytes_per_second) for link in links)
         return ", ".join(speeds) or tr("None")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "link settings")
+    def build(self) -> None:
         self.speed = self.setting(
             quantity("link speed", tr("&Speed"), None, LINK_SPEED),
             tr("speed"),
@@ -115,7 +115,7 @@ class LinksPage(SettingsPage[Link]):
         return list({(link.node, link.network): link for link in links}.values())
 
     def _is_speed_unread(self) -> bool:
-        if self.subject.is_unread(self.topics):
+        if self.is_unread():
             return True
         return self.subject.context.is_following and _has_assumed_speed(self.cluster, self.records)
 
@@ -137,18 +137,15 @@ def _has_assumed_speed(cluster: Cluster, links: Iterable[Link]) -> bool:
 
 
 class SwitchPage(SettingsPage[VirtualSwitch]):
-    """Nodes are added and removed first. Then the switch is changed on all of them."""
+    """The name, type and nodes of a virtual switch. Nodes are added and removed first, and then all are changed."""
 
+    object_name = "switch settings"
     topics = (Topic.SWITCHES,)
 
     @staticmethod
-    def summary(cluster: Cluster, switch: VirtualSwitch) -> str:
+    def summary(_cluster: Cluster, switch: VirtualSwitch) -> str:
         """Name the type."""
-        del cluster
         return without_mnemonic(tr(KIND_TEXTS[switch.kind]))
-
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "switch settings")
 
     def shape(self) -> object:
         return self.first, len(self.cluster.nodes)

@@ -11,22 +11,24 @@ from PySide6.QtWidgets import QAbstractSpinBox, QCheckBox, QComboBox, QFrame, QG
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
+from hvgui.gui.commands.opens import built
 from hvgui.gui.settings.setting import Setting
 from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.layout_items import add_layout_to_grid
 from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, Label, hbox, vbox
 from hvgui.gui.widgets.forms.choices import ChoiceButtons
 from hvgui.gui.widgets.forms.fields import Field
 from hvgui.gui.widgets.forms.form_page import FormPage
-from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
 
 _MARGINS = (24, 16, 24, 16)
 
-_CAPTION = 136
+_CAPTION_WIDTH = 136
 _GAP = 12
-_ROW = 30
+_ROW_HEIGHT = 30
 
 R = TypeVar("R")
 T = TypeVar("T")
@@ -36,31 +38,32 @@ _MOVED_BY_WHEEL = (QAbstractSpinBox, QComboBox, QSlider)
 
 
 class SettingsPage(FormPage, Generic[R]):
-    """Subclasses add cards with `card`, and return the requests for each record from `requests_for`.
+    """A page of the Settings window. A subclass adds cards in `build`, and returns requests from `requests_for`.
 
-    A `setting` reads its value from the records and follows them. A plain field keeps the value that it was built
-    with, so a page that has some returns their source from `shape` and adds its cards in `build`.
+    A value declared with `setting` is read from the records, and follows them. A plain field keeps the value that it
+    was built with, so a page that has some returns their source from `shape`, and is built again when that changes.
     """
 
+    object_name: ClassVar[str]
     topics: ClassVar[tuple[Topic, ...]] = ()
     """If one of them wasn't read of a followed cluster, no value on the page is known."""
     has_forecast: ClassVar[bool] = False
     """Whether its changes take time, so that the answer forecasts them."""
 
-    def __init__(self, subject: Subject, name: str) -> None:
+    def __init__(self, subject: Subject) -> None:
         self.subject = subject
         self.settings: tuple[Setting[Any], ...] = ()
         self._problems: dict[Setting[Any], str] = {}
         self._shape: object = None
         self._lock_note = Explanation(self.why_locked, name="reason", role="")
-        super().__init__("", name)
+        super().__init__("", self.object_name)
         self.column.setContentsMargins(*_MARGINS)
         self.column.insertWidget(0, self._lock_note)
         self.column.addStretch(1)
         self._wheel_guard = WheelGuard(self)
 
     @staticmethod
-    def summary(cluster: Cluster, record: Any) -> str:
+    def summary(cluster: Cluster, record: Any, /) -> str:
         """Return the values of one of the window's objects in a few words, for the list of pages."""
         raise NotImplementedError
 
@@ -83,17 +86,19 @@ class SettingsPage(FormPage, Generic[R]):
         """Return why nothing on the page can be changed now, or an empty string."""
         return ""
 
+    def is_unread(self) -> bool:
+        """Return whether the page's values are only assumed, because they weren't read from a followed cluster."""
+        return self.subject.is_unread(self.topics)
+
+    def why_refused(self, request: Request) -> str:
+        """Return why the cluster would refuse a request now, or an empty string."""
+        return next(map(str, blockers(request.check(self.cluster))), "")
+
     # Content
-
-    def add_cards(self) -> Iterator[None]:
-        """Add the cards that `__init__` hasn't. A page with many fields yields after each card."""
-        if self.shape() is not None:
-            yield from self._rebuild()
-
     def setting(
         self,
         field: Field[T],
-        called: str,
+        change_name: str,
         read: Callable[[R], T],
         *,
         topic: Topic | None = None,
@@ -105,13 +110,13 @@ class SettingsPage(FormPage, Generic[R]):
         `topic`: one that only this value depends on. `is_collected`: whether hvgui reads it from real clusters at all.
         `texts`: see `Setting`.
         """
-        setting = Setting(field, called, read, **texts)
+        setting = Setting(field, change_name, read, **texts)
         if not is_collected:
             setting.is_unread = lambda: self.subject.context.is_following
         elif topic is not None:
             setting.is_unread = partial(self.subject.is_unread, (*self.topics, topic))
         else:
-            setting.is_unread = partial(self.subject.is_unread, self.topics)
+            setting.is_unread = self.is_unread
         return setting
 
     def card(self, title: str, *rows: Row, aside: QWidget | None = None) -> None:
@@ -119,15 +124,12 @@ class SettingsPage(FormPage, Generic[R]):
         placed: list[Row] = []
         settings: list[Setting[Any]] = []
         for row in rows:
-            if isinstance(row, Field):
-                placed.append(self._as_built(row))
+            cell = self._as_built(row) if isinstance(row, Field) else row
+            placed.append(cell)
+            if isinstance(cell, Setting):
+                settings.append(cell)
             else:
-                placed.append(row)
-            last = placed[-1]
-            if isinstance(last, Setting):
-                settings.append(last)
-            else:
-                settings += map(self._as_built, last.findChildren(Field))
+                settings += map(self._as_built, cell.findChildren(Field))
         card = Card(placed, aside, self)
         self._wheel_guard.protect(card)
         self.settings += tuple(settings)
@@ -141,7 +143,7 @@ class SettingsPage(FormPage, Generic[R]):
 
     def _as_built(self, field: Field[T]) -> Setting[T]:
         setting = Setting.as_built(field)
-        setting.is_unread = partial(self.subject.is_unread, self.topics)
+        setting.is_unread = self.is_unread
         return setting
 
     def explain(self, text: str) -> None:
@@ -164,19 +166,15 @@ class SettingsPage(FormPage, Generic[R]):
             setting.refresh(self._problems.get(setting, ""))
 
     def shape(self) -> object:
-        """Return what `build` depends on, or None if the page has no `build`. It's rebuilt when this changes."""
+        """Return what `build` depends on. The page is built again when this changes."""
         return None
 
     def build(self) -> Iterator[None] | None:
-        """Add the cards that depend on the shape. A page with many fields yields between them."""
-        return None
+        """Add the cards. A page with many fields yields between them."""
+        raise NotImplementedError
 
-    def build_anew(self) -> None:
-        """Replace the cards at once."""
-        for _ in self._rebuild():
-            pass
-
-    def _rebuild(self) -> Iterator[None]:
+    def build_in_steps(self) -> Iterator[None]:
+        """Replace all cards."""
         self._shape = self.shape()
         self.settings = ()
         self.replace_rows(())
@@ -187,7 +185,7 @@ class SettingsPage(FormPage, Generic[R]):
     def follow(self) -> None:
         """Update from the new state of the cluster."""
         if self.shape() != self._shape and not self.changes():
-            self.build_anew()
+            built(self.build_in_steps())
             return
         if records := self.records:
             with self.filling():
@@ -197,7 +195,7 @@ class SettingsPage(FormPage, Generic[R]):
 
     def changes(self) -> tuple[str, ...]:
         """Return the names of the changed values."""
-        return tuple(setting.called for setting in self.settings if setting.is_changed)
+        return tuple(setting.change_name for setting in self.settings if setting.is_changed)
 
     def changed_value(self, field: Field[T]) -> T | None:
         """Return the value of a field if the user has changed it, and otherwise None."""
@@ -208,11 +206,10 @@ class SettingsPage(FormPage, Generic[R]):
     def unread_values(self) -> list[str]:
         """Return the names of the values that were neither read nor entered."""
         blank = (setting for setting in self.settings if setting.is_unread() and not setting.is_changed)
-        return [setting.called for setting in blank if setting.field.isEnabled() and not setting.field.isHidden()]
+        return [setting.change_name for setting in blank if setting.field.isEnabled() and not setting.field.isHidden()]
 
-    def requests_for(self, record: R, /) -> Iterable[Request]:
+    def requests_for(self, _record: R, /) -> Iterable[Request]:
         """Return the requests that apply the page to a record. Raises ValueError with the reason if it can't."""
-        del record
         return ()
 
     def requests(self) -> Iterator[Request]:
@@ -240,6 +237,11 @@ class SettingsPage(FormPage, Generic[R]):
         self._refresh_settings()
 
 
+def why_unchecked(box: Field[bool]) -> str:
+    """Return the reason for disabling the fields below a check box that isn't selected."""
+    return "" if box.value else tr("Select the check box above first.")
+
+
 class Card(QFrame):
     """Rows with a caption, a field and an explanation.
 
@@ -260,10 +262,8 @@ class Card(QFrame):
             else:
                 grid.addWidget(row, number, 0, 1, 3)
         grid.setRowStretch(len(rows), 1)
-        if aside is None:
-            self.setLayout(hbox((grid, 1), margins=_GAP))
-        else:
-            self.setLayout(hbox((grid, 1), aside, margins=_GAP, spacing=_GAP))
+        beside = () if aside is None else (aside,)
+        self.setLayout(hbox((grid, 1), *beside, margins=_GAP, spacing=_GAP))
 
     @staticmethod
     def _place(grid: QGridLayout, number: int, setting: Setting[Any], *, is_narrow: bool) -> None:
@@ -275,22 +275,20 @@ class Card(QFrame):
             label = setting.label = QLabel(caption)
             label.setWordWrap(True)
             label.setBuddy(field.control)
-            label.setFixedWidth(_CAPTION)
-            label.setMinimumHeight(min(_ROW, field.control.minimumHeight() or field.control.sizeHint().height()))
+            label.setFixedWidth(_CAPTION_WIDTH)
+            label.setMinimumHeight(min(_ROW_HEIGHT, field.control.minimumHeight() or field.control.sizeHint().height()))
             grid.addWidget(label, number, 0, Qt.AlignmentFlag.AlignTop)
-        first = int(bool(caption))
+        first_column = int(bool(caption))
         if is_narrow:
-            add_layout_to_grid(grid, vbox(field, setting.note, margins=0, spacing=2), number, first, columns=3 - first)
-            return
-        if caption:
-            grid.addWidget(field, number, 1, Qt.AlignmentFlag.AlignTop)
+            cell = vbox(field, setting.note, margins=0, spacing=2)
+            add_layout_to_grid(grid, cell, number, first_column, columns=3 - first_column)
         else:
-            grid.addWidget(field, number, 0, 1, 2, Qt.AlignmentFlag.AlignTop)
-        grid.addWidget(setting.note, number, 2, Qt.AlignmentFlag.AlignVCenter)
+            grid.addWidget(field, number, first_column, 1, 2 - first_column, Qt.AlignmentFlag.AlignTop)
+            grid.addWidget(setting.note, number, 2, Qt.AlignmentFlag.AlignVCenter)
 
 
 class WheelGuard(QObject):
-    """Belongs to a page."""
+    """Keeps the mouse wheel from changing a page's controls, so that scrolling the page changes no setting."""
 
     def protect(self, widget: QWidget) -> None:
         """Protect every control that the wheel would change."""

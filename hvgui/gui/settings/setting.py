@@ -28,16 +28,16 @@ from hvgui.gui.widgets.forms.fields import Field
 from hvgui.gui.widgets.forms.lists import CheckList
 
 T = TypeVar("T")
-_AROUND = 16
+_PADDING = 16
 
 DIFFERENT_VALUES = "Different values"
 NOT_READ = "Not read"
-_LEAST = "least before"
-_LEAST_TEXT = "text of least before"
+_REAL_MINIMUM = "least before"
+_REAL_MINIMUM_TEXT = "text of least before"
 
 
 class Setting(Generic[T]):
-    """Follows the cluster until the user changes it.
+    """A field that shows a value of the records, and follows the cluster until the user changes it.
 
     If several objects differ, or the value wasn't read, the field is blank, and the objects keep their values.
     """
@@ -45,17 +45,20 @@ class Setting(Generic[T]):
     def __init__(
         self,
         field: Field[T],
-        called: str,
+        change_name: str,
         read: Callable[[Any], T],
         *,
         note: str | Callable[[], str] = "",
         write: Callable[[T], str] | None = None,
         heading: str = "",
     ) -> None:
-        """`called`: the name of the change; `read`: reads the value from a record; `note`: the explanation beside
-        the field; `write`: the value in words; `heading`: the caption of a check box."""
+        """Wrap a field.
+
+        `change_name`: how the list of changes names it. `read`: reads the value from a record. `note`: the explanation
+        beside the field. `write`: formats a value for "Previously ...". `heading`: the caption of a check box.
+        """
         self.field = field
-        self.called = called
+        self.change_name = change_name
         self.read = read
         self.heading = heading
         self.has_note = bool(note or write)
@@ -65,7 +68,7 @@ class Setting(Generic[T]):
         self.note = WrappedLabel(role="muted", name=f"{field.control.objectName()} note")
         self._note = note
         self._write = write
-        self._was: T | None = None
+        self._previous: T | None = None
         self._why_blank = ""
         self._is_same_for_all = False
         self._is_filled = False
@@ -84,7 +87,7 @@ class Setting(Generic[T]):
         caption = without_mnemonic(field.caption) or field.control.accessibleName() or field.control.objectName()
         setting = cls(field, caption[:1].lower() + caption[1:], lambda _: value)
         setting._is_same_for_all = True
-        setting._was = value
+        setting._previous = value
         setting._is_filled = True
         return setting
 
@@ -98,13 +101,13 @@ class Setting(Generic[T]):
             return
         self._is_touched = True
         if self._why_blank:
-            settle(self.field)
+            _drop_blank_value(self.field)
             self._update_stand_in()
 
     def _update_stand_in(self) -> None:
         self.field.stand_in = None
-        if self._why_blank and is_left_open(self.field):
-            self.field.stand_in = (cast("T", self._was),)
+        if self._why_blank and _is_blank(self.field):
+            self.field.stand_in = (cast("T", self._previous),)
 
     @property
     def is_changed(self) -> bool:
@@ -112,9 +115,9 @@ class Setting(Generic[T]):
         if not self._is_touched:
             return False
         if self._why_blank:
-            return not is_left_open(self.field)
+            return not _is_blank(self.field)
         try:
-            return self.field.value != self._was
+            return self.field.value != self._previous
         except ValueError:
             # Half-typed text in a field that has since been disabled can't be corrected, so it is ignored.
             return bool(self.field.why_unread())
@@ -137,10 +140,10 @@ class Setting(Generic[T]):
             why_blank = tr(NOT_READ)
         elif not self._is_same_for_all and any(map(ne, map(self.read, records), repeat(first))):
             why_blank = tr(DIFFERENT_VALUES)
-        if self._is_filled and (first, why_blank) == (self._was, self._why_blank):
+        if self._is_filled and (first, why_blank) == (self._previous, self._why_blank):
             return
         is_changed = self.is_changed
-        self._was = first
+        self._previous = first
         self._why_blank = why_blank
         self._is_filled = True
         if not is_changed:
@@ -151,9 +154,9 @@ class Setting(Generic[T]):
         self._is_touched = False
         try:
             self.field.value = value
-            settle(self.field)
+            _drop_blank_value(self.field)
             if self._why_blank:
-                leave_open(self.field, self._why_blank)
+                _make_blank(self.field, self._why_blank)
             if self.is_unread() and isinstance(self.field.control, CheckList):
                 self.field.control.show_ticks(())
             self._update_stand_in()
@@ -185,8 +188,8 @@ class Setting(Generic[T]):
         note = self._note if isinstance(self._note, str) else self._note()
         if self._why_blank and not self.is_changed:
             return f"{self._why_blank}. {note}".strip()
-        if self.is_changed and not self._why_blank and self._write is not None and self._was is not None:
-            before = tr("Previously {value}.", value=self._write(self._was))
+        if self.is_changed and not self._why_blank and self._write is not None and self._previous is not None:
+            before = tr("Previously {value}.", value=self._write(self._previous))
             return f"{before} {note}".strip()
         return note
 
@@ -194,19 +197,19 @@ class Setting(Generic[T]):
 def _make_plain(control: QAbstractSpinBox) -> None:
     """Hide the arrows of a number field. The arrow keys still work."""
     control.setProperty("role", "plain")
-    control.setFixedHeight(control.fontMetrics().height() + _AROUND)
+    control.setFixedHeight(control.fontMetrics().height() + _PADDING)
 
 
-def leave_open(field: Field[Any], why: str) -> None:
+def _make_blank(field: Field[Any], why: str) -> None:
     """Make the field blank, and show why where it has room for that."""
     control = field.control
     match control:
         case QSpinBox() | QDoubleSpinBox():
             # Qt shows a special text in place of the minimum.
-            if control.property(_LEAST) is None:
-                control.setProperty(_LEAST, control.minimum())
-                control.setProperty(_LEAST_TEXT, control.specialValueText())
-            below = int(control.property(_LEAST)) - 1
+            if control.property(_REAL_MINIMUM) is None:
+                control.setProperty(_REAL_MINIMUM, control.minimum())
+                control.setProperty(_REAL_MINIMUM_TEXT, control.specialValueText())
+            below = int(control.property(_REAL_MINIMUM)) - 1
             control.setMinimum(below)
             control.setSpecialValueText("–")
             control.setValue(below)
@@ -221,43 +224,34 @@ def leave_open(field: Field[Any], why: str) -> None:
             control.clear()
         case ChoiceButtons():
             control.leave_open()
-        case _:
-            pass
 
 
-def is_left_open(field: Field[Any]) -> bool:
+def _is_blank(field: Field[Any]) -> bool:
     """Return whether the field is still blank."""
     control = field.control
-    is_open = False
     match control:
         case QSpinBox() | QDoubleSpinBox():
-            is_open = control.property(_LEAST) is not None
+            return control.property(_REAL_MINIMUM) is not None
         case QCheckBox():
-            is_open = control.checkState() is Qt.CheckState.PartiallyChecked
+            return control.checkState() is Qt.CheckState.PartiallyChecked
         case QComboBox():
-            is_open = control.currentIndex() < 0
+            return control.currentIndex() < 0
         case QLineEdit():
-            is_open = not control.text()
+            return not control.text()
         case QPlainTextEdit():
-            is_open = not control.toPlainText()
-        case ChoiceButtons():
-            is_open = control.is_left_open
-        case _:
-            pass
-    return is_open
+            return not control.toPlainText()
+    return isinstance(control, ChoiceButtons) and control.is_left_open
 
 
-def settle(field: Field[Any]) -> None:
-    """Give the field a value, and stop offering "Different values"."""
+def _drop_blank_value(field: Field[Any]) -> None:
+    """Take away the extra value that stands for "blank", once the field has a real one."""
     control = field.control
     match control:
         case QSpinBox() | QDoubleSpinBox():
-            least = control.property(_LEAST)
+            least = control.property(_REAL_MINIMUM)
             if least is not None and control.value() != control.minimum():
-                control.setProperty(_LEAST, None)
-                control.setSpecialValueText(control.property(_LEAST_TEXT))
+                control.setProperty(_REAL_MINIMUM, None)
+                control.setSpecialValueText(control.property(_REAL_MINIMUM_TEXT))
                 control.setMinimum(least)
         case QCheckBox() if control.checkState() is not Qt.CheckState.PartiallyChecked:
             control.setTristate(False)
-        case _:
-            pass

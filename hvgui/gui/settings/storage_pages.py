@@ -17,11 +17,10 @@ from hvgui.gui.commands.request_commands import always_refused
 from hvgui.gui.features.storage.offload_fields import file_system_field, file_system_text, odx_field, odx_text
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.settings.page import SettingsPage
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
-from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.choices import Choice, described_choices
 from hvgui.gui.widgets.forms.fields import check_box, choice, options, quantity, text
 from hvgui.gui.widgets.forms.lists import node_check_list
 from hvgui.gui.widgets.forms.quantity_field import LATENCY, LINK_SPEED
@@ -75,6 +74,7 @@ _Path = tuple[NodeId, SanId]
 class VolumeAccessPage(SettingsPage[Volume]):
     """How the nodes access a volume, and which of them coordinates that."""
 
+    object_name = "volume settings"
     topics = (Topic.VOLUME_STATES,)
 
     @staticmethod
@@ -82,9 +82,8 @@ class VolumeAccessPage(SettingsPage[Volume]):
         """Name the coordinator."""
         return tr("Coordinator: {node}", node=cluster.nodes[volume.coordinator].name)
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "volume settings")
-        states = [Choice(state, tr(title), tr(about)) for state, (title, about) in _STATES.items()]
+    def build(self) -> None:
+        states = described_choices(_STATES)
         self.state = self.setting(
             options("volume state", tr("Access"), VolumeState.DIRECT, states), tr("access"), lambda volume: volume.state
         )
@@ -113,15 +112,16 @@ class VolumeAccessPage(SettingsPage[Volume]):
 
 
 class FileSystemPage(SettingsPage[Volume]):
-    """The file system decides how long work on files takes."""
+    """The file system of volumes, which decides how long work on files takes."""
+
+    object_name = "volume file system"
 
     @staticmethod
     def summary(cluster: Cluster, volume: Volume) -> str:
         """Name the file system."""
         return file_system_text(cluster, volume)
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "volume file system")
+    def build(self) -> None:
         field = file_system_field(self.cluster, self.first)
         self.file_system = self.setting(field, tr("file system"), self._known_file_system, note=field.details["tip"])
         self.card("", self.file_system)
@@ -140,18 +140,17 @@ class FileSystemPage(SettingsPage[Volume]):
 class LunPage(SettingsPage[Lun]):
     """The owner of a LUN, and the nodes that can see it."""
 
+    object_name = "lun settings"
     topics = (Topic.CLUSTER_DISKS,)
 
     @staticmethod
-    def summary(cluster: Cluster, lun: Lun) -> str:
+    def summary(_cluster: Cluster, lun: Lun) -> str:
         """Say which nodes see the LUN."""
-        del cluster
         if lun.paths is None:
             return tr("Presented to all nodes")
         return counted(len(lun.paths), "Presented to {count} node", "Presented to {count} nodes")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "lun settings")
+    def build(self) -> None:
         cluster = self.cluster
         owners: dict[NodeId | None, str] = {node.id: node.name for node in cluster.nodes.values()}
         if self.first.owner is None:
@@ -192,13 +191,14 @@ class LunPage(SettingsPage[Lun]):
 class SanPage(SettingsPage[San]):
     """What a storage system can do, how it's connected, and where it stands."""
 
+    object_name = "san settings"
+
     @staticmethod
     def summary(cluster: Cluster, san: San) -> str:
         """Say whether it has ODX."""
         return tr("ODX: {support}", support=odx_text(cluster, san))
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "san settings")
+    def build(self) -> None:
         cluster = self.cluster
         self.latency = self.setting(
             quantity("san latency", tr("&Latency when idle"), None, LATENCY),
@@ -270,14 +270,15 @@ def _speed_text(cluster: Cluster, path: _Path) -> str:
 class StoragePathsPage(SettingsPage[_Path]):
     """The paths of nodes to every SAN, or those of every node to SANs."""
 
+    object_name = "storage paths"
+
     @staticmethod
     def summary(cluster: Cluster, record: Node | San) -> str:
         """List the speeds."""
         speeds = dict.fromkeys(_speed_text(cluster, path) for path in _paths_of(cluster, record))
         return ", ".join(speeds) or tr("None")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "storage paths")
+    def build(self) -> None:
         self.speed = quantity("path speed", tr("&Speed of each path"), None, LINK_SPEED, empty=tr("unchanged"))
         if self.records:
             self.card("", self.speed)
@@ -305,6 +306,7 @@ class StoragePathsPage(SettingsPage[_Path]):
 class RepairSpeedPage(SettingsPage[San]):
     """The storage repair speed of the pool."""
 
+    object_name = "pool settings"
     topics = (Topic.POOL,)
 
     @staticmethod
@@ -312,8 +314,7 @@ class RepairSpeedPage(SettingsPage[San]):
         """Name the speed."""
         return without_mnemonic(tr(_SPEEDS[cluster.pool.repair_speed][0]))
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "pool settings")
+    def build(self) -> None:
         choices = []
         for speed, (title, about) in _SPEEDS.items():
             explanation = tr("Queue depth {depth}. {about}", depth=speed.queue_depth, about=tr(about))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator, Iterator, Sequence
+from collections.abc import Generator, Iterator, Sequence
 from concurrent.futures import Future
 from typing import Any, cast
 
@@ -45,7 +45,8 @@ from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import StartVm
 
-_LINES_PER_STEP, _STEPS_PER_SLICE = 50, 8
+_RECORDS_PER_STEP = 50
+_STEPS_PER_SLICE = 8
 _ANSWER_LINES = 4
 
 
@@ -60,9 +61,9 @@ class SettingsWindow(SecondaryWindow):
         self.pages: dict[str, SettingsPage[Any]] = {}
         self._frames: dict[str, QScrollArea] = {}
         self._first_records = subject.records
-        self._lines: dict[str, str] = {}
+        self._summaries: dict[str, str] = {}
         """The summary of each page."""
-        self._are_lines_old = True
+        self._are_summaries_old = True
         self._comparing = Slices("compare settings", self, steps=_STEPS_PER_SLICE)
         self._page_of_request: dict[int, tuple[str, Request]] = {}
         """By the identity of each checked request, which this keeps alive."""
@@ -92,11 +93,8 @@ class SettingsWindow(SecondaryWindow):
         for page in PAGES_OF_KIND[self.subject.refs[0].kind]:
             heading = page.group or heading
             is_withheld = page.is_only_for_labs and self._context.is_following
-            if (
-                is_withheld
-                or page.why_missing(self.subject.cluster)
-                or not (page.is_for_several or self.subject.is_one)
-            ):
+            suits_selection = page.is_for_several or self.subject.is_one
+            if is_withheld or not suits_selection or page.why_missing(self.subject.cluster):
                 continue
             if heading:
                 self.rows.add_group(tr(heading))
@@ -158,15 +156,13 @@ class SettingsWindow(SecondaryWindow):
 
     def build_page(self, page_id: str) -> Steps:
         """Build a page out of sight."""
-        make = cast("Callable[[Subject], SettingsPage[Any]]", self._class_of(page_id))
-        page = make(self.subject)
+        page = self._class_of(page_id)(self.subject)
         page.title = tr(self.listed[page_id].title)
         page.column.insertWidget(0, Label(page.title, role="title", name=f"{page.objectName()} title"))
         yield None
         frame = self._frames[page_id] = scrolled(page, self.stack)
         self.stack.addWidget(frame)
-        for _ in page.add_cards():
-            yield None
+        yield from page.build_in_steps()
         yield None
         fit_scrolled(frame)
         yield None
@@ -193,11 +189,11 @@ class SettingsWindow(SecondaryWindow):
     # The list
 
     def _update_summaries(self) -> None:
-        self._are_lines_old = True
+        self._are_summaries_old = True
         # In a cluster that keeps changing, comparing would never end if it started over each time.
         if not self._comparing.is_busy:
-            self._comparing.begin(self._compare_lines())
-        self._show_lines()
+            self._comparing.begin(self._compare_summaries())
+        self._show_summaries()
         self.setWindowTitle(tr("Settings - {name}", name=self._name()))
 
     def _name(self) -> str:
@@ -206,31 +202,31 @@ class SettingsWindow(SecondaryWindow):
             return counted(len(refs), "{count} virtual machine", "{count} virtual machines")
         return first_names([ref_name(self.subject.cluster, ref) for ref in refs])
 
-    def _compare_lines(self) -> Iterator[None]:
-        while self._are_lines_old:
-            self._are_lines_old = False
+    def _compare_summaries(self) -> Iterator[None]:
+        while self._are_summaries_old:
+            self._are_summaries_old = False
             for page_id in self.listed:
-                self._lines[page_id] = yield from self._common_line(self._class_of(page_id))
-            self._show_lines()
+                self._summaries[page_id] = yield from self._common_summary(self._class_of(page_id))
+            self._show_summaries()
 
-    def _common_line(self, page_class: type[SettingsPage[Any]]) -> Generator[None, None, str]:
+    def _common_summary(self, page_class: type[SettingsPage[Any]]) -> Generator[None, None, str]:
         """Find the summary that all objects have in common. A few objects take a single step."""
         if self.subject.is_unread(page_class.topics):
             return tr(NOT_READ)
         lines: set[str] = set()
-        for start in range(0, len(self.subject.refs), _LINES_PER_STEP):
+        for start in range(0, len(self.subject.refs), _RECORDS_PER_STEP):
             if start:
                 yield
-            records = self.subject.records[start : start + _LINES_PER_STEP]
+            records = self.subject.records[start : start + _RECORDS_PER_STEP]
             lines.update(page_class.summary(self.subject.cluster, record) for record in records)
             if len(lines) > 1:
                 return tr(DIFFERENT_VALUES)
         return next(iter(lines), "")
 
-    def _show_lines(self) -> None:
+    def _show_summaries(self) -> None:
         for page_id in self.listed:
             is_changed = page_id in self.pages and bool(self.pages[page_id].changes())
-            self.rows.show_message(page_id, self._lines.get(page_id, ""), is_changed=is_changed)
+            self.rows.show_message(page_id, self._summaries.get(page_id, ""), is_changed=is_changed)
 
     # Following the cluster
 
@@ -258,11 +254,11 @@ class SettingsWindow(SecondaryWindow):
         if self.is_saving or len(self.subject.records) == len(self._first_records):
             return
         pairs = zip(self.subject.refs, self._first_records, strict=True)
-        gone = next(record for ref, record in pairs if not exists(self.subject.cluster, ref))
+        removed = next(record for ref, record in pairs if not exists(self.subject.cluster, ref))
         self._first_records = self.subject.records
-        words = "'{dialog}' was closed because {name} is no longer in the cluster."
-        name = getattr(gone, "name", tr("a link"))
-        self._context.window.show_message(tr(words, dialog=self.windowTitle(), name=name))
+        template = "'{dialog}' was closed because {name} is no longer in the cluster."
+        name = getattr(removed, "name", tr("a link"))
+        self._context.window.show_message(tr(template, dialog=self.windowTitle(), name=name))
         self.close_for_good()
 
     # Changes and their answer
@@ -274,7 +270,7 @@ class SettingsWindow(SecondaryWindow):
 
     def _on_edited(self) -> None:
         self._refusals = {}
-        self._show_lines()
+        self._show_summaries()
         has_forecast = any(page.has_forecast and page.changes() for page in self.pages.values())
         self.answer.drop()
         self.review.forecast = self.answer if has_forecast else None
@@ -314,8 +310,8 @@ class SettingsWindow(SecondaryWindow):
             yield Remark(Rating.WARNING, self._on_page(page_id, reason))
         for page_id, page in self.pages.items():
             if page.changes() and (names := page.unread_values()):
-                words = "Not read: {values}. Where the commands set these too, they use assumed values."
-                yield Remark(Rating.WARNING, self._on_page(page_id, tr(words, values=", ".join(names))))
+                template = "Not read: {values}. Where the commands set these too, they use assumed values."
+                yield Remark(Rating.WARNING, self._on_page(page_id, tr(template, values=", ".join(names))))
 
     def _on_checked(self) -> None:
         for page_id, page in self.pages.items():
@@ -407,8 +403,8 @@ class SettingsWindow(SecondaryWindow):
         if any(question.isVisible() for question in self.findChildren(QuestionDialog)):
             return
         changes = self.changes
-        words = counted(len(changes), "Discard {count} unsaved change?", "Discard {count} unsaved changes?")
-        question = QuestionDialog(self, words, name="unsaved settings", verb=tr("Discard"), note=", ".join(changes))
+        text = counted(len(changes), "Discard {count} unsaved change?", "Discard {count} unsaved changes?")
+        question = QuestionDialog(self, text, name="unsaved settings", verb=tr("Discard"), note=", ".join(changes))
         question.buttons.cancel.setText(tr("Keep editing"))
         question.buttons.cancel.setDefault(True)
         question.accepted.connect(self._close)

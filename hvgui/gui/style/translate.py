@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from functools import partial
 from types import MappingProxyType
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypeVar
 
 from PySide6.QtCore import QCoreApplication
 
 if TYPE_CHECKING:
     from hvgui.cluster.releases.profiles import Profile
+
+K = TypeVar("K")
 
 
 class _Platform:
@@ -46,6 +48,11 @@ def tr(text: str, **values: object) -> str:
 def vm_count_text(number: int) -> str:
     """Return `1 virtual machine` or `25 virtual machines`."""
     return counted(number, "{count} virtual machine", "{count} virtual machines")
+
+
+def translated(texts: Mapping[K, str]) -> dict[K, str]:
+    """Return a table of texts, such as the titles of a list, with each text translated."""
+    return {key: tr(text) for key, text in texts.items()}
 
 
 def counted(number: int, singular: str, plural: str, **values: object) -> str:

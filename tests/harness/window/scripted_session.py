@@ -71,6 +71,12 @@ class ScriptedSession:
         self.previews.append((question, future))
         return future
 
+    def vm_figures(self, _vm: VmId, _begin_ns: int, _end_ns: int) -> Future[object]:
+        """Never answer: a script has no past. The same goes for `memory_by_vm`."""
+        return Future()
+
+    memory_by_vm = vm_figures
+
     def job_ends(self) -> Future[object]:
         """Never answered, so a dialog shows the time of its own forecast."""
         return Future()

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from functools import partial
 from typing import NamedTuple
 
 from msgspec.structs import replace
@@ -33,12 +34,12 @@ from hvgui.gui.model.labels.balancing import (
     span_text,
 )
 from hvgui.gui.model.tree import name_key
-from hvgui.gui.settings.page import SettingsPage
+from hvgui.gui.settings.page import SettingsPage, why_unchecked
 from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.plain_text import without_mnemonic
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.controls import Explanation, TextWithTone
-from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.choices import Choice, described_choices
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, decimal, hour_of_day, number, options, slider
 from hvgui.gui.widgets.forms.form_page import FieldRow
 from hvgui.requests.balancing.load_balancing import (
@@ -69,6 +70,8 @@ _BY_CLUSTER = "cluster"
 class BalancingPage(SettingsPage[Cluster]):
     """The settings of automatic balancing. Each change is evaluated against the current loads."""
 
+    object_name = "load watch"
+
     @staticmethod
     def summary(cluster: Cluster, _record: Cluster) -> str:
         """Say what balances the cluster."""
@@ -77,7 +80,7 @@ class BalancingPage(SettingsPage[Cluster]):
         return without_mnemonic(tr(MODES[cluster.load_watch.mode][0]))
 
     def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "load watch")
+        super().__init__(subject)
         self._loads: LoadRequester | None = None
         context = subject.context
         if context.bridge is not None and context.cluster_view is not None and not context.is_following:
@@ -122,18 +125,17 @@ class LoadBalancingFields:
 
     def _tips(self, watch: LoadWatch) -> tuple[QWidget, ...]:
         cluster = self._cluster
-        own = self._cluster.auto_balancer
-        modes: list[Choice[WatchMode | str]] = [Choice(mode, *map(tr, words)) for mode, words in MODES.items()]
+        own = cluster.auto_balancer
+        modes: list[Choice[WatchMode | str]] = described_choices(MODES)
         if cluster.profile.features.auto_balancing:
             about = tr("VM load balancing of Windows Server relieves nodes that use too much memory or processor time.")
             modes.insert(1, Choice(_BY_CLUSTER, tr("By the cluster"), about))
         is_own = watch.mode is WatchMode.OFF and has_own_balancing(cluster)
         self.mode: Field[WatchMode | str] = options("mode", "", _BY_CLUSTER if is_own else watch.mode, modes)
-        times: dict[BalancerMode, str] = {
-            mode: tr(words) for mode, words in BALANCER_MODES.items() if mode is not BalancerMode.OFF
-        }
+        times = translated(BALANCER_MODES)
+        times.pop(BalancerMode.OFF, None)
         self.own_mode = choice("balancer mode", tr("&Balance"), own.mode, times, shown=self.is_by_cluster)
-        limits = {level: tr(words) for level, words in BALANCER_LEVELS.items()}
+        limits = translated(BALANCER_LEVELS)
         self.own_level = choice("balancer level", tr("A&ggressiveness"), own.level, limits, shown=self.is_by_cluster)
 
         def is_watched() -> bool:
@@ -152,7 +154,7 @@ class LoadBalancingFields:
             disabled_reason=self._why_not_automatic,
         )
         hours = (watch.quiet_from_hour, watch.quiet_until_hour)
-        self.quiet = _hours("quiet", hours, lambda: self._why_not_automatic() or _unless(self.is_quiet))
+        self.quiet = _hours("quiet", hours, lambda: self._why_not_automatic() or why_unchecked(self.is_quiet))
         return (
             *(self.mode, self.own_mode, self.own_level),
             self.window,
@@ -186,8 +188,7 @@ class LoadBalancingFields:
 
     def _power(self, watch: LoadWatch) -> tuple[QWidget, ...]:
         power = watch.power
-        policies = [Choice(policy, tr(title), tr(explained)) for policy, (title, explained) in _POLICIES.items()]
-        self.placement = options("placement", "", watch.placement, policies)
+        self.placement = options("placement", "", watch.placement, described_choices(_POLICIES))
         self.saves_power = check_box(
             "power saving",
             tr("T&urn off nodes that aren't needed"),
@@ -196,16 +197,15 @@ class LoadBalancingFields:
             disabled_reason=lambda: "" if self.saves_power.value else self._why_not_automatic(),
         )
 
-        def is_off() -> str:
-            return _unless(self.saves_power)
+        is_off = partial(why_unchecked, self.saves_power)
 
         all_day = power.from_hour is None or power.until_hour is None
         self.is_timed = check_box(
             "power hours", tr("Only during these &hours"), not all_day or not power.is_on, disabled_reason=is_off
         )
         hours = (power.from_hour, power.until_hour)
-        self.power_hours = _hours("power", hours, lambda: is_off() or _unless(self.is_timed))
-        self.least = number(
+        self.power_hours = _hours("power", hours, lambda: is_off() or why_unchecked(self.is_timed))
+        self.min_nodes = number(
             "power least nodes",
             tr("Minimum &nodes that stay on"),
             power.least_nodes or 1,
@@ -213,7 +213,7 @@ class LoadBalancingFields:
             hint=tr("1 is the System Center default"),
             disabled_reason=is_off,
         )
-        self.rest = decimal(
+        self.power_delay = decimal(
             "power rest",
             tr("&Delay after turning on"),
             power.rest_seconds,
@@ -236,7 +236,7 @@ class LoadBalancingFields:
             self.saves_power,
             self.is_timed,
             FieldRow(*self.power_hours),
-            *(self.least, self.rest, self.watts),
+            *(self.min_nodes, self.power_delay, self.watts),
             Explanation(self._power_meaning, name="power meaning"),
         )
 
@@ -244,15 +244,15 @@ class LoadBalancingFields:
     def watch(self) -> LoadWatch:
         """Return the settings as entered."""
         before = self._cluster.load_watch
-        quiet = tuple(hour.value for hour in self.quiet) if self.is_quiet.value else (None, None)
-        hours = tuple(hour.value for hour in self.power_hours) if self.is_timed.value else (None, None)
+        quiet_from, quiet_until = _entered_hours(self.is_quiet, self.quiet)
+        from_hour, until_hour = _entered_hours(self.is_timed, self.power_hours)
         power = replace(
             before.power,
             is_on=self.saves_power.value,
-            from_hour=hours[0],
-            until_hour=hours[1],
-            least_nodes=0 if self.least.value == 1 else self.least.value,
-            rest_seconds=round(self.rest.value),
+            from_hour=from_hour,
+            until_hour=until_hour,
+            least_nodes=0 if self.min_nodes.value == 1 else self.min_nodes.value,
+            rest_seconds=round(self.power_delay.value),
             node_watts=self.watts.value,
         )
         return replace(
@@ -260,8 +260,8 @@ class LoadBalancingFields:
             mode=WatchMode.OFF if isinstance(self.mode.value, str) else self.mode.value,
             window_seconds=round(self.window.value),
             aggressiveness=self.level.value,
-            quiet_from_hour=quiet[0],
-            quiet_until_hour=quiet[1],
+            quiet_from_hour=quiet_from,
+            quiet_until_hour=quiet_until,
             processors_limit=self.shares[WatchedResource.PROCESSORS].value,
             memory_limit=self.shares[WatchedResource.MEMORY].value,
             disk_limit=self.shares[WatchedResource.DISK].value,
@@ -321,8 +321,8 @@ def _hours(
     )
 
 
-def _unless(box: Field[bool]) -> str:
-    return "" if box.value else tr("Select the check box above first.")
+def _entered_hours(is_used: Field[bool], hours: Iterable[Field[float]]) -> list[float | None]:
+    return [hour.value if is_used.value else None for hour in hours]
 
 
 def settings_forecast(cluster: Cluster, figures: BalancingMetrics, watch: LoadWatch) -> tuple[str, str]:
@@ -334,8 +334,8 @@ def settings_forecast(cluster: Cluster, figures: BalancingMetrics, watch: LoadWa
     above = [pressure.load_text for pressure in pressures if pressure.share_of_limit > 1.0]
     if not above:
         highest = pressures[0]
-        words = tr("No node exceeds these limits {when}. Highest load: {what}, limit {limit}.")
-        return (words.format(when=when, what=highest.load_text, limit=highest.limit_text), "")
+        template = "No node exceeds these limits {when}. Highest load: {what}, limit {limit}."
+        return (tr(template, when=when, what=highest.load_text, limit=highest.limit_text), "")
     named = list_names(above, commas_only=True)
     return (tr("These limits are exceeded {when} by {named}.", when=when, named=named), "warning")
 
@@ -358,8 +358,12 @@ def _pressures(cluster: Cluster, figures: BalancingMetrics, watch: LoadWatch) ->
         for resource in WatchedResource:
             share = figures.share(resource, node.id)
             limit = watch.limit(resource)
-            what = tr(RESOURCES[resource]).lower()
-            load_text = tr("{node} ({what}: {share})", node=node.name, what=what, share=share_text(share))
+            load_text = tr(
+                "{node} ({what}: {share})",
+                node=node.name,
+                what=tr(RESOURCES[resource]).lower(),
+                share=share_text(share),
+            )
             pressures.append(_Pressure(share / limit, load_text, share_text(limit)))
     return sorted(pressures, key=lambda pressure: -pressure.share_of_limit)
 

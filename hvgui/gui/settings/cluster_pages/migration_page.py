@@ -17,7 +17,6 @@ from hvgui.cluster.rules.live_migration import (
 from hvgui.cluster.values.ids import NetworkId
 from hvgui.gui.commands.request_commands import why_not
 from hvgui.gui.settings.page import SettingsPage
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, choice, number, options
@@ -31,15 +30,13 @@ _Order = tuple[NetworkId, ...]
 class MigrationSettingsPage(SettingsPage[Cluster]):
     """The settings that Hyper-V hosts and the cluster share."""
 
+    object_name = "migration settings"
     topics = (Topic.MIGRATION_SETTINGS,)
 
     @staticmethod
     def summary(cluster: Cluster, _record: Cluster) -> str:
         """Say how many live migrations run at once."""
         return tr("{count} at a time per node", count=live_migration_default(cluster))
-
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "migration settings")
 
     def why_locked(self) -> str:
         return why_not(SetMigrationSettings())(self.subject.context)
@@ -92,8 +89,8 @@ def _transport(cluster: Cluster) -> Field[Transport]:
 
 
 def _smb_limit(cluster: Cluster, transport: Field[Transport]) -> Field[int]:
-    asked = cluster.migration.smb_limit_share
-    share = capabilities(cluster.profile).smb_limit_share if asked is None else asked
+    chosen_share = cluster.migration.smb_limit_share
+    share = capabilities(cluster.profile).smb_limit_share if chosen_share is None else chosen_share
     return number(
         "smb limit",
         tr("&Bandwidth limit for SMB"),
@@ -116,13 +113,13 @@ def _networks(cluster: Cluster) -> tuple[Field[_Order], Callable[[], _Order | No
         *(network for network in usual if network.id not in chosen),
     ]
     order = tuple(network.id for network in usual)
-    shown = chosen or order
+    checked = chosen or order
     if cluster.migration.excludes_all_networks:
-        shown = ()
-    field = network_check_list("migration networks", tr("Networks for live migration"), listed, shown)
+        checked = ()
+    field = network_check_list("migration networks", tr("Networks for live migration"), listed, checked)
 
     def changed() -> _Order | None:
-        if field.value in (shown, chosen):
+        if field.value in (checked, chosen):
             return None
         return () if field.value == order else field.value
 

@@ -20,7 +20,6 @@ from hvgui.gui.model.labels.failover import detection_range
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.votes import Survival, survivals
 from hvgui.gui.settings.page import SettingsPage
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.choices import Choice
@@ -29,7 +28,7 @@ from hvgui.requests.checks.site_checks import sites_of
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.failover.quorum import SetHeartbeat, SetQuorum, witness_disk_problems
 
-_KEYS = {
+_MODEL_TITLES = {
     QuorumModel.NODE_MAJORITY: "&Node Majority",
     QuorumModel.NODE_AND_DISK: "Node and &Disk Majority",
     QuorumModel.NODE_AND_SHARE: "Node and File &Share Majority",
@@ -48,15 +47,13 @@ _DISTANCES = {
 class QuorumPage(SettingsPage[Cluster]):
     """Lists the quorum models and what each survives. Witness fields belong to their model."""
 
+    object_name = "quorum settings"
     topics = (Topic.QUORUM,)
 
     @staticmethod
     def summary(cluster: Cluster, _record: Cluster) -> str:
         """Name the model."""
         return tr(label(model_of(cluster)))
-
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "quorum settings")
 
     def why_locked(self) -> str:
         return always_refused(self.subject.context, SetQuorum(quorum_model=QuorumModel.NODE_MAJORITY), "no-quorum")
@@ -69,16 +66,14 @@ class QuorumPage(SettingsPage[Cluster]):
         rows = survivals(cluster)
         model = self.model = options("quorum model", "", model_of(cluster), [_model(row) for row in rows])
 
-        def only(words: str, *models: QuorumModel) -> Callable[[], str]:
+        def only(template: str, *models: QuorumModel) -> Callable[[], str]:
             """Return a function that explains why a field is disabled for models other than these."""
-            return lambda: "" if model.value in models else tr(words, model=tr(label(model.value)))
+            return lambda: "" if model.value in models else tr(template, model=tr(label(model.value)))
 
         no_disk = only("{model} doesn't use a disk witness.", QuorumModel.NODE_AND_DISK, QuorumModel.DISK_ONLY)
         no_share = only("{model} doesn't use a witness on the network.", QuorumModel.NODE_AND_SHARE)
         no_cloud = only("{model} doesn't use a cloud witness.", QuorumModel.NODE_AND_CLOUD)
-        no_network = only(
-            "{model} doesn't use a witness on the network.", QuorumModel.NODE_AND_SHARE, QuorumModel.NODE_AND_CLOUD
-        )
+        has_cloud_witness = any(row.model is QuorumModel.NODE_AND_CLOUD for row in rows)  # From 2016 on.
         self.disk = choice(
             "disk witness", tr("Disk witness"), witness_lun(cluster), _disks(cluster), disabled_reason=no_disk
         )
@@ -90,15 +85,21 @@ class QuorumPage(SettingsPage[Cluster]):
             disabled_reason=no_share,
         )
         self.site = _site(cluster, no_share)
-        self.account = _account(
-            cluster, no_cloud, is_shown=any(row.model is QuorumModel.NODE_AND_CLOUD for row in rows)
+        self.account = text(
+            "cloud witness",
+            tr("Storage account"),
+            cluster.quorum.cloud_account,
+            example="ourwitness",
+            most=24,
+            disabled_reason=no_cloud,
+            shown=lambda: has_cloud_witness,
         )
         self.network = choice(
             "share network",
             tr("Witness network"),
             cluster.quorum.share_network,
             _networks(cluster),
-            disabled_reason=no_network,
+            disabled_reason=lambda: no_cloud() and no_share(),
         )
         yield
         self.explain(_about_quorum(cluster))
@@ -107,7 +108,7 @@ class QuorumPage(SettingsPage[Cluster]):
         self.card(tr("Witness"), self.disk, self.share, self.site, self.account, self.network)
 
     def _outcome(self) -> str:
-        if self.subject.is_unread(self.topics) and not self.changes():
+        if self.is_unread() and not self.changes():
             return ""
         return _outcome(self.cluster, self._request())
 
@@ -154,19 +155,6 @@ def _site(cluster: Cluster, no_share: Callable[[], str]) -> Field[str]:
     )
 
 
-def _account(cluster: Cluster, disabled_reason: Callable[[], str], *, is_shown: bool) -> Field[str]:
-    """Return the field for a cloud witness, which releases before 2016 don't have."""
-    return text(
-        "cloud witness",
-        tr("Storage account"),
-        cluster.quorum.cloud_account,
-        example="ourwitness",
-        most=24,
-        disabled_reason=disabled_reason,
-        shown=lambda: is_shown,
-    )
-
-
 def _networks(cluster: Cluster) -> dict[NetworkId | None, str]:
     """Return the networks over which an external witness can be reached."""
     any_network: dict[NetworkId | None, str] = {None: tr("Any client network")}
@@ -189,14 +177,14 @@ def _outcome(cluster: Cluster, request: SetQuorum) -> str:
 
 
 def _model(row: Survival) -> Choice[QuorumModel]:
-    title = tr(_KEYS[row.model])
-    words = tr("Nodes that can fail: {with_witness}.", with_witness=row.with_witness)
+    title = tr(_MODEL_TITLES[row.model])
+    survives = tr("Nodes that can fail: {with_witness}.", with_witness=row.with_witness)
     if row.model.has_witness and row.without_witness != "–":
-        words += " " + tr("Without its witness: {without}.", without=row.without_witness)
+        survives += " " + tr("Without its witness: {without}.", without=row.without_witness)
     return Choice(
         row.model,
         f"{title}  ({tr('recommended')})" if row.is_recommended else title,
-        f"{words} {row.remark}".strip(),
+        f"{survives} {row.remark}".strip(),
     )
 
 
@@ -212,17 +200,15 @@ def _disks(cluster: Cluster) -> list[Choice[LunId | None]]:
 
 
 class HeartbeatsPage(SettingsPage[Cluster]):
-    """The settings across sites appear only if the nodes have sites."""
+    """The delay and threshold of heartbeats. Those across sites appear only if the nodes have sites."""
 
+    object_name = "heartbeat settings"
     topics = (Topic.HEARTBEATS,)
 
     @staticmethod
     def summary(cluster: Cluster, _record: Cluster) -> str:
         """Describe how soon a failure is detected."""
         return tr("A failure is detected in {time}", time=format_seconds(cluster.heartbeat.detection_seconds()))
-
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "heartbeat settings")
 
     def shape(self) -> object:
         return self.cluster.heartbeat, self._has_sites()
@@ -269,7 +255,7 @@ class HeartbeatsPage(SettingsPage[Cluster]):
         return replace(self.cluster.heartbeat, **values)
 
     def _detection(self, distance: Distance) -> str:
-        if self.subject.is_unread(self.topics):
+        if self.is_unread():
             return ""
         return tr("A failed node is detected after {range}.", range=detection_range(self._settings(), distance))
 

@@ -9,7 +9,6 @@ from hvgui.cluster.records.failover import UNTIL_CLEARED_SECONDS, ResiliencyLeve
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.settings.page import SettingsPage
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.choices import Choice
@@ -23,15 +22,13 @@ from hvgui.requests.failover.resiliency import MAX_ISOLATIONS, SetResiliency, is
 class ComputeResiliencyPage(SettingsPage[Cluster]):
     """How long VMs stay on an unresponsive node, and when a node is quarantined."""
 
+    object_name = "resiliency settings"
     topics = (Topic.HEARTBEATS,)
 
     @staticmethod
     def summary(cluster: Cluster, _record: Cluster) -> str:
         """Say how long a node is isolated."""
         return tr("Isolates a node for {time}", time=format_seconds(cluster.resiliency.default_period_seconds))
-
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "resiliency settings")
 
     def why_locked(self) -> str:
         return next(map(str, isolation_problems(self.cluster)), "")
@@ -86,7 +83,7 @@ class ComputeResiliencyPage(SettingsPage[Cluster]):
         self.card(tr("Quarantine"), self.times, self.quarantine)
 
     def _outcome(self) -> str:
-        if self.subject.is_unread(self.topics):
+        if self.is_unread():
             return ""
         if self.level.value is ResiliencyLevel.ALWAYS:
             return _back_after(self.cluster, self.period.value)
@@ -119,10 +116,10 @@ def _back_after(cluster: Cluster, period_seconds: float) -> str:
     """Describe when the VMs of a failed node begin to start elsewhere."""
     heartbeats = cluster.heartbeat.detection_seconds()
     if not period_seconds:
-        words = (
-            "After a node failure, its VMs start on other nodes in about {time}, when its heartbeats have timed out."
+        return tr(
+            "After a node failure, its VMs start on other nodes in about {time}, when its heartbeats have timed out.",
+            time=format_seconds(heartbeats),
         )
-        return tr(words, time=format_seconds(heartbeats))
     return tr(
         "After a node failure, its VMs start on other nodes in about {time}. This includes {heartbeats} of "
         "missed heartbeats and the time above.",
@@ -134,15 +131,13 @@ def _back_after(cluster: Cluster, period_seconds: float) -> str:
 class PreferredSitePage(SettingsPage[Cluster]):
     """The site that continues when the cluster is split in half."""
 
+    object_name = "preferred site"
     topics = (Topic.FAULT_DOMAINS,)
 
     @staticmethod
     def summary(cluster: Cluster, _record: Cluster) -> str:
         """Name the site."""
         return cluster.quorum.preferred_site or tr("None")
-
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "preferred site")
 
     def why_locked(self) -> str:
         if sites_of(self.cluster):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Any
+from typing import Any, ClassVar
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
@@ -20,7 +20,7 @@ from hvgui.gui.model.tree import name_key
 from hvgui.gui.settings.page import Card, SettingsPage
 from hvgui.gui.settings.setting import NOT_READ, Setting
 from hvgui.gui.settings.subject import Subject
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, options, quantity, text
@@ -35,7 +35,7 @@ _VOLUMES_HEIGHT = 110
 _SETS_HEIGHT = 96
 _STARTUPS = {StartupSetting.DELAY: "are starting", StartupSetting.ONLINE: "are running"}
 
-_HEIGHT = 150
+_VMS_HEIGHT = 150
 _MAX_LISTED = 8
 _VMS_PER_STEP = 2_000
 _MAX_VMS_AT_ONCE = 500
@@ -52,18 +52,25 @@ class _Pick(enum.Enum):
 class _RulesPage(SettingsPage[Any]):
     """Edits one of the cluster's named rules, or a new one. The Settings of VMs begin with a rule that has them."""
 
-    def __init__(self, subject: Subject, name: str, caption: str, new_title: str) -> None:
-        self._new_title = new_title
+    caption: ClassVar[str]
+    new_title: ClassVar[str]
+
+    def __init__(self, subject: Subject) -> None:
+        name = self.object_name
         self._pick: str | _Pick = _Pick.NOTHING
         """What the cards are about. In a large cluster, they follow the list a few turns later."""
         self._is_building = False
         self._vm_rows: dict[VmId, ListedRow] = {}
         self._selected_vms = tuple(ref.vm for ref in subject.refs if ref.kind is Kind.VM)
         self.picker: Field[str | _Pick] = choice(
-            f"{name} picker", caption, _Pick.NOTHING, [Choice(_Pick.NOTHING, "")], disabled_reason=self._why_not_another
+            f"{name} picker",
+            tr(self.caption),
+            _Pick.NOTHING,
+            [Choice(_Pick.NOTHING, "")],
+            disabled_reason=self._why_not_another,
         )
         self._list = Explanation(self._descriptions, name=f"{name} list", role="")
-        super().__init__(subject, name)
+        super().__init__(subject)
         self.picker.offer(self._choices())
         self._pick = self._first_pick()
         self.picker.value = self._pick
@@ -89,7 +96,7 @@ class _RulesPage(SettingsPage[Any]):
 
     def _descriptions(self) -> str:
         rules = self._own_rules()
-        if self.subject.is_unread(self.topics) or (not rules and _has_gap(self.cluster, self.topics)):
+        if self.is_unread() or (not rules and _has_gap(self.cluster, self.topics)):
             return tr("The existing ones weren't read.")
         lines = [f"{rule.name}: {self.describe(rule)}" for rule in rules[:_MAX_LISTED]]
         if len(rules) > _MAX_LISTED:
@@ -99,7 +106,7 @@ class _RulesPage(SettingsPage[Any]):
     def _choices(self) -> dict[str | _Pick, str]:
         choices: dict[str | _Pick, str] = {_Pick.NOTHING: tr("Select one, or create a new one")}
         choices |= {rule.name: rule.name for rule in self.rules()}
-        choices[_Pick.NEW] = self._new_title
+        choices[_Pick.NEW] = tr(self.new_title)
         return choices
 
     def _first_pick(self) -> str | _Pick:
@@ -120,7 +127,7 @@ class _RulesPage(SettingsPage[Any]):
         if pick is not _Pick.NOTHING:
             yield from self._list_vms()
         self._pick = pick
-        yield from self._rebuild()
+        yield from self.build_in_steps()
         self.changed.emit()
 
     def _list_vms(self) -> Iterator[None]:
@@ -136,15 +143,15 @@ class _RulesPage(SettingsPage[Any]):
         self._vm_rows = rows
         yield
 
-    def vm_check_list(self, name: str, ticked: tuple[VmId, ...]) -> Field[tuple[VmId, ...]]:
+    def vm_check_list(self, name: str, checked: tuple[VmId, ...]) -> Field[tuple[VmId, ...]]:
         """Create a field for selecting virtual machines. Those that are selected already come first."""
-        if not all(vm in self._vm_rows for vm in ticked) or not self._vm_rows:
+        if not all(vm in self._vm_rows for vm in checked) or not self._vm_rows:
             built(self._list_vms())
-        members = frozenset(ticked)
+        members = frozenset(checked)
         first_rows = {vm: row for vm, row in self._vm_rows.items() if vm in members}
         titles = (tr("Name"), tr("Owner node"), tr("Priority"))
-        field = row_checks(name, tr("Virtual machines"), titles, first_rows | self._vm_rows, ticked)
-        field.control.setMinimumHeight(_HEIGHT)
+        field = row_checks(name, tr("Virtual machines"), titles, first_rows | self._vm_rows, checked)
+        field.control.setMinimumHeight(_VMS_HEIGHT)
         return field
 
     @property
@@ -182,7 +189,7 @@ class _RulesPage(SettingsPage[Any]):
         if self._is_building:
             return ()
         if self.is_new:
-            return (self._new_title.lower(),)
+            return (tr(self.new_title).lower(),)
         return super().changes()
 
     def saved(self) -> None:
@@ -225,15 +232,15 @@ def _without_rules(cluster: Cluster, topic: Topic) -> str:
 class AffinityRulesPage(_RulesPage):
     """Keeps virtual machines and volume coordinators together or apart."""
 
+    object_name = "affinity rule"
+    caption = "&Rule"
+    new_title = "New rule"
     topics = (Topic.AFFINITY_RULES,)
 
     @staticmethod
     def summary(cluster: Cluster, record: Cluster | VirtualMachine) -> str:
         """Name the rules."""
         return _names_of(cluster.affinity.rules, record) or _without_rules(cluster, Topic.AFFINITY_RULES)
-
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "affinity rule", tr("&Rule"), tr("New rule"))
 
     def rules(self) -> Sequence[AffinityRule]:
         return self.cluster.affinity.rules
@@ -245,13 +252,12 @@ class AffinityRulesPage(_RulesPage):
         cluster = self.cluster
         rule = rule or AffinityRule(free_rule_name(cluster), AffinityKind.SAME_NODE, self._selected_vms)
         self.name = self.name_field("rule name", rule.name)
-        kinds = {kind: tr(words) for kind, words in KINDS.items()}
-        self.kind = choice("rule type", tr("&Keep them"), rule.kind, kinds)
+        self.kind = choice("rule type", tr("&Keep them"), rule.kind, translated(KINDS))
         self.enabled = check_box("rule enabled", tr("&Turned on"), rule.enabled, shown=lambda: not self.is_new)
         yield
         self.vms = self.vm_check_list("rule vms", rule.vms)
         yield
-        self.volumes = _volume_ticks(cluster, rule.volumes)
+        self.volumes = _volume_check_list(cluster, rule.volumes)
         self.card("", self.name, self.kind, self.enabled)
         yield
         self.card(tr("Virtual machines"), self.vms)
@@ -278,15 +284,15 @@ class AffinityRulesPage(_RulesPage):
 class StartOrderPage(_RulesPage):
     """Defines sets of virtual machines that start one after the other after a failure."""
 
+    object_name = "group set"
+    caption = "S&et"
+    new_title = "New set"
     topics = (Topic.GROUP_SETS,)
 
     @staticmethod
     def summary(cluster: Cluster, record: Cluster | VirtualMachine) -> str:
         """Name the sets."""
         return _names_of(cluster.group_sets.sets, record) or _without_rules(cluster, Topic.GROUP_SETS)
-
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "group set", tr("S&et"), tr("New set"))
 
     def rules(self) -> Sequence[GroupSet]:
         return self.cluster.group_sets.sets
@@ -301,10 +307,9 @@ class StartOrderPage(_RulesPage):
         yield
         self.vms = self.vm_check_list("set vms", group_set.vms)
         yield
-        self.after = _set_ticks(self.cluster, group_set)
+        self.after = _set_check_list(self.cluster, group_set)
         self.count = number("set count", tr("&Wait until"), group_set.startup_count, (0, 8_000), least=tr("all VMs"))
-        startups = {startup: tr(words) for startup, words in _STARTUPS.items()}
-        self.startup = choice("set startup", tr("S&tate"), group_set.startup, startups)
+        self.startup = choice("set startup", tr("S&tate"), group_set.startup, translated(_STARTUPS))
         self.delay = quantity("set delay", tr("&Delay after that"), group_set.startup_delay_seconds, DURATION)
         self.explain(tr("After a failure, the VMs in a set start in order of priority. Later sets wait for them."))
         self.card("", self.name, self.is_global)
@@ -333,6 +338,8 @@ class StartOrderPage(_RulesPage):
 class AntiAffinityPage(SettingsPage[Cluster]):
     """What happens when the only remaining node hosts a VM of the same class."""
 
+    object_name = "anti-affinity"
+
     @staticmethod
     def summary(cluster: Cluster, _record: Cluster) -> str:
         """Say whether the classes are enforced."""
@@ -340,8 +347,7 @@ class AntiAffinityPage(SettingsPage[Cluster]):
             return tr("Enforced")
         return tr("Not enforced")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "anti-affinity")
+    def build(self) -> None:
         ways = (
             Choice(
                 False, tr("Keep VMs apart if &possible"), tr("If no other node is available, they run on the same one.")
@@ -360,7 +366,7 @@ class AntiAffinityPage(SettingsPage[Cluster]):
         yield SetAntiAffinity(self.enforced.of(cluster))
 
 
-def _set_ticks(cluster: Cluster, group_set: GroupSet) -> Field[tuple[str, ...]]:
+def _set_check_list(cluster: Cluster, group_set: GroupSet) -> Field[tuple[str, ...]]:
     others = {
         other.name: ListedRow((other.name, set_text(cluster, other)), drawing="stairs-down")
         for other in cluster.group_sets.sets
@@ -373,7 +379,7 @@ def _set_ticks(cluster: Cluster, group_set: GroupSet) -> Field[tuple[str, ...]]:
     return field
 
 
-def _volume_ticks(cluster: Cluster, ticked: tuple[VolumeId, ...]) -> Field[tuple[VolumeId, ...]]:
+def _volume_check_list(cluster: Cluster, checked: tuple[VolumeId, ...]) -> Field[tuple[VolumeId, ...]]:
     volumes = sorted(
         (volume for volume in cluster.volumes.values() if not volume.share), key=lambda volume: name_key(volume.name)
     )
@@ -381,6 +387,6 @@ def _volume_ticks(cluster: Cluster, ticked: tuple[VolumeId, ...]) -> Field[tuple
         volume.id: ListedRow((volume.name, cluster.nodes[volume.coordinator].name), drawing="database")
         for volume in volumes
     }
-    field = row_checks("rule volumes", tr("Volumes"), (tr("Volume"), tr("Coordinator")), rows, ticked)
+    field = row_checks("rule volumes", tr("Volumes"), (tr("Volume"), tr("Coordinator")), rows, checked)
     field.control.setFixedHeight(_VOLUMES_HEIGHT)
     return field

@@ -15,7 +15,6 @@ from hvgui.gui.model.labels.releases import gpu_text
 from hvgui.gui.model.labels.sources import ONLY_THE_LAB
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.settings.setting import Setting
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, number, quantity, text
@@ -30,19 +29,18 @@ _USUAL_GPU = "NVIDIA A2"
 
 
 class NodeMemoryPage(SettingsPage[Node]):
-    """More memory can be tried on nodes that are on, and less only on those that are off."""
+    """The memory of nodes and their host reserve. Memory can be added while a node is on, but not removed."""
 
+    object_name = "node memory page"
     topics = (Topic.NODE, Topic.NODE_MEMORY)
     has_forecast = True
 
     @staticmethod
-    def summary(cluster: Cluster, node: Node) -> str:
+    def summary(_cluster: Cluster, node: Node) -> str:
         """Return the installed memory."""
-        del cluster
         return format_bytes(node.memory_bytes)
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "node memory page")
+    def build(self) -> None:
         self.memory = self.setting(
             quantity("node memory", tr("&Memory"), None, MEMORY, codes=("size", "memory")),
             tr("memory"),
@@ -61,7 +59,7 @@ class NodeMemoryPage(SettingsPage[Node]):
         self.corrects = check_box(
             "only correct",
             tr("Only &correct the lab, without a change to the server"),
-            subject.correcting is not None,
+            self.subject.correcting is not None,
             tip=tr(ONLY_THE_LAB),
         )
         self.at_once = check_box(
@@ -74,13 +72,13 @@ class NodeMemoryPage(SettingsPage[Node]):
         self.card("", self.memory, self.reserve, Explanation(self._left_for_vms, name="left for vms", role=""))
         # These aren't values of the node, so they don't count as changes.
         self.add_rows((self.corrects, self.at_once))
-        if subject.correcting is Input.HOST_RESERVE:
+        if self.subject.correcting is Input.HOST_RESERVE:
             self.begins_at = self.reserve.field
 
     def _next_size(self) -> str:
         largest_bytes = max(node.memory_bytes for node in self.records)
         next_bytes = min(larger_size(largest_bytes), self.cluster.profile.limits.host_memory_bytes)
-        if next_bytes <= largest_bytes or self.subject.is_unread(self.topics):
+        if next_bytes <= largest_bytes or self.is_unread():
             return ""
         return tr("The next usual size is {size}.", size=format_bytes(next_bytes))
 
@@ -89,7 +87,7 @@ class NodeMemoryPage(SettingsPage[Node]):
         if not setting.is_changed:
             return 0
         if setting.field.value <= 0:
-            raise ValueError(tr("the {value} must be more than 0", value=setting.called))
+            raise ValueError(tr("the {value} must be more than 0", value=setting.change_name))
         return int(setting.field.value)
 
     def _left_for_vms(self) -> str:
@@ -118,16 +116,15 @@ class NodeMemoryPage(SettingsPage[Node]):
 class GpusPage(SettingsPage[Node]):
     """The GPUs that nodes provide to VMs."""
 
+    object_name = "node gpus"
     topics = (Topic.NODE, Topic.NODE_DEVICES)
 
     @staticmethod
-    def summary(cluster: Cluster, node: Node) -> str:
+    def summary(_cluster: Cluster, node: Node) -> str:
         """Describe the GPUs."""
-        del cluster
         return gpu_text(node)
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "node gpus")
+    def build(self) -> None:
         self.count = self.setting(
             number("gpu count", tr("&Number per node"), 0, (0, MAX_GPUS), least=tr("none"), codes=("count",)),
             tr("number of GPUs"),

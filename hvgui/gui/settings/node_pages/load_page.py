@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from functools import partial
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import WatchedResource, WatchMode
 from hvgui.cluster.records.nodes import Node
@@ -9,8 +11,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_rate
 from hvgui.gui.features.balancing.commands import RAISED, guests_of, max_share, raised
 from hvgui.gui.model.labels.balancing import RESOURCES, share_text, span_text
-from hvgui.gui.settings.page import SettingsPage
-from hvgui.gui.settings.subject import Subject
+from hvgui.gui.settings.page import SettingsPage, why_unchecked
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, choice, number
@@ -23,13 +24,14 @@ _PERCENT = (5, 150)
 class NodeLoadPage(SettingsPage[Node]):
     """Sets a resource, and the share of the node's capacity that its guests demand together."""
 
+    object_name = "overload"
+
     @staticmethod
     def summary(cluster: Cluster, node: Node) -> str:
         """Count the VMs that make the load."""
         return counted(len(guests_of(cluster, node.id)), "{count} running VM", "{count} running VMs")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "overload")
+    def build(self) -> None:
         cluster = self.cluster
         # Default to the first resource whose demand can exceed the load balancing limit.
         max_shares = {resource: max_share(cluster, self.first.id, resource) for resource in RAISED}
@@ -38,9 +40,10 @@ class NodeLoadPage(SettingsPage[Node]):
         usual_percent = int(100.0 * min(max_shares[first], _USUAL_PERCENT / 100.0))
         self.raises = check_box("raise load", tr("&Increase the load of all VMs on the node"), False)
         titles = {resource: tr(RESOURCES[resource]) for resource in RAISED}
-        self.resource = choice("what", tr("&Resource"), first, titles, disabled_reason=self._why_unused)
+        why_unused = partial(why_unchecked, self.raises)
+        self.resource = choice("what", tr("&Resource"), first, titles, disabled_reason=why_unused)
         self.percent = number(
-            "wanted", tr("&Utilization"), usual_percent, _PERCENT, step=5, unit="%", disabled_reason=self._why_unused
+            "wanted", tr("&Utilization"), usual_percent, _PERCENT, step=5, unit="%", disabled_reason=why_unused
         )
         meaning = Explanation(self._meaning, name="meaning", role="")
         self.explain(tr("Overloads the node, to test balancing. To undo this later, press Ctrl+Z."))
@@ -50,11 +53,6 @@ class NodeLoadPage(SettingsPage[Node]):
         if guests_of(self.cluster, self.first.id):
             return ""
         return tr("No VMs are running on {node}.", node=self.first.name)
-
-    def _why_unused(self) -> str:
-        if self.raises.value:
-            return ""
-        return tr("Select the check box above first.")
 
     def _meaning(self) -> str:
         loads = self.requests_for(self.first)
@@ -67,11 +65,11 @@ class NodeLoadPage(SettingsPage[Node]):
         limit = self.cluster.load_watch.limit(self.resource.value)
         if not self.raises.value or self.percent.value > 100.0 * limit:
             return "", ""
-        words = (
+        template = (
             "This load doesn't exceed the limit of automatic balancing ({limit}). Lower the limit in the cluster's "
             "Settings, or move VMs to this node."
         )
-        return tr(words, limit=share_text(limit)), "warning"
+        return tr(template, limit=share_text(limit)), "warning"
 
     def requests_for(self, node: Node) -> tuple[SetLoad, ...]:
         if not self.raises.value:
@@ -87,10 +85,9 @@ def _loads(cluster: Cluster, node: NodeId, resource: WatchedResource, share: flo
     record = cluster.nodes[node]
     guests = guests_of(cluster, node)
     if resource is not WatchedResource.PROCESSORS:
-        what = tr(RESOURCES[resource]).lower()
-        words = tr("the VMs on {node} can't use more than {most} of its {what}")
-        raise ValueError(words.format(node=record.name, most=share_text(most), what=what))
-    words = tr(
+        template = "the VMs on {node} can't use more than {most} of its {what}"
+        raise ValueError(tr(template, node=record.name, most=share_text(most), what=tr(RESOURCES[resource]).lower()))
+    reason = tr(
         "the VMs on {node} have {vcpus} for {logical} logical processors, so they can't use more than {most} "
         "of them. Add virtual processors, or move VMs to this node",
         node=record.name,
@@ -98,7 +95,7 @@ def _loads(cluster: Cluster, node: NodeId, resource: WatchedResource, share: flo
         logical=record.processor.logical,
         most=share_text(most),
     )
-    raise ValueError(words)
+    raise ValueError(reason)
 
 
 def _load_per_vm(cluster: Cluster, resource: WatchedResource, loads: tuple[SetLoad, ...]) -> str:

@@ -12,13 +12,12 @@ from hvgui.gui.features.nodes.commands import MISCONFIGURATIONS
 from hvgui.gui.model.labels.releases import is_of_2008
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.settings.setting import Setting
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.forms.fields import check_box
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.failures import MisconfigureNode, SetNodeRight
 
-_MATTERS = {
+_EFFECTS = {
     Misconfiguration.DOMAIN: "A node can't join the cluster if it isn't in the same domain as the other nodes.",
     Misconfiguration.VIRTUALISATION: "Hyper-V requires this firmware setting. It takes effect at the next start.",
     Misconfiguration.FIREWALL: "If the firewall blocks heartbeats, the node loses communication with the cluster.",
@@ -30,6 +29,8 @@ _MATTERS = {
 class MisconfigurationPage(SettingsPage[Node]):
     """A check box for each misconfiguration that the release can have."""
 
+    object_name = "misconfiguration"
+
     @staticmethod
     def summary(cluster: Cluster, node: Node) -> str:
         """Count the mistakes."""
@@ -38,18 +39,17 @@ class MisconfigurationPage(SettingsPage[Node]):
             return tr("None")
         return counted(count, "{count} mistake", "{count} mistakes")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "misconfiguration")
+    def build(self) -> None:
         self.boxes: dict[Misconfiguration, Setting[bool]] = {}
         for mistake, title in MISCONFIGURATIONS.items():
             has_it = partial(self._has, mistake)
             if _is_possible(mistake, self.cluster) or any(map(has_it, self.records)):
-                box = check_box(mistake.value, tr(title), False, tip=tr(_MATTERS.get(mistake, "")))
+                box = check_box(mistake.value, tr(title), False, tip=tr(_EFFECTS.get(mistake, "")))
                 self.boxes[mistake] = self.setting(box, tr(title).lower(), has_it)
         self.explain(tr("Select a check box to simulate the mistake. Clear it to fix the node."))
-        self.card(tr("Changes how the node works"), *(box for kind, box in self.boxes.items() if kind in _MATTERS))
+        self.card(tr("Changes how the node works"), *(box for kind, box in self.boxes.items() if kind in _EFFECTS))
         self.card(
-            tr("Only validation reports these"), *(box for kind, box in self.boxes.items() if kind not in _MATTERS)
+            tr("Only validation reports these"), *(box for kind, box in self.boxes.items() if kind not in _EFFECTS)
         )
 
     def _has(self, mistake: Misconfiguration, node: Node) -> bool:
@@ -65,7 +65,7 @@ class MisconfigurationPage(SettingsPage[Node]):
                 yield SetNodeRight(node=node.id, wrong=mistake)
 
 
-def _is_possible(what: Misconfiguration, cluster: Cluster) -> bool:
-    if what is Misconfiguration.SERVICE_PACK:
+def _is_possible(mistake: Misconfiguration, cluster: Cluster) -> bool:
+    if mistake is Misconfiguration.SERVICE_PACK:
         return is_of_2008(cluster.profile)
-    return what is not Misconfiguration.MIGRATION_NETWORK or not is_of_2008(cluster.profile)
+    return mistake is not Misconfiguration.MIGRATION_NETWORK or not is_of_2008(cluster.profile)

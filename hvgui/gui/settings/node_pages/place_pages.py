@@ -9,7 +9,6 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.gui.model.labels.failover import place_of
 from hvgui.gui.settings.page import SettingsPage
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import check_box, text
 from hvgui.requests.failover.fault_domains import SetFaultDomain
@@ -19,16 +18,15 @@ from hvgui.requests.failover.quorum import SetNodeVote
 class SiteAndRackPage(SettingsPage[Node]):
     """The fault domains of nodes."""
 
+    object_name = "fault domain"
     topics = (Topic.FAULT_DOMAINS,)
 
     @staticmethod
-    def summary(cluster: Cluster, node: Node) -> str:
+    def summary(_cluster: Cluster, node: Node) -> str:
         """Name the place."""
-        del cluster
         return place_of(node)
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "fault domain")
+    def build(self) -> None:
         none = tr("none")
         self.site = self.setting(text("site", tr("&Site"), "", example=none), tr("site"), lambda node: node.site)
         self.rack = self.setting(text("rack", tr("&Rack"), "", example=none), tr("rack"), lambda node: node.rack)
@@ -45,16 +43,15 @@ class SiteAndRackPage(SettingsPage[Node]):
 class VotePage(SettingsPage[Node]):
     """Removes or restores the quorum votes of nodes."""
 
+    object_name = "node vote"
     topics = (Topic.VOTES,)
 
     @staticmethod
-    def summary(cluster: Cluster, node: Node) -> str:
+    def summary(_cluster: Cluster, node: Node) -> str:
         """Say whether the node has a vote."""
-        del cluster
         return tr("Yes") if node.may_vote else tr("No")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "node vote")
+    def build(self) -> None:
         self.votes = self.setting(
             check_box("node votes", tr("Has a quorum &vote"), True), tr("quorum vote"), lambda node: node.may_vote
         )

@@ -9,7 +9,6 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor, ProcessorModel
 from hvgui.gui.settings.page import SettingsPage
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, number
@@ -24,19 +23,19 @@ _INSTALLED = ""
 
 
 class NodeProcessorsPage(SettingsPage[Node]):
-    """Opened from a source tag, it says which processors the real node has, and replaces nothing."""
+    """Replaces the processors of a node. Opened from a source tag, it corrects which ones the real node has instead."""
 
+    object_name = "node processors"
     topics = (Topic.NODE, Topic.NODE_PROCESSORS, Topic.PROCESSOR_MODELS)
 
     @staticmethod
-    def summary(cluster: Cluster, node: Node) -> str:
+    def summary(_cluster: Cluster, node: Node) -> str:
         """Name the model."""
-        del cluster
         return node.processor.model
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "node processors")
-        self._corrects = subject.correcting is not None
+    @property
+    def _corrects(self) -> bool:
+        return self.subject.correcting is not None
 
     def shape(self) -> Processor:
         return self.first.processor
@@ -67,10 +66,10 @@ class NodeProcessorsPage(SettingsPage[Node]):
         node = self.first
         if self._corrects:
             return tr("Select the processors that {node} really has. This corrects only the lab.", node=node.name)
-        if self.subject.is_unread(self.topics):
+        if self.is_unread():
             return tr("The processors of {node} weren't read.", node=node.name)
-        words = "{node} has {sockets} × {model}. Processors can only be replaced while no VM runs on the node."
-        return tr(words, node=node.name, sockets=node.processor.sockets, model=node.processor.model)
+        template = "{node} has {sockets} × {model}. Processors can only be replaced while no VM runs on the node."
+        return tr(template, node=node.name, sockets=node.processor.sockets, model=node.processor.model)
 
     def _model(self) -> ProcessorModel:
         key = self.models.value
@@ -125,8 +124,12 @@ def _as_model(installed: Processor) -> ProcessorModel:
 
 
 def _row(model: ProcessorModel) -> ListedRow:
-    cores = str(model.cores_per_socket) + (f" × {model.threads_per_core}" if model.threads_per_core > 1 else "")
-    slat = tr("No") if not model.slat else {"Intel": "EPT", "AMD": "NPT (RVI)"}.get(model.vendor, tr("Yes"))
+    cores = str(model.cores_per_socket)
+    if model.threads_per_core > 1:
+        cores += f" × {model.threads_per_core}"
+    slat = tr("No")
+    if model.slat:
+        slat = {"Intel": "EPT", "AMD": "NPT (RVI)"}.get(model.vendor, tr("Yes"))
     reason = "" if model.virtualises else tr("This model has no hardware virtualization, which Hyper-V requires.")
     return ListedRow((model.name, model.generation, str(model.year or ""), cores, slat), reason)
 
@@ -134,9 +137,7 @@ def _row(model: ProcessorModel) -> ListedRow:
 def _cost(model: ProcessorModel, sockets: int, *, uses_slat: bool) -> str:
     """Describe the cost of address translation."""
     logical = sockets * model.cores_per_socket * model.threads_per_core
-    price = (
-        tr("about 2 % of processor time")
-        if model.slat and uses_slat
-        else tr("about 10 % of processor time and 1 MB per VM")
-    )
+    price = tr("about 10 % of processor time and 1 MB per VM")
+    if model.slat and uses_slat:
+        price = tr("about 2 % of processor time")
     return tr("{logical} logical processors. Address translation uses {price}.", logical=logical, price=price)

@@ -12,7 +12,6 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vm_settings import StartDevice, start_order_of
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.settings.setting import Setting
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, vbox
@@ -26,8 +25,7 @@ _DEVICES = {
     StartDevice.NETWORK: "Network adapter",
     StartDevice.FLOPPY: "Floppy disk",
 }
-_SECOND = {device: words if device is StartDevice.DVD else words.lower() for device, words in _DEVICES.items()}
-_DEVICE = int(Qt.ItemDataRole.UserRole)
+_DEVICE_ROLE = int(Qt.ItemDataRole.UserRole)
 _HEIGHT = 116
 
 _PATH_WIDTH = 320
@@ -54,14 +52,14 @@ class DeviceOrder(QWidget):
     @property
     def order(self) -> tuple[StartDevice, ...]:
         """Return the devices in their order."""
-        return tuple(StartDevice(self.list.item(row).data(_DEVICE)) for row in range(self.list.count()))
+        return tuple(StartDevice(self.list.item(row).data(_DEVICE_ROLE)) for row in range(self.list.count()))
 
     def show_order(self, order: tuple[StartDevice, ...]) -> None:
         """Show another order."""
         self.list.clear()
         for device in order:
             item = QListWidgetItem(tr(_DEVICES[device]), self.list)
-            item.setData(_DEVICE, device.value)
+            item.setData(_DEVICE_ROLE, device.value)
             item.setSizeHint(QSize(0, self.fontMetrics().height() + 10))
         self.list.setCurrentRow(0)
 
@@ -79,15 +77,16 @@ class DeviceOrder(QWidget):
 class BootOrderPage(VmPage):
     """The boot order of one VM."""
 
-    @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
-        """Describe the first two devices."""
-        del cluster
-        first, second, *_ = start_order_of(vm.generation, vm.start_order)
-        return tr("{first}, then {second}", first=tr(_DEVICES[first]), second=tr(_SECOND[second]))
+    object_name = "vm start order"
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm start order")
+    @staticmethod
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
+        """Describe the first two devices."""
+        first, second, *_ = start_order_of(vm.generation, vm.start_order)
+        second_name = _DEVICES[second] if second is StartDevice.DVD else _DEVICES[second].lower()
+        return tr("{first}, then {second}", first=tr(_DEVICES[first]), second=tr(second_name))
+
+    def build(self) -> None:
         devices = DeviceOrder()
         self.order: Setting[tuple[StartDevice, ...]] = self.setting(
             Field(
@@ -108,18 +107,17 @@ class BootOrderPage(VmPage):
 
 
 class DvdPage(VmPage):
-    """An empty path ejects the disc."""
+    """The image in the DVD drive of VMs. An empty path ejects the disc."""
 
+    object_name = "vm dvd drive"
     topics = (Topic.NODE, Topic.DVD_DRIVES)
 
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe the disc in the drive."""
-        del cluster
         return vm.dvd.file_name if vm.dvd is not None else tr("Empty")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm dvd drive")
+    def build(self) -> None:
         example = "C:\\ClusterStorage\\Volume1\\setup.iso"
         self.path = self.setting(
             text("dvd image", tr("&Image file"), "", example=example, most=LONGEST_PATH, codes=("path",)),
@@ -129,20 +127,20 @@ class DvdPage(VmPage):
         )
         self.path.field.control.setMinimumWidth(_PATH_WIDTH)
         self.now(self.path)
-        if subject.is_one:
-            self.card(tr("Effect on migration"), Explanation(self._reach, name="dvd reach", role=""))
+        if self.subject.is_one:
+            self.card(tr("Effect on migration"), Explanation(self._where_it_can_run, name="dvd reach", role=""))
 
-    def _reach(self) -> str:
+    def _where_it_can_run(self) -> str:
         vm = self.first
         path = self.path.of(self.first)
         if not path:
             return tr("The drive is empty. {vm} can run on any node.", vm=vm.name)
-        home = vm.dvd.node if vm.dvd is not None and not self.path.is_changed else home_of(self.cluster, vm, path)
+        home = home_of(self.cluster, vm, path) if vm.dvd is None or self.path.is_changed else vm.dvd.node
         if home is None:
             return tr("All nodes can access the file. {vm} can run on any of them.", vm=vm.name)
         node = self.cluster.nodes.get(home)
-        words = "The file is on a local disk of {node}. {vm} can't live migrate or fail over to another node."
-        return tr(words, node="?" if node is None else node.name, vm=vm.name)
+        template = "The file is on a local disk of {node}. {vm} can't live migrate or fail over to another node."
+        return tr(template, node="?" if node is None else node.name, vm=vm.name)
 
     def requests_for(self, vm: VirtualMachine) -> Iterator[SetDvdDrive]:
         """Return the requests. VMs that already have this disc are skipped."""

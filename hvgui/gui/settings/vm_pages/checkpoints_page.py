@@ -13,9 +13,8 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.checkpoints.commands import COMMANDS
 from hvgui.gui.model.labels.releases import CHECKPOINT_TYPES
 from hvgui.gui.settings.setting import Setting
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import CommandButtons, VmPage, commands_named
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import counted, tr, translated
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, choice
 from hvgui.requests.core.problems import blockers
@@ -32,32 +31,27 @@ _NOTES = {
 """The consequences of each type."""
 
 
-def _types() -> dict[CheckpointType, str]:
-    return {kind: tr(words) for kind, words in CHECKPOINT_TYPES.items()}
-
-
 class SnapshotsPage(VmPage):
     """The checkpoint type, and the checkpoints of a single VM."""
 
+    object_name = "vm snapshots"
     topics = (Topic.NODE, Topic.CHECKPOINTS)
 
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe how many there are."""
-        del cluster
         count = len(shown(vm.snapshots))
         if count:
             return counted(count, "{count} snapshot", "{count} snapshots")
         return tr("None")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm snapshots")
+    def build(self) -> None:
         self.kind: Setting[CheckpointType] = self.setting(
             choice(
                 "checkpoint type",
                 tr("Snapshot &type"),
                 CheckpointType.PRODUCTION,
-                _types(),
+                translated(CHECKPOINT_TYPES),
                 disabled_reason=self._no_choice,
             ),
             tr("snapshot type"),
@@ -72,12 +66,11 @@ class SnapshotsPage(VmPage):
             note=tr("Only production checkpoints are supported for domain controllers."),
         )
         self.now(self.kind, self.controller)
-        if not subject.is_one:
+        if not self.subject.is_one:
             return
-        buttons = CommandButtons(subject, commands_named(COMMANDS, "vm.snapshot", "vm.revert"))
+        buttons = CommandButtons(self.subject, commands_named(COMMANDS, "vm.snapshot", "vm.revert"))
         self.card(tr("Oldest first"), Explanation(self._list, name="snapshot list", role=""), buttons)
-        words = tr("A snapshot contains the saved settings, not your unsaved changes.")
-        self.card("", Explanation(words))
+        self.card("", Explanation(tr("A snapshot contains the saved settings, not your unsaved changes.")))
 
     def _no_choice(self) -> str:
         """Return why the type can't be changed, or an empty string if it can."""

@@ -10,7 +10,6 @@ from hvgui.cluster.records.vm_settings import DeviceKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.model.labels.releases import device_text
 from hvgui.gui.settings.setting import DIFFERENT_VALUES, NOT_READ
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
@@ -21,18 +20,17 @@ from hvgui.requests.vms.gpus import AssignDevice, ReleaseDevices
 
 
 class DevicesPage(VmPage):
-    """A VM gets the kind of GPU that its node has."""
+    """Adds and removes the host devices of VMs. A VM gets the kind of GPU that its node has."""
 
+    object_name = "vm devices"
     topics = (Topic.NODE, Topic.VM_DEVICES)
 
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """List the devices."""
-        del cluster
         return device_text(vm)
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm devices")
+    def build(self) -> None:
         kinds: tuple[Choice[DeviceKind | None], ...] = (
             Choice(None, tr("&No other device")),
             Choice(
@@ -50,7 +48,7 @@ class DevicesPage(VmPage):
         self.off(self.adds, self.removes)
 
     def _in_use(self) -> str:
-        if self.subject.is_unread(self.topics):
+        if self.is_unread():
             return tr(NOT_READ)
         if any(vm.devices != self.first.devices for vm in self.records):
             return tr(DIFFERENT_VALUES)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 
 from msgspec.structs import replace
 
@@ -17,13 +18,12 @@ from hvgui.gui.features.storage.disks.slot_cards import SlotCards
 from hvgui.gui.model.labels.storage import place_text
 from hvgui.gui.settings.page import Row
 from hvgui.gui.settings.setting import Setting
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import CommandButtons, VmPage, commands_named
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, number
+from hvgui.requests.checks.disk_plan import slot_text
 from hvgui.requests.checks.disk_slots import slot_text
-from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import AddController, RemoveController, RemoveDisk
 
@@ -31,32 +31,30 @@ from hvgui.requests.storage.disks import AddController, RemoveController, Remove
 class AttachedDisksPage(VmPage):
     """The disks of one VM."""
 
+    object_name = "vm disks"
+    grid: SlotCards | None = None
     topics = (Topic.NODE, Topic.VM_DISKS)
 
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe how many disks there are, and their total size."""
-        del cluster
-        size = format_bytes(sum(disk.size_bytes for disk in vm.disks))
-        return counted(len(vm.disks), "{count} disk", "{count} disks") + (f", {size}" if vm.disks else "")
-
-    def __init__(self, subject: Subject) -> None:
-        self.grid: SlotCards | None = None
-        super().__init__(subject, "vm disks")
-        self.removals: dict[str, tuple[VirtualDisk, Setting[bool]]] = {}
+        count = counted(len(vm.disks), "{count} disk", "{count} disks")
+        if not vm.disks:
+            return count
+        return f"{count}, {format_bytes(sum(disk.size_bytes for disk in vm.disks))}"
 
     def shape(self) -> object:
         return tuple((disk.slot, disk.path, disk.name) for disk in self.first.disks)
 
-    def build_anew(self) -> None:
+    def build_in_steps(self) -> Iterator[None]:
         self.grid = None
-        super().build_anew()
+        return super().build_in_steps()
 
     def build(self) -> None:
         vm = self.first
-        self.removals = {slot_text(disk.slot): (disk, self._removal(disk)) for disk in vm.disks}
+        self.removals = {disk.slot: self._removal(disk) for disk in vm.disks}
         buttons = CommandButtons(self.subject, commands_named(COMMANDS, "vm.add-disk", "vm.disk-management"))
-        rows: list[Row] = [setting for _, setting in self.removals.values()]
+        rows: list[Row] = list(self.removals.values())
         self.card(tr("Disks"), *(rows or [Explanation(no_disks_text(self.cluster, vm))]), buttons)
         self.controllers = self.setting(
             number("scsi controllers", tr("&SCSI controllers"), 1, (0, 4), disabled_reason=self.fixed),
@@ -78,21 +76,16 @@ class AttachedDisksPage(VmPage):
             self.grid.show_vm(self.cluster, planned, (), is_attached=True)
 
     def _removal(self, disk: VirtualDisk) -> Setting[bool]:
-        vm, slot = self.first.id, disk.slot
-
-        def fixed() -> str:
-            refusals = blockers(RemoveDisk(vm, slot).check(self.cluster))
-            return str(refusals[0]) if refusals else ""
+        slot = slot_text(disk.slot)
+        why_fixed = partial(self.why_refused, RemoveDisk(self.first.id, disk.slot))
 
         def note() -> str:
-            place = place_text(self.cluster, disk)
-            words = tr(
-                "{size} on {place}, {slot}", size=format_bytes(disk.size_bytes), place=place, slot=slot_text(slot)
-            )
-            return f"{words}. {fixed()}".rstrip(" ")
+            size = format_bytes(disk.size_bytes)
+            location = tr("{size} on {place}, {slot}", size=size, place=place_text(self.cluster, disk), slot=slot)
+            return f"{location}. {why_fixed()}".rstrip(" ")
 
         return self.setting(
-            check_box(f"remove {slot_text(slot)}".lower(), tr("Remove"), False, disabled_reason=fixed),
+            check_box(f"remove {slot}".lower(), tr("Remove"), False, disabled_reason=why_fixed),
             tr("{disk} removed", disk=disk.name),
             lambda _: False,
             note=note,
@@ -101,9 +94,9 @@ class AttachedDisksPage(VmPage):
 
     def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
         """Return the requests. The files of removed disks remain as detached disks."""
-        for disk, setting in self.removals.values():
+        for slot, setting in self.removals.items():
             if setting.is_changed:
-                yield RemoveDisk(vm.id, disk.slot)
+                yield RemoveDisk(vm.id, slot)
         more = self.controllers.of(vm) - vm.scsi_controller_count
         for _ in range(abs(more)):
             yield AddController(vm.id) if more > 0 else RemoveController(vm.id)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
+from typing import Any
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
@@ -10,12 +11,10 @@ from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority, VirtualMachine
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.model.labels.failover import FAILBACKS, priority_of
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import counted, tr, translated
 from hvgui.gui.widgets.controls import Explanation
-from hvgui.gui.widgets.forms.choices import Choice
-from hvgui.gui.widgets.forms.fields import check_box, choice, decimal, number, options, text
+from hvgui.gui.widgets.forms.fields import Field, check_box, choice, decimal, number, options, text
 from hvgui.gui.widgets.forms.lists import node_check_list
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
@@ -29,6 +28,7 @@ _OWNERS_HEIGHT = 120
 class FailoverPage(VmPage):
     """The settings of the tabs General, Failover and Advanced Policies in Failover Cluster Manager."""
 
+    object_name = "vm properties"
     topics = (Topic.ROLES,)
 
     @staticmethod
@@ -44,47 +44,49 @@ class FailoverPage(VmPage):
             return tr("{priority}, {owners}", priority=priority, owners=owners)
         return owners
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm properties")
-        self._everybody = tuple(self.cluster.nodes)
-        self._lone_of: tuple[object, VirtualMachine | None] = (None, None)
-
-    def add_cards(self) -> Iterator[None]:
+    def build(self) -> Iterator[None]:
+        self._all_nodes = tuple(self.cluster.nodes)
+        self._unclustered_of: tuple[object, VirtualMachine | None] = (None, None)
         self.makes_clustered = self.setting(
-            check_box("highly available", tr("Make &highly available"), False, shown=lambda: bool(self._lone())),
+            check_box(
+                "highly available", tr("Make &highly available"), False, shown=lambda: bool(self._why_unclustered())
+            ),
             tr("high availability"),
             lambda _: False,
             note=tr("Gives the VM a role in the cluster, so that it can migrate and fail over."),
         )
-        for add in (self._general, self._failures, self._failback, self._advanced):
+        for add in (self._add_general, self._add_failover, self._add_failback, self._add_advanced):
             add()
             yield
 
-    def _lone(self) -> str:
+    def _why_unclustered(self) -> str:
         """Explain why the cluster does nothing for a VM that isn't clustered."""
         records = self.records
-        if self._lone_of[0] is not records:  # Every field asks, for what may be thousands of VMs.
-            self._lone_of = (records, next((vm for vm in records if not vm.highly_available), None))
-        lone = self._lone_of[1]
-        if lone is None:
+        if self._unclustered_of[0] is not records:  # Every field asks, for what may be thousands of VMs.
+            self._unclustered_of = (records, next((vm for vm in records if not vm.highly_available), None))
+        unclustered = self._unclustered_of[1]
+        if unclustered is None:
             return ""
-        return tr("{vm} isn't clustered, so the cluster doesn't move or restart it.", vm=lone.name)
+        return tr("{vm} isn't clustered, so the cluster doesn't move or restart it.", vm=unclustered.name)
 
-    def _unless(self, reason: Callable[[], str]) -> Callable[[], str]:
-        return lambda: self._lone() or reason()
+    def _if_clustered(self, reason: Callable[[], str]) -> Callable[[], str]:
+        return lambda: self._why_unclustered() or reason()
 
-    def _general(self) -> None:
-        cluster = self.cluster
-        preferred = node_check_list(
-            "preferred owners", tr("Preferred owners"), cluster, self._preferred(), ordered=True
-        )
-        preferred.details["disabled_reason"] = self._lone
-        preferred.control.setMaximumHeight(_OWNERS_HEIGHT)
+    def _owner_list(self, name: str, caption: str, nodes: tuple[NodeId, ...], *, ordered: bool) -> Field[Any]:
+        field = node_check_list(name, caption, self.cluster, nodes, ordered=ordered)
+        field.details["disabled_reason"] = self._why_unclustered
+        field.control.setMaximumHeight(_OWNERS_HEIGHT)
+        return field
+
+    def _add_general(self) -> None:
         self.preferred = self.setting(
-            preferred, tr("preferred owners"), lambda vm: vm.preferred_owners, topic=Topic.PREFERRED_OWNERS
+            self._owner_list("preferred owners", tr("Preferred owners"), self.first.preferred_owners, ordered=True),
+            tr("preferred owners"),
+            lambda vm: vm.preferred_owners,
+            topic=Topic.PREFERRED_OWNERS,
         )
         self.auto_start = self.setting(
-            check_box("auto start", tr("A&uto start"), True, disabled_reason=self._lone),
+            check_box("auto start", tr("A&uto start"), True, disabled_reason=self._why_unclustered),
             tr("auto start"),
             lambda vm: vm.priority is not Priority.NO_AUTO_START,
             note=tr("The cluster restarts it after a failure."),
@@ -95,8 +97,8 @@ class FailoverPage(VmPage):
                 "priority",
                 tr("P&riority"),
                 Priority.MEDIUM,
-                {priority: tr(title) for priority, title in _PRIORITIES.items()},
-                disabled_reason=self._unless(lambda: "" if self.auto_start.of(self.first) else no_start),
+                translated(_PRIORITIES),
+                disabled_reason=self._if_clustered(lambda: "" if self.auto_start.of(self.first) else no_start),
             ),
             tr("priority"),
             lambda vm: vm.priority if vm.priority is not Priority.NO_AUTO_START else Priority.MEDIUM,
@@ -105,7 +107,7 @@ class FailoverPage(VmPage):
         order = Explanation(tr("Preferred owners, in order of preference"), role="")
         self.card(
             tr("General"),
-            Explanation(self._lone, name="not clustered"),
+            Explanation(self._why_unclustered, name="not clustered"),
             self.makes_clustered,
             order,
             self.preferred,
@@ -113,14 +115,14 @@ class FailoverPage(VmPage):
             self.priority,
         )
 
-    def _preferred(self) -> tuple[NodeId, ...]:
-        return self.first.preferred_owners
-
-    def _failures(self) -> None:
+    def _add_failover(self) -> None:
         usual = default_failures(self.cluster)
         self.is_usual = self.setting(
             check_box(
-                "usual failures", tr("Use the default: number of nodes &minus one"), True, disabled_reason=self._lone
+                "usual failures",
+                tr("Use the default: number of nodes &minus one"),
+                True,
+                disabled_reason=self._why_unclustered,
             ),
             tr("maximum failures"),
             lambda vm: vm.failover.most_failures is None,
@@ -133,36 +135,36 @@ class FailoverPage(VmPage):
                 tr("Ma&ximum failures"),
                 usual,
                 (0, 1_000_000),
-                disabled_reason=self._unless(lambda: given if self.is_usual.of(self.first) else ""),
+                disabled_reason=self._if_clustered(lambda: given if self.is_usual.of(self.first) else ""),
             ),
             tr("maximum failures"),
             lambda vm: usual if vm.failover.most_failures is None else vm.failover.most_failures,
             note=tr("in the specified period. After that, the VM is left in the failed state."),
         )
         self.period = self.setting(
-            decimal("period", tr("P&eriod"), 6.0, (0.1, 10_000.0), unit=tr("hours"), disabled_reason=self._lone),
+            decimal(
+                "period", tr("P&eriod"), 6.0, (0.1, 10_000.0), unit=tr("hours"), disabled_reason=self._why_unclustered
+            ),
             tr("period"),
             lambda vm: vm.failover.period_hours,
             write=lambda value: tr("{hours} hours", hours=f"{value:g}"),
         )
         self.card(tr("Failover"), self.is_usual, self.failures, self.period)
 
-    def _failback(self) -> None:
-        kinds = [Choice(kind, tr(words)) for kind, words in FAILBACKS.items()]
+    def _add_failback(self) -> None:
         self.failback = self.setting(
-            options("failback", "", Failback.PREVENT, kinds, disabled_reason=self._lone),
+            options("failback", "", Failback.PREVENT, translated(FAILBACKS), disabled_reason=self._why_unclustered),
             tr("failback"),
             lambda vm: vm.failover.failback,
             note=tr("The VM moves back to its most preferred owner when that node is available again."),
         )
 
         def no_hours() -> str:
-            by_hours = self.failback.of(self.first) is Failback.BETWEEN_HOURS
-            if by_hours:
+            if self.failback.of(self.first) is Failback.BETWEEN_HOURS:
                 return ""
             return tr("To set hours, select failback between hours first.")
 
-        disabled_reason = self._unless(no_hours)
+        disabled_reason = self._if_clustered(no_hours)
         self.from_hour = self.setting(
             number("from hour", tr("From hour"), 0, (0, 23), disabled_reason=disabled_reason),
             tr("first hour of failback"),
@@ -176,17 +178,13 @@ class FailoverPage(VmPage):
         )
         self.card(tr("Failback"), self.failback, self.from_hour, self.to_hour)
 
-    def _advanced(self) -> None:
-        cluster = self.cluster
-        everybody = self._everybody
-        has_drain = cluster.profile.features.drain
-        possible = node_check_list("possible owners", tr("Possible owners"), cluster, everybody)
-        possible.details["disabled_reason"] = self._lone
-        possible.control.setMaximumHeight(_OWNERS_HEIGHT)
+    def _add_advanced(self) -> None:
+        all_nodes = self._all_nodes
+        has_drain = self.cluster.profile.features.drain
         self.possible = self.setting(
-            possible,
+            self._owner_list("possible owners", tr("Possible owners"), all_nodes, ordered=False),
             tr("possible owners"),
-            lambda vm: everybody if vm.possible_owners is None else vm.possible_owners,
+            lambda vm: all_nodes if vm.possible_owners is None else vm.possible_owners,
             topic=Topic.POSSIBLE_OWNERS,
         )
         self.classes = self.setting(
@@ -195,12 +193,15 @@ class FailoverPage(VmPage):
                 tr("A&nti-affinity classes"),
                 "",
                 example=tr("domain controllers, web farm"),
-                disabled_reason=self._lone,
+                disabled_reason=self._why_unclustered,
             ),
             tr("anti-affinity classes"),
             lambda vm: ", ".join(vm.anti_affinity),
             note=tr("The cluster tries to keep VMs with a common class on different nodes."),
         )
+        delay_note = "After a failover"
+        if not has_drain:
+            delay_note = "After a failover. Releases before 2012 don't have this setting."
         self.delay = self.setting(
             decimal(
                 "start delay",
@@ -209,14 +210,12 @@ class FailoverPage(VmPage):
                 (0.0, 86_400.0),
                 decimals=0,
                 unit=tr("s"),
-                disabled_reason=self._lone,
+                disabled_reason=self._why_unclustered,
             ),
             tr("start delay"),
             lambda vm: vm.start_delay_seconds,
             is_collected=False,
-            note=tr("After a failover")
-            if has_drain
-            else tr("After a failover. Releases before 2012 don't have this setting."),
+            note=tr(delay_note),
             write=lambda value: f"{value:g} s",
         )
         no_type = "" if has_drain else tr("Releases before 2012 don't have this setting.")
@@ -226,15 +225,15 @@ class FailoverPage(VmPage):
                 tr("Move t&ype"),
                 MoveType.LIVE,
                 {MoveType.LIVE: tr("Live migration"), MoveType.QUICK: tr("Quick migration")},
-                disabled_reason=self._unless(lambda: no_type),
+                disabled_reason=self._if_clustered(lambda: no_type),
             ),
             tr("move type"),
             lambda vm: vm.move_type,
             topic=Topic.MOVE_TYPES,
             note=tr("How drains and failback move the VM. A quick migration disconnects its clients."),
         )
-        words = Explanation(tr("Possible owners (the VM runs only on these nodes)"), role="")
-        self.card(tr("Advanced Policies"), words, self.possible, self.classes, self.delay, self.move_type)
+        heading = Explanation(tr("Possible owners (the VM runs only on these nodes)"), role="")
+        self.card(tr("Advanced Policies"), heading, self.possible, self.classes, self.delay, self.move_type)
 
     # Requests
 
@@ -248,7 +247,7 @@ class FailoverPage(VmPage):
             possible = vm.possible_owners
             if self.possible.is_changed:
                 given = self.possible.field.value
-                possible = None if set(given) == set(self._everybody) else given
+                possible = None if set(given) == set(self._all_nodes) else given
             yield SetOwners(vm=vm.id, preferred=self.preferred.of(vm), possible=possible)
         if self.move_type.is_changed:
             yield SetMoveType(vm.id, self.move_type.of(vm))

@@ -17,7 +17,6 @@ from hvgui.cluster.rules.corrections import memory_writes
 from hvgui.gui.features.vms.week_picture import WeekPicture
 from hvgui.gui.model.labels.sources import explanation_of, mark_of
 from hvgui.gui.model.labels.states import LOAD_CURVES, pattern_name
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label
@@ -59,18 +58,18 @@ class CurveFields:
     """The fields for one load curve."""
 
     def __init__(self, quantity: LoadQuantity, cluster: Cluster, vm: VirtualMachine) -> None:
-        what = tr(quantity.caption)
+        caption = tr(quantity.caption)
         curve = getattr(vm.load, quantity.id)
         self._curve: LoadCurve = curve
         has_week = len(curve.recorded) == WEEK_HOURS
         kinds = (kind for kind in LOAD_CURVES if kind is not CurveKind.RECORDED or curve.kind is kind or has_week)
         shapes = {kind: pattern_name(curve, kind) for kind in kinds}
-        spoken = tr("{what}: pattern", what=what)
+        spoken = tr("{what}: pattern", what=caption)
         self.shape = choice(f"{quantity.id} shape", "", curve.kind, shapes, spoken=spoken)
-        spoken = tr("{what}: average", what=what)
+        spoken = tr("{what}: average", what=caption)
         level = curve.usual if curve.kind is CurveKind.RECORDED else curve.level
-        self.level = self._amount(quantity, "level", what, level, spoken, ())
-        spoken = tr("{what}: variation", what=what)
+        self.level = self._amount(quantity, "level", caption, level, spoken, ())
+        spoken = tr("{what}: variation", what=caption)
         steady = (CurveKind.CONSTANT, CurveKind.RECORDED)
         self.swing = self._amount(quantity, "swing", "±", curve.swing, spoken, steady)
         self.week = WeekPicture(f"{quantity.id} week", cluster.calendar, quantity.text) if has_week else None
@@ -153,10 +152,10 @@ def _with_edits(curve: LoadCurve, edits: dict[str, Any]) -> LoadCurve:
 
 
 def _source(
-    cluster: Cluster, what: Input | None, vm: VirtualMachine, is_changed: Callable[[], bool], *fields: Field[Any]
+    cluster: Cluster, input_kind: Input | None, vm: VirtualMachine, is_changed: Callable[[], bool], *fields: Field[Any]
 ) -> QWidget:
     """Return the tag of a row, which follows what is entered, or an empty cell."""
-    mark = None if what is None else mark_of(cluster, what, vm)
+    mark = None if input_kind is None else mark_of(cluster, input_kind, vm)
     if mark is None:
         return Label()
     tag = SourceTag(can_open=False)
@@ -168,16 +167,14 @@ def _source(
 
 
 class LoadPage(VmPage):
-    """The fields show the first VM. Only the values that the user edits apply to all."""
+    """The load curves of VMs. The fields show the first VM, and only the values that the user edits apply to all."""
+
+    object_name = "vm load"
 
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe the average load of the processors."""
-        del cluster
         return tr("Processor: {level}", level=QUANTITIES[0].text(vm.load.cpu.level))
-
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm load")
 
     def shape(self) -> Load:
         return self.first.load
@@ -205,7 +202,7 @@ class LoadPage(VmPage):
         """Of several VMs, even the value that the first one has is a change for the others."""
         if self.subject.is_one:
             return super().changes()
-        return tuple(setting.called for setting in self.settings if setting.field.is_edited)
+        return tuple(setting.change_name for setting in self.settings if setting.field.is_edited)
 
     def requests(self) -> Iterator[Request]:
         if not self.changes():

@@ -12,11 +12,9 @@ from hvgui.cluster.records.vm_settings import Clients, IntegrationService, Start
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.features.vms.processor_labels import integration_rows
 from hvgui.gui.settings.setting import Setting
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import counted, tr, translated
 from hvgui.gui.widgets.controls import Explanation
-from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, decimal, number, options, text
 from hvgui.requests.checks.new_vm_checks import LONGEST_NAME
 from hvgui.requests.core.request import Request
@@ -56,7 +54,7 @@ _STOPS = {
     StopAction.SHUT_DOWN: "Shut down the guest operating system",
 }
 """The options as in Hyper-V Manager."""
-_LINES = {
+_START_SUMMARIES = {
     StartAction.NOTHING: "Doesn't start with its node",
     StartAction.IF_RUNNING: "Starts again if it was running",
     StartAction.ALWAYS: "Starts with its node",
@@ -66,18 +64,18 @@ _BYTES_IN_MEGABIT = 125_000.0
 
 
 class NamePage(VmPage):
-    """Several VMs can share notes."""
+    """The name and notes of VMs, and whether they are templates. Only a single VM can be renamed."""
+
+    object_name = "vm name and notes"
 
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Return the beginning of the notes."""
-        del cluster
         if vm.is_template:
             return tr("Template")
         return vm.notes.strip().partition("\n")[0] or tr("No notes")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm name and notes")
+    def build(self) -> None:
         self.name = self.setting(
             text("vm name", tr("&Name"), "", most=LONGEST_NAME, codes=("name", "name-taken")),
             tr("name"),
@@ -101,7 +99,7 @@ class NamePage(VmPage):
             tr("notes"),
             lambda vm: vm.notes,
         )
-        if subject.is_one:
+        if self.subject.is_one:
             self.now(self.name, self.notes)
         else:
             self.now(self.notes)
@@ -126,14 +124,14 @@ class NamePage(VmPage):
 
 
 class IntegrationPage(VmPage):
-    """Changes on this page apply immediately."""
+    """The integration services of VMs. Changes apply immediately."""
 
+    object_name = "vm integration services"
     topics = (Topic.NODE, Topic.INTEGRATION_SERVICES)
 
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe how many services are turned on."""
-        del cluster
         if not vm.guest.integration_components:
             return tr("Not installed in the guest")
         count = len(IntegrationService)
@@ -141,8 +139,7 @@ class IntegrationPage(VmPage):
             return tr("All {count} turned on", count=count)
         return tr("{on} of {count} turned on", on=count - len(vm.services_off), count=count)
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm integration services")
+    def build(self) -> None:
         self.services = {service: self._service(service) for service in IntegrationService}
         self.now(*(self.services[service] for service in _SERVICES))
         self.installs = self.setting(
@@ -151,7 +148,7 @@ class IntegrationPage(VmPage):
             _has_services,
             note=lambda: "" if self._why_installed() else tr("The guest uses them after its next restart."),
         )
-        drivers = (Explanation(self._guest, name="guest drivers", role=""),) if subject.is_one else ()
+        drivers = (Explanation(self._guest, name="guest drivers", role=""),) if self.subject.is_one else ()
         self.card(tr("Guest"), self.installs, *drivers)
 
     def _why_installed(self) -> str:
@@ -169,7 +166,7 @@ class IntegrationPage(VmPage):
         )
 
     def _guest(self) -> str:
-        return "\n".join(f"{caption}: {words}" for caption, words in integration_rows(self.first))
+        return "\n".join(f"{caption}: {value}" for caption, value in integration_rows(self.first))
 
     def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
         if any(setting.is_changed for setting in self.services.values()):
@@ -184,29 +181,22 @@ def _has_services(vm: VirtualMachine) -> bool:
 
 
 class AutomaticPage(VmPage):
-    """All of these settings apply from the node's next start or stop."""
+    """What happens to VMs when their node starts or shuts down."""
 
+    object_name = "vm automatic actions"
     topics = (Topic.NODE,)
 
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe what happens to the VM when its node starts."""
-        del cluster
         if vm.highly_available:
             return tr("Controlled by the cluster")
-        return tr(_LINES[vm.automatic.start])
+        return tr(_START_SUMMARIES[vm.automatic.start])
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm automatic actions")
+    def build(self) -> None:
         clustered = self._clustered
         self.start = self.setting(
-            options(
-                "start action",
-                "",
-                StartAction.IF_RUNNING,
-                [Choice(action, tr(words)) for action, words in _STARTS.items()],
-                disabled_reason=clustered,
-            ),
+            options("start action", "", StartAction.IF_RUNNING, translated(_STARTS), disabled_reason=clustered),
             tr("automatic start"),
             lambda vm: vm.automatic.start,
         )
@@ -226,18 +216,14 @@ class AutomaticPage(VmPage):
             note=tr("Staggers the start of virtual machines to reduce the load on the node."),
             write=lambda value: f"{value:g} s",
         )
+        stop_note = "To save its state, a running VM reserves a file as large as its memory on its volume."
+        if not self.cluster.profile.features.drain:
+            stop_note = "Before 2012, a running VM always reserves a file as large as its memory on its volume."
         self.stop = self.setting(
-            options(
-                "stop action",
-                "",
-                StopAction.SAVE,
-                [Choice(action, tr(words)) for action, words in _STOPS.items()],
-            ),
+            options("stop action", "", StopAction.SAVE, translated(_STOPS)),
             tr("automatic stop"),
             lambda vm: vm.automatic.stop,
-            note=tr("To save its state, a running VM reserves a file as large as its memory on its volume.")
-            if self.cluster.profile.features.drain
-            else tr("Before 2012, a running VM always reserves a file as large as its memory on its volume."),
+            note=tr(stop_note),
         )
         if clustered():
             self.card(tr("Controlled by"), Explanation(clustered, name="cluster decides", role=""))
@@ -248,11 +234,11 @@ class AutomaticPage(VmPage):
         vm = next((vm for vm in self.records if vm.highly_available), None)
         if vm is None:
             return ""
-        words = (
+        template = (
             "{vm} is clustered, so the cluster controls when it starts and stops: it moves the VM when its node "
             "is drained, and restarts it after a failure. See Failover."
         )
-        return tr(words, vm=vm.name)
+        return tr(template, vm=vm.name)
 
     def requests_for(self, vm: VirtualMachine) -> Iterator[SetAutomaticActions]:
         yield SetAutomaticActions(vm.id, self.start.of(vm), self.delay.of(vm), self.stop.of(vm))
@@ -265,17 +251,17 @@ def _video(vm: VirtualMachine) -> VideoStream:
 class ClientsPage(VmPage):
     """The settings of a VM's simulated clients. A real cluster doesn't have them."""
 
+    object_name = "vm clients"
+
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe the video stream, or how many clients are connected."""
-        del cluster
         video = vm.clients.video
         if video is not None:
             return tr("{rate} Mbit/s to 1 client", rate=f"{video.bytes_per_second / _BYTES_IN_MEGABIT:g}")
         return counted(vm.clients.connections, "{count} client", "{count} clients")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm clients")
+    def build(self) -> None:
         self.connections = self.setting(
             number("connections", tr("&Connections"), 0, (0, 1_000_000)),
             tr("connections"),

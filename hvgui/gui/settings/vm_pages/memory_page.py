@@ -11,7 +11,6 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.features.vms.commands import DYNAMIC_MEMORY_COMMANDS
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import CommandButtons, VmPage
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
@@ -21,14 +20,14 @@ from hvgui.requests.vms.memory_and_processors import SetMemory
 
 
 class MemoryPage(VmPage):
-    """A release without Dynamic Memory has only a size, which is set here."""
+    """Shows the memory of VMs. In a release without Dynamic Memory, it has the field for their size."""
 
+    object_name = "vm memory"
     topics = (Topic.NODE, Topic.VM_MEMORY)
 
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe how much memory the VM may have."""
-        del cluster
         settings = vm.memory.settings
         if not settings.dynamic:
             return tr("Static, {size}", size=format_bytes(settings.startup_bytes))
@@ -36,11 +35,10 @@ class MemoryPage(VmPage):
         most = format_bytes(settings.most_bytes)
         return tr("Dynamic, {least} to {most}", least=least, most=most)
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm memory")
+    def build(self) -> None:
         if self.cluster.profile.features.dynamic_memory:
             values = Explanation(self._values, name="memory values", role="")
-            self.card("", values, CommandButtons(subject, DYNAMIC_MEMORY_COMMANDS))
+            self.card("", values, CommandButtons(self.subject, DYNAMIC_MEMORY_COMMANDS))
             self.explain(tr("Dynamic Memory changes static memory too, and shows what that does to the node."))
             return
         self.startup = self.setting(
@@ -52,7 +50,7 @@ class MemoryPage(VmPage):
         self.off(self.startup)
 
     def _values(self) -> str:
-        if self.subject.is_unread(self.topics):
+        if self.is_unread():
             return tr("The memory settings weren't read.")
         settings = self.first.memory.settings
         if any(vm.memory.settings != settings for vm in self.records):

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster
@@ -12,13 +13,13 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.switches import every_switch, switch_name
 from hvgui.cluster.rules.versions import protects_networks
 from hvgui.gui.model.labels.network import connection_text
+from hvgui.gui.settings.page import why_unchecked
 from hvgui.gui.settings.setting import Setting
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.forms.fields import check_box, choice, number
-from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.problems import capitalized
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.adapters import (
     HIGHEST_VLAN,
@@ -29,29 +30,25 @@ from hvgui.requests.network.adapters import (
 )
 
 
-def _refusal(cluster: Cluster, request: Request) -> str:
-    """Return why the cluster would refuse a request. Empty: it wouldn't."""
-    refusals = blockers(request.check(cluster))
-    return str(refusals[0]) if refusals else ""
-
-
 class AdapterSettings:
     """The settings of one adapter. It is identified by its MAC address, because its position may change."""
 
     def __init__(self, page: AdaptersPage, adapter: NetworkAdapter, place: int) -> None:
-        self.mac, cluster = adapter.mac, page.cluster
+        self.mac = adapter.mac
+        self._built_from = adapter
+        cluster = page.cluster
         name = adapter.name if len(page.first.adapters) == 1 else f"{adapter.name} {place + 1}"
         self.title = tr("{name} (legacy)", name=name) if adapter.legacy else name
         self.switch = page.setting(
             choice(f"switch {place}", tr("Virtual &switch"), "", page.switches(), codes=("no-switch",)),
             tr("virtual switch"),
-            lambda vm: switch_name(cluster, self._in(vm) or adapter),
+            lambda vm: switch_name(cluster, self._current(vm)),
             write=lambda value: value or tr("not connected"),
         )
         self.vlan = page.setting(
             number(f"vlan {place}", tr("&VLAN"), 0, (0, HIGHEST_VLAN), codes=("vlan",)),
             tr("VLAN"),
-            lambda vm: (self._in(vm) or adapter).vlan,
+            lambda vm: self._current(vm).vlan,
             note=tr("0 means untagged."),
             write=str,
         )
@@ -61,10 +58,10 @@ class AdapterSettings:
                 f"protected {place}",
                 tr("Protected network"),
                 True,
-                disabled_reason=lambda: _refusal(page.cluster, SetAdapter(vm_id, place, protected=True)),
+                disabled_reason=partial(page.why_refused, SetAdapter(vm_id, place, protected=True)),
             ),
             tr("protected network"),
-            lambda vm: (self._in(vm) or adapter).protected and protects_networks(cluster.profile),
+            lambda vm: self._current(vm).protected and protects_networks(cluster.profile),
             note=tr("The cluster moves the VM to another node if this network is down on its current node."),
         )
         self.static_mac = page.setting(
@@ -72,12 +69,10 @@ class AdapterSettings:
                 f"static mac {place}",
                 tr("Static MAC address"),
                 False,
-                disabled_reason=lambda: _refusal(
-                    page.cluster, SetAdapter(vm_id, place, static_mac=not adapter.static_mac)
-                ),
+                disabled_reason=partial(page.why_refused, SetAdapter(vm_id, place, static_mac=not adapter.static_mac)),
             ),
             tr("static MAC address"),
-            lambda vm: (self._in(vm) or adapter).static_mac,
+            lambda vm: self._current(vm).static_mac,
             note=tr("{mac}. A dynamic address changes when the VM starts on another node.", mac=adapter.mac),
             is_collected=False,
         )
@@ -87,14 +82,15 @@ class AdapterSettings:
                 f"remove adapter {place}",
                 tr("Remove {adapter}", adapter=escape_mnemonic(self.title)),
                 False,
-                disabled_reason=lambda: _refusal(cluster, RemoveAdapter(page.first.id, place)),
+                disabled_reason=partial(page.why_refused, RemoveAdapter(vm_id, place)),
             ),
             tr("adapter removed"),
             lambda _: False,
         )
 
-    def _in(self, vm: VirtualMachine) -> NetworkAdapter | None:
-        return next((adapter for adapter in vm.adapters if adapter.mac == self.mac), None)
+    def _current(self, vm: VirtualMachine) -> NetworkAdapter:
+        """Return the adapter as the VM has it now, or as it was if it has been removed."""
+        return next((adapter for adapter in vm.adapters if adapter.mac == self.mac), self._built_from)
 
     def requests_for(self, vm: VirtualMachine) -> Iterator[Request]:
         """Return the requests for its changes. Raises ValueError if the adapter was removed."""
@@ -115,6 +111,7 @@ class AdapterSettings:
 class AdaptersPage(VmPage):
     """The adapters of one VM. They are removed from last to first, so that positions stay valid."""
 
+    object_name = "vm network adapters"
     topics = (Topic.NODE, Topic.VM_ADAPTERS)
 
     @staticmethod
@@ -123,13 +120,8 @@ class AdaptersPage(VmPage):
         if not vm.adapters:
             return tr("None")
         if len(vm.adapters) == 1:
-            words = connection_text(cluster, vm.adapters[0])
-            return f"{words[:1].upper()}{words[1:]}"
+            return capitalized(connection_text(cluster, vm.adapters[0]))
         return counted(len(vm.adapters), "{count} adapter", "{count} adapters")
-
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm network adapters")
-        self.adapters: tuple[AdapterSettings, ...] = ()
 
     def shape(self) -> object:
         return tuple(adapter.mac for adapter in self.first.adapters), tuple(self.switches())
@@ -148,28 +140,20 @@ class AdaptersPage(VmPage):
         for adapter in self.adapters:
             self.card(adapter.title, *adapter.settings)
             yield
-        rows = (*(adapter.removes for adapter in self.adapters), *self._another())
-        vm, profile = self.first, self.cluster.profile
-        if changes_adapters_while_running(profile, vm):
+        rows = (*(adapter.removes for adapter in self.adapters), *self._new_adapter_settings())
+        if changes_adapters_while_running(self.cluster.profile, self.first):
             self.card(tr("Add and remove"), *rows)
         else:
             self.off(*rows)
 
-    def _another(self) -> tuple[Setting[Any], ...]:
-        def fixed() -> str:
-            refusals = blockers(AddAdapter(self.first.id).check(self.cluster))
-            return str(refusals[0]) if refusals else ""
-
+    def _new_adapter_settings(self) -> tuple[Setting[Any], ...]:
+        why_fixed = partial(self.why_refused, AddAdapter(self.first.id))
         self.adds = self.setting(
-            check_box("add adapter", tr("&Add a network adapter"), False, disabled_reason=fixed),
+            check_box("add adapter", tr("&Add a network adapter"), False, disabled_reason=why_fixed),
             tr("new network adapter"),
             lambda _: False,
         )
-
-        def not_added() -> str:
-            if self.adds.is_changed:
-                return ""
-            return tr("Select the check box above first.")
+        not_added = partial(why_unchecked, self.adds.field)
 
         self.new_switch = self.setting(
             choice("new adapter switch", tr("Virtual s&witch"), "", self.switches(), disabled_reason=not_added),

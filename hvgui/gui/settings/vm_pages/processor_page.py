@@ -11,7 +11,6 @@ from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vm_settings import Scheduling
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.features.vms.processor_labels import hidden_features, processor_ratio
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
@@ -20,18 +19,17 @@ from hvgui.requests.vms.memory_and_processors import SetProcessors
 
 
 class ProcessorPage(VmPage):
-    """Weight, reserve and limit can be changed at any time."""
+    """The virtual processors of VMs. Only weight, reserve and limit can be changed while they run."""
 
+    object_name = "vm processors"
     topics = (Topic.NODE, Topic.VM_PROCESSORS)
 
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe the number of processors."""
-        del cluster
         return counted(vm.vcpus, "{count} virtual processor", "{count} virtual processors")
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm processors")
+    def build(self) -> None:
         limits = self.cluster.profile.limits
         fixed = self.fixed
         most = max(limits.vcpus_of(vm.generation) for vm in self.records)
@@ -62,9 +60,9 @@ class ProcessorPage(VmPage):
             lambda vm: vm.vcpus,
             write=str,
         )
-        words = tr("&Migrate to a physical computer with\na different processor version")
+        caption = tr("&Migrate to a physical computer with\na different processor version")
         self.compatibility = self.setting(
-            check_box("compatibility", words, False, disabled_reason=fixed),
+            check_box("compatibility", caption, False, disabled_reason=fixed),
             tr("processor compatibility"),
             lambda vm: vm.processor_compatibility,
         )
@@ -80,7 +78,7 @@ class ProcessorPage(VmPage):
         )
         self.now(self.weight, self.reserve, self.limit)
         self.off(self.vcpus, self.compatibility, self.minimum)
-        if subject.is_one:
+        if self.subject.is_one:
             self.card(
                 tr("Effect on the guest"),
                 Explanation(self._hidden, name="hidden", role=""),

@@ -8,7 +8,6 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import choice, quantity
@@ -26,6 +25,7 @@ class VmResiliencyPage(VmPage):
     Only changed values are sent, so that a runbook doesn't write the others to the real VM.
     """
 
+    object_name = "vm resiliency"
     topics = (Topic.ROLES,)
 
     @staticmethod
@@ -34,8 +34,7 @@ class VmResiliencyPage(VmPage):
         seconds = vm.resiliency_seconds or cluster.resiliency.default_period_seconds
         return tr("Waits {time} for its node", time=format_seconds(seconds))
 
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm resiliency")
+    def build(self) -> None:
         self.period = self.setting(
             quantity("period", tr("For an isolated &node"), None, DURATION, empty=tr("cluster default")),
             tr("wait for an isolated node"),

@@ -11,7 +11,6 @@ from PySide6.QtWidgets import QListWidgetItem
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.model.tree import name_key
-from hvgui.gui.settings.subject import Subject
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.fields import Field, text
@@ -25,16 +24,14 @@ _ROWS = 9
 
 
 class TagsPage(VmPage):
-    """A tag that only some of the VMs have stays as it is, unless the user selects or clears it."""
+    """The tags of VMs. One that only some of them have stays as it is, unless the user selects or clears it."""
+
+    object_name = "vm tags"
 
     @staticmethod
-    def summary(cluster: Cluster, vm: VirtualMachine) -> str:
+    def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """List the tags."""
-        del cluster
         return ", ".join(vm.tags) or tr("None")
-
-    def __init__(self, subject: Subject) -> None:
-        super().__init__(subject, "vm tags")
 
     def shape(self) -> list[tuple[str, ...]]:
         return [vm.tags for vm in self.records]
@@ -43,7 +40,7 @@ class TagsPage(VmPage):
         counts = Counter(tag for vm in self.records for tag in set(vm.tags))
         known = {tag for vm in self.cluster.vms.values() for tag in vm.tags}
         self._before = {tag: self._state_of(counts[tag]) for tag in sorted(known, key=name_key)}
-        self.ticks = _tag_ticks(self._before)
+        self.ticks = _tag_check_list(self._before)
         self.new = text("new tags", tr("&New tags"), "", example=tr("Separate tags with commas"), codes=("tag", "tags"))
         self.explain(tr("Use tags to find virtual machines: enter tag:sql in the filter, for example."))
         if known:
@@ -73,7 +70,7 @@ class TagsPage(VmPage):
                 yield request
 
 
-def _tag_ticks(before: dict[str, Qt.CheckState]) -> Field[dict[str, Qt.CheckState]]:
+def _tag_check_list(before: dict[str, Qt.CheckState]) -> Field[dict[str, Qt.CheckState]]:
     """List all tags in the cluster, those of the selected VMs first."""
     control = text_listing("", "")
     control.setUniformItemSizes(True)

@@ -21,12 +21,13 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, spring, vbox
 from hvgui.requests.vms.lifecycle import ShutDownVm
 
-_ASIDE, _GAP = 232, 12
+_ASIDE_WIDTH = 232
+_GAP = 12
 _STOPPED = (VmState.OFF, VmState.CRITICAL)
 
 
 class VmPage(SettingsPage[VirtualMachine]):
-    """Subclasses add their cards with `now`, `off` and `card`."""
+    """A page of the Settings of VMs, whose cards say whether their values can be changed while the VMs run."""
 
     def now(self, *rows: Row) -> None:
         """Add values that can be changed at any time."""
@@ -41,8 +42,8 @@ class VmPage(SettingsPage[VirtualMachine]):
         vm = next((vm for vm in self.records if vm.state not in _STOPPED), None)
         if vm is None:
             return ""
-        words = "This can't be changed while {vm} is {state}. Shut it down first."
-        return tr(words, vm=vm.name, state=label(vm.state))
+        template = "This can't be changed while {vm} is {state}. Shut it down first."
+        return tr(template, vm=vm.name, state=label(vm.state))
 
     def refresh(self) -> None:
         super().refresh()
@@ -61,7 +62,7 @@ class Locked(QFrame):
         super().__init__()
         self._page = page
         self.setProperty("role", "aside")
-        self.setFixedWidth(_ASIDE)
+        self.setFixedWidth(_ASIDE_WIDTH)
         self.reason = WrappedLabel(name="fixed because")
         self.price = WrappedLabel(role="muted", name="price of shutting down")
         self.button = push_button(tr("Shut down and change"), "shut down and change", self._shut_down)
@@ -69,8 +70,8 @@ class Locked(QFrame):
         sign = Label()
         sign.setPixmap(pixmap("lock", "muted", 16))
         sign.setAlignment(Qt.AlignmentFlag.AlignTop)
-        words = vbox(self.reason, self.button, self.price, spring(), margins=0, spacing=8)
-        self.setLayout(hbox(sign, (words, 1), margins=(_GAP, 0, 0, 0), spacing=8))
+        column = vbox(self.reason, self.button, self.price, spring(), margins=0, spacing=8)
+        self.setLayout(hbox(sign, (column, 1), margins=(_GAP, 0, 0, 0), spacing=8))
 
     def refresh(self) -> None:
         """Update the reason, and hide the card once all VMs are off."""
@@ -88,8 +89,7 @@ class Locked(QFrame):
         self.price.setText(refusal or self._price(running))
 
     def _running_vms(self) -> list[VirtualMachine]:
-        holding = {state for state in VmState if state.holds_memory}
-        return [vm for vm in self._page.records if vm.state in holding]
+        return [vm for vm in self._page.records if vm.state.holds_memory]
 
     def _why_none_shuts_down(self, vms: Sequence[VirtualMachine]) -> str:
         """Of thousands of VMs, only the first few are checked. The others say why when they are asked."""
@@ -124,7 +124,7 @@ class CommandButtons(QWidget):
         super().__init__()
         self._subject = subject
         self._buttons = {
-            command: push_button(tr(command.title), command.id, partial(self._give, command)) for command in commands
+            command: push_button(tr(command.title), command.id, partial(self._run, command)) for command in commands
         }
         self.setLayout(hbox(*self._buttons.values(), spring(), margins=0, spacing=8))
 
@@ -136,7 +136,7 @@ class CommandButtons(QWidget):
             button.setEnabled(availability.enabled)
             button.setToolTip(availability.reason or tr(command.explanation))
 
-    def _give(self, command: Command) -> None:
+    def _run(self, command: Command) -> None:
         context = self._subject.context.about(self._subject.refs)
         offered = command.as_offered(context)
         if offered.run is not None:

@@ -23,6 +23,7 @@ from PySide6.QtWidgets import (
     QWidget,
 )
 
+from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel
 
 T = TypeVar("T", bound=Hashable | None)
@@ -52,6 +53,11 @@ def choices_of(titles: Mapping[T, str] | Iterable[Choice[T]]) -> tuple[Choice[T]
     if isinstance(titles, Mapping):
         return tuple(Choice(value, title) for value, title in titles.items())
     return tuple(titles)
+
+
+def described_choices(texts: Mapping[T, tuple[str, str]]) -> list[Choice[T]]:
+    """Return the choices for a table of titles and explanations, which it translates."""
+    return [Choice(value, tr(title), tr(explanation)) for value, (title, explanation) in texts.items()]
 
 
 class ChoiceBox(QComboBox, Generic[T]):

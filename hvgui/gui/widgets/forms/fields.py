@@ -318,13 +318,13 @@ def options(
     name: str,
     caption: str,
     value: T,
-    choices: Iterable[Choice[T]],
+    choices: Mapping[T, str] | Iterable[Choice[T]],
     *,
     beside: bool = False,
     **details: Unpack[FieldOptions],
 ) -> Field[T]:
     """Create option buttons with explanations, which are below them if they are long, unless `beside`."""
-    buttons = ChoiceButtons(name, tuple(choices), value, beside=beside)
+    buttons = ChoiceButtons(name, choices_of(choices), value, beside=beside)
     return Field(name, caption, buttons, (lambda: buttons.chosen, buttons.choose), (buttons.toggled,), **details)
 
 
