@@ -125,7 +125,7 @@ def main() -> int:
         acts = (
             _once("filter", app, lambda: tab.show_filter("17")),
             _once("filter emptied", app, lambda: tab.show_filter("")),
-            _once("color by volume", app, lambda: tab.colours.chosen.emit(TileColoring.VOLUME)),
+            _once("color by volume", app, lambda: tab.color_chooser.chosen.emit(TileColoring.VOLUME)),
             _once("a drag begins", app, lambda: cards.drops.begin((first,), [*map(node_ref, cards.placed.cards)])),
             _once("another size", app, lambda: cards.resize(cards.width() - 40, cards.height())),
         )

@@ -28,7 +28,6 @@ from hvgui.gui.style.painting import Color, smooth_painter
 from hvgui.gui.style.theme import colors
 
 _TO_THE_END = 1_000_000
-_SCROLL_MARGIN = 8
 _KEYS = {
     Qt.Key.Key_Left: (-1, 0),
     Qt.Key.Key_Right: (1, 0),
@@ -176,7 +175,7 @@ class PaintedChart(QWidget):
         description = "" if self.current is None else self.text_of(self.current).replace("\n", ". ")
         self.setAccessibleDescription(description or self.summary())
 
-    def reveal(self, place: QRectF) -> None:
+    def reveal(self, place: QRectF, margin: int = 8) -> None:
         """Scroll to a rectangle if the chart is in a scroll area."""
         area = self.parentWidget()
         while area is not None and not isinstance(area, QScrollArea):
@@ -185,7 +184,7 @@ class PaintedChart(QWidget):
         if area is not None and content is not None:
             for corner in (place.bottomRight(), place.topLeft()):
                 point = self.mapTo(content, corner.toPoint())
-                area.ensureVisible(point.x(), point.y(), _SCROLL_MARGIN, _SCROLL_MARGIN)
+                area.ensureVisible(point.x(), point.y(), margin, margin)
 
     # Qt functions
 

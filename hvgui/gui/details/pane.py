@@ -66,7 +66,7 @@ if TYPE_CHECKING:
     from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
     from hvgui.gui.features.network.map_tab import NetworkMapTab
     from hvgui.gui.features.overview.tab import OverviewTab
-    from hvgui.gui.features.overview.top_line import ClusterVerdict
+    from hvgui.gui.features.overview.verdicts import ClusterVerdict
     from hvgui.gui.features.storage.pool.tab import PoolTab
     from hvgui.gui.features.storage.volume.tab import VolumeTab
     from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
@@ -120,8 +120,8 @@ class DetailsPane(QWidget):
         self.tables: dict[str, TableView] = {}
         self.overview = OverviewTab(cluster_view, tab_parent)
         self.overview.hide()
-        self.tabs.setCornerWidget(self.overview.colours)
-        self.overview.colours.hide()
+        self.tabs.setCornerWidget(self.overview.color_chooser)
+        self.overview.color_chooser.hide()
         self.health = HealthTab(context, cluster_view, self.tabs.tabBar(), tab_parent)
         self.health.hide()
         self._forward_selection(self.health)

@@ -48,7 +48,7 @@ class Quantity(enum.Enum):
     """A small share with one decimal."""
     COUNT = "count"
 
-    def format(self, value: float) -> str:
+    def text_of(self, value: float) -> str:
         """Format a value: `340 MB`, `117 MB/s`, `42 %`, `1.8 s`."""
         match self:
             case Quantity.BYTES:
@@ -131,7 +131,7 @@ class Clock(enum.Enum):
     LAB = "lab"
     SINCE = "since"
 
-    def format(self, moment_seconds: float) -> str:
+    def text_of(self, moment_seconds: float) -> str:
         """Format a moment."""
         if self is Clock.SINCE:
             return format_seconds(moment_seconds)

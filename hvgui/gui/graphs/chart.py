@@ -163,7 +163,7 @@ class Chart(QWidget):
 
     def _show_figures(self) -> None:
         moment = self._read_at
-        clock = "" if moment is None else self.style_of_chart.clock.format(moment)
+        clock = "" if moment is None else self.style_of_chart.clock.text_of(moment)
         if self._drawing is not None:
             self.legend.show_figures(self._figures(self._drawing, moment), clock)
         self.setAccessibleDescription(self._description(clock))
@@ -187,7 +187,7 @@ class Chart(QWidget):
         value = value_at(line, at, stepped=self.style_of_chart.lines[number].stepped)
         if value is None or np.isnan(value):
             return "–"
-        return self.style_of_chart.quantity.format(value)
+        return self.style_of_chart.quantity.text_of(value)
 
     def _is_in_gap(self, line: Line, moment: float | None) -> bool:
         """Return whether a line has no value at a moment, or none that is recent."""

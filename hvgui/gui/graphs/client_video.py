@@ -10,9 +10,8 @@ from PySide6.QtCore import QPointF, QRectF, QSizeF, Qt
 from PySide6.QtGui import QColor, QLinearGradient, QPainter, QPainterPath
 
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.history import history_of
-from hvgui.gui.style.translate import counted, tr
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -46,14 +45,6 @@ class PlayedVideo:
     def is_stalled(self) -> bool:
         """Whether the buffer is empty."""
         return self.buffer_seconds <= 0.0
-
-    @property
-    def summary(self) -> str:
-        """Describe the interruptions that a viewer would have noticed."""
-        if not self.stalls:
-            return tr("No interruption")
-        stalls = counted(self.stalls, "{count} interruption", "{count} interruptions")
-        return tr("{stalls}, {length} in total", stalls=stalls, length=format_seconds(self.stall_seconds))
 
 
 def played_video(bridge: Bridge, vm: VmId) -> PlayedVideo | None:

@@ -188,7 +188,7 @@ class LiveChart(Chart):
             has_entry = bool(len(ahead[0])) and bool(curve.forecast_name or (curve.name and not len(curve.measured[0])))
             text = ""
             if moment is not None and (expected := value_at(ahead, moment, stepped=curve.stepped)) is not None:
-                text = self.style_of_chart.quantity.format(expected)
+                text = self.style_of_chart.quantity.text_of(expected)
             figure = self._figure_of(number, curve.measured, moment)
             measured.append(text if text and figure and not has_entry else figure)
             forecast.append(text if has_entry else None)

@@ -186,9 +186,12 @@ class RecentMetrics(dict[StoredMetrics, MetricHistory]):
 
     def forget_after(self, time_ns: int) -> None:
         """Discard everything after a moment, because history diverges there."""
-        for history in (*self.values(), self.owners, self.streams):
-            history.forget_after(in_seconds(time_ns))
-        while self.disks and self.disks[-1][0] > in_seconds(time_ns):
+        seconds = in_seconds(time_ns)
+        for history in self.values():
+            history.forget_after(seconds)
+        self.owners.forget_after(seconds)
+        self.streams.forget_after(seconds)
+        while self.disks and self.disks[-1][0] > seconds:
             self.disks.pop()
         self.reached_ns = min(self.reached_ns, time_ns)
 

@@ -103,7 +103,7 @@ class NodePanel(MetricsPanel):
         times, cpu, memory, sent, received = self.history.node_series(self.node, start)
         self.explain_if_empty(times)
         overhead_times, overhead, _shadow = self.history.overhead_series(self.node, start)
-        overhead_text = Quantity.OVERHEAD.format(overhead[-1]) if len(overhead) else None
+        overhead_text = Quantity.OVERHEAD.text_of(overhead[-1]) if len(overhead) else None
         self.cpu.draw(Drawing(((times, cpu), (overhead_times, overhead)), start, end, figures={1: overhead_text}))
         # A node that is down uses no memory, and has none available either.
         free = np.where(memory <= 0.0, 0.0, np.maximum(0.0, record.memory_bytes - memory))

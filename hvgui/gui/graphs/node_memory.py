@@ -81,7 +81,7 @@ class HostMemoryPanel(MetricsPanel):
         self.stack.show_stack(stack_of(cluster, self.history, self.node, (start, end)))
         self._show_values()
         seen, overhead, shadow = self.history.overhead_series(self.node, start)
-        now = Quantity.OVERHEAD.format(float(overhead[-1])) if len(overhead) else tr("unknown")
+        now = Quantity.OVERHEAD.text_of(float(overhead[-1])) if len(overhead) else tr("unknown")
         description = tr("address translation and emulation take {share}", share=now)
         self.overhead.draw(Drawing(((seen, overhead),), start, end, description=description))
         self.shadow.setVisible(bool(len(shadow)) and float(shadow.max()) > 0.0)

@@ -6,7 +6,7 @@ import math
 from dataclasses import dataclass, replace
 
 from PySide6.QtCore import QPointF, QRectF, QSize, Qt
-from PySide6.QtGui import QColor, QFont, QFontMetricsF, QPainter, QPainterPath, QPen, QRegion
+from PySide6.QtGui import QFont, QFontMetricsF, QPainter, QPainterPath, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.values.units import GIB, MIB, PAGE_BYTES, format_bytes, format_seconds
@@ -215,7 +215,7 @@ class PassChart(PaintedChart):
         return row.adjusted(0, 0, end - _SAMPLE_WIDTH - 3 * _GAP - row.right(), 0)
 
     def _scale(self, area: QRectF) -> _LogScale:
-        sizes = []
+        sizes: list[float] = []
         for bar in self.bars:
             sizes += filter(None, (bar.to_send_bytes, bar.threshold_bytes, bar.forecast_bytes))
         sizes = sizes or [MIB]
@@ -231,11 +231,11 @@ class PassChart(PaintedChart):
     def _paint_grid(self, painter: QPainter, area: QRectF, scale: _LogScale) -> None:
         scheme = colors()
         has_room = area.height() >= self.fontMetrics().height() * math.log10(scale.high / scale.low)
-        painter.fillRect(QRectF(area.left(), round(area.bottom()), area.width(), 1), QColor(scheme.border))
-        painter.setPen(QColor(scheme.muted))
+        painter.fillRect(QRectF(area.left(), round(area.bottom()), area.width(), 1), scheme.border)
+        painter.setPen(scheme.muted)
         for line in scale.lines[:: 1 if has_room else 2]:
             top = round(scale.y_of(line))
-            painter.fillRect(QRectF(area.left(), top, area.width(), 1), QColor(scheme.border))
+            painter.fillRect(QRectF(area.left(), top, area.width(), 1), scheme.border)
             painter.drawText(QRectF(0, top - 20, area.left() - _GAP, 40), _RIGHT, format_bytes(line))
 
     def _paint_threshold(self, painter: QPainter, area: QRectF, scale: _LogScale) -> None:
@@ -286,10 +286,10 @@ class PassChart(PaintedChart):
             size = format_bytes(bar.to_send_bytes or bar.forecast_bytes)
         self._write(painter, QRectF(slot.left(), top - line - 2, slot.width(), line), size)
         painter.setFont(self.font())
-        painter.setPen(QColor(colors().text))
+        painter.setPen(colors().text)
         below = QRectF(slot.left(), slot.bottom() + _GAP / 2, slot.width(), line)
         self._write(painter, below, bar.title)
-        painter.setPen(QColor(colors().muted))
+        painter.setPen(colors().muted)
         if bar.below:
             self._write(painter, below.translated(0, line), bar.below)
 
@@ -321,7 +321,7 @@ class PassChart(PaintedChart):
         ground_width = metrics.horizontalAdvance(text) + _GAP if text else 0
         ground = QRectF(0, 0, ground_width, area.height() - 2)
         ground.moveCenter(area.center())
-        painter.fillRect(ground, QColor(colors().base))
+        painter.fillRect(ground, colors().base)
         painter.setFont(smaller)
         painter.drawText(area, _CENTER, text)
         painter.setFont(font)

@@ -66,7 +66,7 @@ _MENU_TITLES = (
 _COMMAND_MODULES = (
     "hvgui.gui.commands.command",
     "hvgui.requests.migration.live_migration",
-    "hvgui.gui.features.failover.quorum.commands",
+    "hvgui.gui.features.failover.commands",
     "hvgui.gui.features.nodes.commands",
     "hvgui.gui.features.storage.commands",
     "hvgui.gui.features.vms.commands",

@@ -24,6 +24,13 @@ def draw_as_text(label: QLabel) -> None:
         label.setTextFormat(Qt.TextFormat.PlainText)
 
 
+def shortened(text: str, max_length: int) -> str:
+    """Return a text with at most so many characters, ending in an ellipsis if some are left out."""
+    if len(text) <= max_length:
+        return text
+    return f"{text[: max_length - 1].rstrip()}…"
+
+
 def escape_mnemonic(name: str) -> str:
     """Escape a name for a menu entry, button, tab or title, where `R&D` would lose its `&`."""
     return name.replace("&", "&&")

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import TypeVar
 
 from PySide6.QtCore import QEvent, QSize, Qt
-from PySide6.QtGui import QFontDatabase, QFontMetrics, QKeyEvent, QResizeEvent
+from PySide6.QtGui import QAction, QFontDatabase, QFontMetrics, QKeyEvent, QResizeEvent
 from PySide6.QtWidgets import (
     QBoxLayout,
     QFrame,
@@ -149,7 +149,7 @@ def link_button(text: str, name: str, run: Callable[[], object]) -> QPushButton:
     return button
 
 
-def enable_unless(widget: QWidget, reason: str, tip: str = "") -> None:
+def enable_unless(widget: QWidget | QAction, reason: str, tip: str = "") -> None:
     """Disable a widget with the reason as its tooltip. Without a reason, enable it and show `tip`."""
     widget.setEnabled(not reason)
     widget.setToolTip(reason or tip)

@@ -320,12 +320,12 @@ def test_branch_from_the_past_is_listed_compared_left_and_deleted(story: Story) 
     branches = story.window.findChild(BranchesDialog)
     assert branches is not None
     main, what_if = story.branch("main"), story.branch("What if")
-    branches.choose(main, what_if)
+    _choose(branches, main, what_if)
     branches.compare_button.click()
     story.until(lambda: branches.comparison.table.topLevelItemCount() > 0)
     rows = [branches.comparison.table.topLevelItem(row) for row in range(branches.comparison.table.topLevelItemCount())]
     words = {tuple(row.text(column) for column in range(4)) for row in rows if row is not None}
-    assert f": {len(rows)} differences." in branches.comparison.words.text()
+    assert f": {len(rows)} differences." in branches.comparison.heading.text()
     assert [line.split(": ")[0] for line in branches.comparison._sentences[-2:]] == [
         branches.comparison.table.headerItem().text(column) for column in (2, 3)
     ], "whether a node can fail in each"
@@ -333,7 +333,7 @@ def test_branch_from_the_past_is_listed_compared_left_and_deleted(story: Story) 
     assert (name, "state", "paused", "running") in words
     assert any(row[0] == f"Pause {name}" and row[2].startswith("run at") and row[3] == "–" for row in words)
 
-    branches.choose(what_if)
+    _choose(branches, what_if)
     assert not branches.delete_button.isEnabled()
     assert "is the current branch" in branches.delete_button.toolTip()
     branches.rename_button.click()
@@ -342,12 +342,12 @@ def test_branch_from_the_past_is_listed_compared_left_and_deleted(story: Story) 
     naming.name.control.setText("Second thoughts")
     naming.accept()
     story.until(lambda: any(one.name == "Second thoughts" for one in story.timeline.branches))
-    branches.choose(main)
-    branches.live_button.click()
+    _choose(branches, main)
+    branches.switch_button.click()
     story.until(lambda: story.timeline.branch_name == "main")
     assert story.vm(first).state is VmState.PAUSED
     assert story.vm(second).state is VmState.RUNNING
-    branches.choose(what_if)
+    _choose(branches, what_if)
     story.until(branches.delete_button.isEnabled)
     branches.delete_button.click()
     asking = branches.findChild(QuestionDialog, "delete branch dialog")
@@ -446,9 +446,9 @@ def test_damaged_lab_offers_recovery(story: Story, tmp_path: Path) -> None:
     dialog = story.window.findChild(RecoverDialog)
     assert dialog is not None
     assert "damaged.hvlab is damaged" in dialog.findChild(QLabel, "damage").text()
-    dialog.recover_button.click()
-    story.until(lambda: "were recovered to" in dialog.words)
-    assert "At least 1 command" in dialog.words
+    dialog.buttons.main.click()
+    story.until(lambda: "were recovered to" in dialog.answer.text)
+    assert "At least 1 command" in dialog.answer.text
     assert damaged.read_bytes() == before
     dialog.open_button.click()
     recovered = tmp_path / "damaged recovered.hvlab"
@@ -633,3 +633,8 @@ def test_timeline_menu_goes_to_one_of_many_commands_at_the_same_time(story: Stor
     trigger(last.actions()[2])
     menu.close()
     story.until(lambda: not story.is_present() and story.vm(vm).state is VmState.PAUSED)
+
+
+def _choose(branches, *ids: int) -> None:
+    for item in branches.tree.findItems("", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive):
+        item.setSelected(item.data(0, Qt.ItemDataRole.UserRole) in ids)

@@ -42,7 +42,7 @@ def test_a_link_is_cut_and_restored_on_the_map(qtbot: QtBot, furnished: Furnish)
     app = furnished(small_record())
     view = _map(app)
     line = view.places.lines[(NodeId(1), MIGRATION)]
-    _click(qtbot, view, QPointF(line.start.x() + 3, (line.start.y() + line.end.y()) / 2))
+    _click(qtbot, view, QPointF(line.x1() + 3, (line.y1() + line.y2()) / 2))
     assert view.current == link_ref(1, MIGRATION)
     assert app.window.context.refs == (link_ref(1, MIGRATION),)
     actions = app.window.registry.actions
@@ -100,7 +100,7 @@ def test_every_link_can_be_pointed_at(qtbot: QtBot, furnished: Furnish, nodes: i
     app = furnished(lab_record(replace(small_vm()), nodes=nodes))
     view = _map(app)
     for key, line in view.places.lines.items():
-        middle = QPointF(line.start.x(), line.end.y() - 4)
+        middle = QPointF(line.x1(), line.y2() - 4)
         assert view.item_at(middle) == link_ref(*key)
     for node, box in view.places.nodes.items():
         assert view.item_at(box.center()) == node_ref(node)

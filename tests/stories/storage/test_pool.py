@@ -23,7 +23,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import verdict
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
-from hvgui.gui.features.overview.top_line import assess
+from hvgui.gui.features.overview.verdicts import assess
 from hvgui.gui.features.storage.pool.tab import PoolTab, capacity_parts, outlook_rows, room_text
 from hvgui.gui.model.labels.pool_states import node_drives_text
 from hvgui.gui.model.objects import Kind, Ref, drive_ref, node_ref

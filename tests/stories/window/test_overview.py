@@ -21,7 +21,7 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.overview.large_graph import TotalPanel
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.overview.tab import OverviewTab
-from hvgui.gui.features.overview.top_line import assess
+from hvgui.gui.features.overview.verdicts import assess
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application

@@ -31,7 +31,7 @@ _POLL_SECONDS = 0.1
 
 
 class HealthReportPage(FilePage):
-    """The report describes the moment at which it is saved."""
+    """The page that saves the Health report, which describes the moment at which it is saved."""
 
     def __init__(self, bridge: Bridge) -> None:
         self._session = bridge.session

@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from concurrent.futures import Future
 
-from PySide6.QtCore import QTimer
-from PySide6.QtWidgets import QLabel, QProgressBar, QWidget
+from PySide6.QtWidgets import QLabel, QWidget
 
 from hvgui.cluster.records.failover import ResiliencySettings
 from hvgui.cluster.releases.profiles import TEST_LAB
@@ -16,10 +15,13 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.live_query import LiveQuery, no_answer
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
+    Explanation,
     WrappedLabel,
+    progress_bar,
     spring,
     vbox,
     with_name,
@@ -30,10 +32,28 @@ from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 _POLL_MS = 200
 
 _BARS = BarStyle(34, 16, label_width=110, min_width=480, min_height=7 * 34)
+_WHY_RELEASES_DIFFER = {
+    Mishap.NODE_FAILS: (
+        "From 2016 on, a node that stops responding is isolated for four minutes by default, before its virtual "
+        "machines start on other nodes."
+    ),
+    Mishap.NODE_CUT_OFF: (
+        "From 2016 on, virtual machines are paused while their node is isolated, and continue when it is back. "
+        "In earlier releases, they are restarted on other nodes."
+    ),
+    Mishap.STORAGE_FAILS: (
+        "From 2016 on, virtual machines wait up to 30 minutes for their disks by default. "
+        "In earlier releases, they fail after a minute and are restarted."
+    ),
+    Mishap.NODE_DRAINED: (
+        "From 2012 R2 on, a drain moves low-priority virtual machines by quick migration by default. "
+        "Others are live migrated."
+    ),
+}
 
 
 class ReleaseComparison(AnswerPage):
-    """Simulates again whenever a different scenario is selected."""
+    """Shows how long one failure interrupts VMs on each release. Selecting another failure simulates again."""
 
     def __init__(self, bridge: Bridge, node: NodeId) -> None:
         picture = QWidget()
@@ -46,24 +66,17 @@ class ReleaseComparison(AnswerPage):
         self._own_release = "2008 R2" if profile.name == TEST_LAB else profile.title
         self.bars = BarChart("release bars", tr("Interruption by release"), _BARS, self)
         self.reason = WrappedLabel("", picture, name="release reason", role="muted")
-        self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
-        self.bar.setRange(0, 0)
-        self.bar.setTextVisible(False)
-        self._poll_timer = QTimer(self)
-        self._poll_timer.setObjectName("release progress")
-        self._poll_timer.setInterval(_POLL_MS)
-        self._poll_timer.timeout.connect(self._poll_progress)
+        self.bar = progress_bar(self)
+        self._poll_timer = timer("release progress", self, self._poll_progress, _POLL_MS, repeats=True)
         self._query = LiveQuery("compare releases", bridge, self, self._ask)
         self._query.answered.connect(self._on_answer)
         self._query.failed.connect(self._on_failure)
         self.choice.currentIndexChanged.connect(self.ask)
-        about = WrappedLabel(
+        about = Explanation(
             tr(
                 "Simulates the same failure with this cluster on each release. The bars show how long virtual machines "
                 "are interrupted. The cluster itself isn't affected."
-            ),
-            self,
-            role="muted",
+            )
         )
         label = QLabel(tr("&What happens"), self)
         label.setBuddy(self.choice)
@@ -103,7 +116,7 @@ class ReleaseComparison(AnswerPage):
         others = ""
         if self._bridge.cluster.resiliency != ResiliencySettings():
             others = tr("This cluster has custom compute resiliency settings.")
-        self.answer.show_sentence(_reason(self.choice.chosen), Rating.IN_PROGRESS)
+        self.answer.show_sentence(tr(_WHY_RELEASES_DIFFER[self.choice.chosen]), Rating.IN_PROGRESS)
         self.reason.setText(f"{others} {moment}".strip())
 
     def _on_failure(self, why: str) -> None:
@@ -123,29 +136,6 @@ def _choices(node: str) -> tuple[Choice[Mishap], ...]:
         Choice(Mishap.STORAGE_FAILS, tr("The storage fails for 90 seconds")),
         Choice(Mishap.NODE_DRAINED, tr("{node} is drained", node=node)),
     )
-
-
-def _reason(mishap: Mishap) -> str:
-    """Return why the releases differ."""
-    reasons = {
-        Mishap.NODE_FAILS: tr(
-            "From 2016 on, a node that stops responding is isolated for four minutes by default, before its virtual "
-            "machines start on other nodes."
-        ),
-        Mishap.NODE_CUT_OFF: tr(
-            "From 2016 on, virtual machines are paused while their node is isolated, and continue when it is back. "
-            "In earlier releases, they are restarted on other nodes."
-        ),
-        Mishap.STORAGE_FAILS: tr(
-            "From 2016 on, virtual machines wait up to 30 minutes for their disks by default. "
-            "In earlier releases, they fail after a minute and are restarted."
-        ),
-        Mishap.NODE_DRAINED: tr(
-            "From 2012 R2 on, a drain moves low-priority virtual machines by quick migration by default. "
-            "Others are live migrated."
-        ),
-    }
-    return reasons[mishap]
 
 
 def release_bars(results: tuple[ReleaseCourse, ...], own_release: str) -> list[ChartBar]:
@@ -171,11 +161,9 @@ def interruptions_text(interruptions: Interruptions) -> str:
     longest = format_seconds(interruptions.longest_seconds)
     down = len(interruptions.still_down)
     if count == 1:
-        if down:
-            return tr("{longest}, one VM, which stays offline", longest=longest)
-        return tr("{longest}, one VM", longest=longest)
-    if not down:
-        return tr("{longest}, {count} VMs", longest=longest, count=count)
-    if down == 1:
-        return tr("{longest}, {count} VMs, 1 stays offline", longest=longest, count=count)
-    return tr("{longest}, {count} VMs, {down} stay offline", longest=longest, count=count, down=down)
+        template = "{longest}, one VM, which stays offline" if down else "{longest}, one VM"
+    elif down == 1:
+        template = "{longest}, {count} VMs, 1 stays offline"
+    else:
+        template = "{longest}, {count} VMs, {down} stay offline" if down else "{longest}, {count} VMs"
+    return tr(template, longest=longest, count=count, down=down)

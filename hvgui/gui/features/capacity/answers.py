@@ -6,10 +6,11 @@ from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any
 
 from msgspec.structs import replace
-from PySide6.QtCore import QObject, QTimer, Signal
+from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.results.capacity import CapacityQuestion, CapacityReport, NewVmSize
 from hvgui.gui.model.live_query import LiveQuery
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.translate import tr
 from hvgui.requests.capacity_options import CapacityOption, NewVmsOption, NodesOption, OptionWish
 
@@ -52,9 +53,7 @@ class CapacityAnswers(QObject):
         for query in (self._report_query, self._options_query):
             query.began.connect(self.changed)
             query.failed.connect(self._show_failure)
-        self._slow_timer = QTimer(self, singleShot=True)
-        self._slow_timer.setObjectName("look for changes of capacity")
-        self._slow_timer.timeout.connect(self._look_at_hardware)
+        self._slow_timer = timer("look for changes of capacity", self, self._look_at_hardware)
         cluster_view.refreshed.connect(self._look_at_hardware_later)
 
     @property

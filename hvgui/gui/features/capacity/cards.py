@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QSize, Qt, Signal
-from PySide6.QtGui import QColor, QPainter, QPaintEvent
+from PySide6.QtGui import QPaintEvent
 from PySide6.QtWidgets import QAbstractButton, QComboBox, QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -12,6 +12,7 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.gui.cards.card_style import box
 from hvgui.gui.cards.panels import RADIUS, Panel, ShareBar, paint_panel
 from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.painting import smooth_painter
 from hvgui.gui.style.theme import colors, set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, spring, vbox, with_name
@@ -58,12 +59,10 @@ class ResourceCard(QAbstractButton):
 
     def paintEvent(self, event: QPaintEvent) -> None:
         paint_panel(self, is_marked=self.isChecked() or self.underMouse())
-        painter = QPainter(self)
-        accent = QColor(colors().accent)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        for inset in range(1, 1 + self.isChecked() + self.hasFocus()):
-            box(painter, self.rect().toRectF().adjusted(inset, inset, -inset, -inset), RADIUS - inset, None, accent)
-        painter.end()
+        with smooth_painter(self) as painter:
+            for inset in range(1, 1 + self.isChecked() + self.hasFocus()):
+                frame = self.rect().toRectF().adjusted(inset, inset, -inset, -inset)
+                box(painter, frame, RADIUS - inset, None, colors().accent)
 
 
 class RoomCard(Panel):

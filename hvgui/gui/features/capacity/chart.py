@@ -8,7 +8,7 @@ from datetime import date, timedelta
 from itertools import groupby
 
 from PySide6.QtCore import QPointF, QRectF, Qt
-from PySide6.QtGui import QColor, QPainter, QPen, QPolygonF, QRegion
+from PySide6.QtGui import QColor, QPainter, QPen, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.results.capacity import CapacityResource
@@ -17,15 +17,14 @@ from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.cards.panels import panel_color
 from hvgui.gui.graphs.axes import Quantity, scale_for
 from hvgui.gui.graphs.colors import ColorRole, fill_color, line_color
+from hvgui.gui.style.painting import draw_line, line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 
-_SOLID = Qt.PenStyle.SolidLine
-_DASHED = Qt.PenStyle.DashLine
 _MONTH_STEPS = (1, 2, 3, 6, 12, 24, 60, 120)
 _MAX_TOP_FACTOR = 1.6
 """A steep trend leaves the chart at this multiple of the limit, so that it doesn't flatten everything else."""
-_STEPS = 48
+_FUTURE_POINTS = 48
 _CLOSE_UP_DAYS = 90
 _PIXELS_PER_DAY = 2
 """With fewer, the weekends would blur the line, so it shows the peak of each week."""
@@ -55,18 +54,17 @@ class CapacityChart(PaintedChart):
         self._empty = empty
         self._days = []
         if resource is not None:
-            both = [resource] if option is None else [resource, option]
-            self._days = _days_to_draw(resource, both, months)
-            self._scale(resource, both)
+            resources = [resource] if option is None else [resource, option]
+            self._days = _days_to_draw(resource, resources, months)
+            self._scale(resource, resources)
         if self.current not in self._days:
             self.current = None
-        self.describe()
-        self.update()
+        self.show_change()
 
-    def _scale(self, resource: CapacityResource, both: Sequence[CapacityResource]) -> None:
-        known = [*(value for _, value in resource.history), *(curve.used for curve in both)]
-        known += [curve.limit for curve in both if curve.is_limit_known]
-        expected = [point for curve in both for point in curve.line(self._days[-1])]
+    def _scale(self, resource: CapacityResource, resources: Sequence[CapacityResource]) -> None:
+        known = [*(value for _, value in resource.history), *(curve.used for curve in resources)]
+        known += [curve.limit for curve in resources if curve.is_limit_known]
+        expected = [point for curve in resources for point in curve.line(self._days[-1])]
         greatest = max(*known, min(max((point.high for point in expected), default=0.0), _MAX_TOP_FACTOR * max(known)))
         # Without a line, the use is one point, which only means something in proportion to the limit.
         least = 0.85 * min(*known, *(point.low for point in expected)) if expected else 0.0
@@ -146,11 +144,11 @@ class CapacityChart(PaintedChart):
         write(painter, place, text, color)
         return place
 
-    def paint(self, painter: QPainter, sight: QRegion) -> None:
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         """Paint the chart."""
         resource, plot = self.resource, self._plot
         if resource is None:
-            painter.setPen(QColor(colors().muted))
+            painter.setPen(colors().muted)
             painter.drawText(self.rect(), Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, self._empty)
             return
         self._paint_axes(painter, resource.today)
@@ -169,9 +167,9 @@ class CapacityChart(PaintedChart):
         for value, label in self._ticks:
             y = self._y(value)
             line = metrics.height()
-            painter.fillRect(QRectF(plot.left(), round(y), plot.width(), 1), QColor(scheme.border))
+            painter.fillRect(QRectF(plot.left(), round(y), plot.width(), 1), scheme.border)
             write(painter, QRectF(0, y - line / 2, plot.left() - 6, line), label, scheme.muted, is_right=True)
-        painter.fillRect(QRectF(round(self._x(today)), plot.top(), 1, plot.height()), QColor(scheme.text))
+        painter.fillRect(QRectF(round(self._x(today)), plot.top(), 1, plot.height()), scheme.text)
         taken: list[QRectF] = []
         labels = [(today, tr("now"))]
         labels += [(day, format_month(day)) for day in self._months()]
@@ -204,16 +202,14 @@ class CapacityChart(PaintedChart):
         painter.setPen(Qt.PenStyle.NoPen)
         painter.setBrush(fill_color(ColorRole.MAIN))
         for area in (measured + ground, band):
-            painter.drawPolygon(QPolygonF(area))
-        painter.setPen(_pen(ColorRole.MAIN, _SOLID))
-        painter.drawPolyline(QPolygonF(measured))
+            painter.drawPolygon(area)
+        painter.setPen(_pen(ColorRole.MAIN, is_dashed=False))
+        painter.drawPolyline(measured)
         self._paint_line(painter, resource, ColorRole.MAIN)
 
     def _paint_line(self, painter: QPainter, resource: CapacityResource, role: ColorRole) -> None:
-        painter.setPen(_pen(role, _DASHED))
-        painter.drawPolyline(
-            QPolygonF(self._points((point.day, point.value) for point in resource.line(self._days[-1])))
-        )
+        painter.setPen(_pen(role, is_dashed=True))
+        painter.drawPolyline(self._points((point.day, point.value) for point in resource.line(self._days[-1])))
         _dot(painter, self._points([(resource.today, resource.used)])[0], role, 3.0)
 
     def _paint_limits(self, painter: QPainter, resource: CapacityResource) -> None:
@@ -264,29 +260,28 @@ class CapacityChart(PaintedChart):
         plot = self._plot
         line = self.fontMetrics().height()
         if self.hasFocus() and self.current is not None:
-            painter.fillRect(self.place_of(self.current), QColor(scheme.accent))
+            painter.fillRect(self.place_of(self.current), scheme.accent)
             self._label(painter, plot.left(), 0, self.text_of(self.current), scheme.text)
             return
         growth = tr("Trend") if resource.growth_percent is None else tr("Your assumption")
         left = plot.left()
-        for label, role, style, is_drawn in (
-            (tr("Measured"), ColorRole.MAIN, _SOLID, self._days[0] < resource.today),
-            (growth, ColorRole.MAIN, _DASHED, resource.has_growth),
-            (tr("Selected option"), ColorRole.THIRD, _DASHED, self.option is not None),
+        for label, role, is_dashed, is_drawn in (
+            (tr("Measured"), ColorRole.MAIN, False, self._days[0] < resource.today),
+            (growth, ColorRole.MAIN, True, resource.has_growth),
+            (tr("Selected option"), ColorRole.THIRD, True, self.option is not None),
         ):
             if is_drawn:
-                painter.setPen(_pen(role, style))
-                painter.drawLine(QPointF(left, line / 2), QPointF(left + 18, line / 2))
+                draw_line(painter, _pen(role, is_dashed=is_dashed), left, line / 2, left + 18, line / 2)
                 left = self._label(painter, left + 24, 0, label, scheme.muted).right() + 16
         if not resource.has_growth:
-            painter.setPen(QColor(scheme.muted))
+            painter.setPen(scheme.muted)
             hint = tr("Too little history for a trend. Change Trend to Growth above, and enter your own.")
             ahead = QRectF(QPointF(self._x(resource.today) + 12, plot.center().y()), plot.bottomRight())
             painter.drawText(ahead, Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, hint)
 
 
-def _days_to_draw(resource: CapacityResource, both: Sequence[CapacityResource], months: int) -> list[date]:
-    """Return the days of the history and of the future. `both`: the resource, and the same after an option."""
+def _days_to_draw(resource: CapacityResource, resources: Sequence[CapacityResource], months: int) -> list[date]:
+    """Return the days of the history and of the future. `resources`: the resource, and the same after an option."""
     rise = None
     if resource.trend and resource.growth_percent is None:
         rise = resource.trend.rise
@@ -297,10 +292,12 @@ def _days_to_draw(resource: CapacityResource, both: Sequence[CapacityResource], 
         ahead_days = _CLOSE_UP_DAYS
         behind_days = max(_CLOSE_UP_DAYS, 2 * rise.days)
     # A limit that is reached not much later is still shown.
-    near_limits = [1.1 * curve.runway.days for curve in both if curve.runway.days <= 2.5 * ahead_days]
+    near_limits = [1.1 * curve.runway.days for curve in resources if curve.runway.days <= 2.5 * ahead_days]
     ahead_days = max([ahead_days, *near_limits])
     past = [day for day, _ in resource.history if 0 < (resource.today - day).days <= behind_days]
-    coming = {resource.today + timedelta(round(ahead_days * step / _STEPS)) for step in range(_STEPS + 1)}
+    coming = {
+        resource.today + timedelta(round(ahead_days * step / _FUTURE_POINTS)) for step in range(_FUTURE_POINTS + 1)
+    }
     return sorted({*past, *coming})
 
 
@@ -313,8 +310,8 @@ def _padded(label: QRectF) -> QRectF:
     return label.adjusted(-10, 0, 10, 0)
 
 
-def _pen(role: ColorRole, style: Qt.PenStyle) -> QPen:
-    return QPen(line_color(role), 1.8, style)
+def _pen(role: ColorRole, *, is_dashed: bool) -> QPen:
+    return line_pen(line_color(role), 1.8, is_dashed=is_dashed)
 
 
 def _dot(painter: QPainter, point: QPointF, role: ColorRole, radius: float) -> None:

@@ -20,7 +20,7 @@ _FIRST_PERCENT = 10
 
 
 class ChartPanel(Panel):
-    """Remembers which resource of each card the user has selected."""
+    """The chart with its choices. It remembers which resource of each card the user has selected."""
 
     growth_chosen = Signal(object)
     """Emitted with percent a year, or with None for the trend."""

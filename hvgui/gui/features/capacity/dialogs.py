@@ -16,7 +16,7 @@ from hvgui.cluster.results.capacity import CapacityReport, NewVmSize
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import format_month
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.gui.widgets.forms.fields import Field, choice, number, quantity
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
@@ -115,7 +115,7 @@ def option_page(cluster: Cluster, report: CapacityReport, use: Callable[[OptionW
     kinds["model"] = "Replace all nodes with another model"
     if not cluster.pool.exists:
         del kinds["drives"]
-    kind = choice("kind", tr("&Option"), "vms", {key: tr(title) for key, title in kinds.items()})
+    kind = choice("kind", tr("&Option"), "vms", translated(kinds))
 
     def only(*wanted: str) -> Callable[[], bool]:
         return lambda: kind.value in wanted

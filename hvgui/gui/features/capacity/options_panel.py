@@ -2,17 +2,29 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import QSize, Qt, QTimer, Signal
-from PySide6.QtGui import QColor, QFont, QResizeEvent
+from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtGui import QColor, QResizeEvent
 from PySide6.QtWidgets import QComboBox, QHeaderView, QPushButton, QTreeWidget, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.results.capacity import LimitedBy, VmRoom
 from hvgui.gui.cards.panels import Panel, ShareBar
 from hvgui.gui.features.capacity.answers import CapacityAnswers
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.painting import semibold
 from hvgui.gui.style.theme import colors, set_role
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, push_button, spring, vbox, with_name
+from hvgui.gui.widgets.controls import (
+    Label,
+    WrappedLabel,
+    enable_unless,
+    hbox,
+    link_button,
+    push_button,
+    spring,
+    vbox,
+    with_name,
+)
 from hvgui.lab.capacity.report import months_text
 from hvgui.requests.capacity_options import OPTION_HEADINGS, CapacityOption, OptionWish
 
@@ -66,9 +78,7 @@ class OptionsPanel(Panel):
         foot = hbox((self.note, 1), self.remove, margins=(11, 1, 11, 2))
         foot.addStrut(self.cancel.sizeHint().height())
         self.setLayout(vbox(head, self.table, foot, margins=1, spacing=0))
-        self._progress_timer = QTimer(self, singleShot=True, interval=_PROGRESS_MS)
-        self._progress_timer.setObjectName("show progress of options")
-        self._progress_timer.timeout.connect(self._show_progress)
+        self._progress_timer = timer("show progress of options", self, self._show_progress, _PROGRESS_MS)
 
     def _make_table(self) -> QTreeWidget:
         table = with_name(QTreeWidget(self), "capacity options", tr("Options"))
@@ -146,10 +156,8 @@ class OptionsPanel(Panel):
 
     def _row(self, option: CapacityOption, height: int) -> QTreeWidgetItem:
         item = QTreeWidgetItem(list(option.cells))
-        bold = QFont(self.table.font())
-        bold.setWeight(QFont.Weight.DemiBold)
         item.setSizeHint(0, QSize(0, height))
-        item.setFont(1, bold)
+        item.setFont(1, semibold(self.table.font()))
         if option.room is not None and option.room.is_known and not option.refused:
             item.setText(_ROOM_COLUMN, _room_text(option.room))
             item.setToolTip(_ROOM_COLUMN, "\n".join((*option.room.obstacles, option.room.why)))
@@ -211,6 +219,5 @@ def _why_not_tried(option: CapacityOption) -> str:
 
 
 def _offer(button: QPushButton, why_not: str, explanation: str) -> None:
-    button.setEnabled(not why_not)
-    button.setToolTip(why_not or explanation)
+    enable_unless(button, why_not, explanation)
     button.setAccessibleDescription(button.toolTip())

@@ -9,9 +9,9 @@ from itertools import pairwise
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
-from PySide6.QtCore import QEvent, QObject, Qt
+from PySide6.QtCore import QEvent, QObject
 from PySide6.QtGui import QHideEvent, QResizeEvent, QShowEvent
-from PySide6.QtWidgets import QComboBox, QFrame, QScrollArea, QWidget
+from PySide6.QtWidgets import QComboBox, QWidget
 
 from hvgui.cluster.results.brief import Brief, Detail, sentences_of
 from hvgui.cluster.results.capacity import CapacityReport, SpareFor
@@ -27,7 +27,7 @@ from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.controls import hbox, link_button, vbox, with_name
+from hvgui.gui.widgets.controls import ScrollArea, enable_unless, hbox, link_button, vbox, with_name
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 from hvgui.gui.widgets.finding_list import AT_FIRST
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
@@ -52,7 +52,7 @@ _CARDS = {"memory": "Memory", "cpu": "CPU", "storage": "Storage"}
 
 
 class CapacityPage(QWidget):
-    """Shows the answers of the lab. It calculates nothing itself, and its options stay in view in a small window."""
+    """The contents of the Capacity tab. Its answer scrolls in a small window, so that the options stay in view."""
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:
         """`tab_bar` comes before it in the order of the Tab key."""
@@ -68,10 +68,7 @@ class CapacityPage(QWidget):
         self._caveat = ""
         self._is_card_chosen = False
         """Otherwise the chart shows what runs out first."""
-        self.scroll_area = QScrollArea(self)
-        self.scroll_area.setWidgetResizable(True)
-        self.scroll_area.setFrameShape(QFrame.Shape.NoFrame)
-        self.scroll_area.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        self.scroll_area = ScrollArea(self)
         self._build(QWidget(self.scroll_area.viewport()))
         self.answers.changed.connect(self.refresh)
         self._health.changed.connect(self._follow_caveat)
@@ -109,20 +106,17 @@ class CapacityPage(QWidget):
         self.answer.details.row.addWidget(self.spare_for)
         self.options = OptionsPanel(self.answers, self)
         sheet.setLayout(vbox(self.answer, margins=(_EDGE, _GAP, _EDGE, 0)))
-        self.scroll_area.setWidget(sheet)
+        self.scroll_area.set_content(sheet)
         below = hbox(self.options, margins=(_EDGE, 0, _EDGE, _GAP))
         self.setLayout(vbox((self.scroll_area, 1), below, margins=0, spacing=6))
         self.scroll_area.installEventFilter(self)
-        for part in (sheet, self.scroll_area.viewport()):
-            part.setAutoFillBackground(False)
 
     def refresh(self) -> None:
         """Update all parts."""
         answers = self.answers
         report = self.answers.report
         self.options.refresh(reason_of(self._bridge.timeline), self.applying)
-        self.options.add.setEnabled(report is not None)
-        self.options.add.setToolTip(self.options.note.text() if report is None else "")
+        enable_unless(self.options.add, self.options.note.text() if report is None else "")
         if report is None or answers.is_outdated:
             # The old figures stay, so that the page doesn't jump, but the sentence says that they are old.
             waiting = answers.stopped

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from PySide6.QtGui import QFocusEvent, QPainter, QPaintEvent, QShowEvent
+from PySide6.QtGui import QFocusEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
-from hvgui.gui.cards.panels import page_color
+from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import vbox
 
@@ -17,8 +17,8 @@ if TYPE_CHECKING:
     from hvgui.gui.model.cluster_view import ClusterView
 
 
-class CapacityTab(QWidget):
-    """Builds its page when it's first shown, so that a lab opens without waiting for it."""
+class CapacityTab(PageGround):
+    """The Capacity tab. It builds its page when it's first shown, so that a lab opens without waiting for it."""
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, tab_bar: QWidget, parent: QWidget) -> None:
         super().__init__(parent)
@@ -56,9 +56,3 @@ class CapacityTab(QWidget):
     def focusInEvent(self, event: QFocusEvent) -> None:
         """Pass the focus on to the first card."""
         self.page.cards[0].setFocus(event.reason())
-
-    def paintEvent(self, event: QPaintEvent) -> None:
-        """Paint the background of the panels."""
-        painter = QPainter(self)
-        painter.fillRect(event.rect(), page_color())
-        painter.end()

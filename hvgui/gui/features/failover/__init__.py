@@ -1,1 +1,1 @@
-"""Failover: quorum, heartbeats, affinity rules, start order, resiliency and sites."""
+"""The commands that recover from failures by hand. The settings of quorum and failover are in `gui/settings`."""

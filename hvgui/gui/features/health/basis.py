@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.past_readings import Reading
@@ -12,6 +12,7 @@ from hvgui.exchange.inventory.comparing.summary import findings_of
 from hvgui.gui.features.health.side_panels import BasisLine
 from hvgui.gui.model.labels.sources import SourceMark
 from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthReport
 
 _CONFIGURATION = (
@@ -37,11 +38,11 @@ _BY_DOUBT = (Source.READ, Source.MEASURED, Source.ENTERED, Source.ESTIMATED, Sou
 def import_lines(reading: Reading | None) -> Iterator[BasisLine]:
     """Yield the line that leads to the findings of the import, if it had any. It counts the most serious ones."""
     try:
-        levels = Counter(finding.severity for finding in (() if reading is None else findings_of(reading)))
+        findings = () if reading is None else findings_of(reading)
     except ValueError:
         yield BasisLine(tr("Import"), tr("Damaged"), "bad", "", "import notes")
         return
-    if levels:
+    if levels := Counter(finding.severity for finding in findings):
         singular, plural, tone = _IMPORT_NOTES[max(levels)]
         explanation = tr("Lists what the import couldn't read, had to assume or has noticed.")
         yield BasisLine(tr("Import"), counted(levels[max(levels)], singular, plural), tone, explanation, "import notes")
@@ -62,10 +63,8 @@ def input_lines(
         worst = max(topic_marks, key=lambda mark: _BY_DOUBT.index(mark.source))
         is_mixed = worst.source.is_guess and not all(mark.source.is_guess for mark in topic_marks)
         source = tr(f"Partly {worst.source.value}" if is_mixed else worst.source.value.capitalize())
-        counts: Mapping[Input, str] = {
-            input_kind: ", ".join(mark.text for mark in topic_marks if mark.what is input_kind) for input_kind in inputs
-        }
-        explanation = "\n".join(f"{tr(what.title)}: {text}" for what, text in counts.items() if text)
+        counts = {kind: ", ".join(mark.text for mark in topic_marks if mark.what is kind) for kind in inputs}
+        explanation = "\n".join(f"{tr(kind.title)}: {text}" for kind, text in counts.items() if text)
         opens = worst.opens and (len(topic_marks) == 1 or worst.source.is_guess) and not is_configuration
         tone = "warning" if worst.source.is_guess else "good"
         if is_configuration and last_known:
@@ -90,8 +89,3 @@ def check_lines(report: HealthReport) -> Iterator[BasisLine]:
         if phrases:
             count = counted(len(phrases), "{count} point", "{count} points")
             yield BasisLine(tr(title), count, tone, "\n".join(map(capitalized, phrases)), "basis")
-
-
-def capitalized(phrase: str) -> str:
-    """Return a phrase as the beginning of a line."""
-    return phrase[:1].upper() + phrase[1:]

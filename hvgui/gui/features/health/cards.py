@@ -16,7 +16,7 @@ from hvgui.gui.widgets.controls import Gap, Label, WrappedLabel, hbox, spring, v
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.health.report import HealthCard
 
-_LEADS_TO = {
+_TOOLTIPS = {
     "node": "Shows what happens to each VM.",
     "site": "Shows what happens to each VM.",
     "storage": "Shows the storage.",
@@ -24,7 +24,7 @@ _LEADS_TO = {
     "patch-night": "Opens Plan maintenance.",
     "growth": "Shows the Capacity tab.",
 }
-_APART = 7
+_GAP = 7
 
 
 class AnswerCard(QAbstractButton):
@@ -38,7 +38,7 @@ class AnswerCard(QAbstractButton):
         self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
         self.setCursor(Qt.CursorShape.PointingHandCursor)
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-        self.setToolTip(tr(_LEADS_TO.get(card.key, "")))
+        self.setToolTip(tr(_TOOLTIPS.get(card.key, "")))
         keep_space(self)
         self._question = Label("", self, role="small")
         self._icon = ToneIcon(self)
@@ -46,8 +46,8 @@ class AnswerCard(QAbstractButton):
         self._detail = WrappedLabel("", self, role="small")
         self._arrow = ToneIcon(self, "chevron-right", pixels=14)
         top = hbox(self._question, spring(), self._arrow)
-        answer = hbox((self._icon, 0, TOP), (self._answer, 1), spacing=_APART)
-        detail = hbox(Gap(ICON_PIXELS + _APART), (self._detail, 1), spacing=0)
+        answer = hbox((self._icon, 0, TOP), (self._answer, 1), spacing=_GAP)
+        detail = hbox(Gap(ICON_PIXELS + _GAP), (self._detail, 1), spacing=0)
         self.setLayout(vbox(top, Gap(2), answer, detail, spring(), margins=(12, 8, 10, 9), spacing=4))
 
     def show_card(self, card: HealthCard) -> None:

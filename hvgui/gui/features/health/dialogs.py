@@ -6,7 +6,6 @@ from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.health.basis import capitalized
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
@@ -14,6 +13,7 @@ from hvgui.gui.widgets.forms.fields import text
 from hvgui.gui.widgets.forms.form_page import form_of
 from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.gui.widgets.question import RequestQuestion
+from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.health.risks import LONGEST_NOTE, accept
 

@@ -5,16 +5,17 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from msgspec.structs import replace
-from PySide6.QtCore import QPoint, Qt, QTimer, Signal
+from PySide6.QtCore import QPoint, Qt, Signal
 from PySide6.QtGui import QAccessible
-from PySide6.QtWidgets import QFrame, QPushButton, QScrollArea, QWidget
+from PySide6.QtWidgets import QPushButton, QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.cards.panels import TOP, Panel, PanelRow, ShareBar
 from hvgui.gui.features.health.finding_row import HealthRow, RowState
-from hvgui.gui.features.health.fixes import LabFixes, MadeFix, trial_of
+from hvgui.gui.features.health.fixes import LabFixes, MadeFix
 from hvgui.gui.features.health.only_in_lab import OnlyInLabRow
 from hvgui.gui.model.health import HealthMonitor
+from hvgui.gui.model.scheduling import result_if_ready, timer
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.accessibility import keep_space, set_accessible_role
 from hvgui.gui.style.icons import icon
@@ -23,7 +24,9 @@ from hvgui.gui.widgets.controls import (
     ElidedLabel,
     Gap,
     Label,
+    ScrollArea,
     WrappedLabel,
+    enable_unless,
     hbox,
     link_button,
     push_button,
@@ -32,19 +35,21 @@ from hvgui.gui.widgets.controls import (
     with_name,
 )
 from hvgui.gui.widgets.icon_widgets import ToneIcon
+from hvgui.requests.core.problems import capitalized
 from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
 
-_PAGE = 12
+_ROWS_AT_ONCE = 12
 """How many rows of a group are added at a time, because a large cluster can have hundreds of findings."""
 _TRYING = "Trying it on a copy of the lab..."
-_LAID_OUT_MS = 40
+_LAYOUT_DELAY_MS = 40
 """Wrapped text needs a few turns of the event loop to find its height."""
-_PROGRESS_MS, _PROGRESS_WIDTH = 150, 70
+_PROGRESS_MS = 150
+_PROGRESS_WIDTH = 70
 _Likeness = tuple[str, HealthSeverity]
 
 
 class FindingGroup(QWidget):
-    """Findings of one weight. Those that aren't shown are behind a button."""
+    """The serious, the smaller or the accepted findings. Those that have no row yet are behind a button."""
 
     toggled = Signal()
 
@@ -55,7 +60,7 @@ class FindingGroup(QWidget):
         self.unfolded: set[_Likeness] = set()
         """The findings of these likenesses all have rows."""
         self._alike: dict[_Likeness, list[HealthFinding]] = {}
-        self.limit = _PAGE * is_open
+        self.limit = _ROWS_AT_ONCE * is_open
         self._titles = titles
         self._head, self.fold = self._line(f"{name} findings", self._fold)
         self._foot, self.more = self._line(f"more {name} findings", self._show_more)
@@ -77,7 +82,7 @@ class FindingGroup(QWidget):
         self.findings = findings
         self._alike = {}
         for finding in findings:
-            likeness = _likeness(finding) if len(findings) > _PAGE else (finding.key, finding.severity)
+            likeness = _likeness(finding) if len(findings) > _ROWS_AT_ONCE else (finding.key, finding.severity)
             self._alike.setdefault(likeness, []).append(finding)
 
     @property
@@ -100,14 +105,14 @@ class FindingGroup(QWidget):
         """Show or hide the findings that are like this one."""
         self.unfolded ^= {_likeness(finding)}
         if _likeness(finding) in self.unfolded:
-            self.limit += min(_PAGE, len(self.followers_of(finding)))
+            self.limit += min(_ROWS_AT_ONCE, len(self.followers_of(finding)))
         self.toggled.emit()
 
     def reveal(self, finding: HealthFinding) -> None:
         """Give one of its findings a row."""
         if finding not in self.listed:
             self.unfolded.add(_likeness(finding))
-        self.limit = max(_PAGE, self.limit, self.listed.index(finding) + 1)
+        self.limit = max(_ROWS_AT_ONCE, self.limit, self.listed.index(finding) + 1)
 
     def arrange(self, rows: Sequence[HealthRow]) -> None:
         """Arrange the rows of the findings that are shown."""
@@ -126,16 +131,16 @@ class FindingGroup(QWidget):
         self.more.setIcon(icon("chevron-right", "muted"))
 
     def _fold(self) -> None:
-        self.limit = 0 if self.limit else _PAGE
+        self.limit = 0 if self.limit else _ROWS_AT_ONCE
         self.toggled.emit()
 
     def _show_more(self) -> None:
-        self.limit += _PAGE
+        self.limit += _ROWS_AT_ONCE
         self.toggled.emit()
 
 
 class FixFirstPanel(Panel):
-    """Rows are kept by the key of their finding, so that a newer report only changes what differs."""
+    """The list of Health's findings. Rows are kept by key, so that a newer report only changes what differs."""
 
     asked = Signal(str, object)
     """See HealthRow.asked. Also emitted with `undo`, `runbook` or `report`, and None."""
@@ -149,11 +154,7 @@ class FixFirstPanel(Panel):
         self.why_not = ""
         self._is_chosen = False
         """Whether the user has selected the row. Otherwise the worst one is selected."""
-        self._scroll = QScrollArea(self)
-        self._scroll.setWidgetResizable(True)
-        self._scroll.setFrameShape(QFrame.Shape.NoFrame)
-        self._scroll.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        self._scroll.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        self._scroll = ScrollArea(self, scrolls_sideways=False)
         self._sheet = sheet = QWidget(self._scroll)
         set_accessible_role(sheet, QAccessible.Role.List)
         with_name(sheet, "health findings", tr("Findings, worst first"))
@@ -168,18 +169,10 @@ class FixFirstPanel(Panel):
         for group in self.groups:
             group.toggled.connect(self.refresh)
         sheet.setLayout(vbox(self.only_in_lab, self.verdict, *self.groups, spring(), margins=0, spacing=0))
-        self._scroll.setWidget(sheet)
-        sheet.setAutoFillBackground(False)
-        self._scroll.viewport().setAutoFillBackground(False)
+        self._scroll.set_content(sheet)
         self.setLayout(vbox(self._make_head(), (self._scroll, 1), self._make_foot(), margins=1, spacing=0))
-        self._progress_timer = self._timer("show health progress", _PROGRESS_MS, self._show_progress)
-        self._scroll_timer = self._timer("scroll to finding", _LAID_OUT_MS, self._scroll_to_selected)
-
-    def _timer(self, name: str, interval_ms: int, run: object) -> QTimer:
-        timer = QTimer(self, singleShot=True, interval=interval_ms)
-        timer.setObjectName(name)
-        timer.timeout.connect(run)
-        return timer
+        self._progress_timer = timer("show health progress", self, self._show_progress, _PROGRESS_MS)
+        self._scroll_timer = timer("scroll to finding", self, self._scroll_to_selected, _LAYOUT_DELAY_MS)
 
     def _make_head(self) -> QWidget:
         head = QWidget(self)
@@ -256,21 +249,21 @@ class FixFirstPanel(Panel):
         findings = () if report is None else report.findings
         for number, group in enumerate(self.groups):
             group.set_findings([finding for finding in findings if _group_of(finding) == number])
-        shown = {finding.key: finding for group in self.groups for finding in group.shown}
+        visible = {finding.key: finding for group in self.groups for finding in group.shown}
         had_focus = any(row.isAncestorOf(self.window().focusWidget()) for row in self.rows.values())
         was_selected = self.selected
-        if self.selected not in shown or not self._is_chosen:
-            self.selected = next(iter(shown), "")
-        gone = [self.rows.pop(key) for key in self.rows.keys() - shown.keys()]
-        for key, finding in shown.items():
+        if self.selected not in visible or not self._is_chosen:
+            self.selected = next(iter(visible), "")
+        removed_rows = [self.rows.pop(key) for key in self.rows.keys() - visible.keys()]
+        for key, finding in visible.items():
             row = self.rows.get(key) or self._add_row(finding)
             made_fix = next((fix for fix in made_fixes if fix.finding.key == key), None)
             row.show_state(self._state_of(finding, made_fix))
         for group in self.groups:
             group.arrange([self.rows[finding.key] for finding in group.shown])
-        if had_focus and was_selected and was_selected not in shown:
+        if had_focus and was_selected and was_selected not in visible:
             self.rows.get(self.selected, self.runbook).setFocus()
-        for row in gone:
+        for row in removed_rows:
             row.hide()
             row.setParent(None)
             row.deleteLater()
@@ -294,13 +287,13 @@ class FixFirstPanel(Panel):
         if fix is not None and self._is_pending(fix):
             waiting = tr("The fix is in progress.") if fix.needs_time else ""
             is_running = self._fixes.is_running(fix)
-            return state._replace(is_made=True, can_skip=is_running, trial=trial_of(fix.trial), waiting=waiting)
+            return state._replace(is_made=True, can_skip=is_running, trial=result_if_ready(fix.trial), waiting=waiting)
         if not state.is_selected or not finding.fix.requests:
             return state
         answer = None if self._monitor.is_outdated else self._fixes.trial(finding)
         if answer is None or not answer.done():
             return state._replace(waiting=tr(_TRYING), is_being_tried=True)
-        trial = trial_of(answer)
+        trial = result_if_ready(answer)
         if trial is not None and self._fixes.running:
             trial = replace(trial, seconds=0.0)  # The copy has also waited for the other fixes.
         return state._replace(trial=trial, waiting="" if trial else tr("It couldn't be tried on a copy of the lab."))
@@ -354,8 +347,7 @@ class FixFirstPanel(Panel):
         why_not = self.why_not
         if not why_not and not self._fixes.can_undo(fix):
             why_not = tr("Undo the later commands first (Ctrl+Z).")
-        self.undo.setEnabled(not why_not)
-        self.undo.setToolTip(why_not or tr("Takes this fix back, and sets the clock back to before it."))
+        enable_unless(self.undo, why_not, tr("Takes this fix back, and sets the clock back to before it."))
 
     def _step(self, step: int) -> None:
         keys = [finding.key for group in self.groups for finding in group.shown]
@@ -372,7 +364,7 @@ class FixFirstPanel(Panel):
 
 
 def _likeness(finding: HealthFinding) -> _Likeness:
-    """Return what the findings have in common that tell the same about different VMs."""
+    """Return a key that is equal for findings that report the same fault about different VMs."""
     is_of_a_vm = finding.vms_affected == 1 and finding.objects[0].kind == "vm"
     return finding.kind if is_of_a_vm else finding.key, finding.severity
 
@@ -393,8 +385,8 @@ class VerdictRow(PanelRow):
         self.checked = WrappedLabel("", self, role="muted", name="health checked")
         self.again = push_button(tr("Check again"), "check again", parent=self)
         keep_space(self.again)
-        words = vbox(self.sentence, self.checked, spacing=6)
-        self.setLayout(hbox((self._icon, 0, TOP), (words, 1), (self.again, 0, TOP), margins=(11, 12, 9, 12), spacing=8))
+        texts = vbox(self.sentence, self.checked, spacing=6)
+        self.setLayout(hbox((self._icon, 0, TOP), (texts, 1), (self.again, 0, TOP), margins=(11, 12, 9, 12), spacing=8))
 
     def show_report(self, report: HealthReport | None, error: str, *, has_serious: bool) -> None:
         """Show the verdict, unless the list has serious findings to show."""
@@ -413,5 +405,5 @@ class VerdictRow(PanelRow):
                 checked = report.checked
         self._icon.show_tone(rating.value, "hourglass" if rating is Rating.IN_PROGRESS else "")
         self.sentence.setText(sentence)
-        self.checked.setText("\n".join(f"✓  {phrase[:1].upper()}{phrase[1:]}" for phrase in checked))
+        self.checked.setText("\n".join(f"✓  {capitalized(phrase)}" for phrase in checked))
         self.checked.setVisible(bool(checked))

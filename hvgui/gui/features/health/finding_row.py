@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import NamedTuple
 
 from PySide6.QtCore import Qt, Signal
-from PySide6.QtGui import QAccessible, QColor, QFocusEvent, QKeyEvent, QMouseEvent, QPainter, QPaintEvent
+from PySide6.QtGui import QAccessible, QFocusEvent, QKeyEvent, QMouseEvent, QPainter, QPaintEvent
 from PySide6.QtWidgets import QPushButton, QWidget
 
 from hvgui.gui.cards.panels import TOP, ShareBar
@@ -15,16 +15,16 @@ from hvgui.gui.style.accessibility import keep_space, set_accessible_role
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors, set_role, set_tone
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, push_button, spring, vbox
+from hvgui.gui.widgets.controls import Label, WrappedLabel, enable_unless, hbox, link_button, push_button, spring, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.findings.parts import about
 from hvgui.requests.health.report import FixFigure, FixTrial, HealthFinding, HealthSeverity
 
 _BUTTON_LETTERS = 14
 _BAR_WIDTH = 220
-_APART = 8
+_GAP = 8
 _MAX_NAME = 32
-_STEPS = {Qt.Key.Key_Up: -1, Qt.Key.Key_Down: 1, Qt.Key.Key_Home: -(10**6), Qt.Key.Key_End: 10**6}
+_STEPS: dict[int, int] = {Qt.Key.Key_Up: -1, Qt.Key.Key_Down: 1, Qt.Key.Key_Home: -(10**6), Qt.Key.Key_End: 10**6}
 _SEVERITIES = {HealthSeverity.CRITICAL: "Critical", HealthSeverity.WARNING: "Warning", HealthSeverity.INFO: "Note"}
 
 
@@ -45,7 +45,7 @@ class RowState(NamedTuple):
 
 
 class HealthRow(QWidget):
-    """The arrow keys go to other rows, and Enter presses its button."""
+    """The row of one finding. The arrow keys go to other rows, and Enter presses its button."""
 
     asked = Signal(str, object)
     """Emitted with `select`, `fix`, `skip`, `show`, `accept` or `reopen`, and the finding."""
@@ -72,10 +72,10 @@ class HealthRow(QWidget):
         self.new_mark.setToolTip(tr("The reading before didn't have this finding."))
         self.followers = link_button("", "alike", lambda: self.followers_toggled.emit(self.finding))
         keep_space(self.followers)
-        title = hbox((self._title, 1), (self.new_mark, 0, TOP), spacing=_APART)
-        words = vbox(title, hbox((self._consequence, 1), (self.followers, 0, TOP), spacing=_APART), spacing=4)
-        self._words = vbox(hbox((words, 1), (self.button, 0, TOP), spacing=_APART), spacing=4)
-        self.setLayout(hbox((self._icon, 0, TOP), (self._words, 1), margins=(11, 9, 9, 8), spacing=_APART))
+        title = hbox((self._title, 1), (self.new_mark, 0, TOP), spacing=_GAP)
+        texts = vbox(title, hbox((self._consequence, 1), (self.followers, 0, TOP), spacing=_GAP), spacing=4)
+        self._column = vbox(hbox((texts, 1), (self.button, 0, TOP), spacing=_GAP), spacing=4)
+        self.setLayout(hbox((self._icon, 0, TOP), (self._column, 1), margins=(11, 9, 9, 8), spacing=_GAP))
 
     @property
     def tab_stops(self) -> tuple[QWidget, ...]:
@@ -100,12 +100,14 @@ class HealthRow(QWidget):
         self._show_finding(finding)
         # The list is one stop of the Tab key, followed by the buttons of its selected row.
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus if state.is_selected else Qt.FocusPolicy.ClickFocus)
-        self.followers.setFocusPolicy(Qt.FocusPolicy.TabFocus if state.is_selected else Qt.FocusPolicy.NoFocus)
-        self._dress_button(state)
+        focus_policy = Qt.FocusPolicy.TabFocus if state.is_selected else Qt.FocusPolicy.NoFocus
+        for button in (self.button, self.followers):
+            button.setFocusPolicy(focus_policy)
+        self._update_button(state)
         if state.is_selected and self.details is None:
             self.details = FindingDetails(self)
             self.details.asked.connect(self._ask)
-            self._words.addWidget(self.details)
+            self._column.addWidget(self.details)
         if self.details is not None:
             if state.is_selected:
                 self.details.show_state(state)
@@ -130,7 +132,7 @@ class HealthRow(QWidget):
         self.setAccessibleName(f"{weight}: {finding.title}")
         self.setAccessibleDescription(self._consequence.text())
 
-    def _dress_button(self, state: RowState) -> None:
+    def _update_button(self, state: RowState) -> None:
         fix = state.finding.fix
         button = self.button
         label = fix.label.removesuffix("...") + "..." * bool(fix.question)
@@ -146,11 +148,9 @@ class HealthRow(QWidget):
             self.setFocus()
         button.setVisible(bool(fix.requests) or state.can_skip)
         button.setText(escape_mnemonic(label))
-        button.setEnabled(not why_not)
-        button.setToolTip(why_not or tip)
+        enable_unless(button, why_not, tip)
         button.setAccessibleName(f"{label.removesuffix('...')}: {state.finding.title}")
         button.setAccessibleDescription(button.toolTip())
-        button.setFocusPolicy(Qt.FocusPolicy.TabFocus if state.is_selected else Qt.FocusPolicy.NoFocus)
         set_role(button, "main" if state.is_selected else "")
 
     def _ask(self, action: str) -> None:
@@ -172,9 +172,8 @@ class HealthRow(QWidget):
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Go to another row, or press the button."""
-        step = next((step for key, step in _STEPS.items() if key == event.key()), 0)
-        if step:
-            self.stepped.emit(step)
+        if event.key() in _STEPS:
+            self.stepped.emit(_STEPS[event.key()])
         elif event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter) and not event.isAutoRepeat():
             if self.button.isVisible():
                 self.button.click()
@@ -183,14 +182,13 @@ class HealthRow(QWidget):
 
     def paintEvent(self, event: QPaintEvent) -> None:
         scheme = colors()
-        painter = QPainter(self)
         is_selected = self.state is not None and self.state.is_selected
-        if is_selected:
-            painter.fillRect(self.rect(), QColor(scheme.blue_band))
-        painter.fillRect(0, 0, self.width(), 1, QColor(scheme.border))
-        if self.hasFocus() or (is_selected and scheme.name == "contrast"):
-            painter.fillRect(0, 1, 3, self.height() - 1, QColor(scheme.accent))
-        painter.end()
+        with QPainter(self) as painter:
+            if is_selected:
+                painter.fillRect(self.rect(), scheme.blue_band)
+            painter.fillRect(0, 0, self.width(), 1, scheme.border)
+            if self.hasFocus() or (is_selected and scheme.name == "contrast"):
+                painter.fillRect(0, 1, 3, self.height() - 1, scheme.accent)
 
 
 class FindingDetails(QWidget):
@@ -243,7 +241,7 @@ class FindingDetails(QWidget):
             label.setText(" ".join(filter(None, sentences)))
             label.setVisible(bool(label.text()))
         self.more.setText("\n".join(more))
-        self._dress_links(state)
+        self._update_links(state)
         self._show_more()
 
     def _toggle(self) -> None:
@@ -255,15 +253,15 @@ class FindingDetails(QWidget):
         self._unfold.setVisible(bool(self.more.text()))
         self.more.setVisible(self._is_unfolded and bool(self.more.text()))
 
-    def _dress_links(self, state: RowState) -> None:
+    def _update_links(self, state: RowState) -> None:
         finding = state.finding
         show, accept, reopen, _ = self.links
         has_object = bool(finding.objects) and finding.objects[0].kind != "cluster"
         if has_object:
-            shown = finding.objects[0]
-            is_named = shown.kind not in ("checkpoint", "drive", "pool") and len(shown.name) <= _MAX_NAME
-            kind = {"vm": "VM", "lun": "LUN", "san": "storage system"}.get(shown.kind, shown.kind)
-            text = tr("Show {name}", name=shown.name) if is_named else tr("Show the {kind}", kind=tr(kind))
+            subject = finding.objects[0]
+            is_named = subject.kind not in ("checkpoint", "drive", "pool") and len(subject.name) <= _MAX_NAME
+            kind = {"vm": "VM", "lun": "LUN", "san": "storage system"}.get(subject.kind, subject.kind)
+            text = tr("Show {name}", name=subject.name) if is_named else tr("Show the {kind}", kind=tr(kind))
             show.setText(escape_mnemonic(text))
         show.setVisible(has_object)
         accept.setText(tr("Change the note...") if finding.is_accepted else tr("Accept this risk..."))
@@ -271,8 +269,7 @@ class FindingDetails(QWidget):
         accept.setVisible(is_simulated())
         reopen.setVisible(finding.is_accepted and is_simulated())
         for link in (accept, reopen):
-            link.setEnabled(not state.why_not)
-            link.setToolTip(state.why_not)
+            enable_unless(link, state.why_not)
 
 
 class FigureLine(QWidget):

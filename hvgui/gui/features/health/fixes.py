@@ -10,6 +10,7 @@ from PySide6.QtCore import QObject, Signal
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.runbook.steps import NO_STEPS
 from hvgui.gui.model.bridge import Bridge, why_refused
+from hvgui.gui.model.scheduling import result_if_ready
 from hvgui.gui.style.translate import tr
 from hvgui.lab.messages.frames import CommandMark, Receipt
 from hvgui.requests.health.report import FixTrial, HealthFinding
@@ -45,15 +46,8 @@ class MadeFix:
 
     @property
     def _trial_ns(self) -> int:
-        trial = trial_of(self.trial)
+        trial = result_if_ready(self.trial)
         return 0 if trial is None else nanoseconds(trial.seconds)
-
-
-def trial_of(answer: Future[FixTrial] | None) -> FixTrial | None:
-    """Return the result of a trial, if it has one by now."""
-    if answer is None or not answer.done() or answer.cancelled() or answer.exception() is not None:
-        return None
-    return answer.result()
 
 
 class LabFixes(QObject):
@@ -68,7 +62,7 @@ class LabFixes(QObject):
     def __init__(self, bridge: Bridge, parent: QObject) -> None:
         super().__init__(parent)
         self._bridge = bridge
-        self._made: list[MadeFix] = []
+        self._fixes: list[MadeFix] = []
         self._trials: dict[str, tuple[object, Future[FixTrial]]] = {}
         """By the key of the finding, with what they were made for."""
         self.running: list[MadeFix] = []
@@ -79,8 +73,8 @@ class LabFixes(QObject):
     @property
     def in_effect(self) -> list[MadeFix]:
         """The fixes that weren't undone, the newest first."""
-        marks = set(self._marks()) if self._made else set()
-        return [fix for fix in reversed(self._made) if fix.first is None or fix.first in marks]
+        marks = set(self._marks()) if self._fixes else set()
+        return [fix for fix in reversed(self._fixes) if fix.first is None or fix.first in marks]
 
     @property
     def runbook_steps(self) -> int:
@@ -114,7 +108,7 @@ class LabFixes(QObject):
         trial = self.trial(finding) or self._begin_trial(finding, None)
         answer = self._bridge.session.rehearse(None, finding.fix.requests)
         last_command = max((mark.number for mark in self._marks()), default=-1)
-        self._made.append(MadeFix(finding, last_command, answer, trial))
+        self._fixes.append(MadeFix(finding, last_command, answer, trial))
         self._bridge.follow(answer, self._on_fix_answered)
         self.changed.emit()
 
@@ -126,7 +120,7 @@ class LabFixes(QObject):
     def stop(self) -> None:
         """Cancel the trial that only the selected finding waits for."""
         for _, trial in self._trials.values():
-            if not any(fix.trial is trial for fix in self._made):
+            if not any(fix.trial is trial for fix in self._fixes):
                 trial.cancel()
 
     def _marks(self) -> list[CommandMark]:
@@ -146,16 +140,16 @@ class LabFixes(QObject):
             self._follow_timeline()
 
     def _on_fix_answered(self, answer: Future[Receipt]) -> None:
-        fix = next(fix for fix in self._made if fix.answer is answer)
+        fix = next(fix for fix in self._fixes if fix.answer is answer)
         if why := why_refused(answer):
-            self._made.remove(fix)
+            self._fixes.remove(fix)
             self.refused.emit(tr("'{title}' wasn't fixed. {why}", title=fix.finding.title, why=" ".join(why)))
         elif fix.needs_time and not self._bridge.pace.playing:
             self._bridge.session.play()
         self._follow_timeline()
 
     def _follow_timeline(self) -> None:
-        for fix in self._made:
+        for fix in self._fixes:
             if fix.first is None:
                 tag = type(fix.finding.fix.requests[0]).__struct_config__.tag
                 taken = [other.first for other in self.in_effect]

@@ -9,15 +9,16 @@ from hvgui.gui.cards.panels import ICON_PIXELS, TOP, PanelRow
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, vbox
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, replace_widget, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.health.report import HealthReport, HealthSeverity, RealFinding
 
-_MAX_LISTED, _APART = 30, 8
+_MAX_LISTED = 30
+_GAP = 8
 
 
 class OnlyInLabRow(PanelRow):
-    """Hidden while the lab has all findings of the real cluster."""
+    """Lists the findings that are fixed in the lab, but not in the real cluster. It's hidden if there are none."""
 
     runbook_wanted = Signal()
 
@@ -33,7 +34,7 @@ class OnlyInLabRow(PanelRow):
         self.runbook.setToolTip(tr("Saves what you did in the lab as a script for the real cluster."))
         keep_space(self.fold, self.runbook)
         self.listed = QWidget(self)
-        line = hbox(mark, (self.sentence, 1), self.fold, self.runbook, spacing=_APART)
+        line = hbox(mark, (self.sentence, 1), self.fold, self.runbook, spacing=_GAP)
         self._column = vbox(line, self.listed, margins=(11, 8, 14, 8), spacing=4)
         self.setLayout(self._column)
         self.hide()
@@ -56,17 +57,13 @@ class OnlyInLabRow(PanelRow):
         self.fold.setText(tr("Hide") if self._is_open else tr("Show"))
         self.fold.setAccessibleName(tr("Findings that are gone only in the lab"))
         self.fold.setAccessibleDescription(tr("Expanded") if self._is_open else tr("Collapsed"))
-        old = self.listed
-        self.listed = QWidget(self)
-        self._column.replaceWidget(old, self.listed)
-        old.hide()
-        old.deleteLater()
+        self.listed = replace_widget(self._column, self.listed)
         if self._is_open:
             self._list_findings()
         self.listed.setVisible(self._is_open)
 
     def _list_findings(self) -> None:
-        lines = vbox(margins=(ICON_PIXELS + _APART, 2, 0, 2), spacing=5)
+        lines = vbox(margins=(ICON_PIXELS + _GAP, 2, 0, 2), spacing=5)
         self.listed.setLayout(lines)
         for finding in self.findings[:_MAX_LISTED]:
             mark = ToneIcon(self.listed, pixels=16)
@@ -74,7 +71,7 @@ class OnlyInLabRow(PanelRow):
             mark.show_tone(finding.severity.rating.value, "info-circle" if is_small else "")
             title = WrappedLabel(f"{finding.title}. {finding.remark}" if finding.remark else finding.title)
             title.setToolTip(finding.consequence)
-            add_layout(lines, hbox((mark, 0, TOP), (title, 1), spacing=_APART))
+            add_layout(lines, hbox((mark, 0, TOP), (title, 1), spacing=_GAP))
         if rest := len(self.findings[_MAX_LISTED:]):
             more = counted(rest, "The report lists {count} more.", "The report lists {count} more.")
             lines.addWidget(WrappedLabel(more, role="muted"))

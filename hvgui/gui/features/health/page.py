@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QHideEvent, QResizeEvent, QShowEvent
-from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question
@@ -28,13 +28,13 @@ from hvgui.gui.features.health.side_panels import BasisLine, BasisPanel, LatestO
 from hvgui.gui.model.bridge import WantedRehearsal
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.sources import SourceMark, source_marks
-from hvgui.gui.model.objects import Kind, Ref, node_ref, san_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, san_ref, vm_ref
 from hvgui.gui.model.scheduling import Slices, soon
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.model.votes import count_votes
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, vbox
+from hvgui.gui.widgets.controls import ScrollArea, hbox, vbox
 from hvgui.gui.widgets.fix_question import fix_question
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.requests.health.report import HealthCard, HealthFinding, HealthObject
@@ -45,16 +45,22 @@ if TYPE_CHECKING:
     from hvgui.gui.features.health.votes_panel import VotesPanel
     from hvgui.gui.features.health.what_if.panel import WhatIfPanel
 
-_EDGE, _GAP = 16, 10
+_EDGE = 16
+_GAP = 10
 _SIDE_LETTERS = (34, 48)
 """The narrowest and the widest column of side panels, in letters, so that it grows with the font."""
-_COMMANDS = {"undo": "edit.undo", "runbook": "file.save-runbook", "readings": "file.readings"}
+_COMMANDS = {
+    "undo": "edit.undo",
+    "runbook": "file.save-runbook",
+    "readings": "file.readings",
+    "report": "cluster.status-report",
+}
 _COMMANDS_OF_CARDS = {"patch-night": "cluster.maintenance", "growth": "cluster.capacity"}
-_KINDS = {"volume": Kind.VOLUME, "lun": Kind.LUN, "network": Kind.NETWORK}
+_KINDS = {"node": Kind.NODE, "volume": Kind.VOLUME, "lun": Kind.LUN, "network": Kind.NETWORK}
 
 
 class HealthPage(QWidget):
-    """Shows the report of the cluster view's monitor. It calculates nothing itself."""
+    """The contents of the Health tab. It shows the report of the cluster view's monitor, and calculates nothing."""
 
     command_wanted = Signal(str)
     """Emitted with the ID of a command to run on the cluster."""
@@ -73,19 +79,13 @@ class HealthPage(QWidget):
         self.switch = PartSwitch(self)
         self.cards = CardRow(self)
         self.list = FixFirstPanel(self._monitor, self.fixes, self)
-        self._side = QScrollArea(self)
-        self._side.setWidgetResizable(True)
-        self._side.setFrameShape(QFrame.Shape.NoFrame)
-        self._side.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        self._side.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        self._side = ScrollArea(self, scrolls_sideways=False)
         side = QWidget(self._side)
         self.since = SincePanel(side)
         self.basis = BasisPanel(side)
         self.outage = LatestOutagePanel(side)
         side.setLayout(vbox(self.outage, self.since, (self.basis, 1), margins=0, spacing=_GAP))
-        self._side.setWidget(side)
-        side.setAutoFillBackground(False)
-        self._side.viewport().setAutoFillBackground(False)
+        self._side.set_content(side)
         self.what_if: WhatIfPanel | None = None
         """Built when it's first shown, like the next two."""
         self.votes: VotesPanel | None = None
@@ -101,7 +101,7 @@ class HealthPage(QWidget):
         self.switch.chosen.connect(self._on_part_chosen)
         self.cards.chosen.connect(self._follow_card)
         for part in (self.list, self.outage, self.since, self.basis):
-            part.asked.connect(self._carry_out)
+            part.asked.connect(self._on_action)
         self.list.verdict.again.clicked.connect(self._monitor.check_again)
         self._monitor.changed.connect(self._follow_monitor)
         cluster_view.happened_changed.connect(self._show_outage)
@@ -290,10 +290,10 @@ class HealthPage(QWidget):
         else:
             self.open_what_if(of_places=card.key == "site")
 
-    def _carry_out(self, action: str, subject: object) -> None:
+    def _on_action(self, action: str, subject: object) -> None:
         report = self._monitor.report
         if isinstance(subject, HealthFinding):
-            self._carry_out_on(action, subject)
+            self._on_finding_action(action, subject)
         elif action in _COMMANDS:
             self.command_wanted.emit(_COMMANDS[action])
         elif action == "correct" and isinstance(subject, SourceMark):
@@ -306,10 +306,8 @@ class HealthPage(QWidget):
             self._show_import_notes()
         elif action == "basis" and report is not None:
             basis_dialog(report, self._context.parent).open()
-        elif action == "report":
-            self.command_wanted.emit("cluster.status-report")
 
-    def _carry_out_on(self, action: str, finding: HealthFinding) -> None:
+    def _on_finding_action(self, action: str, finding: HealthFinding) -> None:
         if action == "select":
             self.select(finding.key)
         elif action == "fix" and finding.fix.question:
@@ -333,19 +331,17 @@ class HealthPage(QWidget):
             self.fixes.make(finding)
             self.refresh()
 
-    def _show_object(self, shown: HealthObject) -> None:
+    def _show_object(self, subject: HealthObject) -> None:
         cluster = self._bridge.cluster
         window = self._context.window
-        if shown.kind in ("vm", "checkpoint"):
-            window.show_tab(vm_ref(shown.id), "snapshots" if shown.kind == "checkpoint" else "summary")
-        elif shown.kind in ("pool", "drive"):
+        if subject.kind in ("vm", "checkpoint"):
+            window.show_tab(vm_ref(subject.id), "snapshots" if subject.kind == "checkpoint" else "summary")
+        elif subject.kind in ("pool", "drive"):
             window.reveal(Ref(Kind.POOL, cluster.pool.san))
-        elif shown.kind == "node":
-            window.reveal(node_ref(shown.id))
-        elif shown.kind == "san":
-            window.reveal(san_ref(cluster, shown.id))
-        elif shown.kind in _KINDS:
-            window.reveal(Ref(_KINDS[shown.kind], shown.id))
+        elif subject.kind == "san":
+            window.reveal(san_ref(cluster, subject.id))
+        elif subject.kind in _KINDS:
+            window.reveal(Ref(_KINDS[subject.kind], subject.id))
 
     def _show_import_notes(self) -> None:
         reading = self._bridge.cluster.readings.own

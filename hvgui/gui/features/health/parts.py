@@ -24,7 +24,7 @@ class HealthPart(enum.Enum):
 
 
 class PartSwitch(QWidget):
-    """A button has an icon while its part has trouble to show."""
+    """The buttons that switch between the parts. A button has an icon while its part has trouble to show."""
 
     chosen = Signal(object)
     """Emitted with a HealthPart."""

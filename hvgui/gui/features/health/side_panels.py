@@ -17,7 +17,7 @@ from hvgui.gui.model.terms import clock_seconds, is_simulated
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, spring, vbox
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, replace_widget, spring, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.health.report import HealthSince
 
@@ -47,12 +47,8 @@ class SidePanel(Panel):
         self.setLayout(self._column)
 
     def _new_body(self) -> QVBoxLayout:
-        old = self._body
-        self._body = QWidget(self)
+        self._body = replace_widget(self._column, self._body)
         self.links = []
-        self._column.replaceWidget(old, self._body)
-        old.hide()
-        old.deleteLater()
         lines = vbox(margins=0, spacing=3)
         self._body.setLayout(lines)
         self._body.show()

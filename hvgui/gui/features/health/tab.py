@@ -5,12 +5,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, NamedTuple
 
 from PySide6.QtCore import QRectF, Qt, Signal
-from PySide6.QtGui import QColor, QFocusEvent, QFont, QPainter, QPaintEvent, QShowEvent
+from PySide6.QtGui import QFocusEvent, QPaintEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.cards.card_style import CENTER, box
-from hvgui.gui.cards.panels import page_color
+from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.painting import semibold, smooth_painter
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import FontSizedWidget, vbox
@@ -25,8 +26,8 @@ if TYPE_CHECKING:
 _MAX_COUNT = 99
 
 
-class HealthTab(QWidget):
-    """Builds its page when it's first shown, so that a lab opens without waiting for it."""
+class HealthTab(PageGround):
+    """The Health tab. It builds its page when it's first shown, so that a lab opens without waiting for it."""
 
     command_wanted = Signal(str)
     """See HealthPage.command_wanted."""
@@ -86,12 +87,6 @@ class HealthTab(QWidget):
         """Pass the focus on to the part that is shown."""
         self.page.first_stop.setFocus(event.reason())
 
-    def paintEvent(self, event: QPaintEvent) -> None:
-        """Paint the background of the panels."""
-        painter = QPainter(self)
-        painter.fillRect(event.rect(), page_color())
-        painter.end()
-
 
 class BadgeLook(NamedTuple):
     """What the badge shows. Without a number, there is none."""
@@ -131,17 +126,15 @@ class HealthBadge(FontSizedWidget):
         self.setFixedSize(max(height, self.fontMetrics().horizontalAdvance(self._text) + 9) + 4, height)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        scheme = colors()
-        painter = QPainter(self)
-        font = QFont(self.font())
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        font.setWeight(QFont.Weight.DemiBold)
+        font = semibold(self.font())
         font.setPointSizeF(self.fontInfo().pointSizeF() * 0.88)
         pill = QRectF(0, 0, self.width() - 4, self.height())
-        color = QColor(getattr(scheme, self.tone))
-        is_hollow = self.look.is_only_in_lab
-        box(painter, pill, self.height() / 2, None if is_hollow else color, color if is_hollow else None)
-        painter.setFont(font)
-        painter.setPen(color if is_hollow else QColor(scheme.on_accent))
-        painter.drawText(pill, CENTER, self._text)
-        painter.end()
+        color = getattr(colors(), self.tone)
+        with smooth_painter(self) as painter:
+            if self.look.is_only_in_lab:
+                box(painter, pill, self.height() / 2, None, color)
+            else:
+                box(painter, pill, self.height() / 2, color)
+                painter.setPen(colors().on_accent)
+            painter.setFont(font)
+            painter.drawText(pill, CENTER, self._text)

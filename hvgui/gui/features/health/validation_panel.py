@@ -9,7 +9,6 @@ from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRect, QSize, Qt
 from PySide6.QtGui import QHideEvent, QShowEvent
 from PySide6.QtWidgets import (
     QHeaderView,
-    QProgressBar,
     QStyledItemDelegate,
     QStyleOptionViewItem,
     QTreeWidget,
@@ -32,7 +31,16 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, vbox, with_name
+from hvgui.gui.widgets.controls import (
+    Label,
+    WrappedLabel,
+    enable_unless,
+    hbox,
+    progress_bar,
+    push_button,
+    selectable,
+    vbox,
+)
 from hvgui.gui.widgets.file_dialogs import ask_new_file
 from hvgui.gui.widgets.forms.lists import tree_listing
 from hvgui.gui.widgets.validation_work import FinishedValidation, ValidationWork
@@ -66,18 +74,16 @@ class ValidationPanel(Panel):
         self.conclusion = WrappedLabel(parent=self, name="conclusion", role="section")
         self.counts = WrappedLabel(parent=self, name="verdict counts", role="muted")
         self.message = WrappedLabel(parent=self, name="validation message")
-        self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
-        self.bar.setTextVisible(False)
+        self.bar = progress_bar(self)
         self.bar.setFixedHeight(8)
         self.stop = push_button(tr("Cancel tests"), "cancel tests", self.work.stop, self)
         self.again = push_button(tr("Validate again"), "validate again", self.run_tests, self)
         self.view = push_button(tr("View report"), "view report", self._view, self)
         self.save = push_button(tr("Save report as..."), "save report", self._ask_save, self)
         # Always as tall as a long finding, so that the list doesn't move while the user goes through it.
-        self.full_text = Label(parent=self, name="finding told")
+        self.full_text = selectable(Label(parent=self, name="finding told"))
         self.full_text.setWordWrap(True)
         self.full_text.setFixedHeight(self.fontMetrics().lineSpacing() * _FINDING_LINES)
-        self.full_text.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         self.full_text.setAlignment(Qt.AlignmentFlag.AlignTop)
         self.tab_stops = (self.stop, self.again, self.selection.tree, self.results.tree, self.view, self.save)
         keep_space(*self.tab_stops)
@@ -162,13 +168,9 @@ class ValidationPanel(Panel):
         if finished is not None and finished.path is None:
             template = "The report couldn't be saved in the data folder ({why}). Save it in another folder."
             not_kept = tr(template, why=finished.not_kept)
-        for button, reason in (
-            (self.again, running or no_tests),
-            (self.view, no_report or not_kept),
-            (self.save, no_report),
-        ):
-            button.setEnabled(not reason)
-            button.setToolTip(reason)
+        enable_unless(self.again, running or no_tests)
+        enable_unless(self.view, no_report or not_kept)
+        enable_unless(self.save, no_report)
 
     def _show_full_text(self, item: QTreeWidgetItem | None) -> None:
         text = item.toolTip(0) if item is not None else ""

@@ -6,13 +6,11 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from PySide6.QtCore import QPointF, QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPen, QRegion, QResizeEvent, QShowEvent
+from PySide6.QtGui import QFont, QPainter, QRegion, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import (
     QAbstractItemView,
-    QFrame,
     QHeaderView,
     QLabel,
-    QScrollArea,
     QTreeWidget,
     QTreeWidgetItem,
     QWidget,
@@ -21,6 +19,7 @@ from PySide6.QtWidgets import (
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.gui.cards.card_style import box
 from hvgui.gui.cards.painted_chart import PaintedChart, fitting, write
 from hvgui.gui.cards.panels import Panel
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
@@ -29,37 +28,36 @@ from hvgui.gui.model.objects import Ref
 from hvgui.gui.model.votes import Ballot, Survival, VoteCount, count_votes, survivals
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon, pixmap
-from hvgui.gui.style.theme import Colors, colors, set_tone
+from hvgui.gui.style.painting import draw_line, line_pen
+from hvgui.gui.style.theme import colors, set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, spring, vbox
+from hvgui.gui.widgets.controls import ScrollArea, WrappedLabel, hbox, link_button, selectable, spring, vbox, with_name
 from hvgui.gui.widgets.forms.lists import set_up_listing
 from hvgui.gui.widgets.forms.section import Section
 
-_MARGIN, _GAP = 12.0, 10.0
-_BAR_TOP, _BAR_HEIGHT = 26.0, 18.0
+_MARGIN = 12.0
+_GAP = 10.0
+_BAR_TOP = 26.0
+_BAR_HEIGHT = 18.0
 _BOX_TOP = _BAR_TOP + _BAR_HEIGHT + 18.0
 _BOX_HEIGHT = 64.0
-_MIN_BOX = 176.0
-_MAX_BOX = 260.0
+_MIN_BOX_WIDTH = 176.0
+_MAX_BOX_WIDTH = 260.0
 
-_MIN_REMARK = 100
+_MIN_REMARK_WIDTH = 100
 _NODES_COLUMN = 2
 _TABLE_GAP = 12
 """Between columns, so that their texts don't read as one sentence."""
 
 
-class VotesPanel(QScrollArea):
-    """Follows the cluster while it is visible."""
+class VotesPanel(ScrollArea):
+    """The votes of the quorum in a sentence and a diagram. It follows the cluster while it is visible."""
 
     settings_wanted = Signal()
 
     def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        self.setObjectName("quorum")
-        self.setAccessibleName(tr("Votes"))
-        self.setWidgetResizable(True)
-        self.setFrameShape(QFrame.Shape.NoFrame)
-        self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        super().__init__(parent, scrolls_sideways=False)
+        with_name(self, "quorum", tr("Votes"))
         self._cluster_view = cluster_view
         content = Panel(self)
         self.sentence = _label(content, "quorum sentence", "title")
@@ -73,7 +71,6 @@ class VotesPanel(QScrollArea):
         parts = (self.sentence, self.model, self.diagram, self.heartbeat, hbox(self.settings, spring()), self.models)
         content.setLayout(vbox(*parts, spring(1), margins=(14, 12, 14, 12), spacing=6))
         self.setWidget(content)
-        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
         self.tab_stops = (self.diagram, self.settings, self.models.button, self.table)
         cluster_view.refreshed.connect(self._on_refresh)
 
@@ -112,10 +109,7 @@ def _model_text(cluster: Cluster, count: VoteCount) -> str:
 
 
 def _label(parent: QWidget, name: str, role: str) -> QLabel:
-    label = WrappedLabel(parent=parent, role=role, name=name)
-    label.setTextFormat(Qt.TextFormat.PlainText)
-    label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
-    return label
+    return selectable(WrappedLabel(parent=parent, role=role, name=name))
 
 
 @dataclass(frozen=True)
@@ -129,9 +123,9 @@ class Boxes:
 
 def lay_out(voter_count: int, width: float) -> Boxes:
     """Lay out the voters in a picture of this width."""
-    room = max(_MIN_BOX, width - 2 * _MARGIN)
-    columns = max(1, min(voter_count, int((room + _GAP) // (_MIN_BOX + _GAP))))
-    box_width = min(_MAX_BOX, (room + _GAP) / columns - _GAP)
+    room = max(_MIN_BOX_WIDTH, width - 2 * _MARGIN)
+    columns = max(1, min(voter_count, int((room + _GAP) // (_MIN_BOX_WIDTH + _GAP))))
+    box_width = min(_MAX_BOX_WIDTH, (room + _GAP) / columns - _GAP)
     places = []
     for number in range(voter_count):
         row, column = divmod(number, columns)
@@ -160,12 +154,11 @@ class VoteDiagram(PaintedChart):
         if count != self._count:
             self._count = count
             self._lay_out()
-            self.describe()
-            self.update()
+            self.show_change()
 
     def sizeHint(self) -> QSize:
         """Return the height that the rows need."""
-        return QSize(round(_MIN_BOX * 2), round(self.boxes.height))
+        return QSize(round(_MIN_BOX_WIDTH * 2), round(self.boxes.height))
 
     def items(self) -> Sequence[int]:
         """Return the numbers of the ballots."""
@@ -187,15 +180,14 @@ class VoteDiagram(PaintedChart):
         """Return the object that a voter represents, or None for a share."""
         return self.ballots[item].ref if item < len(self.ballots) else None
 
-    def paint(self, painter: QPainter, sight: QRegion) -> None:
+    def paint(self, painter: QPainter, visible: QRegion) -> None:
         """Paint the bar and the visible boxes."""
         if self._count is None:
             return
-        painting = _DiagramPainting(painter, colors())
-        painting.bar(self._count, float(self.width()))
-        for number, (ballot, box) in enumerate(zip(self.ballots, self.boxes.places, strict=True)):
-            if box.intersects(QRectF(sight.boundingRect())):
-                painting.box(ballot, box, is_chosen=number == self.current)
+        _paint_bar(painter, self._count, self.width())
+        for number, (ballot, place) in enumerate(zip(self.ballots, self.boxes.places, strict=True)):
+            if visible.intersects(place.toRect()):
+                _paint_voter(painter, ballot, place, is_chosen=number == self.current)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Resize the boxes to the available space."""
@@ -205,75 +197,52 @@ class VoteDiagram(PaintedChart):
     def _lay_out(self) -> None:
         self.boxes = lay_out(len(self.ballots), float(self.width()))
         self.columns = self.boxes.columns
-        if self.minimumHeight() != round(self.boxes.height):
-            self.setMinimumHeight(round(self.boxes.height))
+        self.setMinimumHeight(round(self.boxes.height))
 
 
-class _DiagramPainting:
-    """Paints in a scheme's colors. A missing vote is also dashed, so that color is never the only cue."""
-
-    def __init__(self, painter: QPainter, scheme: Colors) -> None:
-        self._painter = painter
-        self._scheme = scheme
-        self._metrics = QFontMetrics(painter.font())
-
-    def bar(self, count: VoteCount, width: float) -> None:
-        """Paint one segment per vote, those that count first, and a line that marks the majority."""
-        tally = count.standing.tally
-        painter = self._painter
-        scheme = self._scheme
-        votes = max(1, tally.votes)
-        room = min(width - 2 * _MARGIN, 56.0 * votes)
-        vote_width = room / votes
-        for number in range(tally.votes):
-            piece = QRectF(_MARGIN + number * vote_width + 1, _BAR_TOP, vote_width - 2, _BAR_HEIGHT)
-            is_there = number < tally.present
-            pen = QPen(QColor(getattr(scheme, count.tone) if is_there else scheme.muted), 1)
-            pen.setStyle(Qt.PenStyle.SolidLine if is_there else Qt.PenStyle.DashLine)
-            painter.setPen(pen)
-            painter.setBrush(QColor(getattr(scheme, count.tone)) if is_there else Qt.BrushStyle.NoBrush)
-            painter.drawRoundedRect(piece, 3, 3)
-        across = _MARGIN + tally.needed * vote_width
-        painter.setPen(QPen(QColor(scheme.text), 2))
-        painter.drawLine(QPointF(across, _BAR_TOP - 5), QPointF(across, _BAR_TOP + _BAR_HEIGHT + 5))
-        words = tr("{needed} required", needed=tally.needed)
-        left = max(_MARGIN, across - self._metrics.horizontalAdvance(words))
-        write(painter, QRectF(left, 2, 200, self._metrics.height()), words, scheme.text)
-
-    def box(self, ballot: Ballot, box: QRectF, *, is_chosen: bool) -> None:
-        """Paint one voter: icon, name, state and vote."""
-        scheme = self._scheme
-        painter = self._painter
-        if is_chosen:
-            pen = QPen(QColor(scheme.accent), 2)
-        elif ballot.counts and ballot.is_known:
-            pen = QPen(QColor(scheme.good), 1)
+def _paint_bar(painter: QPainter, count: VoteCount, width: float) -> None:
+    """Paint one segment per vote, those that count first, and a line that marks the majority."""
+    tally = count.standing.tally
+    scheme = colors()
+    vote_width = min((width - 2 * _MARGIN) / max(1, tally.votes), 56.0)
+    for number in range(tally.votes):
+        segment = QRectF(_MARGIN + number * vote_width + 1, _BAR_TOP, vote_width - 2, _BAR_HEIGHT)
+        if number < tally.present:
+            box(painter, segment, 3, getattr(scheme, count.tone))
         else:
-            pen = QPen(QColor(scheme.muted), 1, Qt.PenStyle.DashLine)
-        painter.setPen(pen)
-        painter.setBrush(QColor(scheme.selected if is_chosen else scheme.base))
-        painter.drawRoundedRect(box, 6, 6)
-        painter.drawPixmap(QPointF(box.left() + 10, box.top() + 10), pixmap(*ballot.drawing, 20))
-        height = self._metrics.height()
-        left = box.left() + 40
-        room = box.width() - 48
-        ink = scheme.on_selected if is_chosen else scheme.text
-        tint = ballot.drawing[1]
-        quiet = scheme.on_selected if is_chosen else scheme.muted
-        tone = quiet if tint in ("good", "muted") else getattr(scheme, tint)
-        top = box.top() + (box.height() - 3 * height) / 2
-        write(painter, QRectF(left, top, room, height), ballot.name, ink, bold=True)
-        write(
-            painter,
-            QRectF(left, top + height, room, height),
-            fitting(painter, room, ballot.state, ballot.in_short or ballot.state),
-            tone,
-        )
-        write(painter, QRectF(left, top + 2 * height, room, height), ballot.vote_text, quiet)
+            box(painter, segment, 3, None, scheme.muted, is_dashed=True)
+    x = _MARGIN + tally.needed * vote_width
+    draw_line(painter, line_pen(scheme.text, 2), x, _BAR_TOP - 5, x, _BAR_TOP + _BAR_HEIGHT + 5)
+    required = tr("{needed} required", needed=tally.needed)
+    metrics = painter.fontMetrics()
+    left = max(_MARGIN, x - metrics.horizontalAdvance(required))
+    write(painter, QRectF(left, 2, 200, metrics.height()), required, scheme.text)
+
+
+def _paint_voter(painter: QPainter, ballot: Ballot, place: QRectF, *, is_chosen: bool) -> None:
+    """Paint icon, name, state and vote. A missing vote is also dashed, so that color is never the only cue."""
+    scheme = colors()
+    if is_chosen:
+        box(painter, place, 6, scheme.selected, scheme.accent, 2)
+    elif ballot.counts and ballot.is_known:
+        box(painter, place, 6, scheme.base, scheme.good)
+    else:
+        box(painter, place, 6, scheme.base, scheme.muted, is_dashed=True)
+    painter.drawPixmap(place.topLeft() + QPointF(10, 10), pixmap(*ballot.drawing, 20))
+    _, tone = ballot.drawing
+    muted = scheme.on_selected if is_chosen else scheme.muted
+    state_color = muted if tone in ("good", "muted") else getattr(scheme, tone)
+    height = painter.fontMetrics().height()
+    line = QRectF(place.left() + 40, place.center().y() - height / 2, place.width() - 48, height)
+    write(
+        painter, line.translated(0, -height), ballot.name, scheme.on_selected if is_chosen else scheme.text, bold=True
+    )
+    write(painter, line, fitting(painter, line.width(), ballot.state, ballot.in_short or ballot.state), state_color)
+    write(painter, line.translated(0, height), ballot.vote_text, muted)
 
 
 class SurvivalTable(QTreeWidget):
-    """A read-only table."""
+    """The table of how many failures each quorum model survives."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
@@ -313,17 +282,19 @@ class SurvivalTable(QTreeWidget):
         items = list(filter(None, map(self.topLevelItem, range(self.topLevelItemCount()))))
         # In a narrow window, the nodes that can fail are wrapped too, so that a remark gets more than a word per line.
         shared = self.viewport().width() - self.columnViewportPosition(last) + self.columnWidth(_NODES_COLUMN)
-        whole = max((metrics.horizontalAdvance(item.text(_NODES_COLUMN)) for item in items), default=0) + 3 * _TABLE_GAP
-        nodes_width = max(self.header().sectionSizeHint(_NODES_COLUMN), min(whole, 2 * shared // 5))
+        unwrapped = (
+            max((metrics.horizontalAdvance(item.text(_NODES_COLUMN)) for item in items), default=0) + 3 * _TABLE_GAP
+        )
+        nodes_width = max(self.header().sectionSizeHint(_NODES_COLUMN), min(unwrapped, 2 * shared // 5))
         self.setColumnWidth(_NODES_COLUMN, nodes_width)
-        widths = {_NODES_COLUMN: nodes_width, last: max(_MIN_REMARK, shared - nodes_width)}
+        widths = {_NODES_COLUMN: nodes_width, last: max(_MIN_REMARK_WIDTH, shared - nodes_width)}
         for item in items:
             texts = (
                 metrics.boundingRect(0, 0, width - 2 * _TABLE_GAP, 0, Qt.TextFlag.TextWordWrap, item.text(column))
                 for column, width in widths.items()
             )
             text_height = max(metrics.height(), *(text.height() for text in texts))
-            item.setSizeHint(last, QSize(_MIN_REMARK, text_height + _TABLE_GAP))
+            item.setSizeHint(last, QSize(_MIN_REMARK_WIDTH, text_height + _TABLE_GAP))
             height += item.sizeHint(last).height()
         self.setFixedHeight(height + 2 * self.frameWidth() + 6)
 

@@ -11,7 +11,7 @@ from hvgui.gui.features.history.incidents.windows_events import WindowsEventList
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_view import TableView
-from hvgui.gui.widgets.controls import hbox, spring, vbox
+from hvgui.gui.widgets.controls import hbox, spring, vbox, with_name
 
 
 class AllEventsPage(QWidget):
@@ -21,11 +21,9 @@ class AllEventsPage(QWidget):
         super().__init__(parent)
         self._view = view
         self._choice = QWidget(self)
-        self.of_windows = QRadioButton(tr("Windows' logs"), self._choice)
-        self.of_windows.setObjectName("events of windows")
+        self.of_windows = with_name(QRadioButton(tr("Windows' logs"), self._choice), "events of windows")
         self.of_windows.setChecked(True)
-        self.of_hvgui = QRadioButton(self._choice)
-        self.of_hvgui.setObjectName("events of hvgui")
+        self.of_hvgui = with_name(QRadioButton(self._choice), "events of hvgui")
         self._choice.setLayout(hbox(self.of_windows, self.of_hvgui, spring(), margins=(16, 8, 16, 2), spacing=16))
         self.windows_events = WindowsEventList(view, self)
         self.area = EventArea(view.bridge, self, model)
@@ -57,9 +55,8 @@ class AllEventsPage(QWidget):
     def _arrange(self) -> None:
         has_logs = self._view.bridge.account.has_windows_logs()
         shows_logs = has_logs and self.of_windows.isChecked()
-        self.of_hvgui.setText(tr("Seen in the polls"))
-        if self._view.bridge.following is None:
-            self.of_hvgui.setText(tr("Simulated in this lab"))
+        is_lab = self._view.bridge.following is None
+        self.of_hvgui.setText(tr("Simulated in this lab" if is_lab else "Seen in the polls"))
         self._choice.setVisible(has_logs)
         self.windows_events.setVisible(shows_logs)
         self.area.setVisible(not shows_logs)

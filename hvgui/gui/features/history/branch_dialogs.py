@@ -5,12 +5,10 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtCore import QSignalBlocker, QSize, Qt, Signal
 from PySide6.QtGui import QFont, QGuiApplication
 from PySide6.QtWidgets import (
     QAbstractItemView,
-    QLabel,
-    QPushButton,
     QSplitter,
     QTreeWidget,
     QTreeWidgetItem,
@@ -29,6 +27,8 @@ from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import (
     Explanation,
+    WrappedLabel,
+    enable_unless,
     hbox,
     push_button,
     vbox,
@@ -63,7 +63,7 @@ _MAX_NAME_LENGTH = 80
 
 
 class BranchesDialog(FormDialog):
-    """Opens beside the window and follows the timeline."""
+    """Lists the branches of a lab, with buttons to switch to, rename, compare and delete them."""
 
     def __init__(self, past: UndoController, context: CommandContext) -> None:
         about = "A branch is a separate history of the lab. To create one, go to a moment on the timeline and select "
@@ -81,13 +81,13 @@ class BranchesDialog(FormDialog):
         self._query.answered.connect(self.comparison.show_comparison)
         self._query.failed.connect(self.comparison.show_message)
         self.comparison.hide()
-        self.live_button = push_button(tr("Switch to branch"), "branch live", self.live)
+        self.switch_button = push_button(tr("Switch to branch"), "branch live", self.switch)
         self.rename_button = push_button(tr("Rename..."), "branch rename", self.rename)
         self.compare_button = push_button(tr("Compare"), "branch compare", self.compare)
         self.delete_button = push_button(tr("Delete..."), "branch delete", self.delete)
         self._lay_out(picture)
         self.tree.itemSelectionChanged.connect(self._update_buttons)
-        self.tree.itemActivated.connect(self._on_activated)
+        self.tree.itemActivated.connect(self.switch_button.click)
         past.changed.connect(self.refresh)
         past.destroyed.connect(self.reject)
         self.refresh()
@@ -100,14 +100,9 @@ class BranchesDialog(FormDialog):
         ids = {item.data(0, _ID_ROLE) for item in self.tree.selectedItems()}
         return tuple(branch for branch in timeline.branches if branch.id in ids)
 
-    def choose(self, *branches: int) -> None:
-        """Select these branches."""
-        for item in self._items():
-            item.setSelected(item.data(0, _ID_ROLE) in branches)
-
     # Commands
 
-    def live(self) -> None:
+    def switch(self) -> None:
         """Switch to the selected branch, which continues where it was left."""
         for mark in self.chosen()[:1]:
             self._past.switch_to(mark.id)
@@ -177,21 +172,17 @@ class BranchesDialog(FormDialog):
 
     def _fill(self, timeline: Timeline) -> None:
         chosen = {mark.id for mark in self.chosen()} or {timeline.branch}
-        self.tree.blockSignals(True)
-        self.tree.clear()
-        items: dict[int, QTreeWidgetItem] = {}
-        for mark in timeline.branches:
-            items[mark.id] = self._item(timeline, mark)
-        for mark in timeline.branches:
-            parent = items.get(mark.parent) if mark.parent is not None else None
-            if parent is None:
-                self.tree.addTopLevelItem(items[mark.id])
-            else:
-                parent.addChild(items[mark.id])
-        self.tree.expandAll()
-        for branch_id, item in items.items():
-            item.setSelected(branch_id in chosen)
-        self.tree.blockSignals(False)
+        items = {mark.id: self._item(timeline, mark) for mark in timeline.branches}
+        with QSignalBlocker(self.tree):
+            self.tree.clear()
+            for mark in timeline.branches:
+                if mark.parent in items:
+                    items[mark.parent].addChild(items[mark.id])
+                else:
+                    self.tree.addTopLevelItem(items[mark.id])
+            self.tree.expandAll()
+            for branch_id, item in items.items():
+                item.setSelected(branch_id in chosen)
 
     def _item(self, timeline: Timeline, mark: BranchMark) -> QTreeWidgetItem:
         is_current = mark.id == timeline.branch
@@ -212,12 +203,12 @@ class BranchesDialog(FormDialog):
         if len(marks) == 1:
             sentence = self._update_for_branch(marks[0])
         else:
-            for button in (self.live_button, self.rename_button, self.delete_button):
-                self._enable_unless(button, tr("Select one branch."))
+            for button in (self.switch_button, self.rename_button, self.delete_button):
+                enable_unless(button, tr("Select one branch."))
             sentence = counted(len(marks), "{count} branch is selected.", "{count} branches are selected.")
         pair = self._pair()
         why_no_pair = "" if pair else tr("Select two branches, or one that isn't the current branch.")
-        self._enable_unless(self.compare_button, why_no_pair)
+        enable_unless(self.compare_button, why_no_pair)
         compare_text = tr("Compare")
         if pair and len(marks) == 1:
             compare_text = tr("Compare with {name}", name=escape_mnemonic(pair[0].name))
@@ -231,41 +222,23 @@ class BranchesDialog(FormDialog):
         is_current = timeline is not None and branch.id == timeline.branch and not self._past.is_looking
         why_no_switch = tr("This is the current branch.") if is_current else ""
         why_no_delete = "" if timeline is None else why_not_deleted(timeline, branch)
-        self._enable_unless(self.live_button, read_only or why_no_switch)
-        self._enable_unless(self.rename_button, read_only)
-        self._enable_unless(self.delete_button, read_only or why_no_delete)
+        enable_unless(self.switch_button, read_only or why_no_switch)
+        enable_unless(self.rename_button, read_only)
+        enable_unless(self.delete_button, read_only or why_no_delete)
         template = "{name} is the current branch, and has {commands}." if is_current else "{name} has {commands}."
         return tr(template, name=branch.name, commands=commands_text(branch.commands))
-
-    def _enable_unless(self, button: QPushButton, reason: str) -> None:
-        button.setEnabled(not reason)
-        button.setToolTip(reason)
-
-    def _items(self) -> list[QTreeWidgetItem]:
-        items: list[QTreeWidgetItem] = []
-        waiting = [self.tree.topLevelItem(row) for row in range(self.tree.topLevelItemCount())]
-        while waiting:
-            item = waiting.pop(0)
-            if item is not None:
-                items.append(item)
-                waiting += [item.child(row) for row in range(item.childCount())]
-        return items
-
-    def _on_activated(self, _item: QTreeWidgetItem) -> None:
-        if self.live_button.isEnabled():
-            self.live()
 
     # Layout
 
     def _new_tree(self) -> QTreeWidget:
-        titles = [tr(title) if title else "" for title in _TITLES]
+        titles = list(map(tr, _TITLES))
         tree = tree_listing("branches", tr("Branches"), titles, self, widths=(230, 230, 110, 90))
         tree.setAlternatingRowColors(True)
         tree.setSelectionMode(QAbstractItemView.SelectionMode.ExtendedSelection)
         return tree
 
     def _lay_out(self, split: QSplitter) -> None:
-        self.page.add_rows((self.live_button, self.rename_button, self.compare_button, self.delete_button))
+        self.page.add_rows((self.switch_button, self.rename_button, self.compare_button, self.delete_button))
         split.addWidget(self.tree)
         split.addWidget(self.comparison)
         split.setStretchFactor(0, 2)
@@ -281,17 +254,12 @@ class ComparisonView(QWidget):
         super().__init__(parent)
         self.setObjectName("branch comparison")
         self._sentences: tuple[str, ...] = ()
-        self.words = QLabel(self)
-        self.words.setObjectName("comparison words")
-        self.words.setWordWrap(True)
+        self.heading = WrappedLabel(parent=self, name="comparison words")
         self.table = listing("comparison table", tr("Differences"), (), self, widths=None)
         self.table.setAlternatingRowColors(True)
         self.verdicts = FindingList("", "branch verdicts")
-        self._copy = QPushButton(tr("Copy"), self)
-        self._copy.setObjectName("copy comparison")
-        self._copy.setAutoDefault(False)
-        self._copy.clicked.connect(self.copy)
-        top = hbox((self.words, 1), self._copy)
+        self._copy = push_button(tr("Copy"), "copy comparison", self.copy, self)
+        top = hbox((self.heading, 1), self._copy)
         self.setLayout(vbox(top, self.verdicts, (self.table, 1), margins=(0, 6, 0, 0)))
 
     def begin(self, first: str, second: str) -> None:
@@ -305,7 +273,7 @@ class ComparisonView(QWidget):
         self._sentences = ()
         self.verdicts.hide()
         self._copy.setEnabled(False)
-        self.words.setText(sentence)
+        self.heading.setText(sentence)
 
     def show_comparison(self, comparison: BranchComparison) -> None:
         """Fill the table."""
@@ -320,14 +288,13 @@ class ComparisonView(QWidget):
         self.verdicts.show()
         self._sentences = (*comparison.sentences, *(verdict.text for verdict in verdicts))
         self._copy.setEnabled(bool(self._sentences))
-        self.words.setText(" ".join((_heading(comparison), *comparison.calculated_anew)))
-        rows = [
-            QTreeWidgetItem([change.name, change.what, change.first or "–", change.second or "–"])
-            for change in comparison.differences[:_MAX_ROWS]
-        ]
-        for row, change in zip(rows, comparison.differences, strict=False):
+        self.heading.setText(" ".join((_heading(comparison), *comparison.calculated_anew)))
+        rows = []
+        for change in comparison.differences[:_MAX_ROWS]:
+            row = QTreeWidgetItem([change.name, change.what, change.first or "–", change.second or "–"])
             row.setToolTip(0, change.sentence)
             row.setIcon(0, icon(_ICONS.get(change.kind, "circle"), "muted"))
+            rows.append(row)
         rows += [_command_row(mark, in_first=True) for mark in comparison.only_in_first[:_MAX_ROWS]]
         rows += [_command_row(mark, in_first=False) for mark in comparison.only_in_second[:_MAX_ROWS]]
         self.table.addTopLevelItems(rows)
@@ -368,7 +335,7 @@ def _command_row(mark: CommandMark, *, in_first: bool) -> QTreeWidgetItem:
 
 
 class BranchNameDialog(QuestionDialog):
-    """Emits the name when it is accepted."""
+    """Asks for the name of a branch."""
 
     named = Signal(str)
     """Emitted with a name that isn't empty or used by another branch."""
@@ -454,7 +421,7 @@ def why_not_deleted(timeline: Timeline, mark: BranchMark) -> str:
     return ""
 
 
-def free_name(timeline: Timeline | None, wanted: str) -> str:
+def free_name(timeline: Timeline, wanted: str) -> str:
     """Return the name, with a number if another branch has it."""
-    taken = {branch.name.casefold() for branch in timeline.branches} if timeline is not None else set()
+    taken = {branch.name.casefold() for branch in timeline.branches}
     return unique_name(lambda number: f"{wanted} ({number})", lambda name: name.casefold() in taken, first=wanted)

@@ -11,28 +11,36 @@ from PySide6.QtWidgets import (
     QFormLayout,
     QFrame,
     QLabel,
-    QMenu,
-    QPushButton,
     QScrollArea,
     QSizePolicy,
-    QToolButton,
     QWidget,
 )
 
 from hvgui.cluster.records.events import Event, Level, help_for
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.features.history.event_model import LEVELS, EventGroup, EventModel, number_of, object_of
+from hvgui.gui.features.history.event_model import LEVEL_ICONS, LEVELS, EventGroup, EventModel, number_of, object_of
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.vms import ref_name
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.icons import icon, pixmap
-from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.plain_text import escape_mnemonic, shortened
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_view import ListTools, TableView
-from hvgui.gui.widgets.controls import hbox, spring, vbox
+from hvgui.gui.widgets.controls import (
+    Label,
+    enable_unless,
+    hbox,
+    popup_menu,
+    push_button,
+    selectable,
+    spring,
+    vbox,
+    with_name,
+)
 from hvgui.gui.widgets.file_dialogs import Fields, ask_new_file, save_at, writing
+from hvgui.gui.widgets.icon_widgets import ToneIcon, tool_button
 from hvgui.requests.core.request import node_name, vm_name
 
 _EXPANDS_BY_KEY: dict[int, bool | None] = {
@@ -43,15 +51,10 @@ _EXPANDS_BY_KEY: dict[int, bool | None] = {
 }
 """Whether a key expands or collapses a group. None means that it toggles."""
 
-WIDTH = 480
+DETAILS_WIDTH = 480
 _REST_OF_WINDOW = 540
 """The height that the window needs for everything but the explanation's text."""
-_ICONS = {
-    Level.INFORMATION: ("info-circle", "accent"),
-    Level.WARNING: ("alert-triangle", "warning"),
-    Level.ERROR: ("circle-x", "bad"),
-}
-
+_LEVELS = {Level.INFORMATION: "All levels", Level.WARNING: "Warnings and errors", Level.ERROR: "Errors"}
 _MAX_BUTTON_NAME_LENGTH = 18
 
 EVENT_FIELDS: Fields = {
@@ -68,7 +71,7 @@ EVENT_FIELDS: Fields = {
 
 
 class EventArea(QWidget):
-    """Opens the explanation when an event is selected."""
+    """The event log, and beside it the explanation of the selected event."""
 
     time_wanted = Signal(object)
     """See EventDetailsPanel.time_wanted."""
@@ -95,7 +98,6 @@ class EventArea(QWidget):
         if self._details is None:
             details = self._details = EventDetailsPanel(self._bridge, self)
             details.hide()
-            details.dress()
             self._row.addWidget(details)
             details.closed.connect(self.close_details)
             details.time_wanted.connect(self.time_wanted)
@@ -109,7 +111,6 @@ class EventArea(QWidget):
 
     def dress(self) -> None:
         """Draw icons in the scheme's colors."""
-        self.pane.dress()
         if self._details is not None:
             self._details.dress()
 
@@ -140,7 +141,7 @@ class EventArea(QWidget):
 
     @property
     def _has_room_for_both(self) -> bool:
-        return self.width() >= WIDTH + self.pane.minimumSizeHint().width()
+        return self.width() >= DETAILS_WIDTH + self.pane.minimumSizeHint().width()
 
     def _show(self, index: QModelIndex) -> None:
         row = self.pane.model.row_at(index)
@@ -155,8 +156,8 @@ class EventArea(QWidget):
         if not self._has_details_open:
             return
         fits = self._has_room_for_both
-        self.details.setMinimumWidth(WIDTH if fits else 0)
-        self.details.setMaximumWidth(WIDTH if fits else self.maximumWidth())
+        self.details.setMinimumWidth(DETAILS_WIDTH if fits else 0)
+        self.details.setMaximumWidth(DETAILS_WIDTH if fits else self.maximumWidth())
         self.pane.setVisible(fits)
         if not fits:
             self.details.go_to.setFocus()
@@ -178,31 +179,25 @@ class EventPane(QWidget):
         self.view = TableView(self.model, self)
         self.tools = ListTools(self.view, self.model, tr("Filter events"), "events")
         """Shown above the log unless it is placed elsewhere."""
-        self._level = QComboBox()
-        self._about = QToolButton()
-        self._export = QToolButton()
+        self._level = with_name(QComboBox(), "event level", tr("Event level"))
+        only_selected = tr("Show only events about the selected objects")
+        self._only_selected = tool_button("filter", only_selected, "event chosen", self._filter)
+        self._export = tool_button("download", tr("Export as CSV..."), "event export", self.ask_export)
         self._lay_out()
         self._level.currentIndexChanged.connect(self._filter)
         self.tools.search.textChanged.connect(self._filter)
-        self._about.toggled.connect(self._filter)
-        self._export.clicked.connect(self.ask_export)
         self.view.opened.connect(self._open)
         # Not `clicked`: the explanation opens on the press, and moves the cell away from under the pointer.
         self.view.pressed.connect(self._toggle)
         self.view.installEventFilter(self)
         self.view.menu_wanted.connect(self._show_menu)
 
-    def dress(self) -> None:
-        """Draw icons in the scheme's colors."""
-        self._export.setIcon(icon("download"))
-        self._about.setIcon(icon("filter"))
-
     def show_chosen(self, refs: tuple[Ref, ...]) -> None:
         """Set the current selection. If the button is pressed, only events about it are shown."""
         if refs == self._chosen:
             return
         self._chosen = refs
-        if self._about.isChecked():
+        if self._only_selected.isChecked():
             self._filter()
 
     def ask_export(self) -> None:
@@ -232,65 +227,43 @@ class EventPane(QWidget):
 
     def _show_menu(self, position: QPoint) -> None:
         """Show a menu with commands to copy, filter and export."""
-        menu = QMenu(self)
-        menu.setObjectName("event menu")
-        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        menu = popup_menu(self, "event menu")
         menu.addAction(self.view.copy_action)
         current = self.model.row_at(self.view.currentIndex())
-        menu.setToolTipsVisible(True)
         happened = menu.addAction(tr("What happened"))
         if (incident := self.model.account_of(current)) is not None:
-            happened.triggered.connect(partial(self._show_account, incident.account.key))
+            happened.triggered.connect(partial(self._show_incident, incident.account.key))
         else:
-            happened.setEnabled(False)
-            happened.setToolTip(tr("This row isn't part of an incident."))
-        only = menu.addAction(tr("Show only events with this ID"))
+            enable_unless(happened, tr("This row isn't part of an incident."))
         if isinstance(current, Event) and current.number:
-            only.setText(tr("Show only events {number}", number=number_of(current)))
-            only.triggered.connect(self._only_this_number)
+            menu.addAction(tr("Show only events {number}", number=number_of(current)), self._only_this_number)
         else:
-            only.setEnabled(False)
-            only.setToolTip(tr("This row has no event ID."))
-        menu.addAction(tr("Export as CSV...")).triggered.connect(self.ask_export)
+            enable_unless(menu.addAction(tr("Show only events with this ID")), tr("This row has no event ID."))
+        menu.addAction(tr("Export as CSV..."), self.ask_export)
         menu.popup(position)
 
-    def _show_account(self, key: str, _checked: bool = False) -> None:
+    def _show_incident(self, key: str, _checked: bool = False) -> None:
         self._bridge.incident_wanted.emit(key)
 
     def _only_this_number(self) -> None:
         self.tools.search.setText(number_of(self.model.row_at(self.view.currentIndex())))
 
     def _lay_out(self) -> None:
-        for level, title in (
-            (Level.INFORMATION, tr("All levels")),
-            (Level.WARNING, tr("Warnings and errors")),
-            (Level.ERROR, tr("Errors")),
-        ):
-            self._level.addItem(title, int(level))
-        self._level.setObjectName("event level")
-        self._level.setAccessibleName(tr("Event level"))
+        for level, title in _LEVELS.items():
+            self._level.addItem(tr(title), int(level))
         self.tools.search.setToolTip(tr("Text of an event or its explanation, or an event number"))
-        self._about.setObjectName("event chosen")
-        self._about.setCheckable(True)
-        self._export.setObjectName("event export")
-        for button, title in (
-            (self._about, tr("Show only events about the selected objects")),
-            (self._export, tr("Export as CSV...")),
-        ):
-            button.setToolTip(title)
-            button.setAccessibleName(title)
+        self._only_selected.setCheckable(True)
+        for button in (self._only_selected, self._export):
             button.setAutoRaise(True)
-        self.dress()
-        keep_space(self._level, self._about, self._export)
-        for index, widget in enumerate((self._about, self._level)):
-            self.tools.row.insertWidget(1 + index, widget)
+        keep_space(self._level, self._only_selected, self._export)
+        self.tools.row.insertWidget(1, self._only_selected)
+        self.tools.row.insertWidget(2, self._level)
         self.tools.row.addWidget(self._export)
-        bar = hbox(self.tools, margins=(8, 0, 8, 0))
-        bar.insertStretch(0, 1)
+        bar = hbox(spring(), self.tools, margins=(8, 0, 8, 0))
         self.setLayout(vbox(bar, self.view, margins=0, spacing=0))
 
     def _filter(self) -> None:
-        about = self._chosen if self._about.isChecked() else None
+        about = self._chosen if self._only_selected.isChecked() else None
         self.model.narrow(Level(self._level.currentData()), self.tools.search.text(), about)
 
     def _open(self, row: Event | EventGroup) -> None:
@@ -300,7 +273,7 @@ class EventPane(QWidget):
 
 
 class EventDetailsPanel(QFrame):
-    """Appears beside the log, or replaces it if there isn't enough room."""
+    """Explains one event: its cause and what to do, with buttons that lead to its moment, object and task."""
 
     closed = Signal()
     """Emitted when the user closes the explanation."""
@@ -317,41 +290,27 @@ class EventDetailsPanel(QFrame):
         self.setProperty("role", "aside")
         self._bridge = bridge
         self._event: Event | None = None
-        self._icon = QLabel(self)
-        self._title = _selectable_label(self, "event title")
-        self._title.setProperty("role", "strong")
-        self._close = QToolButton(self)
-        self._close.setObjectName("close event")
-        self._close.setToolTip(tr("Close (Esc)"))
+        self._icon = ToneIcon(self, pixels=16)
+        self._title = _selectable_label(self, "event title", "strong")
+        self._close = tool_button("x", tr("Close (Esc)"), "close event", self.closed.emit)
         self._close.setAccessibleName(tr("Close"))
         self._close.setAutoRaise(True)
-        self._close.clicked.connect(self.closed)
         self._message = _selectable_label(self, "event message")
         self._cause = _selectable_label(self, "event cause")
         self._action = _selectable_label(self, "event action")
         self._log = _selectable_label(self, "event log")
-        self._form = QFormLayout()
-        self._form.setHorizontalSpacing(12)
-        self._form.setVerticalSpacing(6)
-        self.show_task = self._button("show task", "list-check")
-        self.show_task.setText(tr("Show task"))
-        self.show_task.clicked.connect(self._ask_task)
+        self.show_task = push_button(tr("Show task"), "show task", self._ask_task, self)
+        self._form = QFormLayout(horizontalSpacing=12, verticalSpacing=6)
         for caption, value in (
-            (tr("Cause"), self._cause),
-            (tr("What to do"), self._action),
-            (tr("Log"), self._log),
-            (tr("Part of task"), self.show_task),
+            ("Cause", self._cause),
+            ("What to do", self._action),
+            ("Log", self._log),
+            ("Part of task", self.show_task),
         ):
-            name = QLabel(caption, self)
-            name.setProperty("role", "muted")
-            self._form.addRow(name, value)
-        self.go_to = self._button("go to event", "history")
-        self.go_to.clicked.connect(self._ask_time)
-        self.show_object = self._button("show event object", "search")
-        self.show_object.clicked.connect(self._ask_object)
-        self.copy = self._button("copy event", "copy")
-        self.copy.setText(tr("Copy"))
-        self.copy.clicked.connect(self._copy_text)
+            self._form.addRow(Label(tr(caption), self, role="muted"), value)
+        self.go_to = push_button("", "go to event", self._ask_time, self)
+        self.show_object = push_button("", "show event object", self._ask_object, self)
+        self.copy = push_button(tr("Copy"), "copy event", self._copy_text, self)
         self._lay_out()
         self.dress()
 
@@ -380,16 +339,17 @@ class EventDetailsPanel(QFrame):
             (self._action, explained.action),
             (self._log, event.log if event.number else ""),
         ):
-            label.setText(tr(text) if text else "")
+            label.setText(tr(text))
             self._form.setRowVisible(label, bool(text))
         self._form.setRowVisible(self.show_task, event.task is not None)
-        self._icon.setPixmap(pixmap(*_ICONS[event.level], 16))
+        drawing, tone = LEVEL_ICONS[event.level]
+        self._icon.show_tone(tone, drawing)
         self.go_to.setText(tr("Go to {clock}", clock=clock.rpartition(".")[0]))
         about = object_of(self._bridge.cluster, event)
         self.show_object.setVisible(about is not None)
         if about is not None:
             name = ref_name(self._bridge.cluster, about)
-            self.show_object.setText(tr("Show {name}", name=escape_mnemonic(_short(name))))
+            self.show_object.setText(tr("Show {name}", name=escape_mnemonic(shortened(name, _MAX_BUTTON_NAME_LENGTH))))
             self.show_object.setToolTip(name)
         self.setAccessibleName(self._title.text())
         self._fit_height()
@@ -397,12 +357,11 @@ class EventDetailsPanel(QFrame):
     def _fit_height(self) -> None:
         """Make the pane tall enough for the whole text. It only scrolls in a small window."""
         content = self._scroll.widget()
-        needed = 0 if content is None else content.heightForWidth(WIDTH - 24)
+        needed = 0 if content is None else content.heightForWidth(DETAILS_WIDTH - 24)
         self._scroll.setMinimumHeight(max(0, min(needed + 2, self.window().height() - _REST_OF_WINDOW)))
 
     def dress(self) -> None:
         """Draw icons in the scheme's colors."""
-        self._close.setIcon(icon("x"))
         for button, drawing in (
             (self.go_to, "history"),
             (self.show_object, "search"),
@@ -410,18 +369,13 @@ class EventDetailsPanel(QFrame):
             (self.show_task, "list-check"),
         ):
             button.setIcon(icon(drawing))
-        if self._event is not None:
-            self._icon.setPixmap(pixmap(*_ICONS[self._event.level], 16))
 
     def _ask_time(self) -> None:
         if self._event is not None:
             self.time_wanted.emit(self._event.time_ns)
 
     def _ask_object(self) -> None:
-        if self._event is None:
-            return
-        about = object_of(self._bridge.cluster, self._event)
-        if about is not None:
+        if self._event is not None and (about := object_of(self._bridge.cluster, self._event)) is not None:
             self.object_wanted.emit(about)
 
     def _ask_task(self) -> None:
@@ -431,36 +385,20 @@ class EventDetailsPanel(QFrame):
     def _copy_text(self) -> None:
         QGuiApplication.clipboard().setText(self.text)
 
-    def _button(self, name: str, drawing: str) -> QPushButton:
-        button = QPushButton(icon(drawing), "", self)
-        button.setObjectName(name)
-        return button
-
     def _lay_out(self) -> None:
         top = hbox(self._icon, (self._title, 1), self._close, spacing=8)
         content = QWidget(self)
         content.setLayout(vbox(self._message, self._form, spring(), margins=(0, 0, 8, 0), spacing=8))
-        scroll = self._scroll = QScrollArea(self)
-        scroll.setWidget(content)
-        scroll.setWidgetResizable(True)
+        self._scroll = QScrollArea(self, widgetResizable=True)
+        self._scroll.setWidget(content)
         content.setAutoFillBackground(False)  # let the pane's own background show
-        scroll.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self._scroll.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         bottom = hbox(self.go_to, self.show_object, self.copy, spring(), spacing=8)
-        self.setLayout(vbox(top, (scroll, 1), bottom, margins=(12, 8, 12, 8), spacing=8))
+        self.setLayout(vbox(top, (self._scroll, 1), bottom, margins=(12, 8, 12, 8), spacing=8))
 
 
-def _short(name: str) -> str:
-    """Shorten a name for a button. The tooltip has the full name."""
-    if len(name) <= _MAX_BUTTON_NAME_LENGTH:
-        return name
-    return f"{name[: _MAX_BUTTON_NAME_LENGTH - 1].rstrip()}…"
-
-
-def _selectable_label(parent: QWidget, name: str) -> QLabel:
-    label = QLabel(parent)
-    label.setObjectName(name)
+def _selectable_label(parent: QWidget, name: str, role: str = "") -> QLabel:
+    label = selectable(Label(parent=parent, name=name, role=role))
     label.setWordWrap(True)
-    label.setTextFormat(Qt.TextFormat.PlainText)
-    label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
     label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
     return label

@@ -24,7 +24,6 @@ from hvgui.gui.tables.cells import Cell
 from hvgui.gui.tables.table_model import Column, Index, Number, TableKind
 from hvgui.gui.tables.table_view import NewestFirst
 from hvgui.lab.incidents.tracked import Incident
-from hvgui.lab.messages.frames import Opening
 from hvgui.lab.messages.old_events import longer_names, mentions
 
 KEPT = 50_000
@@ -33,7 +32,7 @@ MIN_GROUPED = 6
 """Events with a common cause are only grouped if there are at least this many."""
 _EVENT_COLUMN = 1
 LEVELS = {Level.INFORMATION: "Information", Level.WARNING: "Warning", Level.ERROR: "Error"}
-_ICONS = {
+LEVEL_ICONS = {
     Level.INFORMATION: ("info-circle", "accent"),
     Level.WARNING: ("alert-triangle", "warning"),
     Level.ERROR: ("circle-x", "bad"),
@@ -45,8 +44,8 @@ _IDS_IN_DETAILS = {
     Kind.POOL: attrgetter("sans"),
     Kind.NETWORK: attrgetter("networks"),
 }
-_WITHOUT_CAUSE = {"paused-critical": "{name} is paused", "vm-lost": "{name} has failed"}
-"""What these events say in a group, whose row names the cause."""
+_SHORT_MESSAGES = {"paused-critical": "{name} is paused", "vm-lost": "{name} has failed"}
+"""The messages of these events within a group, whose own row already names the cause."""
 
 
 def number_of(event: Event) -> str:
@@ -83,7 +82,7 @@ def _object_name(bridge: Bridge, event: Event) -> str:
 
 
 def _tint(_world: object, event: Event) -> str:
-    return "" if event.level is Level.INFORMATION else _ICONS[event.level][1]
+    return "" if event.level is Level.INFORMATION else LEVEL_ICONS[event.level][1]
 
 
 EVENT_TABLE = TableKind(
@@ -97,7 +96,7 @@ EVENT_TABLE = TableKind(
             lambda _, event: event.message,
             60,
             tint=_tint,
-            icon=lambda _, event: _ICONS[event.level],
+            icon=lambda _, event: LEVEL_ICONS[event.level],
             tip=lambda _, event: event.message,
             takes_rest=True,
         ),
@@ -276,13 +275,13 @@ class EventModel(NewestFirst):
             return cell
         if isinstance(row, EventGroup):
             arrow = "chevron-down" if row.is_open else "chevron-right"
-            return cell._replace(icon=icon(arrow, _ICONS[row.level][1]))
+            return cell._replace(icon=icon(arrow, LEVEL_ICONS[row.level][1]))
         group = self._group_of.get(id(row))
         if group is None or not group.is_open:
             return cell
         vm = None if row.vm is None else self._bridge.cluster.vms.get(row.vm)
-        if group.cause and vm is not None and row.code in _WITHOUT_CAUSE:
-            return cell._replace(text=tr(_WITHOUT_CAUSE[row.code], name=vm.name), is_indented=True)
+        if group.cause and vm is not None and row.code in _SHORT_MESSAGES:
+            return cell._replace(text=tr(_SHORT_MESSAGES[row.code], name=vm.name), is_indented=True)
         return cell._replace(is_indented=True)
 
     def set_open(self, group: EventGroup, is_open: bool) -> None:
@@ -347,8 +346,10 @@ class EventModel(NewestFirst):
             self.reset()
 
     def narrow(self, level: Level, text: str, about: tuple[Ref, ...] | None = None) -> None:
-        """Show only events of a minimum level that contain the text, in the event or its explanation, or have that
-        number. `about` limits them to these objects."""
+        """Show only events of a minimum level that contain the text, or have it as their number.
+
+        The text is also searched in their explanations. `about` limits them to these objects.
+        """
         self._level = level
         self._filter = text.strip().casefold()
         self._codes = _explained_with(self._filter)
@@ -372,7 +373,7 @@ class EventModel(NewestFirst):
             return False
         return self._filter in row.message.casefold() or self._filter == number_of(row) or row.code in self._codes
 
-    def _on_world_replaced(self, _opening: Opening | None = None) -> None:
+    def _on_world_replaced(self) -> None:
         """Show the log as it was at another moment. An incident that reaches into it is shown from its beginning."""
         last = self._bridge.opening_events
         of_event = self._bridge.incidents.of_event

@@ -6,7 +6,6 @@ from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QTimer
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.events import Event, Level
@@ -15,6 +14,7 @@ from hvgui.cluster.results.incident_text import incident_title
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.gui.features.history.timeline import TimelineStrip
 from hvgui.gui.features.history.timeline_marks import Marks, TimeScale
+from hvgui.gui.model.scheduling import result_if_ready, timer
 from hvgui.lab.messages.frames import CommandMark, Frame, RecordedSpan, Timeline
 
 if TYPE_CHECKING:
@@ -25,7 +25,7 @@ _MAX_RECENT = 2_000
 
 
 class RecordedMarks(Marks):
-    """The events of the part that is in view. Those that aren't trouble are marked as a lab's commands are."""
+    """The marks of a followed cluster: its events in view. Informational ones look like the commands of a lab."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -82,7 +82,7 @@ def _distinct(events: Iterable[Event]) -> tuple[Event, ...]:
 
 
 class RecordingStrip(TimelineStrip):
-    """Begins with the last day, and reads from the recording what comes into view."""
+    """The timeline of a followed cluster. It begins with the last day, and reads what comes into view."""
 
     step_ns = MINUTE_NS
 
@@ -98,9 +98,7 @@ class RecordingStrip(TimelineStrip):
         self._account_revision = 0
         super().__init__(past, parent, self._recorded_marks)
         self._mark_outages()
-        self._read_soon = QTimer(self, singleShot=True, interval=_DEBOUNCE_MS)
-        self._read_soon.setObjectName("read the timeline")
-        self._read_soon.timeout.connect(self._read_visible_span)
+        self._read_soon = timer("read the timeline", self, self._read_visible_span, _DEBOUNCE_MS)
         self._scale = TimeScale(first_ns, first_ns, self._scale.pixels, first_ns, MINUTE_NS).whole(self.last_ns)
         if past.present_ns - first_ns > DAY_NS:
             self._shows_whole = False
@@ -165,7 +163,7 @@ class RecordingStrip(TimelineStrip):
 
     def _on_recorded(self, answer: Future[RecordedSpan]) -> None:
         # The band says why there is no recording.
-        if answer is self._pending_read and not answer.cancelled() and answer.exception() is None:
-            self._recorded_marks.set_recorded(answer.result())
+        if answer is self._pending_read and (recorded := result_if_ready(answer)) is not None:
+            self._recorded_marks.set_recorded(recorded)
             self._describe()
             self.update()

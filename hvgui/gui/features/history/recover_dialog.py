@@ -8,15 +8,17 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QElapsedTimer, Signal
 from PySide6.QtGui import QGuiApplication
-from PySide6.QtWidgets import QProgressBar, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_clock, format_seconds
 from hvgui.exchange.vhd.errors import StoppedError
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import (
     Explanation,
     WrappedLabel,
+    progress_bar,
     spring,
     vbox,
 )
@@ -31,13 +33,9 @@ if TYPE_CHECKING:
 
 def recovered_path(damaged: Path) -> Path:
     """Return a free file name beside the damaged file."""
-    number = 1
-    while True:
-        tail = "" if number == 1 else f" {number}"
-        path = damaged.with_name(f"{damaged.stem} recovered{tail}{damaged.suffix}")
-        if not path.exists():
-            return path
-        number += 1
+    first = f"{damaged.stem} recovered"
+    stem = unique_name(lambda number: f"{first} {number}", lambda stem: damaged.with_stem(stem).exists(), first=first)
+    return damaged.with_stem(stem)
 
 
 class RecoverDialog(FormDialog):
@@ -55,10 +53,8 @@ class RecoverDialog(FormDialog):
         self.damaged = damaged
         self.to = recovered_path(damaged)
         self._elapsed = QElapsedTimer()
-        self._bar = QProgressBar(self)
-        self._bar.setRange(0, 1)
-        self._bar.setTextVisible(False)
-        self._bar.setAccessibleName(tr("Recovering"))
+        self._bar = progress_bar(self)
+        self._bar.setRange(0, 1000)
         self._bar.hide()
         self._lost = text_listing("recover report", tr("Lost data"), self, wraps=True)
         self._lost.hide()
@@ -69,20 +65,14 @@ class RecoverDialog(FormDialog):
         self._work.raised.connect(self._show_error)
         self._lay_out(picture, why)
 
-    @property
-    def words(self) -> str:
-        """The text in the dialog."""
-        return self.answer.text
-
     def accept(self) -> None:
         """Start recovering."""
         self._work.begin_work(partial(_recover, self.damaged, self.to))
         self._elapsed.start()
-        self.recover_button.setEnabled(False)
-        self._bar.setRange(0, 1000)
+        self.buttons.main.setEnabled(False)
         self._bar.setValue(0)
         self._bar.show()
-        self.close_button.setText(tr("Cancel"))
+        self.buttons.cancel.setText(tr("Cancel"))
         self.answer.show_sentence(tr("Reading {file}...", file=self.damaged.name))
 
     def open_it(self) -> None:
@@ -93,7 +83,7 @@ class RecoverDialog(FormDialog):
     def copy(self) -> None:
         """Copy the report to the clipboard."""
         rows = [self._lost.item(row).text() for row in range(self._lost.count())]
-        QGuiApplication.clipboard().setText("\n".join([self.words, *rows]))
+        QGuiApplication.clipboard().setText("\n".join([self.answer.text, *rows]))
 
     def done(self, result: int) -> None:
         """Close the dialog. Recovery in progress is canceled without leaving a partial file."""
@@ -111,24 +101,23 @@ class RecoverDialog(FormDialog):
 
     def _show_ended(self) -> None:
         self._bar.hide()
-        self.close_button.setText(tr("Close"))
+        self.buttons.cancel.setText(tr("Close"))
 
     def _show_error(self, error: BaseException) -> None:
         from hvgui.lab.messages.errors import RestoreCanceledError  # noqa: PLC0415  see `_recover`
 
         self._show_ended()
         self.answer.show_sentence(str(error) or type(error).__name__, Rating.BAD)
-        self.recover_button.setEnabled(isinstance(error, RestoreCanceledError))
+        self.buttons.main.setEnabled(isinstance(error, RestoreCanceledError))
 
     def _on_recovered(self, salvage: Salvage) -> None:
         self._show_ended()
         rating = Rating.WARNING if salvage.sentences else Rating.GOOD
         self.answer.show_sentence(_summary(salvage), rating)
         self._card.show_file(self._new_lab, is_saved=True)
-        for sentence in salvage.sentences:
-            self._lost.addItem(sentence)
+        self._lost.addItems(salvage.sentences)
         self._lost.setVisible(bool(salvage.sentences))
-        self.recover_button.hide()
+        self.buttons.main.hide()
         self.open_button.show()
         self.copy_button.show()
         self.open_button.setDefault(True)
@@ -147,17 +136,14 @@ class RecoverDialog(FormDialog):
         self._card = FileCard(picture)
         self._card.show_file(self._new_lab, is_saved=False)
         picture.setLayout(vbox(self._bar, self._card, (self._lost, 1), spring(0), margins=0, spacing=10))
-        row = self.buttons
-        self.recover_button = row.main
-        self.close_button = row.cancel
-        self.open_button = row.add(tr("Open recovered lab"), "open recovered", self.open_it)
-        self.copy_button = row.add(tr("Copy report"), "copy report", self.copy, left=True)
+        self.open_button = self.buttons.add(tr("Open recovered lab"), "open recovered", self.open_it)
+        self.copy_button = self.buttons.add(tr("Copy report"), "copy report", self.copy, left=True)
         self.open_button.hide()
         self.copy_button.hide()
 
 
 def _recover(damaged: Path, to: Path, channel: Channel) -> Salvage:
-    """Runs on the worker thread."""
+    """Copy what can be read. This runs on the worker thread."""
     # SQLite and the simulation are imported only when needed.
     from hvgui.lab.messages.errors import RestoreCanceledError  # noqa: PLC0415
     from hvgui.lab.running.session import Session  # noqa: PLC0415

@@ -7,12 +7,13 @@ from concurrent.futures import Future
 from functools import partial
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QObject, QTimer, Signal
+from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.results.incident import IncidentAccount
 from hvgui.cluster.results.incident_text import incident_title
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.model.live_query import LiveQuery
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.translate import tr
 from hvgui.lab.replay.advice import Precaution, ReplayAdvice, ReplayLab, ReplayLabOrder, ReplayQuestion, ReplayVerdict
 
@@ -49,9 +50,7 @@ class ReplayModel(QObject):
         self.query = LiveQuery("ask what would have helped", bridge, self, debounce_ms=_DEBOUNCE_MS)
         self.query.answered.connect(self._on_advice)
         self.query.failed.connect(self._on_failure)
-        self._poll = QTimer(self, interval=_POLL_MS)
-        self._poll.setObjectName("replay progress")
-        self._poll.timeout.connect(self._report_progress)
+        self._poll = timer("replay progress", self, self._report_progress, _POLL_MS, repeats=True)
         bridge.world_replaced.connect(self._forget_other_history)
         bridge.frame_arrived.connect(self._ask_again_if_due)
 
@@ -178,10 +177,8 @@ class ReplayModel(QObject):
 
 
 def _have_same_course(first: IncidentAccount | None, second: IncidentAccount | None) -> bool:
-    if first is second:
-        return True
-    if first is None or second is None:
-        return False
+    if first is None or second is None or first is second:
+        return first is second
     return _course(first) == _course(second)
 
 

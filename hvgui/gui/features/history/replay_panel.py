@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, Qt
 from PySide6.QtGui import QHideEvent, QShowEvent
-from PySide6.QtWidgets import QFrame, QProgressBar, QPushButton, QWidget
+from PySide6.QtWidgets import QFrame, QWidget
 
 from hvgui.cluster.results.incident import IncidentAccount, IncidentKind
 from hvgui.gui.features.history.replay_model import ReplayModel
@@ -16,7 +16,17 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import ElidedLabel, Label, WrappedLabel, hbox, link_button, push_button, vbox, with_name
+from hvgui.gui.widgets.controls import (
+    ElidedLabel,
+    Label,
+    WrappedLabel,
+    enable_unless,
+    hbox,
+    link_button,
+    progress_bar,
+    push_button,
+    vbox,
+)
 from hvgui.lab.replay.advice import MAX_PRECAUTIONS, HelpfulPrecaution, ReplayLab, ReplayVerdict
 
 if TYPE_CHECKING:
@@ -60,8 +70,7 @@ class ReplayPanel(QWidget):
         keep_space(self.replay_button)
         self.basis = ElidedLabel(self)
         self.basis.setAlignment(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
-        self.bar = with_name(QProgressBar(self), "replay progress", tr("Progress"))
-        self.bar.setTextVisible(False)
+        self.bar = progress_bar(self, "replay progress")
         self.bar.setFixedWidth(_BAR_WIDTH)
         self.retry = link_button(tr("Try again"), "replay again", self.work.ask)
         self.sentence = WrappedLabel("", self, role="muted", name="replay verdict")
@@ -116,19 +125,17 @@ class ReplayPanel(QWidget):
         self.basis.show_message(self._basis_text())
         self.bar.setVisible(self.work.is_busy)
         # The progress bar may be scrolled out of sight, unlike this button.
-        if self.work.is_creating_lab:
-            self.replay_button.setText(tr("Creating the lab..."))
-        else:
-            self.replay_button.setText(tr("Replay in a lab"))
+        self.replay_button.setText(tr("Creating the lab..." if self.work.is_creating_lab else "Replay in a lab"))
         self.retry.setVisible(bool(self.work.failure))
         for row, precaution in zip(self.rows, helpful, strict=False):
             row.show_precaution(precaution)
+        why_no_lab = self.work.why_no_lab()
+        tip = tr("Replays the failure with this change, in a new lab with its own window.")
         for number, row in enumerate(self.rows):
             row.setVisible(number < len(helpful))
-            self._enable(row.button, tr("Replays the failure with this change, in a new lab with its own window."))
-        self._enable(
-            self.replay_button, tr("Opens the cluster as it was before in a new lab, and repeats the failure.")
-        )
+            enable_unless(row.button, why_no_lab, tip)
+        tip = tr("Opens the cluster as it was before in a new lab, and repeats the failure.")
+        enable_unless(self.replay_button, why_no_lab, tip)
 
     def _basis_text(self) -> str:
         advice = self.work.advice
@@ -139,11 +146,6 @@ class ReplayPanel(QWidget):
         if advice is None or advice.cluster_ns is None:
             return ""
         return tr("Simulated on the cluster of {moment}", moment=clock_seconds(advice.cluster_ns))
-
-    def _enable(self, button: QPushButton, tip: str) -> None:
-        reason = self.work.why_no_lab()
-        button.setEnabled(not reason)
-        button.setToolTip(reason or tip)
 
     def _try(self, number: int, _is_checked: bool = False) -> None:
         if self.work.advice is not None:

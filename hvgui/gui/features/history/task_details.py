@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QTreeWidgetItem
 
 from hvgui.cluster.records.events import Event
@@ -20,7 +19,7 @@ from hvgui.gui.model.objects import Ref, vm_ref
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.controls import WrappedLabel, selectable
 from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
 
@@ -77,9 +76,7 @@ class TaskDetails(AnswerPage):
         self._row = row
         self._values: dict[str, WrappedLabel] = {}
         for caption in map(tr, _CAPTIONS):
-            label = self._values[caption] = WrappedLabel()
-            label.setTextFormat(Qt.TextFormat.PlainText)
-            label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+            label = self._values[caption] = selectable(WrappedLabel())
             label.setAccessibleName(caption)
             self.form.addRow(caption, label)
         self._add_events(events)

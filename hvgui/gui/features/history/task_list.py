@@ -96,7 +96,7 @@ class TaskModel(NewestFirst):
 
     @property
     def under_way(self) -> int:
-        """Return the tasks that are queued or running."""
+        """The number of tasks that are queued or running."""
         return sum(not row.task.state.has_ended for row in self._tasks.values())
 
     def written(self) -> tuple[tuple[str, str, str], ...]:
@@ -235,6 +235,11 @@ def _client_effects(result: MigrationResult) -> list[str]:
     parts = []
     if result.blackout_seconds > 0:
         parts.append(tr("blackout {span}", span=format_seconds(result.blackout_seconds)))
+    return parts + _harm_to_clients(result)
+
+
+def _harm_to_clients(result: MigrationResult) -> list[str]:
+    parts = []
     if result.streams_stalled:
         parts.append(tr("stream stalled for {span}", span=format_seconds(result.stall_seconds)))
     if result.connections_lost:
@@ -357,11 +362,7 @@ def task_values(result: MigrationResult) -> str:
     ]
     if not result.converged:
         parts.append(tr("didn't converge"))
-    if result.streams_stalled:
-        parts.append(tr("stream stalled for {span}", span=format_seconds(result.stall_seconds)))
-    if result.connections_lost:
-        parts.append(counted(result.connections_lost, "{count} connection lost", "{count} connections lost"))
-    return ", ".join(parts)
+    return ", ".join(parts + _harm_to_clients(result))
 
 
 def _state_icon(_view: ClusterView, row: TaskRow) -> tuple[str, str]:

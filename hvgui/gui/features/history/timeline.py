@@ -1,4 +1,7 @@
-"""The timeline: shows the history with its marks, and can be dragged, clicked and zoomed."""
+"""The timeline: shows the history with its marks, and can be dragged, clicked and zoomed.
+
+`timeline_marks.py` has its data, and `timeline_painting.py` draws it.
+"""
 
 from __future__ import annotations
 
@@ -7,23 +10,17 @@ from collections.abc import Sequence
 from functools import partial
 from typing import TYPE_CHECKING
 
-import msgspec
 from msgspec.structs import replace
-from PySide6.QtCore import QEvent, QPoint, QPointF, QRect, QRectF, QSize, Qt, QTimer, Signal
+from PySide6.QtCore import QEvent, QPoint, QRect, QSize, Qt, Signal
 from PySide6.QtGui import (
     QAccessible,
-    QBrush,
-    QColor,
     QContextMenuEvent,
-    QFont,
     QFontMetrics,
     QKeyEvent,
     QMouseEvent,
     QPainter,
     QPaintEvent,
-    QPen,
     QPixmap,
-    QPolygonF,
     QResizeEvent,
     QWheelEvent,
 )
@@ -34,22 +31,21 @@ from hvgui.cluster.results.incident import IncidentAccount
 from hvgui.cluster.results.incident_text import incident_sentence, incident_title
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.features.history.timeline_marks import (
-    COUNT_GAP,
-    MARK_REACH,
     MarkGroup,
-    MarkLook,
     Marks,
     TimeScale,
     mark_groups,
-    ticks,
     whole,
 )
+from hvgui.gui.features.history.timeline_painting import TimelinePainter, height_for, small_font
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.model.terms import clock_seconds, clock_text
 from hvgui.gui.model.undo import UndoController, branch_of, shown_branch
 from hvgui.gui.style.accessibility import set_accessible_role
-from hvgui.gui.style.plain_text import escape_mnemonic
-from hvgui.gui.style.theme import Colors, colors
+from hvgui.gui.style.plain_text import escape_mnemonic, shortened
+from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import popup_menu
 from hvgui.lab.incidents.from_events import account_of_log
 from hvgui.lab.messages.frames import Frame, Opening, Timeline
 
@@ -61,18 +57,6 @@ _ZOOM_STEP = 1.25
 _MARKS_MS = 250
 """Minimum interval between two redraws for new marks."""
 
-_MIN_HEIGHT = 30
-_MARK_ROOM = 14
-"""Height of the marks below the labels."""
-_KNOB_RADIUS = 4.0
-
-_SQUARE = ((-3.5, -3.5), (3.5, -3.5), (3.5, 3.5), (-3.5, 3.5))
-_SHAPES = {
-    MarkLook.UNDONE: _SQUARE,
-    MarkLook.COMMAND: _SQUARE,
-    MarkLook.WARNING: ((0.0, -4.0), (4.5, 3.5), (-4.5, 3.5)),
-    MarkLook.ERROR: ((0.0, -5.0), (5.0, 0.0), (0.0, 5.0), (-5.0, 0.0)),
-}
 
 _MAX_COMMANDS = 6
 _MAX_EVENTS = 6
@@ -82,7 +66,7 @@ _MENU_ROWS = 20
 
 
 class TimelineStrip(QWidget):
-    """Shows a lab's past and requests moments of it."""
+    """The strip below the pages. It shows a lab's past, and asks the `UndoController` for moments of it."""
 
     released = Signal()
     """Emitted when dragging ends."""
@@ -97,8 +81,7 @@ class TimelineStrip(QWidget):
         self.setAccessibleName(tr("Timeline"))
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.setMouseTracking(True)
-        self._height = height_for(self.font())
-        self.setFixedHeight(self._height + 2)
+        self.setFixedHeight(height_for(self.font()) + 2)
         self.setMinimumWidth(200)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self.past = past
@@ -112,11 +95,7 @@ class TimelineStrip(QWidget):
         self._dragging = False
         self._drawn = (-1, -1)
         self._branch = -1
-        self._marks_soon = QTimer(self)
-        self._marks_soon.setObjectName("timeline marks")
-        self._marks_soon.setSingleShot(True)
-        self._marks_soon.setInterval(_MARKS_MS)
-        self._marks_soon.timeout.connect(self._redraw)
+        self._marks_soon = timer("timeline marks", self, self._redraw, _MARKS_MS)
         bridge = past.bridge
         self.marks.jump_to(past.timeline, bridge.time_ns, bridge.opening_events)
         bridge.world_replaced.connect(self._on_world_replaced)
@@ -263,57 +242,51 @@ class TimelineStrip(QWidget):
         """Follow a new size of text."""
         super().changeEvent(event)
         if event.type() is QEvent.Type.FontChange:
-            self._height = height_for(self.font())
-            self.setFixedHeight(self._height + 2)
+            self.setFixedHeight(height_for(self.font()) + 2)
 
     def sizeHint(self) -> QSize:
         """Use the available width."""
-        return QSize(600, self._height + 2)
+        return QSize(600, self.height())
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Show the same span with another width."""
         super().resizeEvent(event)
-        pixels = max(1, self.width() - 2)
-        self._scale = replace(self._scale, pixels=pixels)
+        self._scale = replace(self._scale, pixels=max(1, self.width() - 2))
 
     def paintEvent(self, event: QPaintEvent) -> None:
         """Paint the cached background if it is still valid, and the handles."""
-        scheme = colors()
-        key = (self._scale, self.marks.version, scheme.name, self.devicePixelRatioF(), self.font().key())
-        if self._background is None or self._background[0] != key:
-            width_of = QFontMetrics(small_font(self.font())).horizontalAdvance
-            self._groups = mark_groups(self._scale, self.marks, width_of)
-            ratio = self.devicePixelRatioF()
-            self._background = (key, ground(self._scale, self._groups, scheme, self.font(), ratio, self._height))
-            hatch_gaps(self._background[1], self._scale, self.marks.gaps_ns, scheme, self._height)
-        painter = QPainter(self)
-        painter.translate(1, 1)
-        painter.drawPixmap(0, 0, self._background[1])
-        painter.setFont(small_font(self.font()))
+        scale = self._scale
         past = self.past
-        self._drawn = (round(self._scale.x(past.present_ns)), round(self._scale.x(past.shown_ns)))
-        looking = past.is_looking or past.shown_ns != past.bridge.time_ns
-        painter.save()
-        painter.setClipRect(0, 0, self._scale.pixels, self._height)
-        draw_handles(
-            painter,
-            self._scale,
-            Handles(past.present_ns, past.shown_ns, self.last_ns, looking, self._hover, self._hover_text()),
-            scheme,
-            self._height,
-        )
-        painter.restore()
-        painter.setPen(QColor(scheme.accent if self.hasFocus() else scheme.border))
-        painter.setBrush(Qt.BrushStyle.NoBrush)
-        painter.drawRect(-1, -1, self.width() - 1, self._height + 1)
-        painter.end()
+        self._drawn = (round(scale.x(past.present_ns)), round(scale.x(past.shown_ns)))
+        is_looking = past.is_looking or past.shown_ns != past.bridge.time_ns
+        with QPainter(self) as painter:
+            painter.setPen(colors().accent if self.hasFocus() else colors().border)
+            painter.drawRect(0, 0, self.width() - 1, self.height() - 1)
+            painter.translate(1, 1)
+            painter.drawPixmap(0, 0, self._cached_background())
+            painter.setClipRect(0, 0, scale.pixels, self.height() - 2)
+            painting = TimelinePainter(painter, scale, self.font())
+            if self._hover is not None:
+                painting.paint_pointer(self._hover)
+            painting.paint_handles(past.present_ns, past.shown_ns if is_looking else None)
+            if self._dragging:
+                painting.paint_label(self._drawn[1] if self._hover is None else self._hover, past.shown_ns)
+            elif self._hover is not None:
+                painting.paint_label(self._hover, scale.moment(self._hover))
 
-    def _hover_text(self) -> str:
-        if self._dragging:
-            return clock_text(self.past.shown_ns)
-        if self._hover is None:
-            return ""
-        return clock_text(self._scale.moment(self._hover))
+    def _cached_background(self) -> QPixmap:
+        """Return the picture of the ruler and the marks, which is only painted again when they change."""
+        ratio = self.devicePixelRatioF()
+        key = (self._scale, self.marks.version, colors().name, ratio, self.font().key())
+        if self._background is None or self._background[0] != key:
+            self._groups = mark_groups(self._scale, self.marks, QFontMetrics(small_font(self.font())).horizontalAdvance)
+            picture = QPixmap(QSize(self._scale.pixels, self.height() - 2) * ratio)
+            picture.setDevicePixelRatio(ratio)
+            picture.fill(colors().base)
+            with QPainter(picture) as painter:
+                TimelinePainter(painter, self._scale, self.font()).paint_background(self._groups, self.marks.gaps_ns)
+            self._background = (key, picture)
+        return self._background[1]
 
     # Mouse
 
@@ -325,8 +298,7 @@ class TimelineStrip(QWidget):
         self.setFocus(Qt.FocusReason.MouseFocusReason)
         x = event.position().x() - 1
         self._dragging = True
-        near_present = self._shows_current_branch() and abs(self._scale.x(self.past.present_ns) - x) <= _SNAP_PIXELS
-        if near_present:
+        if self._is_near_present(x):
             self.past.return_to_present()
             return
         begin, end = self._span_at(x)
@@ -359,20 +331,18 @@ class TimelineStrip(QWidget):
         if is_pointed:
             span_ns = self._span_at(event.pos().x() - 1)
             pointed = self.marks.commands_near(*span_ns)
-        menu = QMenu(self)
-        menu.setObjectName("timeline menu")
-        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        menu = popup_menu(self, "timeline menu")
         heading = "Go to command" if self.marks.commands else "No commands yet"
         menu.addAction(tr(heading)).setEnabled(False)
-        self._fill(menu, pointed or self.marks.commands)
+        self._list_commands(menu, pointed or self.marks.commands)
         if outages := self._outages_between(*span_ns):
             menu.addSeparator()
         for outage in outages:
             action = menu.addAction(tr("What happened: {title}", title=escape_mnemonic(incident_title(outage))))
-            action.triggered.connect(partial(self._show_account, outage.key))
+            action.triggered.connect(partial(self._show_incident, outage.key))
         menu.popup(event.globalPos())
 
-    def _show_account(self, key: str, _checked: bool = False) -> None:
+    def _show_incident(self, key: str, _checked: bool = False) -> None:
         self.past.bridge.incident_wanted.emit(key)
 
     def _outages(self) -> Sequence[IncidentAccount]:
@@ -392,11 +362,11 @@ class TimelineStrip(QWidget):
         outages = self._outages_between(begin_ns, end_ns)
         events = self.marks.events_near(begin_ns, end_ns)
         for outage in outages:
-            events = _apart_from(outage, events)
+            events = _events_outside_of(outage, events)
         accounts = [textwrap.fill(incident_sentence(outage, clock_seconds), _MAX_LINE_LENGTH) for outage in outages]
         return "\n".join(filter(None, (marks_text(self.marks.commands_near(begin_ns, end_ns), events), *accounts)))
 
-    def _fill(self, menu: QMenu, commands: tuple[CommandMark, ...]) -> None:
+    def _list_commands(self, menu: QMenu, commands: tuple[CommandMark, ...]) -> None:
         """List commands, or submenus for parts of a long list. These are filled when they open."""
         if len(commands) <= _MENU_ROWS:
             for mark in commands:
@@ -411,7 +381,9 @@ class TimelineStrip(QWidget):
             first = escape_mnemonic(_command_text(part[0]))
             more = tr("{command} and {count} more", command=first, count=f"{len(part) - 1:,}")
             submenu = menu.addMenu(more if len(part) > 1 else first)
-            submenu.aboutToShow.connect(partial(self._fill, submenu, part), Qt.ConnectionType.SingleShotConnection)
+            submenu.aboutToShow.connect(
+                partial(self._list_commands, submenu, part), Qt.ConnectionType.SingleShotConnection
+            )
 
     def _go_to_command(self, mark: CommandMark, _checked: bool = False) -> None:
         self.go_to(mark.time_ns, mark.number)
@@ -448,9 +420,12 @@ class TimelineStrip(QWidget):
         self._shows_whole = self._scale.span_ns >= self._scale.whole(self.last_ns).span_ns
         self._redraw()
 
+    def _is_near_present(self, x: float) -> bool:
+        return self._shows_current_branch() and abs(self._scale.x(self.past.present_ns) - x) <= _SNAP_PIXELS
+
     def _drag(self, x: float) -> None:
         x = max(0.0, min(x, self._scale.pixels))
-        if self._shows_current_branch() and abs(self._scale.x(self.past.present_ns) - x) <= _SNAP_PIXELS:
+        if self._is_near_present(x):
             self.past.return_to_present()
         else:
             self.go_to(self._scale.moment(x))
@@ -502,149 +477,11 @@ class TimelineStrip(QWidget):
             self.go_to(wanted)
 
 
-class Handles(msgspec.Struct, frozen=True):
-    """What is drawn over the background."""
-
-    present_ns: int
-    shown_ns: int
-    """The moment that is shown or being loaded."""
-    last_ns: int
-    """The end of the history. After an undo it is later than the present."""
-    is_looking: bool
-    hover_x: int | None
-    words: str
-    """The text for the moment under the pointer."""
-
-
-def small_font(font: QFont) -> QFont:
-    """Return the font of labels and numbers."""
-    smaller = QFont(font)
-    smaller.setPointSizeF(font.pointSizeF() * 8 / 9)
-    return smaller
-
-
-def height_for(font: QFont) -> int:
-    """Return the height of one line of labels and one of marks."""
-    return max(_MIN_HEIGHT, QFontMetrics(small_font(font)).height() + _MARK_ROOM)
-
-
-def ground(
-    scale: TimeScale, groups: tuple[MarkGroup, ...], colours: Colors, font: QFont, ratio: float, height: int
-) -> QPixmap:
-    """Paint the ruler and marks as a picture."""
-    picture = QPixmap(round(scale.pixels * ratio), round(height * ratio))
-    picture.setDevicePixelRatio(ratio)
-    picture.fill(QColor(colours.base))
-    painter = QPainter(picture)
-    painter.setFont(small_font(font))
-    _draw_ruler(painter, scale, colours, height)
-    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-    for group in groups:
-        _draw_mark(painter, group, colours, height)
-    painter.end()
-    return picture
-
-
-def hatch_gaps(
-    picture: QPixmap, scale: TimeScale, gaps_ns: tuple[tuple[int, int], ...], colours: Colors, height: int
-) -> None:
-    """Hatch the times of which nothing is known. Even a short one stays visible."""
-    painter = QPainter(picture)
-    color = QColor(colours.muted)
-    color.setAlphaF(0.55)
-    for begin_ns, end_ns in gaps_ns:
-        left = max(0.0, scale.x(begin_ns))
-        right = min(float(scale.pixels), scale.x(end_ns))
-        if left <= right:
-            painter.fillRect(QRectF(left, 0, max(2.0, right - left), height), QBrush(color, Qt.BrushStyle.BDiagPattern))
-    painter.end()
-
-
-def _draw_ruler(painter: QPainter, scale: TimeScale, colours: Colors, height: int) -> None:
-    metrics = painter.fontMetrics()
-    for x, label in ticks(scale):
-        painter.setPen(QColor(colours.border))
-        painter.drawLine(QPointF(x, 0), QPointF(x, height))
-        if x + metrics.horizontalAdvance(label) + 6 <= scale.pixels:
-            painter.setPen(QColor(colours.muted))
-            painter.drawText(QPointF(x + 4, metrics.ascent() + 1), label)
-
-
-def _draw_mark(painter: QPainter, group: MarkGroup, colours: Colors, height: int) -> None:
-    middle = height - _MARK_ROOM / 2 - 1
-    color_of_look = {
-        MarkLook.UNDONE: colours.muted,
-        MarkLook.COMMAND: colours.accent,
-        MarkLook.WARNING: colours.warning,
-        MarkLook.ERROR: colours.bad,
-    }
-    color = QColor(color_of_look[group.look])
-    painter.setPen(QPen(color, 1))
-    painter.setBrush(Qt.BrushStyle.NoBrush if group.look is MarkLook.UNDONE else color)
-    # At the beginning, half of the mark would be cut off.
-    center = max(MARK_REACH, group.x)
-    painter.drawPolygon(QPolygonF([QPointF(center + x, middle + y) for x, y in _SHAPES[group.look]]))
-    if group.count > 1:
-        metrics = painter.fontMetrics()
-        painter.setPen(QColor(colours.text))
-        baseline = middle + metrics.capHeight() / 2
-        painter.drawText(QPointF(center + MARK_REACH + COUNT_GAP, baseline), f"{group.count:,}")
-
-
-def draw_handles(painter: QPainter, scale: TimeScale, handles: Handles, colours: Colors, height: int) -> None:
-    """Paint the present, the moment that is shown, the range between them, and the moment under the pointer."""
-    present_x = scale.x(handles.present_ns)
-    shown_x = scale.x(handles.shown_ns)
-    if handles.is_looking:
-        _shade(painter, (shown_x, present_x), QColor(colours.warning), 0.16, height)
-    if handles.hover_x is not None:
-        painter.setPen(QPen(QColor(colours.muted), 1, Qt.PenStyle.DotLine))
-        painter.drawLine(handles.hover_x, 0, handles.hover_x, height)
-    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-    if -MARK_REACH <= present_x <= scale.pixels + MARK_REACH:
-        _handle(painter, present_x, QColor(colours.text), height, filled=not handles.is_looking)
-    if handles.is_looking and -MARK_REACH <= shown_x <= scale.pixels + MARK_REACH:
-        _handle(painter, shown_x, QColor(colours.warning), height, filled=True)
-    if handles.words:
-        _label(painter, scale, handles, colours)
-
-
-def _shade(painter: QPainter, between: tuple[float, float], color: QColor, alpha: float, height: int) -> None:
-    left = max(0.0, min(between))
-    right = max(between)
-    if right > left:
-        color.setAlphaF(alpha)
-        painter.fillRect(QRectF(left, 0, right - left, height), color)
-
-
-def _handle(painter: QPainter, x: float, color: QColor, height: int, *, filled: bool) -> None:
-    """Paint a vertical line with a knob at the top."""
-    painter.setPen(QPen(color, 2))
-    painter.drawLine(QPointF(x, 2 * _KNOB_RADIUS), QPointF(x, height))
-    painter.setPen(QPen(color, 1.5))
-    painter.setBrush(color if filled else Qt.BrushStyle.NoBrush)
-    painter.drawEllipse(QPointF(x, _KNOB_RADIUS + 0.5), _KNOB_RADIUS - 0.5, _KNOB_RADIUS - 0.5)
-
-
-def _label(painter: QPainter, scale: TimeScale, handles: Handles, colours: Colors) -> None:
-    """Paint the moment under the pointer beside it on the ruler."""
-    x = handles.hover_x if handles.hover_x is not None else round(scale.x(handles.shown_ns))
-    metrics = painter.fontMetrics()
-    width = metrics.horizontalAdvance(handles.words) + 12
-    left = x + 9 if x + 9 + width <= scale.pixels else x - 9 - width
-    area = QRect(left, 0, width, metrics.height() + 2)
-    painter.setPen(QPen(QColor(colours.accent), 1))
-    painter.setBrush(QColor(colours.base))
-    painter.drawRoundedRect(QRectF(area).adjusted(0.5, 0.5, -0.5, -0.5), 3, 3)
-    painter.setPen(QColor(colours.text))
-    painter.drawText(area, int(Qt.AlignmentFlag.AlignCenter), handles.words)
-
-
 def _is_marked(outage: IncidentAccount, marked_ns: set[int]) -> bool:
     return outage.began_ns in marked_ns or any(line.time_ns in marked_ns for line in outage.evidence)
 
 
-def _apart_from(outage: IncidentAccount, events: tuple[Event, ...]) -> tuple[Event, ...]:
+def _events_outside_of(outage: IncidentAccount, events: tuple[Event, ...]) -> tuple[Event, ...]:
     """Return the events that aren't part of an outage's account."""
     vms = {stopped.vm for stopped in outage.vms} - {None}
     nodes = {part.node for part in outage.parts} - {None}
@@ -663,7 +500,7 @@ def marks_text(commands: tuple[CommandMark, ...], events: tuple[Event, ...]) -> 
     if len(commands) > _MAX_COMMANDS:
         lines.append(counted(len(commands) - _MAX_COMMANDS, "and {count} more command", "and {count} more commands"))
     gravest = sorted(events, key=lambda event: (-int(event.level), event.time_ns))
-    lines += [f"{clock_text(event.time_ns)}  {_short(event.message)}" for event in gravest[:_MAX_EVENTS]]
+    lines += [_marked_line(event.time_ns, event.message) for event in gravest[:_MAX_EVENTS]]
     if len(events) > _MAX_EVENTS:
         more = len(events) - _MAX_EVENTS
         lines.append(counted(more, "and {count} more warning or error", "and {count} more warnings and errors"))
@@ -672,13 +509,11 @@ def marks_text(commands: tuple[CommandMark, ...], events: tuple[Event, ...]) -> 
 
 def _command_text(mark: CommandMark) -> str:
     title = tr("{title} (undone)", title=mark.title) if mark.undone else mark.title
-    return f"{clock_text(mark.time_ns)}  {_short(title)}"
+    return _marked_line(mark.time_ns, title)
 
 
-def _short(text: str) -> str:
-    if len(text) <= _MAX_LINE_LENGTH:
-        return text
-    return f"{text[: _MAX_LINE_LENGTH - 1].rstrip()}…"
+def _marked_line(time_ns: int, text: str) -> str:
+    return f"{clock_text(time_ns)}  {shortened(text, _MAX_LINE_LENGTH)}"
 
 
 def position_text(past: UndoController, marks: Marks) -> str:

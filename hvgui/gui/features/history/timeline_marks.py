@@ -23,7 +23,6 @@ KEPT = 50_000
 """Maximum number of warnings and errors. The lab file has all of them."""
 
 Moments = NDArray[np.int64]
-_UNDONE, _COMMAND, _WARNING, _ERROR = range(4)
 
 MARK_REACH = 5
 """Half the width of a mark in pixels."""
@@ -73,10 +72,8 @@ class Marks:
         commands = tuple(command for command in timeline.commands if command.on_line)
         if commands != self.commands:
             self.commands = tuple(sorted(commands, key=lambda command: (command.time_ns, command.number)))
-            self._command_times = np.fromiter(
-                (command.time_ns for command in self.commands), np.int64, len(self.commands)
-            )
-            looks = (_UNDONE if command.undone else _COMMAND for command in self.commands)
+            self._command_times = np.array([command.time_ns for command in self.commands], np.int64)
+            looks = (MarkLook.UNDONE if command.undone else MarkLook.COMMAND for command in self.commands)
             self._command_looks = np.fromiter(looks, np.int64, len(self.commands))
             self.version += 1
 
@@ -119,7 +116,7 @@ class Marks:
         self._arrays = None
         self.version += 1
 
-    def _columns(self) -> tuple[Moments, NDArray[np.int8]]:
+    def _event_arrays(self) -> tuple[Moments, NDArray[np.int8]]:
         if self._arrays is None:
             count = len(self._events)
             times = np.fromiter((event.time_ns for event in self._events), np.int64, count)
@@ -134,11 +131,11 @@ class Marks:
 
     def columns(self, scale: TimeScale) -> tuple[list[int], list[int], list[int]]:
         """Return the visible pixels with marks, the most serious kind in each (see `MarkLook`), and the number."""
-        times, levels = self._columns()
+        times, levels = self._event_arrays()
         first, last = np.searchsorted(times, (scale.begin_ns, scale.end_ns + 1))
         begin, end = np.searchsorted(self._command_times, (scale.begin_ns, scale.end_ns + 1))
         moments = np.concatenate((times[first:last], self._command_times[begin:end]))
-        grave = np.where(levels[first:last] >= Level.ERROR, _ERROR, _WARNING)
+        grave = np.where(levels[first:last] >= Level.ERROR, MarkLook.ERROR, MarkLook.WARNING)
         looks = np.concatenate((grave, self._command_looks[begin:end]))
         if not len(moments):
             return [], [], []
@@ -156,14 +153,14 @@ class Marks:
 
     def events_near(self, begin_ns: int, end_ns: int) -> tuple[Event, ...]:
         """Return the warnings and errors between two moments."""
-        times, _ = self._columns()
+        times, _ = self._event_arrays()
         first, last = np.searchsorted(times, (begin_ns, end_ns + 1)).tolist()
         return tuple(self._events[first:last])
 
     def before(self, time_ns: int) -> int | None:
         """Return the last marked moment before this one."""
         candidates = []
-        for times in (self._command_times, self._columns()[0]):
+        for times in (self._command_times, self._event_arrays()[0]):
             index = int(np.searchsorted(times, time_ns, side="left"))
             if index > 0:
                 candidates.append(int(times[index - 1]))
@@ -172,7 +169,7 @@ class Marks:
     def after(self, time_ns: int) -> int | None:
         """Return the next marked moment after this one."""
         candidates = []
-        for times in (self._command_times, self._columns()[0]):
+        for times in (self._command_times, self._event_arrays()[0]):
             index = int(np.searchsorted(times, time_ns, side="right"))
             if index < len(times):
                 candidates.append(int(times[index]))
@@ -277,8 +274,7 @@ class TimeScale(msgspec.Struct, frozen=True):
 
 
 def whole(last_ns: int, pixels: int) -> TimeScale:
-    """Return a scale from the beginning to shortly after the last moment, so that the present can continue for a
-    while."""
+    """Return a scale from the beginning to shortly after the last moment, which leaves the present room to go on."""
     return TimeScale(0, max(_FIRST_SPAN_NS, round(last_ns * (1 + _ROOM_AHEAD))), max(1, pixels))
 
 

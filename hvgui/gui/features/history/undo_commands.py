@@ -12,34 +12,36 @@ def _no_lab(context: CommandContext) -> str:
     return "" if context.past is not None else tr("No lab is open.")
 
 
+def _title_of_undo(context: CommandContext) -> str | None:
+    timeline = context.past and context.past.timeline
+    return timeline.undo_title if timeline else None
+
+
+def _title_of_redo(context: CommandContext) -> str | None:
+    timeline = context.past and context.past.timeline
+    return timeline.redo_title if timeline else None
+
+
 def _undo_title(context: CommandContext) -> str:
-    timeline = context.past.timeline if context.past is not None else None
-    title = timeline.undo_title if timeline is not None else None
+    title = _title_of_undo(context)
     return tr("Undo {what}", what=title) if title else tr("Undo")
 
 
 def _redo_title(context: CommandContext) -> str:
-    timeline = context.past.timeline if context.past is not None else None
-    title = timeline.redo_title if timeline is not None else None
+    title = _title_of_redo(context)
     return tr("Redo {what}", what=title) if title else tr("Redo")
 
 
 def _nothing_to_undo(context: CommandContext) -> str:
-    if context.past is None:
-        return _no_lab(context)
-    timeline = context.past.timeline
-    if timeline is not None and timeline.undo_title:
+    if _title_of_undo(context):
         return ""
-    return tr("There is nothing to undo.")
+    return _no_lab(context) or tr("There is nothing to undo.")
 
 
 def _nothing_to_redo(context: CommandContext) -> str:
-    if context.past is None:
-        return _no_lab(context)
-    timeline = context.past.timeline
-    if timeline is not None and timeline.redo_title:
+    if _title_of_redo(context):
         return ""
-    return tr("There is nothing to redo.")
+    return _no_lab(context) or tr("There is nothing to redo.")
 
 
 def _undo(context: CommandContext) -> None:

@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from PySide6.QtCore import QPointF, QRectF, QSize, Qt, Signal
 from PySide6.QtGui import QPainter, QRegion, QResizeEvent
-from PySide6.QtWidgets import QFrame, QScrollArea, QTreeWidgetItem, QWidget
+from PySide6.QtWidgets import QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import LinkKey
 from hvgui.cluster.rules.switches import SwitchRow, switch_table
 from hvgui.gui.cards.painted_chart import PaintedChart
+from hvgui.gui.features.network.map_layout import MapLayout, lay_out
 from hvgui.gui.features.network.map_painting import (
-    MapLayout,
+    UNKNOWN_TRAFFIC,
     MapPainter,
     Traffic,
-    lay_out,
     link_text,
     network_text,
     node_text,
@@ -24,12 +24,10 @@ from hvgui.gui.model.labels.network import is_link_unread
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Label, hbox, vbox
+from hvgui.gui.widgets.controls import Label, ScrollArea, hbox, vbox
 from hvgui.gui.widgets.forms.lists import listing
 
 _TABLE_WIDTH = 236
-
-_UNKNOWN_TRAFFIC = Traffic(-1.0, -1.0)
 
 
 class NetworkMapTab(QWidget):
@@ -44,13 +42,11 @@ class NetworkMapTab(QWidget):
         super().__init__(parent)
         self.setObjectName("map")
         self.setAccessibleName(tr("Network map"))
-        self._scroll = QScrollArea(self)
-        self._scroll.setWidgetResizable(True)
-        self._scroll.setFrameShape(QFrame.Shape.NoFrame)
+        self._scroll = ScrollArea(self)
         self.map = NetworkMap(cluster_view, self._scroll)
         self._scroll.setWidget(self.map)
-        self.words = Label(parent=self, role="muted", name="map words")
-        self.words.setContentsMargins(12, 4, 12, 6)
+        self.status = Label(parent=self, role="muted", name="map words")
+        self.status.setContentsMargins(12, 4, 12, 6)
         self._cluster_view = cluster_view
         self.table_title = Label(parent=self, role="section", name="switch title")
         self.table_title.setContentsMargins(12, 4, 12, 4)
@@ -62,7 +58,7 @@ class NetworkMapTab(QWidget):
         self.aside.setLayout(vbox(self.table_title, (self.table, 1), margins=0, spacing=0))
         self._shown: tuple[SwitchRow, ...] | None = None
         self._ref: Ref | None = None
-        picture = vbox((self._scroll, 1), self.words, margins=0, spacing=0)
+        picture = vbox((self._scroll, 1), self.status, margins=0, spacing=0)
         self.setLayout(hbox((picture, 1), self.aside, spacing=0))
         self.map.chosen.connect(self._on_chosen)
         self.map.opened.connect(self.opened)
@@ -112,7 +108,7 @@ class NetworkMapTab(QWidget):
     def _update_status(self) -> None:
         hint = tr("Select a link, a node or a network. Right-click to change it.")
         text = self.map.text_of(self.map.current) if self.map.current is not None else ""
-        self.words.setText(" · ".join(text.splitlines()) or hint)
+        self.status.setText(" · ".join(text.splitlines()) or hint)
 
 
 class NetworkMap(PaintedChart):
@@ -128,8 +124,7 @@ class NetworkMap(PaintedChart):
         """Update from the cluster and the latest measurements."""
         self.traffic = traffic_of(self._cluster_view)
         self._lay_out()
-        self.describe()
-        self.update()
+        self.show_change()
 
     def sizeHint(self) -> QSize:
         """Return the size that the map needs."""
@@ -140,7 +135,7 @@ class NetworkMap(PaintedChart):
         cluster = self._cluster_view.cluster
         ref = item
         if ref.kind is Kind.LINK and ref.link in cluster.links:
-            return link_text(self._cluster_view, ref.link, self.traffic.get(ref.link, _UNKNOWN_TRAFFIC))
+            return link_text(self._cluster_view, ref.link, self.traffic.get(ref.link, UNKNOWN_TRAFFIC))
         if ref.kind is Kind.NODE and ref.node in cluster.nodes:
             return node_text(self._cluster_view, ref.node)
         if ref.kind is Kind.NETWORK and ref.network in cluster.networks:
@@ -162,7 +157,7 @@ class NetworkMap(PaintedChart):
         """Return an object's rectangle, for scrolling to it."""
         if item.kind is Kind.LINK and item.link in self.places.lines:
             line = self.places.lines[item.link]
-            return QRectF(line.start, line.end).adjusted(-30, 0, 30, 0)
+            return QRectF(line.p1(), line.p2()).adjusted(-30, 0, 30, 0)
         if item.kind is Kind.NODE:
             return self.places.nodes.get(item.node, QRectF())
         # For a network, use its left end with the name, because the rail may be wider than the window.
@@ -204,9 +199,9 @@ class NetworkMap(PaintedChart):
             text += ", " + counted(partitioned, "{count} network partitioned", "{count} networks partitioned")
         return text
 
-    def paint(self, painter: QPainter, sight: QRegion) -> None:
+    def paint(self, painter: QPainter, visible: QRegion) -> None:
         map_painter = MapPainter(painter, self._cluster_view, self.places, self.traffic)
-        map_painter.paint(QRectF(sight.boundingRect()), self.current)
+        map_painter.paint(QRectF(visible.boundingRect()), self.current)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Resize the map to the available space."""
@@ -217,7 +212,5 @@ class NetworkMap(PaintedChart):
         parent = self.parentWidget()
         width = parent.width() if parent is not None else self.width()
         places = lay_out(self._cluster_view.cluster, float(width))
-        minimum = QSize(round(places.width) if places.width > width else 0, round(places.height))
-        if minimum != self.minimumSize():
-            self.setMinimumSize(minimum)
+        self.setMinimumSize(round(places.width) if places.width > width else 0, round(places.height))
         self.places = places

@@ -153,12 +153,11 @@ def _free_name(cluster: Cluster) -> str:
 
 
 def connect_vms(switch: VirtualSwitch, context: CommandContext) -> RequestForm:
-    """Return the dialog with all adapters that aren't connected to this switch. Those on nodes without the switch come
-    last."""
+    """Return the dialog with all adapters that aren't connected to this switch."""
     unsorted: dict[_Key, ListedRow] = {}
     for vm in sorted(context.cluster.vms.values(), key=lambda vm: name_key(vm.name)):
         unsorted |= _rows(context.cluster, vm, switch)
-    rows = dict(sorted(unsorted.items(), key=lambda pair: bool(pair[1].reason)))
+    rows = dict(sorted(unsorted.items(), key=lambda pair: bool(pair[1].reason)))  # Those that can't connect come last.
     titles = (tr("Virtual machine"), tr("Network adapter"), tr("Connected to"), tr("Owner node"))
     adapters = row_checks("adapters to connect", tr("Network adapters"), titles, rows)
     vlan = number("adapter vlan", tr("&VLAN"), 0, (0, HIGHEST_VLAN), least=tr("Untagged"), codes=("vlan",))

@@ -1,8 +1,11 @@
-"""The dialog that plans a cluster for the VMs of an RVTools export or another table."""
+"""The dialog that plans a cluster for the VMs of an RVTools export or another table.
+
+Its three pages are the columns (`import_table_columns.py`), the VMs, and the new cluster with `sizing_panel.py`.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable
 
 from msgspec.structs import replace
 from PySide6.QtCore import QSize, Qt, Signal
@@ -29,11 +32,12 @@ from hvgui.exchange.tables.sizing_plan import (
 )
 from hvgui.exchange.tables.sizing_result import Proposal, Sizing
 from hvgui.exchange.tables.table import ListedInventory, ListedVm
+from hvgui.gui.features.new_lab.create_lab.storage import drive_size_field
 from hvgui.gui.features.new_lab.import_table_columns import ColumnsPage, largest_text, totals_text
+from hvgui.gui.features.new_lab.sizing_panel import SizingPanel, sizing_rating, sizing_sentence
 from hvgui.gui.model.scheduling import soon
-from hvgui.gui.style.icons import icon
-from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Explanation, WrappedLabel, push_button, vbox
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation, WrappedLabel, enable_unless, vbox
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import check_box, choice, decimal, number, options, quantity, text
@@ -45,10 +49,8 @@ from hvgui.requests.nodes.servers import MAX_SOCKETS
 
 _CHECKED = Qt.CheckState.Checked
 _UNCHECKED = Qt.CheckState.Unchecked
-_INDEX_ROLE = Qt.ItemDataRole.UserRole
 _ROW_SIZE = QSize(0, 20)
 """All rows are as tall as the first one. Without icons, their check boxes would touch."""
-_SOLD_TB = 10**12
 
 
 class TableDialog(FormDialog):
@@ -74,7 +76,7 @@ class TableDialog(FormDialog):
         self.back = self.buttons.add(tr("&Back"), "back", self._go_back, left=True)
         self.accepted.connect(self._emit_plan)
         self.target.panel.question_wanted.connect(self._show_questions)
-        self._show_step(self.columns if self.columns.needs_a_look else self.machines)
+        self._show_step(self.columns if self.columns.needs_review else self.machines)
 
     def accept(self) -> None:
         """Go to the next step, or create the lab after the last one."""
@@ -94,8 +96,7 @@ class TableDialog(FormDialog):
         states = [StepState.DONE] * current + [StepState.CURRENT] + [StepState.PENDING] * len(self._pages)
         steps = (ListedStep(step.title, "", None, state) for step, state in zip(self._pages, states, strict=False))
         self.steps.show_steps(tuple(steps))
-        self.back.setEnabled(current > 0)
-        self.back.setToolTip("" if current else tr("This is the first step."))
+        enable_unless(self.back, "" if current else tr("This is the first step."))
         self.focus_first_field()
 
     def _listed(self) -> ListedInventory | None:
@@ -118,6 +119,10 @@ class VmSelectionPage(AnswerPage):
     def __init__(self, listed: Callable[[], ListedInventory | None]) -> None:
         self._listed = listed
         self._shown: ListedInventory | None = None
+        self._groups: dict[str, QTreeWidgetItem] = {}
+        """By the name of a cluster."""
+        self._rows: list[QTreeWidgetItem] = []
+        """In the order of the table's VMs."""
         self.with_off = check_box(
             "with off", tr("Include VMs that are &off"), False, tip=tr("They get the room to be started.")
         )
@@ -153,64 +158,43 @@ class VmSelectionPage(AnswerPage):
             self.answer.show_sentence(totals_text(self._shown), Rating.IN_PROGRESS)
 
     def _fill(self, listed: ListedInventory) -> None:
-        self.tree.blockSignals(True)
         self.tree.clear()
-        groups: dict[str, QTreeWidgetItem] = {}
-        for name in listed.clusters:
-            group = groups[name] = QTreeWidgetItem([name or tr("Not in a cluster")])
+        self._groups = {name: QTreeWidgetItem([name or tr("Not in a cluster")]) for name in listed.clusters}
+        self._rows = [QTreeWidgetItem(_cell_texts(vm)) for vm in listed.vms]
+        for vm, row in zip(listed.vms, self._rows, strict=True):
+            row.setCheckState(0, _CHECKED)
+            self._groups[vm.cluster].addChild(row)
+        for group in self._groups.values():
             group.setSizeHint(0, _ROW_SIZE)
             group.setFlags(group.flags() | Qt.ItemFlag.ItemIsAutoTristate | Qt.ItemFlag.ItemIsUserCheckable)
-        rows: dict[str, list[QTreeWidgetItem]] = {name: [] for name in groups}
-        for index, vm in enumerate(listed.vms):
-            row = QTreeWidgetItem(_texts(vm))
-            row.setData(0, _INDEX_ROLE, index)
-            row.setCheckState(0, _CHECKED)
-            rows[vm.cluster].append(row)
-        for name, group in groups.items():
-            group.addChildren(rows[name])
-            group.setText(1, "")
             self.tree.addTopLevelItem(group)
-            group.setExpanded(len(groups) == 1 or len(listed.vms) <= 40)
-        self.tree.blockSignals(False)
+            group.setExpanded(len(self._groups) == 1 or len(listed.vms) <= 40)
         self._hide_others()
 
     def _hide_others(self) -> None:
         """Hide the VMs that can't be selected."""
         if self._shown is None:
             return
-        for row in self._rows():
-            vm = self._shown.vms[row.data(0, _INDEX_ROLE)]
+        for vm, row in zip(self._shown.vms, self._rows, strict=True):
             is_offered = vm.is_on or self.with_off.value
             if vm.is_template:
                 is_offered = self.with_templates.value
             if row.isHidden() == is_offered:
                 row.setHidden(not is_offered)
 
-    def _rows(self) -> list[QTreeWidgetItem]:
-        groups = (self.tree.topLevelItem(number) for number in range(self.tree.topLevelItemCount()))
-        rows = (group.child(row) for group in groups if group is not None for row in range(group.childCount()))
-        return [row for row in rows if row is not None]
-
     @property
     def left_out(self) -> frozenset[int]:
-        """Return the positions of VMs that were cleared in the list."""
-        return frozenset(row.data(0, _INDEX_ROLE) for row in self._rows() if row.checkState(0) is _UNCHECKED)
+        """The positions of the VMs that were cleared in the list."""
+        return frozenset(index for index, row in enumerate(self._rows) if row.checkState(0) is _UNCHECKED)
 
     @property
     def clusters(self) -> tuple[str, ...] | None:
         """The existing clusters from which at least one VM moves, or None for all."""
-        if self._shown is None:
-            return None
-        groups = zip(self._shown.clusters, range(self.tree.topLevelItemCount()), strict=False)
-        wanted = [name for name, row in groups if self._is_wanted(self.tree.topLevelItem(row))]
-        return None if len(wanted) == len(self._shown.clusters) else tuple(wanted)
-
-    @staticmethod
-    def _is_wanted(group: QTreeWidgetItem | None) -> bool:
-        return group is not None and group.checkState(0) is not _UNCHECKED
+        wanted = tuple(name for name, group in self._groups.items() if group.checkState(0) is not _UNCHECKED)
+        return None if len(wanted) == len(self._groups) else wanted
 
     def why_not(self) -> str:
-        if self._shown is None or any(row.checkState(0) is _CHECKED and not row.isHidden() for row in self._rows()):
+        if self._shown is None or any(row.checkState(0) is _CHECKED and not row.isHidden() for row in self._rows):
             return ""
         return tr("Select at least one VM.")
 
@@ -218,7 +202,7 @@ class VmSelectionPage(AnswerPage):
         return self.tree
 
 
-def _texts(vm: ListedVm) -> list[str]:
+def _cell_texts(vm: ListedVm) -> list[str]:
     name = vm.name
     if vm.is_template:
         name = tr("{name} (template)", name=vm.name)
@@ -229,10 +213,11 @@ def _texts(vm: ListedVm) -> list[str]:
 
 
 class TargetPage(AnswerPage):
-    """The last page: its button creates the lab."""
+    """The last page, with the nodes and storage of the new cluster. Its button creates the lab."""
 
     def __init__(self, listed: Callable[[], ListedInventory | None], machines: VmSelectionPage) -> None:
-        self._listed, self._machines = listed, machines
+        self._listed = listed
+        self._machines = machines
         self.panel = SizingPanel()
         usual = SizingPlan()
         new = NewNodes()
@@ -268,7 +253,7 @@ class TargetPage(AnswerPage):
         )
         self.cancel_text = tr("Cancel")
         self.next_text = tr("&Create")
-        self._calculate_soon = soon("sizing", self, self._answer)
+        self._calculate_soon = soon("sizing", self, self._calculate)
         self.changed.connect(self._calculate_soon.start)
         self._proposal: Proposal | None = None
         self._proposed_count = new.count
@@ -302,16 +287,7 @@ class TargetPage(AnswerPage):
         pool = NewPool()
         self.storage = quantity("storage", tr("Sh&ared storage"), 0, SIZE, empty=as_listed, shown=self._is_san)
         self.drives = number("drives", tr("&Drives per node"), pool.drives, (2, MAX_DRIVES), shown=self._is_direct)
-        self.drive_size = decimal(
-            "drive size",
-            tr("Drive si&ze"),
-            pool.drive_bytes / _SOLD_TB,
-            (0.1, 200.0),
-            decimals=2,
-            unit=tr("TB"),
-            tip=tr("As the drive is sold. Windows shows about 9% less."),
-            shown=self._is_direct,
-        )
+        self.drive_size = drive_size_field("drive size", tr("Drive si&ze"), pool.drive_bytes, shown=self._is_direct)
         resiliencies: dict[Resiliency | None, str] = {None: tr("Three-way mirror, two-way on 2 nodes")}
         resiliencies.update((resiliency, tr(resiliency.title)) for resiliency in POOL_RESILIENCIES)
         self.resiliency = choice("resiliency", tr("Resilienc&y"), None, resiliencies, shown=self._is_direct)
@@ -333,14 +309,13 @@ class TargetPage(AnswerPage):
         return not self._is_direct()
 
     def entered(self) -> None:
-        self._answer()
+        self._calculate()
 
     @property
     def plan(self) -> SizingPlan:
         """Return the plan from all pages. Raises ValueError if a field can't be parsed."""
         new = NewNodes(self.count.value, self.processor.value, self.sockets.value, int(self.memory.value))
-        drive_bytes = round(self.drive_size.value * _SOLD_TB)
-        pool = NewPool(self.drives.value, drive_bytes, self.resiliency.value, self.reserve.value)
+        pool = NewPool(self.drives.value, round(self.drive_size.value), self.resiliency.value, self.reserve.value)
         return SizingPlan(
             cluster=self.name.value,
             profile=self.release.value,
@@ -362,7 +337,7 @@ class TargetPage(AnswerPage):
         listed = self._listed()
         return unread or (plan_problem(listed, self.plan) if listed is not None else "")
 
-    def _answer(self) -> None:
+    def _calculate(self) -> None:
         listed = self._listed()
         sizing: Sizing | None = None
         self._proposal = None
@@ -382,7 +357,7 @@ class TargetPage(AnswerPage):
         if reason := self.why_not():
             self.answer.show_sentence(reason, Rating.BAD)
         elif sizing is not None:
-            self.answer.show_sentence(_verdict(sizing), _rating(sizing))
+            self.answer.show_sentence(sizing_sentence(sizing), sizing_rating(sizing))
 
     def _unnamed_plan(self) -> SizingPlan:
         """Return the plan without its name, so that a half-typed name doesn't affect the answer."""
@@ -398,232 +373,3 @@ def _sources(hosts: int) -> tuple[Choice[str], ...]:
     reason = "" if hosts else tr("The table lists no hosts.")
     title = tr("The &host in the table" if hosts == 1 else "The &hosts in the table")
     return Choice("hosts", title, reason=reason), Choice("new", tr("N&ew nodes"))
-
-
-class SizingPanel(QWidget):
-    """Appears beside the form and updates with it."""
-
-    proposal_taken = Signal()
-    question_wanted = Signal()
-
-    def __init__(self) -> None:
-        super().__init__()
-        self._sizing: Sizing | None = None
-        self.figures = WrappedLabel(name="sizing figures")
-        self.n_minus_1 = push_button("", "sizing n-1", self.show_losses)
-        self.ask = push_button(tr("Answer the &question"), "sizing question", self.question_wanted.emit)
-        self.ask.hide()
-        self.losses = listing("sizing losses", tr("VMs that don't fit"), (tr("Failed node"), tr("VMs that don't fit")))
-        self.losses.setRootIsDecorated(True)
-        self.losses.setMinimumWidth(0)
-        self.losses.hide()
-        self.proposal = WrappedLabel(name="sizing proposal")
-        self.take = push_button("", "take proposal", self.proposal_taken.emit)
-        self.take.hide()
-        self.assumed = WrappedLabel(role="muted", name="sizing assumptions")
-        parts = (self.figures, self.n_minus_1, (self.losses, 1), self.proposal, self.take, self.assumed)
-        self.setLayout(vbox(self.ask, *parts, margins=0, spacing=10))
-        self.layout().addStretch(0)  # type: ignore[union-attr]
-
-    def show_sizing(self, sizing: Sizing | None) -> None:
-        """Show whether the VMs fit. None means that this can't be calculated, and the page says why."""
-        self._sizing = sizing
-        self.n_minus_1.setVisible(sizing is not None)
-        self.ask.setVisible(sizing is not None and bool(sizing.questions))
-        if sizing is None:
-            self.figures.setText("")
-            self.losses.hide()
-            return
-        self.figures.setText("\n".join(_figures(sizing)))
-        self.n_minus_1.setText(_answer(sizing))
-        if sizing.survives_one:
-            self.n_minus_1.setIcon(icon("circle-check", "good"))
-        else:
-            self.n_minus_1.setIcon(icon("alert-triangle", "warning"))
-        if not self.losses.isHidden():
-            self._fill()
-
-    def show_proposal(self, proposal: Proposal | None, *, is_new: bool) -> None:
-        """Show how many nodes give N-1 capacity, and what the answer assumes. Call it after `show_sizing`."""
-        sizing = self._sizing
-        count = None if proposal is None else proposal.count
-        self.take.setVisible(is_new and count is not None and (sizing is None or count != len(sizing.nodes)))
-        self.take.setText(tr("&Use {count} nodes", count=count))
-        self.proposal.setText("" if proposal is None else _proposal(proposal))
-        self.assumed.setText("" if sizing is None else " ".join(_assumptions(sizing, is_new=is_new)))
-
-    def show_losses(self) -> None:
-        """Show or hide what doesn't fit, grouped by the node that fails."""
-        self.losses.setVisible(self.losses.isHidden())
-        self._fill()
-
-    def _fill(self) -> None:
-        self.losses.clear()
-        if self._sizing is None:
-            return
-        sizing = self._sizing
-        rows = []
-        if sizing.homeless:
-            rows.append(_row(tr("None (VMs never fit)"), sizing, sizing.homeless))
-        rows += [_row(sizing.nodes[loss.node].name, sizing, loss.vms) for loss in sizing.losses]
-        if sizing.unknown:
-            rows.append(_row(tr("Memory isn't known"), sizing, sizing.unknown))
-        if not rows:
-            text = "None, with the assumed answers" if sizing.n_minus_1 == "unknown" else "None. All VMs restart"
-            rows.append(QTreeWidgetItem([tr("Any node"), tr(text)]))
-        self.losses.addTopLevelItems(rows)
-
-
-def _row(name: str, sizing: Sizing, vms: Sequence[int]) -> QTreeWidgetItem:
-    row = QTreeWidgetItem([name, counted(len(vms), "{count} VM", "{count} VMs")])
-    for index in vms:
-        vm = sizing.vms[index]
-        about = tr("{count} processors, {size}", count=vm.vcpus, size=format_bytes(vm.memory_bytes))
-        row.addChild(QTreeWidgetItem([vm.name, about]))
-    return row
-
-
-def _storage_doubt(sizing: Sizing) -> str:
-    sentence = tr("The storage wasn't checked, because {why}.", why=sizing.storage_doubt)
-    if sizing.is_storage_assumed and sizing.without_disks < len(sizing.vms):
-        return f"{sentence} {tr('Enter it under Shared storage.')}"
-    return sentence
-
-
-def _rating(sizing: Sizing) -> Rating:
-    if not sizing.fits:
-        return Rating.BAD
-    if not sizing.survives_one or sizing.overloads or sizing.storage_doubt or sizing.may_be_too_busy:
-        return Rating.WARNING
-    return Rating.GOOD
-
-
-def _verdict(sizing: Sizing) -> str:
-    if sizing.homeless:
-        sentence = counted(len(sizing.homeless), "{count} VM doesn't fit.", "{count} VMs don't fit.")
-        return f"{sentence} {_reason(sizing)}"
-    if not sizing.fits_storage:
-        return tr("All VMs fit on the nodes, but the storage is too small.")
-    if sizing.is_too_busy and not sizing.losses:
-        return tr("All VMs fit, but if a node fails, the processors of the others can't carry the measured load.")
-    if not sizing.unknown and (question := sizing.question_on("n_minus_1")):
-        return tr("It isn't known whether the VMs fit. {question}", question=question.sentence)
-    return _verdict_on_failures(sizing)
-
-
-def _verdict_on_failures(sizing: Sizing) -> str:
-    if sizing.unknown:
-        return counted(
-            len(sizing.unknown),
-            "It isn't known whether the VMs fit: the table doesn't specify the memory of {count} VM.",
-            "It isn't known whether the VMs fit: the table doesn't specify the memory of {count} VMs.",
-        )
-    if sizing.survives_one:
-        fit = tr("All VMs fit, even if any one node fails.")
-        if sizing.storage_doubt:
-            fit = f"{tr('The nodes can host all VMs, even if any one fails.')} {_storage_doubt(sizing)}"
-        if sizing.may_be_too_busy:
-            fit += " " + tr("If their peaks coincide then, the processors are overloaded.")
-        return " ".join((fit, *(statement.forecast for statement in sizing.overloads[:1])))
-    if sizing.storage_doubt:
-        return f"{tr('The nodes can host all VMs, but not if one fails.')} {_storage_doubt(sizing)}"
-    return tr("All VMs fit, but not if a node fails.")
-
-
-def _reason(sizing: Sizing) -> str:
-    if sizing.lacks_memory:
-        return tr("The nodes don't have enough memory.")
-    if sizing.lacks_processors:
-        most = f"{sizing.most_vcpus:,.0f}"
-        return tr("The maximum is {count} virtual processors on these nodes with this overcommitment.", count=most)
-    return tr("No single node has enough available capacity.")
-
-
-def _answer(sizing: Sizing) -> str:
-    if len(sizing.nodes) < 2:
-        return tr("N-1 capacity: No. The cluster has only one node")
-    if sizing.n_minus_1 == "unknown":
-        return tr("N-1 capacity: Unknown. See which VMs lack values" if sizing.unknown else "N-1 capacity: Unknown")
-    if sizing.is_too_busy and not sizing.losses and not sizing.homeless:
-        return tr("N-1 capacity: No. The processors are overloaded")
-    if sizing.survives_one:
-        return tr("N-1 capacity: Yes")
-    return tr("N-1 capacity: No. See which VMs don't fit")
-
-
-def _proposal(proposal: Proposal) -> str:
-    node = proposal.node
-    kind = tr("{cores} cores and {memory}", cores=node.cores, memory=format_bytes(node.memory_bytes))
-    if proposal.too_large:
-        return tr("{vm} is too large for a node with {kind}. Select larger nodes.", vm=proposal.too_large[0], kind=kind)
-    if proposal.lacks_storage:
-        return tr("No pool with these drives holds the disks. Select more or larger drives, or another resiliency.")
-    if proposal.pool is not None:
-        template = "Proposal: {count} nodes with {kind} each are the fewest with N-1 capacity and room for the disks."
-        return tr(template, count=proposal.count, kind=kind)
-    if proposal.count is None:
-        return tr("No number of nodes with {kind} is enough. Select larger nodes, or fewer VMs.", kind=kind)
-    return tr(
-        "Proposal: {count} nodes with {kind} each are the fewest with N-1 capacity.", count=proposal.count, kind=kind
-    )
-
-
-def _assumptions(sizing: Sizing, *, is_new: bool) -> Iterator[str]:
-    if sizing.question_on("n_minus_1"):
-        yield tr("All figures are based on the assumed answers.")
-    if is_new:
-        yield tr("The nodes are those that you describe here, not hosts from the table.")
-    if any(not vm.is_on and not vm.is_template for vm in sizing.vms):
-        yield tr("VMs that are off count as if they were running.")
-    if sizing.storage_doubt and _storage_doubt(sizing) not in _verdict(sizing):
-        yield _storage_doubt(sizing)
-    if sizing.pool is not None:
-        yield tr("The pool has flash drives without a cache, and the cluster has a file share witness.")
-    if sizing.is_use_estimated:
-        yield tr("Disks whose used space isn't specified are assumed to be half full.")
-    if sizing.reserve_assumption:
-        yield sizing.reserve_assumption
-    if sizing.processor_load is None:
-        yield tr("The load of processors, disks and networks isn't checked.")
-    else:
-        yield tr("The load of disks and networks isn't checked.")
-
-
-def _figures(sizing: Sizing) -> list[str]:
-    lines = [
-        tr(
-            "{vms} on {nodes}",
-            vms=counted(len(sizing.vms), "{count} VM", "{count} VMs"),
-            nodes=counted(len(sizing.nodes), "{count} node", "{count} nodes"),
-        ),
-        tr(
-            "Memory: {needed} of {all}",
-            needed=format_bytes(sizing.needed_memory_bytes),
-            all=format_bytes(sizing.memory_bytes),
-        ),
-        tr(
-            "Virtual processors: {vcpus} on {cores} cores ({ratio} per core)",
-            vcpus=f"{sizing.vcpus:,}",
-            cores=f"{sizing.cores:,}",
-            ratio=f"{sizing.vcpus / max(1, sizing.cores):.1f}",
-        ),
-    ]
-    if sizing.processor_load is not None:
-        lines.append(sizing.processor_load.sentence)
-    lines.append(_storage_figures(sizing))
-    if sizing.pool is not None:
-        lines.append(tr("Pool: {figures}", figures=sizing.pool.description))
-    return lines
-
-
-def _storage_figures(sizing: Sizing) -> str:
-    if sizing.without_disks == len(sizing.vms):
-        return tr("Storage: disk sizes aren't known")
-    used = format_bytes(sizing.used_storage_bytes)
-    if sizing.is_use_estimated:
-        used = tr("an estimated {size}", size=used)
-    needed = format_bytes(sizing.needed_storage_bytes)
-    if sizing.is_storage_assumed:
-        return tr("Storage: disks of up to {needed}, {used} used", needed=needed, used=used)
-    total = format_bytes(sizing.storage_bytes)
-    return tr("Storage: disks of up to {needed} on {all}, {used} used", needed=needed, all=total, used=used)

@@ -7,7 +7,7 @@ from functools import partial
 
 import msgspec
 from PySide6.QtCore import QSignalBlocker, QSize, Qt, Signal
-from PySide6.QtWidgets import QFrame, QHeaderView, QScrollArea, QTreeWidgetItem, QWidget
+from PySide6.QtWidgets import QHeaderView, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.results.rating import Rating
@@ -19,10 +19,10 @@ from hvgui.exchange.tables.sheets import READ, UNUSED, sheet_subject
 from hvgui.exchange.tables.summary import describe_vm, summarize
 from hvgui.exchange.tables.table import ColumnUse, ListedInventory, SheetUse, TableError, TableQuestion
 from hvgui.gui.style.settings import remember, remembered_text
-from hvgui.gui.style.theme import set_tone
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import counted, tr, translated
 from hvgui.gui.widgets.controls import (
     Explanation,
+    ScrollArea,
     WrappedLabel,
     hbox,
     vbox,
@@ -42,6 +42,21 @@ _UNCHECKED = Qt.CheckState.Unchecked
 _SETTING = "tables/columns"
 _MAX_REMEMBERED = 20
 _RememberedColumns = dict[str, dict[str, str]]
+_CAPTIONS = {
+    ColumnMeaning.NAME: "&Name",
+    ColumnMeaning.VCPUS: "&Processors",
+    ColumnMeaning.MEMORY: "&Memory",
+    ColumnMeaning.ASSIGNED: "&Assigned memory",
+    ColumnMeaning.DISK: "&Disk size",
+    ColumnMeaning.USED: "Disk space &used",
+    ColumnMeaning.STATE: "&State",
+    ColumnMeaning.TEMPLATE: "&Template",
+    ColumnMeaning.GENERATION: "&Generation",
+    ColumnMeaning.HOST: "&Host",
+    ColumnMeaning.CLUSTER: "&Cluster",
+    ColumnMeaning.SYSTEM: "&Operating system",
+    ColumnMeaning.NETWORK: "Net&work",
+}
 
 
 class ColumnsPage(AnswerPage):
@@ -64,7 +79,7 @@ class ColumnsPage(AnswerPage):
         offered = {"": tr("(none)")} | {heading: heading for heading in self._headings if heading}
         self.meanings: dict[ColumnMeaning, Field[str]] = {}
         if opened.machines is None:
-            for meaning, title in _titles().items():
+            for meaning, title in translated(_CAPTIONS).items():
                 self.meanings[meaning] = choice(f"column {meaning.value}", title, chosen.get(meaning, ""), offered)
         about = tr(
             "Select the column for each value. hvgui remembers your selection for tables with the same headings."
@@ -80,7 +95,7 @@ class ColumnsPage(AnswerPage):
         self._show_reading()
 
     @property
-    def needs_a_look(self) -> bool:
+    def needs_review(self) -> bool:
         """Whether there is something to select, or a warning."""
         listed = self.listed
         if self.meanings or listed is None or len(listed.sheets) > 1:
@@ -136,25 +151,7 @@ class ColumnsPage(AnswerPage):
             self.answer.show_sentence(totals_text(self.listed), Rating.IN_PROGRESS)
 
 
-def _titles() -> dict[ColumnMeaning, str]:
-    return {
-        ColumnMeaning.NAME: tr("&Name"),
-        ColumnMeaning.VCPUS: tr("&Processors"),
-        ColumnMeaning.MEMORY: tr("&Memory"),
-        ColumnMeaning.ASSIGNED: tr("&Assigned memory"),
-        ColumnMeaning.DISK: tr("&Disk size"),
-        ColumnMeaning.USED: tr("Disk space &used"),
-        ColumnMeaning.STATE: tr("&State"),
-        ColumnMeaning.TEMPLATE: tr("&Template"),
-        ColumnMeaning.GENERATION: tr("&Generation"),
-        ColumnMeaning.HOST: tr("&Host"),
-        ColumnMeaning.CLUSTER: tr("&Cluster"),
-        ColumnMeaning.SYSTEM: tr("&Operating system"),
-        ColumnMeaning.NETWORK: tr("Net&work"),
-    }
-
-
-class ReadingPanel(QScrollArea):
+class ReadingPanel(ScrollArea):
     """Shows how the table is read with the selected columns."""
 
     answered = Signal()
@@ -165,7 +162,7 @@ class ReadingPanel(QScrollArea):
         self.questions: dict[str, Field[str]] = {}
         """The field of each question that is shown, by its subject."""
         self._rows: dict[str, QWidget] = {}
-        self._asked: dict[str, tuple[str, tuple[str, ...]]] = {}
+        self._row_contents: dict[str, tuple[str, tuple[str, ...]]] = {}
         """The sentence and the options that each row shows."""
         self._sheet_rows: dict[str, QTreeWidgetItem] = {}
         self._asking = vbox(margins=0, spacing=6)
@@ -174,10 +171,8 @@ class ReadingPanel(QScrollArea):
         self.sheets.setMinimumWidth(0)
         self.sheets.hide()
         self.sheets.itemChanged.connect(self._on_sheet_toggled)
-        self.waiting = WrappedLabel(name="open questions")
-        set_tone(self.waiting, "warning")
-        self.doubts = WrappedLabel(name="doubts")
-        set_tone(self.doubts, "warning")
+        self.waiting = WrappedLabel(name="open questions", tone="warning")
+        self.doubts = WrappedLabel(name="doubts", tone="warning")
         self.uses = listing("column uses", tr("Columns of the table"), (tr("Column"), tr("Used as")))
         self.uses.setRootIsDecorated(True)
         self.uses.header().setStretchLastSection(False)
@@ -186,12 +181,7 @@ class ReadingPanel(QScrollArea):
         inner = QWidget()
         parts = (self.understood, self.sheets, self.waiting, self._asking, self.doubts, (self.uses, 1))
         inner.setLayout(vbox(*parts, margins=(0, 0, 6, 0)))
-        self.setWidget(inner)
-        self.setWidgetResizable(True)
-        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
-        self.setFrameShape(QFrame.Shape.NoFrame)
-        inner.setAutoFillBackground(False)
-        self.viewport().setAutoFillBackground(False)
+        self.set_content(inner)
 
     def show_list(self, listed: ListedInventory | None, questions: Sequence[TableQuestion]) -> None:
         """Show what was read, or None if nothing could be read."""
@@ -225,8 +215,8 @@ class ReadingPanel(QScrollArea):
 
     def _show_questions(self, questions: Sequence[TableQuestion]) -> None:
         """Show the questions. One that remains keeps its field, which may have the focus."""
-        asked = {question.subject: (question.sentence, question.options) for question in questions}
-        for subject in [subject for subject in self._rows if self._asked[subject] != asked.get(subject)]:
+        contents = {question.subject: (question.sentence, question.options) for question in questions}
+        for subject in [subject for subject in self._rows if self._row_contents[subject] != contents.get(subject)]:
             del self.questions[subject]
             row = self._rows.pop(subject)
             row.hide()
@@ -234,7 +224,7 @@ class ReadingPanel(QScrollArea):
         for question in questions:
             if question.subject not in self._rows:
                 self._add_question(question)
-        self._asked = asked
+        self._row_contents = contents
         for question in questions:
             field = self.questions[question.subject]
             if field.value != (given := self.answers.get(question.subject, "")):
@@ -258,7 +248,7 @@ class ReadingPanel(QScrollArea):
 
     def focus_open_question(self) -> None:
         """Put the focus on the first question without an answer."""
-        subject = next((subject for subject in self._asked if subject not in self.answers), None)
+        subject = next((subject for subject in self._row_contents if subject not in self.answers), None)
         if subject is not None:
             self.questions[subject].control.setFocus()
             self.ensureWidgetVisible(self._rows[subject])

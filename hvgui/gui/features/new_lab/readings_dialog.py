@@ -7,9 +7,8 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
-from PySide6.QtCore import Qt
 from PySide6.QtGui import QResizeEvent
-from PySide6.QtWidgets import QHeaderView, QProgressBar, QTreeWidget, QTreeWidgetItem, QWidget
+from PySide6.QtWidgets import QProgressBar, QTreeWidget, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.records.past_readings import Reading, Readings
 from hvgui.cluster.results.rating import Rating
@@ -23,13 +22,15 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import (
     Explanation,
     WrappedLabel,
+    enable_unless,
     push_button,
+    selectable,
     vbox,
     with_name,
 )
 from hvgui.gui.widgets.file_dialogs import ask_files
 from hvgui.gui.widgets.form_dialog import WIDE_SIZE, AnswerPage
-from hvgui.gui.widgets.forms.lists import set_up_listing
+from hvgui.gui.widgets.forms.lists import listing, set_up_listing
 from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel, error_sentence
 from hvgui.lab.file.first_state import readings_of_lab
 from hvgui.lab.importing.further_readings import FoundReadings, read_more
@@ -119,12 +120,10 @@ class ReadingsPage(AnswerPage):
         self._bridge = bridge
         self._readings = Readings()
         self._adding: FoundReadings | None = None
-        self.list = set_up_listing(QTreeWidget(self), "readings list", tr("Readings"), [*map(tr, TOTALS_COLUMNS)])
-        self.list.header().setSectionResizeMode(QHeaderView.ResizeMode.Interactive)
+        self.list = listing("readings list", tr("Readings"), [*map(tr, TOTALS_COLUMNS)], self, widths=None)
         self.list.currentItemChanged.connect(self._show_changes)
         self.changes = ChangesList(self)
-        self.result = WrappedLabel(parent=self, name="added files")
-        self.result.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self.result = selectable(WrappedLabel(parent=self, name="added files"))
         self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
         self.add = push_button(tr("&Add files..."), "add files", self._ask_files)
         self.findings = push_button(tr("&Findings..."), "show findings", self._show_findings)
@@ -270,15 +269,14 @@ class ReadingsPage(AnswerPage):
 
     def _refresh(self) -> None:
         is_busy = self.work.is_busy
-        has_findings = bool(self._selected_findings())
         why_not = tr("Files are being read.") if is_busy else self._context.past_reason
         if not why_not and not self._readings.by_date:
             why_not = tr("The lab's own reading can't be read.")
-        self.add.setEnabled(not why_not)
-        self.add.setToolTip(why_not or tr("Adds other inventories of this cluster, such as older ones."))
-        self.findings.setEnabled(has_findings)
-        shows = tr("Shows what the import of this reading couldn't read or had to assume.")
-        self.findings.setToolTip(shows if has_findings else tr("No findings were kept for this reading."))
+        enable_unless(self.add, why_not, tr("Adds other inventories of this cluster, such as older ones."))
+        why_none = "" if self._selected_findings() else tr("No findings were kept for this reading.")
+        enable_unless(
+            self.findings, why_none, tr("Shows what the import of this reading couldn't read or had to assume.")
+        )
         self.bar.setVisible(is_busy)
         self.cancel_text = tr("Cancel") if is_busy else tr("Close")
         self.changed.emit()

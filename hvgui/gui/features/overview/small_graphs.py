@@ -9,9 +9,9 @@ from concurrent.futures import Future
 
 import msgspec
 import numpy as np
-from PySide6.QtCore import QObject, Qt, Signal
+from PySide6.QtCore import QObject, Signal
 from PySide6.QtGui import QColor, QContextMenuEvent
-from PySide6.QtWidgets import QMenu, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
@@ -29,7 +29,7 @@ from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.undo import holds_until
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox
+from hvgui.gui.widgets.controls import hbox, popup_menu
 from hvgui.lab.messages.frames import FigureHistory, Frame
 
 _MIN_SECONDS = 10.0
@@ -100,9 +100,8 @@ class SmallGraph(GraphCard):
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Offer to enlarge the graph. The large one can be copied and saved."""
-        menu = QMenu(self)
-        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        menu.addAction(tr("Enlarge")).triggered.connect(self.click)
+        menu = popup_menu(self)
+        menu.addAction(tr("Enlarge"), self.click)
         menu.popup(event.globalPos())
 
 
@@ -159,7 +158,7 @@ class SmallGraphs(QWidget):
             values = values[is_in_span]
             style = STYLES[total]
             highest = float(values.max(initial=0.0))
-            figure = style.quantity.format(float(values[-1])) if len(values) else "–"
+            figure = style.quantity.text_of(float(values[-1])) if len(values) else "–"
             top = 1.25 * highest
             if total is Total.CPU:
                 top = 1.0
@@ -168,7 +167,7 @@ class SmallGraphs(QWidget):
                     figure = part_of(float(values[-1]), memory_bytes)
                 top = max(highest, memory_bytes)
             elif total is Total.CLIENTS:
-                figure = style.quantity.format(cut_off)
+                figure = style.quantity.text_of(cut_off)
             if not is_simulated():
                 is_recent = len(times) and now - times[-1] <= 4 * GAP_SECONDS and answering
                 if not is_recent:
@@ -179,8 +178,11 @@ class SmallGraphs(QWidget):
 
 
 class ClusterTotals(QObject):
-    """Keeps the last hour. For moments that this window didn't see, all but the clients come from the lab file: the
-    storage from its LUNs, and live migrations from the passes of its latest tasks."""
+    """Records the totals of the last hour.
+
+    For moments that this window didn't see, all but the clients come from the lab file: the storage from its LUNs, and
+    live migrations from the passes of its latest tasks.
+    """
 
     past_came = Signal()
     """Emitted when another moment is shown, or earlier values were read from the lab file."""

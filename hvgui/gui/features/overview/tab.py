@@ -2,16 +2,17 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import Qt, Signal
-from PySide6.QtGui import QContextMenuEvent, QHideEvent, QPainter, QPaintEvent, QResizeEvent, QShowEvent
-from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
+from PySide6.QtCore import Signal
+from PySide6.QtGui import QContextMenuEvent, QHideEvent, QResizeEvent, QShowEvent
+from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.cards.layout import CardsLayout
+from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.cards.shading import TileColoring
 from hvgui.gui.commands.opens import import_named
+from hvgui.gui.features.overview.color_chooser import ColorChooser
 from hvgui.gui.features.overview.lab_cards import LabCards
 from hvgui.gui.features.overview.small_graphs import SmallGraphs, Total
-from hvgui.gui.features.overview.top_line import ColorChooser
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import Kind, Ref
@@ -19,7 +20,7 @@ from hvgui.gui.model.scheduling import Pacing, soon
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import vbox
+from hvgui.gui.widgets.controls import ScrollArea, vbox
 
 _MANY_VMS = 2_000
 _COLOR_SETTING = "overview/color"
@@ -33,9 +34,8 @@ _ROOMY_LINES = 32
 """With less height than this for the cards, in lines of text, the graphs are one row from the start."""
 
 
-class OverviewTab(QWidget):
-    """Cards and graphs of the cluster, or the card of one node. It does nothing while it's hidden, except
-    record the totals."""
+class OverviewTab(PageGround):
+    """Cards and graphs of the cluster, or the card of one node. While it's hidden, it only records the totals."""
 
     chosen = Signal(object)
     """Emitted with the selected objects."""
@@ -50,20 +50,16 @@ class OverviewTab(QWidget):
         self.setAccessibleName(tr("Overview"))
         self._view = cluster_view
         self._needs_room = False
-        self.colours = ColorChooser(self)
+        self.color_chooser = ColorChooser(self)
         """Its owner puts it beside the titles of the tabs, where it takes no room from the cards."""
-        self._scroll = QScrollArea(self)
-        self._scroll.setWidgetResizable(True)
-        self._scroll.setFrameShape(QFrame.Shape.NoFrame)
-        self._scroll.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        self._scroll.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        self._scroll = ScrollArea(self, scrolls_sideways=False)
         self.cards = LabCards(cluster_view, self._scroll)
         self._scroll.setWidget(self.cards)
         self.graphs = SmallGraphs(cluster_view, self)
         self.setFocusProxy(self.cards)
         self.setLayout(vbox((self._scroll, 1), self.graphs, margins=(_EDGE, 0, _EDGE, _GAP), spacing=_GAP))
         self.cards.lab.colouring = TileColoring.__members__.get(remembered_text(_COLOR_SETTING), TileColoring.CPU)
-        self.colours.show_colouring(self.cards.lab.colouring)
+        self.color_chooser.show_colouring(self.cards.lab.colouring)
         # Deferred: with 8,000 VMs, updating the tree and the cards together would block the window for too long.
         self._catch_up_soon = soon("fill overview", self, self._refresh)
         self._soon = soon("refresh overview", self, self._refresh)
@@ -73,7 +69,7 @@ class OverviewTab(QWidget):
         self.cards.chosen.connect(self.chosen)
         self.cards.opened.connect(self._open)
         self.cards.menu_wanted.connect(self.menu_wanted)
-        self.colours.chosen.connect(self._colour_by)
+        self.color_chooser.chosen.connect(self._color_by)
         self.graphs.enlarged.connect(self._enlarge)
         self._view.refreshed.connect(self._follow)
         self._view.bridge.pace_changed.connect(self._follow_pace)
@@ -100,7 +96,7 @@ class OverviewTab(QWidget):
         """Redraw in the colors of the new scheme, or with another size of text."""
         self._fit()
         self._refresh_soon()
-        self.colours.show_colouring(self.cards.lab.colouring)
+        self.color_chooser.show_colouring(self.cards.lab.colouring)
         self.cards.redraw()
 
     def _follow(self, refresh: Refresh) -> None:
@@ -121,12 +117,14 @@ class OverviewTab(QWidget):
         if self.isVisible():
             self.cards.refresh()
             self._fit_graphs()
-            self.colours.show_key(self.cards.lab.key, self.width() * 2 // 5, has_squares=self.cards.placed.is_small)
+            self.color_chooser.show_key(
+                self.cards.lab.key, self.width() * 2 // 5, has_squares=self.cards.placed.is_small
+            )
             if self.graphs.isVisible():
                 self.graphs.refresh()
 
     def _fit(self) -> None:
-        self.colours.caption.setVisible(self.width() >= _CAPTION_MIN_WIDTH * text_scale(self))
+        self.color_chooser.caption.setVisible(self.width() >= _CAPTION_MIN_WIDTH * text_scale(self))
         self._needs_room = False
         self._fit_graphs()
 
@@ -142,10 +140,10 @@ class OverviewTab(QWidget):
         self.graphs.setFixedHeight(row_height if self._needs_room else tall_height)
         self.graphs.setVisible(self.cards.lab.only is None and room - row_height >= placed.min_height)
 
-    def _colour_by(self, colouring: TileColoring) -> None:
+    def _color_by(self, colouring: TileColoring) -> None:
         remember(_COLOR_SETTING, colouring.name)
         self.cards.lab.colouring = colouring
-        self.colours.show_colouring(colouring)
+        self.color_chooser.show_colouring(colouring)
         self._refresh()
 
     def _open(self, ref: Ref) -> None:
@@ -166,7 +164,7 @@ class OverviewTab(QWidget):
     def showEvent(self, event: QShowEvent) -> None:
         """Show what has changed while the tab was hidden."""
         super().showEvent(event)
-        self.colours.show()
+        self.color_chooser.show()
         is_slow = self.cards.lab.only is None and len(self._view.cluster.vms) > _MANY_VMS
         if Pacing.is_on and is_slow and not self.cards.placed.cards:
             self._catch_up_soon.start()  # By then, the tab has its final size.
@@ -176,7 +174,7 @@ class OverviewTab(QWidget):
     def hideEvent(self, event: QHideEvent) -> None:
         super().hideEvent(event)
         if not event.spontaneous():
-            self.colours.hide()
+            self.color_chooser.hide()
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Leave out what doesn't fit."""
@@ -184,12 +182,6 @@ class OverviewTab(QWidget):
         self._fit()
         if self.graphs.isVisible():
             self.graphs.refresh()
-
-    def paintEvent(self, event: QPaintEvent) -> None:
-        """Paint the background of the cards."""
-        painter = QPainter(self)
-        painter.fillRect(event.rect(), self.cards.inks.page)
-        painter.end()
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Ask for the menu of the cluster or node."""

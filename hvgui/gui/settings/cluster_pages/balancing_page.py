@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import partial
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from msgspec.structs import replace
 from PySide6.QtWidgets import QWidget
@@ -126,7 +126,7 @@ class LoadBalancingFields:
     def _tips(self, watch: LoadWatch) -> tuple[QWidget, ...]:
         cluster = self._cluster
         own = cluster.auto_balancer
-        modes: list[Choice[WatchMode | str]] = described_choices(MODES)
+        modes: list[Choice[Any]] = described_choices(MODES)
         if cluster.profile.features.auto_balancing:
             about = tr("VM load balancing of Windows Server relieves nodes that use too much memory or processor time.")
             modes.insert(1, Choice(_BY_CLUSTER, tr("By the cluster"), about))

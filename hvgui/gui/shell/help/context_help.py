@@ -33,7 +33,6 @@ TOPIC_OF_CODE = {
     "features.balancing": "load-balancing",
     "features.capacity": "capacity",
     "features.failover": "failover",
-    "features.failover.quorum": _QUORUM,
     "features.health": "check-health",
     "features.health.validation_panel": "check-health#Validate",
     "features.health.votes_panel": _QUORUM,

@@ -6,8 +6,7 @@ from hvgui.gui.commands.command import Command
 from hvgui.gui.features.analysis import commands as runbook_commands
 from hvgui.gui.features.balancing import commands as tip_commands
 from hvgui.gui.features.capacity import commands as capacity_commands
-from hvgui.gui.features.failover import resiliency_commands
-from hvgui.gui.features.failover.quorum import commands as quorum_commands
+from hvgui.gui.features.failover import commands as failover_commands
 from hvgui.gui.features.failures import commands as failure_commands
 from hvgui.gui.features.health import commands as health_commands
 from hvgui.gui.features.history import task_commands, undo_commands
@@ -62,8 +61,7 @@ COMMANDS: tuple[Command, ...] = (
     *tip_commands.COMMANDS,
     *add_node_commands.CLUSTER_COMMANDS,
     *add_node_commands.SERVICE_COMMANDS,
-    *quorum_commands.NODE_COMMANDS,
-    *resiliency_commands.NODE_COMMANDS,
+    *failover_commands.NODE_COMMANDS,
     *add_node_commands.SERVER_COMMANDS,
     *storage_commands.COMMANDS,
     *pool_commands.COMMANDS,

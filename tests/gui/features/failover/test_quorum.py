@@ -19,7 +19,7 @@ from hvgui.cluster.rules.quorum import quorum_status, shown_quorum_status
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.health.votes_panel import lay_out as lay_out_votes
-from hvgui.gui.features.network.map_painting import lay_out, rail_segments
+from hvgui.gui.features.network.map_layout import lay_out, rail_segments
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.consequences import rated_consequences, stops_nodes
 from hvgui.gui.model.labels.failover import detection_range, failover_rows, heartbeat_rows
@@ -188,10 +188,10 @@ def test_partition_is_described_and_drawn_in_groups() -> None:
     assert partition_text(cluster, network) == "NODE1, NODE3  |  NODE2  |  NODE4"
     places = lay_out(cluster, 900.0)
     pieces = rail_segments(network, places, places.rails[MIGRATION])
-    assert [one.letter for one in pieces] == ["A", "B", "A", "C"]
+    assert [letter for _, letter in pieces] == ["A", "B", "A", "C"]
     for node, letter in ((0, "A"), (1, "B"), (2, "A"), (3, "C")):
-        end = places.lines[(NodeId(node), MIGRATION)].end
-        assert [one.letter for one in pieces if one.place.contains(QPointF(end.x(), end.y() + 2))] == [letter]
+        end = places.lines[(NodeId(node), MIGRATION)].p2()
+        assert [side for place, side in pieces if place.contains(QPointF(end.x(), end.y() + 2))] == [letter]
 
 
 def _consequences(cluster: Cluster, requests: tuple[Request, ...]) -> list[str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.cluster.results.assessment import Aspect
-from hvgui.gui.features.overview.top_line import ClusterVerdict, more_text, not_shown, with_findings
+from hvgui.gui.features.overview.verdicts import ClusterVerdict, more_text, not_shown, with_findings
 from hvgui.gui.model.labels.states import part_of
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport, HealthSeverity
 

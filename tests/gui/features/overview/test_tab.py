@@ -19,9 +19,9 @@ from hvgui.cluster.values.units import GIB
 from hvgui.engine.new_world import new_world
 from hvgui.gui.cards.card_style import FIRST_CATEGORY, NO_SHADE
 from hvgui.gui.cards.shading import TileColoring, shades_of
-from hvgui.gui.features.overview.lab_cards import plan_drop
+from hvgui.gui.features.overview.drops import plan_drop
 from hvgui.gui.features.overview.tab import OverviewTab
-from hvgui.gui.features.overview.top_line import assess, with_findings
+from hvgui.gui.features.overview.verdicts import assess, with_findings
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.lab.health.check import check_health, first_look

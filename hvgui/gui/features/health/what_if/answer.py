@@ -29,9 +29,9 @@ from hvgui.requests.core.request import node_name
 from hvgui.requests.failover_rules.reason_text import reason_clause, volumes_go_offline
 from hvgui.requests.verdicts.failure_text import failure_sentence, verdict_rating
 
-_MAX_OF_A_KIND = 3
+_MAX_VM_REMARKS = 3
 """Remarks on single VMs. The list of VMs has the rest."""
-_TOLD_BY_VERDICT = (Aspect.PROCESSORS, Aspect.RULES, Aspect.NETWORK)
+_COVERED_BY_VERDICT = (Aspect.PROCESSORS, Aspect.RULES, Aspect.NETWORK)
 
 
 def value_of(outcome: WhatIfOutcome) -> VerdictValue:
@@ -123,8 +123,8 @@ def _harm(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     if outcome.offline_volumes:
         return volumes_go_offline(cluster, outcome.offline_volumes)
     if outcome.cut_off and not outcome.clustered_down:
-        return _of_vms(cluster, outcome.cut_off, "{names} loses its network", "{names} lose their network")
-    return _of_vms(
+        return _about_vms(cluster, outcome.cut_off, "{names} loses its network", "{names} lose their network")
+    return _about_vms(
         cluster, outcome.clustered_down or outcome.stays_down, "{names} stays offline", "{names} stay offline"
     )
 
@@ -134,9 +134,9 @@ def _price(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     if outcome.left_behind and kind is WhatIfKind.LOAD:
         singular = "{names} doesn't get enough processor time"
         plural = "{names} don't get enough processor time"
-        return _of_vms(cluster, outcome.left_behind, singular, plural)
+        return _about_vms(cluster, outcome.left_behind, singular, plural)
     if outcome.left_behind:
-        return _of_vms(cluster, outcome.left_behind, "{names} can't move", "{names} can't move")
+        return _about_vms(cluster, outcome.left_behind, "{names} can't move", "{names} can't move")
     if not outcome.has_room_for_repair:
         return tr("all volumes stay online, but there is no room to rebuild the drive")
     troubled = {trouble.node for trouble in outcome.troubles if trouble.aspect is Aspect.PROCESSORS}
@@ -145,7 +145,7 @@ def _price(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     if outcome.troubles:
         return tr("all VMs keep running, but at a price")
     noticed = [fate for fate in outcome.fates if fate.clients_notice and kind is WhatIfKind.DRAIN]
-    return _of_vms(cluster, noticed, "the clients of {names} notice it", "the clients of {names} notice it")
+    return _about_vms(cluster, noticed, "the clients of {names} notice it", "the clients of {names} notice it")
 
 
 def _good_end(outcome: WhatIfOutcome) -> str:
@@ -165,7 +165,7 @@ def _are_overloaded(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
     return counted(len(nodes), "{names} is overloaded", "{names} are overloaded", names=names)
 
 
-def _of_vms(cluster: Cluster, fates: Sequence[VmFate], singular: str, plural: str) -> str:
+def _about_vms(cluster: Cluster, fates: Sequence[VmFate], singular: str, plural: str) -> str:
     if fates:
         return counted(len(fates), singular, plural, names=vm_names(cluster, [fate.vm for fate in fates]))
     return ""
@@ -183,18 +183,18 @@ def _further_reasons(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -
     elif outcome.doubt and (harm := _harm(outcome, cluster) or _price(outcome, cluster)) and outcome.is_survived:
         yield Remark(Rating.WARNING, tr("With the values that the lab assumes, {harm}.", harm=harm))
     if outcome.has_quorum and not outcome.is_survived:
-        yield from _beside_the_harm(outcome, cluster, rating)
+        yield from _other_consequences(outcome, cluster, rating)
 
 
-def _beside_the_harm(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -> Iterator[Remark]:
-    """Yield what the picture shows besides, because a verdict of no names no prices."""
+def _other_consequences(outcome: WhatIfOutcome, cluster: Cluster, rating: Rating) -> Iterator[Remark]:
+    """Yield what else the picture shows, because a negative verdict only names its main reason."""
     if outcome.verdict is None or outcome.verdict.reason(ReasonCode.NO_HOST, ReasonCode.NO_MEMORY):
-        sentences, _ = fate_sentences(replace(outcome, fates=outcome.clustered_down), cluster, _MAX_OF_A_KIND)
+        sentences, _ = fate_sentences(replace(outcome, fates=outcome.clustered_down), cluster, _MAX_VM_REMARKS)
         yield from (Remark(rating, sentence) for sentence in sentences)
     if unclustered := [fate for fate in outcome.stays_down if not fate.is_clustered]:
         singular = "{names} isn't clustered, so it stays offline."
         plural = "{names} aren't clustered, so they stay offline."
-        yield Remark(Rating.WARNING, _of_vms(cluster, unclustered, singular, plural))
+        yield Remark(Rating.WARNING, _about_vms(cluster, unclustered, singular, plural))
     low_on_memory = only_low_on_memory(outcome)
     if overloaded := [node for node in outcome.overloaded if node not in low_on_memory]:
         yield Remark(Rating.WARNING, f"{_are_overloaded(cluster, overloaded)}.")
@@ -204,7 +204,7 @@ def _troubles(outcome: WhatIfOutcome) -> Iterator[Remark]:
     """Yield the worst trouble of each kind that the verdict doesn't tell."""
     for aspect in Aspect:
         troubles = [trouble for trouble in outcome.troubles if trouble.aspect is aspect]
-        if not troubles or not outcome.is_survived or (outcome.verdict is not None and aspect in _TOLD_BY_VERDICT):
+        if not troubles or not outcome.is_survived or (outcome.verdict is not None and aspect in _COVERED_BY_VERDICT):
             continue
         worst = max(troubles, key=lambda trouble: trouble.amount)
         others = len(troubles) - 1

@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QHideEvent, QKeyEvent, QShowEvent
-from PySide6.QtWidgets import QFrame, QProgressBar, QScrollArea, QSpinBox, QWidget
+from PySide6.QtWidgets import QSpinBox, QWidget
 
 from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
@@ -37,7 +37,18 @@ from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.controls import ElidedLabel, Label, hbox, link_button, push_button, vbox, with_name
+from hvgui.gui.widgets.controls import (
+    ElidedLabel,
+    Label,
+    ScrollArea,
+    enable_unless,
+    hbox,
+    link_button,
+    progress_bar,
+    push_button,
+    vbox,
+    with_name,
+)
 from hvgui.gui.widgets.forms.choices import ChoiceBox
 from hvgui.lab.what_if.trial import requests_of
 from hvgui.requests.verdicts.failures import place_failure
@@ -49,11 +60,11 @@ _LOAD_PERCENTS = (1, 900)
 _USUAL_LOAD_PERCENT = 10
 _NARROWEST_BOX = 110
 _MARKED_AT_ONCE = 200
-_MIN_SECONDS_TOLD = 10.0
+_MIN_ESTIMATE_SECONDS = 10.0
 """A shorter wait isn't worth an estimate."""
 
 
-class WhatIfPanel(QScrollArea):
+class WhatIfPanel(ScrollArea):
     """Simulates all scenarios of the chosen kind, and shows the worst until the user selects another."""
 
     close_wanted = Signal()
@@ -91,7 +102,9 @@ class WhatIfPanel(QScrollArea):
         bridge.timeline_changed.connect(self._show_controls)
 
     def _build(self) -> None:
-        body = self._scrolling_body()
+        # With the list of tasks open, a small window has too little height for the picture and the remarks.
+        body = QWidget(self)
+        self.set_content(body)
         choices = kind_choices(self._bridge.cluster)
         self.kind = with_name(ChoiceBox(choices, ScenarioKind.NODE), "scenario kind", tr("What if"))
         self.scenario = ScenarioBox()
@@ -105,8 +118,7 @@ class WhatIfPanel(QScrollArea):
         self.percent.setSuffix(" %")
         self.percent.setToolTip(tr("How much the load of every VM rises."))
         self.status = with_name(ElidedLabel(body), "what-if status")
-        self.bar = with_name(QProgressBar(body), "progress", tr("Progress"))
-        self.bar.setTextVisible(False)
+        self.bar = progress_bar(body)
         self.bar.setFixedSize(70, 8)
         self.cancel = push_button(tr("Cancel"), "cancel", self._cancel, body)
         self.again = link_button(tr("Run again"), "run again", self.run.start)
@@ -119,22 +131,10 @@ class WhatIfPanel(QScrollArea):
         self.answer.details.row.insertWidget(0, self.picture.switch)
         self.answer.details.row.insertWidget(0, self.again)
         buttons = self._buttons = (self.cancel, self.try_it, self.export.button)
-        for button in (*buttons, self.again, self.picture.switch):
-            keep_space(button)
+        keep_space(*buttons, self.again, self.picture.switch)
         choice = (Label(tr("What if"), body, role="heading"), self.kind, self.scenario, self.percent)
         top = hbox(*choice, (self.status, 1), self.bar, *buttons, spacing=8)
         body.setLayout(vbox(top, (self.answer, 1), margins=0, spacing=8))
-
-    def _scrolling_body(self) -> QWidget:
-        """With the list of tasks open, a small window has too little height for the picture and the remarks."""
-        body = QWidget(self)
-        self.setWidget(body)
-        self.setWidgetResizable(True)
-        self.setFrameShape(QFrame.Shape.NoFrame)
-        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
-        for part in (body, self.viewport()):
-            part.setAutoFillBackground(False)
-        return body
 
     @property
     def tab_stops(self) -> list[QWidget]:
@@ -297,8 +297,7 @@ class WhatIfPanel(QScrollArea):
         if not why and not self.shown:
             why = tr("No scenario has been simulated yet.")
         self.try_it.setVisible(not is_busy)
-        self.try_it.setEnabled(not why)
-        self.try_it.setToolTip(why or tr("Lets this happen in the lab. You can undo it."))
+        enable_unless(self.try_it, why, tr("Lets this happen in the lab. You can undo it."))
         self.status.show_message(self._status_text())
 
     def _status_text(self) -> str:
@@ -313,7 +312,7 @@ class WhatIfPanel(QScrollArea):
                 return tr("{unknown} of {whole} unknown", unknown=f"{unknown:,}", **counts)
             return tr("{harmless} of {whole} end well", harmless=f"{harmless:,}", **counts)
         seconds = run.seconds_left if run.is_busy else None
-        if seconds is None or seconds < _MIN_SECONDS_TOLD:
+        if seconds is None or seconds < _MIN_ESTIMATE_SECONDS:
             return tr("{done} of {whole} simulated", **counts)
         step = 10 if seconds < 60 else 60
         return tr("{done} of {whole}, about {span} left", span=format_seconds(round(seconds / step) * step), **counts)

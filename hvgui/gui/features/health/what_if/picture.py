@@ -31,7 +31,7 @@ _Scenario = tuple[Cluster, WhatIfKind]
 
 
 class ScenarioPicture(QStackedWidget):
-    """`switch` is the link between the picture and the list, which its owner places."""
+    """The nodes before and after a scenario, or the list of its VMs. Its owner places the link `switch`."""
 
     vm_opened = Signal(object)
     """Emitted with the Ref of a VM that was double-clicked."""
@@ -99,14 +99,14 @@ def change_of(cluster: Cluster, outcome: WhatIfOutcome) -> ClusterChange:
     tooltips = {
         vm_ref(fate.vm): f"{_result(scenario, fate)}\n{_clients(fate)}" for fate in outcome.fates[:_MAX_TOOLTIPS]
     }
-    dress = partial(_dress, outcome, targets, len(cluster.nodes) <= _MAX_NODES_WITH_WORDS)
+    dress = partial(_changed_card, outcome, targets, len(cluster.nodes) <= _MAX_NODES_WITH_WORDS)
     return ClusterChange(cluster.nodes, cluster.vms, targets, dress, troubles, tooltips)
 
 
-def _dress(
+def _changed_card(
     outcome: WhatIfOutcome, targets: dict[VmId, NodeId], has_room: bool, card: NodeCard, is_after: bool
 ) -> NodeCard:
-    """An outcome has no node metrics, so a card shows what happens to its VMs instead of its CPU usage."""
+    """Return a node's card before or after. An outcome has no metrics, so it shows what happens to the VMs instead."""
     tiles = [tile for tile in card.tiles if not tile.is_outline]
     moving = sum(tile.vm in targets for tile in tiles)
     offline = sum(tile.tone == "bad" for tile in tiles)

@@ -6,11 +6,12 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QObject, QTimer, Signal
+from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfOutcome, WhatIfReport
 from hvgui.gui.model.live_query import LiveQuery
+from hvgui.gui.model.scheduling import timer
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -40,9 +41,7 @@ class StudyRun(QObject):
         self.outcomes: dict[WhatIfCase, WhatIfOutcome] = {}
         self.report: WhatIfReport | None = None
         self.error = ""
-        self._timer = QTimer(self, interval=_POLL_MS)
-        self._timer.setObjectName("what-if progress")
-        self._timer.timeout.connect(self._collect)
+        self._timer = timer("what-if progress", self, self._collect, _POLL_MS, repeats=True)
         self._query = LiveQuery(
             "what if", bridge, self, self._begin, debounce_ms=_DEBOUNCE_MS, depends_on=self._placement
         )

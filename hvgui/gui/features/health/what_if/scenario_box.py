@@ -18,11 +18,11 @@ from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 
 _VISIBLE_ROWS = 16
 _MIN_LETTERS, _MAX_LETTERS = 18, 40
-_SPOKEN = {"good": "OK", "warning": "Warning", "bad": "Error", "muted": "Not known"}
+_ACCESSIBLE_TEXTS = {"good": "OK", "warning": "Warning", "bad": "Error", "muted": "Not known"}
 
 
 class ScenarioBox(ChoiceBox[WhatIfCase | None]):
-    """A scenario that hasn't been simulated yet has an hourglass."""
+    """The drop-down list of the scenarios. One that hasn't been simulated yet has an hourglass."""
 
     def __init__(self) -> None:
         super().__init__((), None)
@@ -48,8 +48,8 @@ class ScenarioBox(ChoiceBox[WhatIfCase | None]):
         """Give some scenarios the icon of their result."""
         for outcome in outcomes:
             tone = rating_of(outcome).value
-            self._mark(self._rows[outcome.case], icon(TONE_ICONS[tone], tone), tr(_SPOKEN[tone]))
+            self._mark(self._rows[outcome.case], icon(TONE_ICONS[tone], tone), tr(_ACCESSIBLE_TEXTS[tone]))
 
-    def _mark(self, row: int, drawing: QIcon, spoken: str) -> None:
+    def _mark(self, row: int, drawing: QIcon, description: str) -> None:
         self.setItemIcon(row, drawing)
-        self.setItemData(row, spoken, Qt.ItemDataRole.AccessibleDescriptionRole)
+        self.setItemData(row, description, Qt.ItemDataRole.AccessibleDescriptionRole)

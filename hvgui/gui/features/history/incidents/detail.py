@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import Qt, Signal
+from PySide6.QtCore import Signal
 from PySide6.QtGui import QHideEvent
-from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
+from PySide6.QtWidgets import QFrame, QWidget
 
 from hvgui.cluster.results.incident import IncidentAccount, IncidentKind
 from hvgui.exchange.reports.incident_chart import drawn_until_ns, is_growing
@@ -22,7 +22,7 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, spring, vbox
+from hvgui.gui.widgets.controls import ScrollArea, WrappedLabel, enable_unless, hbox, push_button, spring, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 if TYPE_CHECKING:
@@ -58,8 +58,7 @@ class IncidentDetail(Panel):
         self._view = view
         self._key = ""
         self.account: IncidentAccount | None = None
-        self._area = QScrollArea(self, widgetResizable=True)
-        self._area.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        self._area = ScrollArea(self)
         content = QWidget(self._area.viewport())
         self._answer = _IncidentAnswer(content)
         self.chart = IncidentChartView(content)
@@ -71,8 +70,7 @@ class IncidentDetail(Panel):
         # The evidence comes last, because it can have any length and would push the advice out of sight.
         parts = (self._answer, self._earlier, self._hint, self.chart, self.replay, self._evidence)
         content.setLayout(vbox(*parts, spring(), margins=(_MARGIN, 0, _MARGIN, 0), spacing=8))
-        self._area.setWidget(content)
-        content.setAutoFillBackground(False)
+        self._area.set_content(content)
         self.go_to = push_button("", "go to incident", self._go_to_beginning, self)
         self.go_to.setIconSize(ICON_WITH_GAP)
         keep_space(self.go_to)
@@ -130,9 +128,7 @@ class IncidentDetail(Panel):
             return
         clock = clock_of_incident(self._view, self.account)
         self.go_to.setText(tr("Go to {time}", time=clock.short(self.account.visible_ns)))
-        reason = self._why_not_shown(self.account)
-        self.go_to.setEnabled(not reason)
-        self.go_to.setToolTip(reason or tr("Shows the cluster as it was at that moment."))
+        enable_unless(self.go_to, self._why_not_shown(self.account), tr("Shows the cluster as it was at that moment."))
 
     def _why_not_shown(self, account: IncidentAccount) -> str:
         following = self._view.bridge.following

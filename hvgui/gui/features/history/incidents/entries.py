@@ -85,7 +85,7 @@ class HappenedEntry(NamedTuple):
         return condensed(self.unplaced, moment)[::-1]
 
     def texts(self, moment: MomentText) -> EntryTexts:
-        """Return its texts. That goes through all of its VMs, so it's only done for the visible entries."""
+        """Return how the entry is shown. This goes through all of its VMs, so call it only for visible entries."""
         if isinstance(self.subject, EntryTexts):
             return self.subject
         if self.is_in_lab_time:

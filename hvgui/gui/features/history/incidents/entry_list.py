@@ -6,7 +6,7 @@ import re
 from collections.abc import Sequence
 
 from PySide6.QtCore import QAbstractListModel, QModelIndex, QPersistentModelIndex, QPointF, QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QColor, QFont, QFontMetricsF, QPainter, QResizeEvent
+from PySide6.QtGui import QFont, QFontMetricsF, QPainter, QResizeEvent
 from PySide6.QtWidgets import QListView, QStyle, QStyledItemDelegate, QStyleOptionViewItem, QWidget
 
 from hvgui.cluster.results.incident_text import MomentText
@@ -75,7 +75,7 @@ class HappenedModel(QAbstractListModel):
 
 
 class HappenedList(QListView):
-    """One entry is always selected. New ones are bold."""
+    """The list of incidents, in which one entry is always selected. New ones are bold."""
 
     entry_chosen = Signal()
 
@@ -151,12 +151,12 @@ class _HappenedDelegate(QStyledItemDelegate):
         texts = self._rows.texts(index.row())
         area = QRectF(option.rect).adjusted(0, 0, 0, -1)
         painter.save()
-        painter.fillRect(QRectF(area.left(), area.bottom(), area.width(), 1), QColor(scheme.border))
+        painter.fillRect(QRectF(area.left(), area.bottom(), area.width(), 1), scheme.border)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         if option.state & QStyle.StateFlag.State_Selected:
-            box(painter, area, RADIUS - 1, QColor(scheme.selected))
+            box(painter, area, RADIUS - 1, scheme.selected)
         if option.state & QStyle.StateFlag.State_HasFocus:
-            box(painter, area, RADIUS - 1, None, QColor(scheme.accent))
+            box(painter, area, RADIUS - 1, None, scheme.accent)
         line = area.adjusted(_TEXT_LEFT, _MARGIN, -_LINE_GAP, 0)
         line.setHeight(option.fontMetrics.height())
         corner = QPointF(area.left() + _MARGIN, round(line.center().y() - ICON_PIXELS / 2))

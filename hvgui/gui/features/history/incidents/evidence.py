@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.results.evidence_text import blind_spot_sentences, evidence_label
@@ -12,7 +11,7 @@ from hvgui.gui.features.history.incidents.entries import HappenedEntry
 from hvgui.gui.features.history.incidents.moments import clock_of, moments_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, spring, vbox
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, selectable, spring, vbox
 
 _LINES_BELOW_CHART = 3
 _LINES_AT_ONCE = 30
@@ -22,8 +21,7 @@ _CAUSE_EVENTS = (41, 1001, 1074)
 
 def selectable_label(parent: QWidget, name: str, role: str = "") -> WrappedLabel:
     """Return a label whose text can be copied into a ticket. A long path in it doesn't widen the page."""
-    label = WrappedLabel("", parent, name=name, role=role)
-    label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+    label = selectable(WrappedLabel("", parent, name=name, role=role))
     label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
     return label
 
@@ -52,7 +50,7 @@ class _EvidenceLine(QWidget):
 
 
 class EvidenceList(QWidget):
-    """Shows the first lines, and more on request."""
+    """Lists the events on which the account of an incident rests: the first few, and more on request."""
 
     def __init__(self, view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
-from PySide6.QtGui import QHideEvent, QPainter, QPaintEvent, QResizeEvent, QShowEvent
+from PySide6.QtGui import QHideEvent, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.values.calendar import DAY_NS
-from hvgui.gui.cards.panels import Panel, page_color
+from hvgui.gui.cards.panels import PageGround, Panel
 from hvgui.gui.features.history.incidents.detail import IncidentDetail
 from hvgui.gui.features.history.incidents.entries import QUIET, UNPLACED, HappenedEntry, entries_of
 from hvgui.gui.features.history.incidents.entry_list import HappenedList
@@ -29,7 +29,7 @@ _LIST_SHARE = 0.29
 _MAX_LIST_WIDTH = 400
 
 
-class WhatHappenedPage(QWidget):
+class WhatHappenedPage(PageGround):
     """The list of incidents and the selected one. It only updates while it's visible."""
 
     def __init__(self, context: CommandContext, view: ClusterView, parent: QWidget) -> None:
@@ -70,11 +70,6 @@ class WhatHappenedPage(QWidget):
 
     def resizeEvent(self, event: QResizeEvent) -> None:
         self._list_panel.setFixedWidth(round(min(_LIST_SHARE * self.width(), _MAX_LIST_WIDTH * text_scale(self))))
-
-    def paintEvent(self, event: QPaintEvent) -> None:
-        painter = QPainter(self)
-        painter.fillRect(event.rect(), page_color())
-        painter.end()
 
     def _refresh_if_shown(self) -> None:
         if self.isVisible():
@@ -124,9 +119,13 @@ class WhatHappenedPage(QWidget):
     def _note_seen(self) -> None:
         if not self._view.what_happened().sources:  # A recording that is still being read must not undo the last look.
             return
-        if not self._view.bridge.is_in_past and not self.window().isMinimized():
+        if self._is_watched():
             self._seen = self._view.what_happened().incidents
             self._seen_until_ns = self._view.what_happened().ended_ns
+
+    def _is_watched(self) -> bool:
+        """Return whether the user can see the present here."""
+        return not self._view.bridge.is_in_past and not self.window().isMinimized()
 
     def _follow_clock_soon(self) -> None:
         if self.isVisible() and not self._growing.isActive():
@@ -139,5 +138,5 @@ class WhatHappenedPage(QWidget):
         if self._today() != self._texts_day:  # Yesterday's moments need their date now.
             self._refresh()
         self.detail.follow_clock()
-        if not self._view.bridge.is_in_past and not self.window().isMinimized():
+        if self._is_watched():
             self._seen_until_ns = self._view.what_happened().ended_ns

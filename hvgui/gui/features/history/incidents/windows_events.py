@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from PySide6.QtCore import QPoint, Qt, Signal
+from PySide6.QtCore import QPoint, Signal
 from PySide6.QtGui import QHideEvent, QShowEvent
-from PySide6.QtWidgets import QComboBox, QMenu, QWidget
+from PySide6.QtWidgets import QComboBox, QWidget
 
 from hvgui.cluster.results.logged_events import LoggedEvent, WindowsLevel
 from hvgui.gui.features.history.incidents.evidence import selectable_label
@@ -21,10 +21,9 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref, exists, node_ref, vm_ref
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.table_view import ListTools, TableView
-from hvgui.gui.widgets.controls import ElidedLabel, hbox, vbox
+from hvgui.gui.widgets.controls import ElidedLabel, hbox, popup_menu, vbox, with_name
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at, writing
 from hvgui.gui.widgets.icon_widgets import tool_button
 from hvgui.lab.incidents.from_logs.wording import event_sentence
@@ -56,14 +55,14 @@ class WindowsEventList(QWidget):
         self.table = TableView(self.model, self)
         self.tools = ListTools(self.table, self.model, tr("Filter events"), "windows events")
         self.tools.search.setToolTip(tr("An event ID, or a part of a node, an event or its fields"))
-        self.level = self._level_box()
+        self.level = with_name(QComboBox(self), "windows event level", tr("Event level"))
+        for level, title in _LEVELS.items():
+            self.level.addItem(tr(title), int(level))
         self._export = tool_button("download", tr("Export as CSV..."), "export windows events", self._ask_export)
         keep_space(self.level, self._export)
         self.tools.row.insertWidget(1, self.level)
         self.tools.row.addWidget(self._export)
-        self._count = ElidedLabel(self)
-        self._count.setObjectName("windows event count")
-        self._count.setProperty("role", "muted")
+        self._count = with_name(ElidedLabel(self), "windows event count")
         self._detail = selectable_label(self, "windows event")
         self._detail.setContentsMargins(16, 8, 16, 8)
         self._detail.hide()
@@ -84,7 +83,6 @@ class WindowsEventList(QWidget):
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
-        self._export.setIcon(icon("download"))
         self.model.forget_cells()
 
     def export_to(self, path: str) -> None:
@@ -102,14 +100,6 @@ class WindowsEventList(QWidget):
         if self._filtering.is_busy:
             self._filtering.stop()
             self._listed = None
-
-    def _level_box(self) -> QComboBox:
-        box = QComboBox(self)
-        box.setObjectName("windows event level")
-        box.setAccessibleName(tr("Event level"))
-        for level, title in _LEVELS.items():
-            box.addItem(tr(title), int(level))
-        return box
 
     def _refresh(self) -> None:
         if not self.isVisible():
@@ -153,11 +143,9 @@ class WindowsEventList(QWidget):
                 return
 
     def _show_menu(self, position: QPoint) -> None:
-        menu = QMenu(self)
-        menu.setObjectName("windows event menu")
-        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        menu = popup_menu(self, "windows event menu")
         menu.addAction(self.table.copy_action)
-        menu.addAction(tr("Export as CSV...")).triggered.connect(self._ask_export)
+        menu.addAction(tr("Export as CSV..."), self._ask_export)
         menu.popup(position)
 
     def _ask_export(self) -> None:

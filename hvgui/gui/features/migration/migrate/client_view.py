@@ -189,5 +189,5 @@ class ClientView(QWidget):
             video = played_video(self._bridge, vm.id)
         state = client_state(vm, task, video)
         self.picture.show_state(state)
-        self.connections.setText(state.summary)
+        self.connections.setText(state.words)
         self.connections.setVisible(video is not None and task is not None and state.connections > 0)

@@ -23,7 +23,7 @@ from hvgui.gui.features.new_lab.create_lab.proposals import (
     vms_of_mix,
 )
 from hvgui.gui.features.new_lab.create_lab.section import PlanSection
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import counted, tr, translated
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, choice, number, quantity, text
 from hvgui.gui.widgets.forms.quantity_field import MEMORY
@@ -36,7 +36,7 @@ MIXED_SPEEDS = 0.0
 
 
 class BasicsSection(PlanSection):
-    """Enough to describe most labs."""
+    """The fields that are always in view, which are enough to describe most labs."""
 
     def __init__(self) -> None:
         starts = {FIRST_PLAN: tr("A typical cluster"), ARTICLE: tr("The two-node test lab")}
@@ -90,7 +90,7 @@ class BasicsSection(PlanSection):
             self.vms.value = total
         fitting = (mix for mix in (self.work.value, *MIXES) if vms_of_mix(mix, total) == machines)
         chosen = next(fitting, machines)
-        titles = {mix: tr(title) for mix, title in MIXES.items()}
+        titles = translated(MIXES)
         titles.setdefault(chosen, tr("Your own mix"))
         self.work.offer(titles)
         self.work.value = chosen

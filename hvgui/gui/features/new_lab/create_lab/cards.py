@@ -25,7 +25,7 @@ _VEIL_OPACITY = 0.65
 
 
 class PreviewCards(CardsView):
-    """Pale while it shows an earlier plan."""
+    """The cards of the planned lab. They are pale while they show an earlier plan."""
 
     def __init__(self, parent: QWidget) -> None:
         self.is_outdated = False

@@ -7,7 +7,7 @@ from concurrent.futures import Future
 from functools import partial
 from typing import Any
 
-from PySide6.QtCore import QCoreApplication, QEvent, QSize, QTimer, Signal
+from PySide6.QtCore import QCoreApplication, QEvent, QSize, Signal
 from PySide6.QtGui import QGuiApplication
 from PySide6.QtWidgets import QWidget
 
@@ -24,8 +24,10 @@ from hvgui.gui.features.new_lab.create_lab.proposals import (
 )
 from hvgui.gui.features.new_lab.create_lab.wiring import WiringPicture
 from hvgui.gui.model.live_query import LiveQuery, no_answer
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
+    enable_unless,
     link_button,
     vbox,
 )
@@ -36,7 +38,7 @@ from hvgui.lab.health.planned_lab import LabPreview
 
 _FORM_WIDTH = 388
 _SIZE = QSize(1160, 680)
-_PATIENCE_MS = 200
+_WAITING_NOTE_MS = 200
 """A preview that comes sooner replaces the last one without a flicker."""
 
 
@@ -65,10 +67,7 @@ class CreateLabDialog(FormDialog):
         self._query = LiveQuery("preview a lab", None, self, self._start_preview, debounce_ms=0)
         self._query.answered.connect(self._show_preview)
         self._query.failed.connect(self._show_failure)
-        self._patience = QTimer(self)
-        self._patience.setObjectName("wait for lab preview")
-        self._patience.setSingleShot(True)
-        self._patience.timeout.connect(self._show_waiting)
+        self._waiting_timer = timer("wait for lab preview", self, self._show_waiting)
 
     def build(self) -> Iterator[None]:
         """Create the form in steps, and ask for the first preview."""
@@ -99,8 +98,8 @@ class CreateLabDialog(FormDialog):
             return
         self._enable_buttons("")
         self._query.ask_once()
-        if not self._patience.isActive():
-            self._patience.start(_PATIENCE_MS)
+        if not self._waiting_timer.isActive():
+            self._waiting_timer.start(_WAITING_NOTE_MS)
 
     def _start_preview(self) -> Future[LabPreview]:
         return self._workers.preview(self.form.plan)
@@ -117,7 +116,7 @@ class CreateLabDialog(FormDialog):
             self.answer.banner.offer_remedy(tr("Go to the field"), partial(self._go_to, field))
 
     def _refuse(self, sentence: str) -> None:
-        self._patience.stop()
+        self._waiting_timer.stop()
         self.cards.fade()
         self.answer.show_sentence(sentence, Rating.BAD)
         self._enable_buttons(sentence)
@@ -127,7 +126,7 @@ class CreateLabDialog(FormDialog):
         self.answer.show_sentence(tr("Checking this lab..."))
 
     def _show_preview(self, preview: LabPreview) -> None:
-        self._patience.stop()
+        self._waiting_timer.stop()
         self.preview = preview
         self.answer.show_brief(preview.answer)
         self.cards.show_preview(preview)
@@ -140,10 +139,8 @@ class CreateLabDialog(FormDialog):
 
     def _enable_buttons(self, refusal: str) -> None:
         self.buttons.hint("")
-        self.buttons.main.setEnabled(not refusal)
-        self.buttons.main.setToolTip(refusal)
-        self._copy.setEnabled(not refusal)
-        self._copy.setToolTip(refusal or tr("Copies the hvgui command that creates this lab."))
+        enable_unless(self.buttons.main, refusal)
+        enable_unless(self._copy, refusal, tr("Copies the hvgui command that creates this lab."))
 
     def _offer_memory(self) -> None:
         memory_bytes = proposed_memory_bytes(self.form.plan)
@@ -167,14 +164,10 @@ class CreateLabDialog(FormDialog):
         self.form_area.ensureWidgetVisible(part, 0, 16)
 
     def _switch_picture(self) -> None:
-        if self.wiring.isHidden():
-            self.cards.hide()
-            self.wiring.show()
-            self._wiring_link.setText(tr("Show the overview"))
-        else:
-            self.wiring.hide()
-            self.cards.show()
-            self._wiring_link.setText(tr("Show the wiring"))
+        shows_wiring = self.wiring.isHidden()
+        self.cards.setVisible(not shows_wiring)
+        self.wiring.setVisible(shows_wiring)
+        self._wiring_link.setText(tr("Show the overview" if shows_wiring else "Show the wiring"))
 
     def _copy_command(self) -> None:
         QGuiApplication.clipboard().setText(new_lab_command(self.form.plan))
@@ -195,7 +188,7 @@ class CreateLabDialog(FormDialog):
         """Stop all background work when the dialog closes."""
         # A field that loses the focus may still complete its text.
         self.form.blockSignals(True)
-        self._patience.stop()
+        self._waiting_timer.stop()
         self._query.cancel()
         self._workers.close()
         super().done(result)

@@ -35,7 +35,7 @@ from hvgui.gui.widgets.forms.fields import Field
 
 
 class LabForm(QWidget):
-    """A basic choice fills in the folded fields that it sums up, and the plan is then read from all of them."""
+    """The form of Create lab. A basic choice fills in the folded fields that it sums up, and those give the plan."""
 
     changed = Signal()
 

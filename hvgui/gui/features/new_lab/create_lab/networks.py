@@ -16,8 +16,8 @@ from hvgui.exchange.building.lab_plan import (
     NetworkPlan,
 )
 from hvgui.gui.features.new_lab.create_lab.section import PlanSection
-from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, vbox
+from hvgui.gui.style.translate import tr, translated
+from hvgui.gui.widgets.controls import Explanation, enable_unless, hbox, push_button, spring, vbox
 from hvgui.gui.widgets.forms.fields import Field, choice, text
 from hvgui.gui.widgets.icon_widgets import tool_button
 from hvgui.gui.widgets.server_hardware import speed_titles
@@ -35,10 +35,9 @@ class NetworkRow(QWidget):
 
     def __init__(self, name: str, section: NetworksSection) -> None:
         super().__init__(section)
-        roles = {role: tr(title) for role, title in _ROLES.items()}
         self.name = text(f"{name} name", "", "", spoken=tr("Network name"))
         self.speed = choice(f"{name} speed", "", GIGABIT, speed_titles(), spoken=tr("Speed"))
-        self.role = choice(f"{name} role", "", NetworkRole.CLUSTER_ONLY, roles, spoken=tr("Role"))
+        self.role = choice(f"{name} role", "", NetworkRole.CLUSTER_ONLY, translated(_ROLES), spoken=tr("Role"))
         self.remove = tool_button("trash", tr("Remove this network"), f"{name} remove", partial(section.remove, self))
         self.name.put_after(self.remove)
         self.setLayout(vbox(self.name, hbox((self.speed, 2), (self.role, 3)), margins=0, spacing=4))
@@ -57,14 +56,12 @@ class NetworkRow(QWidget):
         self.name.value = network.name
         self.speed.value = network.bytes_per_second
         self.role.value = network.role
-        self.remove.setEnabled(not is_only)
-        self.remove.setToolTip(tr("Remove this network"))
-        if is_only:
-            self.remove.setToolTip(tr("A lab needs at least one network."))
+        why_kept = tr("A lab needs at least one network.") if is_only else ""
+        enable_unless(self.remove, why_kept, tr("Remove this network"))
 
 
 class NetworksSection(PlanSection):
-    """Every node is connected to every network."""
+    """The networks of the plan. Every node is connected to each of them."""
 
     def __init__(self) -> None:
         advice = tr("With two or more networks, the cluster keeps running if one fails.")
@@ -88,10 +85,8 @@ class NetworksSection(PlanSection):
                 row.show_network(network, is_only=len(networks) == 1)
         for row in self._all_rows:
             row.setVisible(row in self.rows)
-        self.add.setEnabled(len(networks) < MAX_NETWORKS)
-        self.add.setToolTip("")
-        if len(networks) == MAX_NETWORKS:
-            self.add.setToolTip(tr("The maximum is {most} networks.", most=MAX_NETWORKS))
+        is_full = len(networks) == MAX_NETWORKS
+        enable_unless(self.add, tr("The maximum is {most} networks.", most=MAX_NETWORKS) if is_full else "")
 
     def _add_network(self) -> None:
         networks = self.plan.networks

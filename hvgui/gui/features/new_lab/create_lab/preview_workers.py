@@ -20,7 +20,7 @@ _MAX_NODES_IN_THREAD = 8
 
 
 class PreviewWorkers:
-    """Canceling the future of a preview also stops its calculation."""
+    """Calculates previews on a thread or in a process. Canceling the future of a preview also stops its calculation."""
 
     def __init__(self) -> None:
         self._thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-lab-preview")

@@ -82,12 +82,9 @@ class Fold(QWidget):
             self.opened.emit(self)
 
     def _show_state(self) -> None:
-        if self.section.isHidden():
-            self.link.setIcon(icon("chevron-right", "accent"))
-            self.link.setAccessibleDescription(tr("Collapsed"))
-        else:
-            self.link.setIcon(icon("chevron-down", "accent"))
-            self.link.setAccessibleDescription(tr("Expanded"))
+        is_open = not self.section.isHidden()
+        self.link.setIcon(icon("chevron-down" if is_open else "chevron-right", "accent"))
+        self.link.setAccessibleDescription(tr("Expanded" if is_open else "Collapsed"))
 
     def changeEvent(self, event: QEvent) -> None:
         """Redraw the arrow when the color scheme changes."""

@@ -26,7 +26,7 @@ from hvgui.requests.nodes.servers import MAX_SOCKETS
 
 
 class ServersSection(PlanSection):
-    """All nodes have the same hardware, as recommended for failover clusters."""
+    """The names and processors of the nodes. All have the same hardware, as recommended for failover clusters."""
 
     def __init__(self) -> None:
         self.processor = choice(
@@ -58,7 +58,7 @@ class ServersSection(PlanSection):
 
 
 class DomainSection(PlanSection):
-    """A failover cluster needs a domain, and a domain needs a controller that doesn't need the cluster."""
+    """The domain, its controller and the sites. A cluster needs a controller that runs without the cluster."""
 
     def __init__(self) -> None:
         self.joins = check_box("joins a domain", tr("Join the nodes to a domain"), True)

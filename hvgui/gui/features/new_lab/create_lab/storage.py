@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
+from typing import Unpack
 
 from msgspec.structs import replace
 from PySide6.QtWidgets import QWidget
@@ -31,7 +32,7 @@ from hvgui.gui.widgets.controls import (
     Explanation,
 )
 from hvgui.gui.widgets.forms.choices import Choice
-from hvgui.gui.widgets.forms.fields import Field, check_box, choice, decimal, number, quantity, text
+from hvgui.gui.widgets.forms.fields import Field, FieldOptions, check_box, choice, decimal, number, quantity, text
 from hvgui.gui.widgets.forms.quantity_field import LATENCY, RATE, SIZE
 
 _SOLD_TB = 1e12
@@ -117,7 +118,7 @@ class StorageSection(PlanSection):
         media = {kind: MEDIA_TITLES[kind] for kind in Media}
         yield number("drives", tr("Drives per node"), 2, (2, MAX_DRIVES), sets="drives", shown=shown)
         yield choice("drive media", tr("Media"), Media.SSD, media, sets="drive_media", shown=shown)
-        yield _drive_size("drive size", tr("Size of a drive"), "drive_bytes", shown)
+        yield drive_size_field("drive size", tr("Size of a drive"), _SOLD_TB, sets="drive_bytes", shown=shown)
         yield number(
             "cache drives",
             tr("Cache drives"),
@@ -129,7 +130,9 @@ class StorageSection(PlanSection):
             sets="cache_drives",
             shown=shown,
         )
-        yield _drive_size("cache size", tr("Cache drive size"), "cache_bytes", self._has_cache)
+        yield drive_size_field(
+            "cache size", tr("Cache drive size"), _SOLD_TB, sets="cache_bytes", shown=self._has_cache
+        )
 
     def _is_pool(self) -> bool:
         return self.plan.is_direct
@@ -183,20 +186,11 @@ class StorageSection(PlanSection):
         )
 
 
-def _drive_size(name: str, caption: str, sets: str, shown: Callable[[], bool]) -> Field[float]:
-    tip = tr("As the drive is sold. Windows shows about 9% less.")
-    return decimal(
-        name,
-        caption,
-        _SOLD_TB,
-        (0.1, 200.0),
-        decimals=2,
-        factor=_SOLD_TB,
-        unit=tr("TB"),
-        tip=tip,
-        sets=sets,
-        shown=shown,
-    )
+def drive_size_field(name: str, caption: str, size_bytes: float, **details: Unpack[FieldOptions]) -> Field[float]:
+    """Create a field for the size of a drive in bytes, which is entered in the terabytes of its label."""
+    details["unit"] = tr("TB")
+    details["tip"] = tr("As the drive is sold. Windows shows about 9% less.")
+    return decimal(name, caption, size_bytes, (0.1, 200.0), decimals=2, factor=_SOLD_TB, **details)
 
 
 def _resiliencies(plan: LabPlan) -> list[Choice[Resiliency | None]]:

@@ -2,23 +2,27 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import QPointF, QRectF, QSize, Qt
-from PySide6.QtGui import QColor, QPainter, QPen, QRegion
+from PySide6.QtCore import QRectF, QSize, Qt
+from PySide6.QtGui import QPainter, QRegion
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.network import SLOW_LINK, NetworkRole
 from hvgui.cluster.rules.pool_capacity import usual_resiliency
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
 from hvgui.exchange.building.lab_plan import LabPlan
-from hvgui.exchange.building.new_lab import LabLayout, layout_of
-from hvgui.gui.cards.painted_chart import PaintedChart
+from hvgui.exchange.building.new_lab import layout_of
+from hvgui.gui.cards.card_style import box
+from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.model.labels.pool_states import MEDIA_TITLES
-from hvgui.gui.style.theme import Colors, colors
+from hvgui.gui.style.painting import draw_line, line_pen
+from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
 
 MAX_DRAWN = 6
 """Maximum number of nodes drawn. Beyond that, only the first ones and the total are shown."""
-_LINE = 30.0
+_NETWORK_HEIGHT = 30.0
+_FIRST_NETWORK_Y = 22
+_TEXT_HEIGHT = 17
 _MIN_BELOW_NETWORKS = 170.0
 _MAX_BELOW_NETWORKS = 260.0
 _DOTS_PER_ROW = 5
@@ -32,144 +36,120 @@ class WiringPicture(PaintedChart):
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__("lab wiring", tr("Lab diagram"), parent)
-        self.setMinimumSize(QSize(250, 250))
+        self.setMinimumSize(250, 250)
         self._plan: LabPlan | None = None
-        self._layout: LabLayout | None = None
 
     def follow(self, plan: LabPlan) -> None:
         """Draw a valid plan."""
         self._plan = plan
-        self._layout = layout_of(plan)
-        self.setMinimumHeight(round(_LINE * len(plan.networks) + _MIN_BELOW_NETWORKS))
+        self._placed_vms = layout_of(plan).placed
+        self.setMinimumHeight(round(_NETWORK_HEIGHT * len(plan.networks) + _MIN_BELOW_NETWORKS))
         self.setAccessibleDescription("; ".join(_description(plan)))
         self.update()
 
     def sizeHint(self) -> QSize:
-        """Return the preferred size."""
         return QSize(270, 300)
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
-        """Paint the networks, nodes and storage."""
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
+        """Paint the networks at the top, the nodes below them, and the storage at the bottom."""
         plan = self._plan
-        layout = self._layout
-        if plan is None or layout is None:
+        if plan is None:
             return
-        look = colors()
-        networks_end = _LINE * len(plan.networks)
-        width = float(self.width())
+        networks_end = _NETWORK_HEIGHT * len(plan.networks)
+        width = self.width()
         height = min(self.height(), networks_end + _MAX_BELOW_NETWORKS)
         painter.translate(0, (self.height() - height) // 2)
-        boxes = _boxes(plan.nodes, width, networks_end + 16.0, height - 74.0)
-        self._draw_networks(painter, look, plan, boxes)
-        self._draw_storage(painter, look, plan, boxes, QRectF(width * 0.27, height - 46.0, width * 0.46, 42.0))
-        self._draw_machines(painter, look, plan, height - 46.0)
-        for row, box in enumerate(boxes):
-            self._draw_node(painter, look, plan, layout, row, box)
+        nodes = _node_places(plan.nodes, width, networks_end + 16, height - 74)
+        self._draw_networks(painter, plan, nodes)
+        _draw_storage(painter, plan, nodes, QRectF(width * 0.27, height - 46, width * 0.46, 42))
+        controller = QRectF(2, height - 46, width * 0.24, 42)
+        if plan.domain_controller and not plan.controller_is_vm:
+            _draw_computer(painter, controller, controller.left() + 4, tr("Domain controller"))
+        if plan.video:
+            client = controller.translated(width * 0.76 - 4, 0)
+            _draw_computer(painter, client, client.right() - 4, tr("Client with video"))
+        for number, place in enumerate(nodes):
+            self._draw_node(painter, plan, number, place)
 
-    def _draw_networks(self, painter: QPainter, look: Colors, plan: LabPlan, boxes: list[QRectF]) -> None:
+    def _draw_networks(self, painter: QPainter, plan: LabPlan, nodes: list[QRectF]) -> None:
+        scheme = colors()
         for number, network in enumerate(plan.networks):
-            y = _LINE * number + 22.0
-            unused = network.role is NetworkRole.NONE
-            tint = QColor(look.muted if unused else look.accent)
+            y = _NETWORK_HEIGHT * number + _FIRST_NETWORK_Y
+            is_unused = network.role is NetworkRole.NONE
+            color = scheme.muted if is_unused else scheme.accent
             if network.bytes_per_second < SLOW_LINK:
-                tint = QColor(look.warning)
-            painter.setPen(QPen(tint, 2.0, Qt.PenStyle.DashLine if unused else Qt.PenStyle.SolidLine))
-            painter.drawLine(QPointF(4.0, y), QPointF(self.width() - 4.0, y))
-            painter.setPen(QPen(tint, 1.0))
-            for box in boxes:
-                x = box.left() + box.width() * (number + 1) / (len(plan.networks) + 1)
-                painter.drawLine(QPointF(x, y), QPointF(x, box.top()))
+                color = scheme.warning
+            draw_line(painter, line_pen(color, 2, is_dashed=is_unused), 4, y, self.width() - 4, y)
+            for node in nodes:
+                x = node.left() + node.width() * (number + 1) / (len(plan.networks) + 1)
+                draw_line(painter, color, x, y, x, node.top())
         for number, network in enumerate(plan.networks):
             label = f"{network.name}  {format_link_speed(network.bytes_per_second)}"
-            place = QRectF(4.0, _LINE * number + 3.0, self.width() - 8.0, 17.0)
-            room = min(place.width(), painter.fontMetrics().horizontalAdvance(label) + 4.0)
-            # Cables of the networks above would run through the letters.
-            painter.fillRect(QRectF(place.left(), place.top(), room, place.height()), QColor(look.base))
-            painter.setPen(QColor(look.text))
-            self._write(painter, place, label, Qt.AlignmentFlag.AlignLeft)
+            width = min(self.width() - 8, painter.fontMetrics().horizontalAdvance(label) + 4)
+            place = QRectF(4, _NETWORK_HEIGHT * number + 3, width, _TEXT_HEIGHT)
+            painter.fillRect(place, scheme.base)  # Cables of the networks above would run through the letters.
+            write(painter, place, label, scheme.text)
 
-    def _draw_storage(self, painter: QPainter, look: Colors, plan: LabPlan, boxes: list[QRectF], place: QRectF) -> None:
-        count = plan.storage_systems
-        width = (place.width() - 4.0 * (count - 1)) / count
-        for number in range(count):
-            part = QRectF(place.left() + number * (width + 4.0), place.top(), width, place.height())
-            painter.setPen(QPen(QColor(look.muted), 1.0))
-            for row, box in enumerate(boxes):
-                if count == 1 or plan.site_of(row) == number:
-                    painter.drawLine(QPointF(box.center().x(), box.bottom()), QPointF(part.center().x(), part.top()))
-            painter.setBrush(QColor(look.raised))
-            painter.setPen(QPen(QColor(look.border), 1.2))
-            painter.drawRoundedRect(part, 6.0, 6.0)
-            painter.setPen(QColor(look.text))
-            speed = format_rate(plan.san_bytes_per_second)
-            if plan.is_direct:
-                upper = tr("Pool")
-                lower = _drives(plan)
-            elif count == 1:
-                upper = f"{plan.san}  {speed}"
-                lower = _disks(plan)
-            else:
-                upper = plan.site_names[number]
-                lower = speed
-            self._write(painter, part.adjusted(4, 3, -4, -20), upper)
-            painter.setPen(QColor(look.muted))
-            self._write(painter, part.adjusted(4, 20, -4, -3), lower)
-
-    def _draw_machines(self, painter: QPainter, look: Colors, plan: LabPlan, top: float) -> None:
-        """Draw the domain controller and the client beside the storage system, connected to the first network."""
-        box_width = self.width() * 0.24
-        left = QRectF(2.0, top, box_width, 42.0)
-        right = QRectF(self.width() - box_width - 2.0, top, box_width, 42.0)
-        for place, is_there, label in (
-            (left, plan.domain_controller and not plan.controller_is_vm, tr("Domain controller")),
-            (right, plan.video, tr("Client with video")),
-        ):
-            if not is_there:
-                continue
-            painter.setPen(QPen(QColor(look.muted), 1.0))
-            x = place.left() + 4.0 if place is left else place.right() - 4.0
-            painter.drawLine(QPointF(x, 22.0), QPointF(x, place.top()))
-            painter.setPen(QPen(QColor(look.border), 1.2, Qt.PenStyle.DashLine))
-            painter.setBrush(QColor(look.base))
-            painter.drawRoundedRect(place, 5.0, 5.0)
-            painter.setPen(QColor(look.text))
-            painter.drawText(place, Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, label)
-
-    def _draw_node(
-        self, painter: QPainter, look: Colors, plan: LabPlan, layout: LabLayout, row: int, box: QRectF
-    ) -> None:
-        is_summary = plan.nodes > MAX_DRAWN and row == MAX_DRAWN - 1
-        painter.setBrush(QColor(look.base))
-        pen = QPen(QColor(look.border), 1.2, Qt.PenStyle.DashLine if is_summary else Qt.PenStyle.SolidLine)
-        painter.setPen(pen)
-        painter.drawRoundedRect(box, 5.0, 5.0)
-        painter.setPen(QColor(look.text))
-        if is_summary:
-            self._write(painter, box, tr("{count} more", count=plan.nodes - MAX_DRAWN + 1))
+    def _draw_node(self, painter: QPainter, plan: LabPlan, number: int, place: QRectF) -> None:
+        """Draw a node with a dot for each VM. If there are too many nodes, the last box stands for the rest."""
+        scheme = colors()
+        is_rest = plan.nodes > MAX_DRAWN and number == MAX_DRAWN - 1
+        box(painter, place, 5, scheme.base, scheme.border, is_dashed=is_rest)
+        if is_rest:
+            _write_centered(painter, place, tr("{count} more", count=plan.nodes - number), scheme.text)
             return
-        self._write(painter, QRectF(box.left(), box.top() + 3.0, box.width(), 17.0), f"{plan.node_prefix}{row + 1}")
-        painter.setPen(Qt.PenStyle.NoPen)
-        vms = [vm for vm in layout.placed if vm.node == row]
-        for number, vm in enumerate(vms[:_MAX_DOTS]):
-            painter.setBrush(QColor(look.warning if vm.is_controller else look.good))
-            across = number % _DOTS_PER_ROW
-            down = number // _DOTS_PER_ROW
-            painter.drawRoundedRect(
-                QRectF(box.left() + 7.0 + across * 9.5, box.top() + 24.0 + down * 9.5, 7.0, 7.0), 1.5, 1.5
-            )
-        painter.setPen(QColor(look.muted))
-        label = counted(len(vms), "{count} VM", "{count} VMs")
-        self._write(painter, QRectF(box.left(), box.bottom() - 19.0, box.width(), 17.0), label)
-
-    @staticmethod
-    def _write(
-        painter: QPainter, place: QRectF, text: str, where: Qt.AlignmentFlag = Qt.AlignmentFlag.AlignHCenter
-    ) -> None:
-        short = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideRight, int(place.width()))
-        painter.drawText(place, where | Qt.AlignmentFlag.AlignVCenter, short)
+        line = QRectF(place.left(), place.top() + 3, place.width(), _TEXT_HEIGHT)
+        _write_centered(painter, line, f"{plan.node_prefix}{number + 1}", scheme.text)
+        vms = [vm for vm in self._placed_vms if vm.node == number]
+        for index, vm in enumerate(vms[:_MAX_DOTS]):
+            row, column = divmod(index, _DOTS_PER_ROW)
+            dot = QRectF(place.left() + 7 + column * 9.5, place.top() + 24 + row * 9.5, 7, 7)
+            box(painter, dot, 1.5, scheme.warning if vm.is_controller else scheme.good)
+        line.moveBottom(place.bottom() - 2)
+        _write_centered(painter, line, counted(len(vms), "{count} VM", "{count} VMs"), scheme.muted)
 
 
-def _boxes(nodes: int, width: float, top: float, bottom: float) -> list[QRectF]:
+def _draw_storage(painter: QPainter, plan: LabPlan, nodes: list[QRectF], place: QRectF) -> None:
+    """Draw the pool or the storage systems side by side, with a cable to each of their nodes."""
+    scheme = colors()
+    count = plan.storage_systems
+    width = (place.width() - 4 * (count - 1)) / count
+    speed = format_rate(plan.san_bytes_per_second)
+    for site in range(count):
+        part = QRectF(place.left() + site * (width + 4), place.top(), width, place.height())
+        for number, node in enumerate(nodes):
+            if count == 1 or plan.site_of(number) == site:
+                draw_line(painter, scheme.muted, node.center().x(), node.bottom(), part.center().x(), part.top())
+        box(painter, part, 6, scheme.raised, scheme.border)
+        if plan.is_direct:
+            upper = tr("Pool")
+            lower = _drives(plan)
+        elif count == 1:
+            upper = f"{plan.san}  {speed}"
+            lower = _disks(plan)
+        else:
+            upper = plan.site_names[site]
+            lower = speed
+        _write_centered(painter, part.adjusted(4, 3, -4, -20), upper, scheme.text)
+        _write_centered(painter, part.adjusted(4, 20, -4, -3), lower, scheme.muted)
+
+
+def _draw_computer(painter: QPainter, place: QRectF, cable_x: float, label: str) -> None:
+    """Draw a computer outside the cluster, connected to the first network."""
+    scheme = colors()
+    draw_line(painter, scheme.muted, cable_x, _FIRST_NETWORK_Y, cable_x, place.top())
+    box(painter, place, 5, scheme.base, scheme.border, is_dashed=True)
+    painter.setPen(scheme.text)
+    painter.drawText(place, Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, label)
+
+
+def _write_centered(painter: QPainter, place: QRectF, text: str, color: str) -> None:
+    painter.setPen(color)
+    text = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideRight, int(place.width()))
+    painter.drawText(place, Qt.AlignmentFlag.AlignCenter, text)
+
+
+def _node_places(nodes: int, width: float, top: float, bottom: float) -> list[QRectF]:
     """Return the rectangles of the nodes that are drawn, side by side."""
     drawn = min(nodes, MAX_DRAWN)
     gap = 8.0

@@ -134,7 +134,7 @@ class VolumeGraphs(QWidget):
             values = np.where(values > 0.0, values, np.nan)
         figure = "–"
         if len(values) and not np.isnan(values[-1]):
-            figure = source.quantity.format(float(values[-1]))
+            figure = source.quantity.text_of(float(values[-1]))
         top = 1.4 * float(np.fmax.reduce(values, initial=0.0))
         tone = source.tone
         if not top:

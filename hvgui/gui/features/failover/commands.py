@@ -1,0 +1,30 @@
+"""The commands that force quorum and end a quarantine."""
+
+from __future__ import annotations
+
+from hvgui.gui.commands.command import NODE, NODE_MENU, Command
+from hvgui.requests.failover.quorum import ForceQuorum
+from hvgui.requests.failover.resiliency import ClearQuarantine
+
+NODE_COMMANDS = (
+    Command(
+        "node.force-quorum",
+        "Force Cluster Start",
+        NODE_MENU,
+        NODE,
+        "urgent",
+        request=lambda _, ref: ForceQuorum(node=ref.node),
+        asks=True,
+        explanation="Starts the cluster on this node without quorum.",
+    ),
+    Command(
+        "node.clear-quarantine",
+        "Clear quarantine",
+        NODE_MENU,
+        NODE,
+        "lock",
+        request=lambda _, ref: ClearQuarantine(node=ref.node),
+        needs=lambda release: release.failures.isolates,
+        explanation="Lets a quarantined node rejoin the cluster immediately.",
+    ),
+)

@@ -1,1 +1,0 @@
-"""Quorum: the votes as a diagram, the failures that each model survives, its settings, and heartbeats."""
