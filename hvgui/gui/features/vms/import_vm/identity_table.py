@@ -136,7 +136,7 @@ class IdentityTable(PaintedChart):
             spots += [PictureSpot(self._cell(row, _OLD), old), PictureSpot(self._cell(row, _NEW), new)]
         return spots
 
-    def told(self, item: int) -> str | None:
+    def subject_of(self, item: int) -> str | None:
         value = self.text_of(item)
         return None if value == _NONE else value
 
