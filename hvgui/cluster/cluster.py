@@ -188,9 +188,11 @@ class Cluster:
         self._vms_by_host_name: dict[str, tuple[VmId, ...]] = {}
         """Only has the names that were asked for."""
         self._vms_on: dict[NodeId, dict[VmId, None]] = {}
+        """Here and below, a dictionary of None values is a set that keeps its order."""
         self._assigned_on: dict[NodeId, int] = {}
         self._reserved_on: dict[NodeId, int] = {}
         self._holding_on: dict[NodeId, int] = {}
+        """How many VMs hold memory on each node."""
         self._vcpus_on: dict[NodeId, int] = {}
         self._tasks_on: dict[NodeId, dict[TaskId, None]] = {}
         self._crowd_on: dict[NodeId, int] = {}
@@ -281,7 +283,10 @@ class Cluster:
             self._put_rare(record)
 
     def put_alike(self, vm: VirtualMachine) -> None:
-        """Replace a VM without changing a sum or an index: its task, its failovers or its files' sizes differ."""
+        """Replace a VM quickly, without updating any sum or index.
+
+        Only its task, its failovers or the sizes of its files may differ.
+        """
         self.vms[vm.id] = self._changed[VirtualMachine, vm.id] = vm
 
     def put_progress(self, task: Task) -> None:
@@ -289,6 +294,7 @@ class Cluster:
         self.tasks[task.id] = self._changed[Task, task.id] = task
 
     def _put_rare(self, record: Record) -> None:
+        """Store a record of a kind that seldom changes, and drop the caches that depend on it."""
         kind = type(record)
         key = getattr(record, "id", None)
         if kind in _SETTINGS:
@@ -409,6 +415,7 @@ class Cluster:
             self.put(record)
 
     def _put_vm(self, vm: VirtualMachine) -> None:
+        """Store a VM. Records never change, so `is not` tells cheaply which parts, and thus indexes, are affected."""
         before = self.vms.get(vm.id)
         if before is None:
             self.last_vm_id = max(self.last_vm_id, vm.id)
@@ -448,6 +455,7 @@ class Cluster:
                     del self._macs[mac]
 
     def _count_vm(self, vm: VirtualMachine, sign: int) -> None:
+        """Add a VM to the sums of its node (`sign` is +1), or take it out of them (-1)."""
         self.memory_changes += 1
         node = vm.owner
         if sign > 0:
@@ -481,6 +489,7 @@ class Cluster:
                 self._reserved_on[task.target] += task.reserved_bytes - before.reserved_bytes
 
     def _count_task(self, task: Task, sign: int) -> None:
+        """Add a task to the sums of its nodes (`sign` is +1), or take it out of them (-1)."""
         self.memory_changes += 1
         self._reserved_on[task.target] = self._reserved_on.get(task.target, 0) + sign * task.reserved_bytes
         if task.source != task.target:
@@ -644,6 +653,7 @@ class Cluster:
 
 
 def _may_change_doubts(before: VirtualMachine, vm: VirtualMachine) -> bool:
+    """Return whether a change to a VM can alter the caveats of a verdict, such as memory that wasn't read."""
     if before.disks is not vm.disks and [disk.volume for disk in before.disks] != [disk.volume for disk in vm.disks]:
         return True
     return (
@@ -701,7 +711,7 @@ class StorageIndex:
     def fork(self) -> StorageIndex:
         """Return an independent copy."""
         copy = StorageIndex.__new__(StorageIndex)
-        copy._vms = {home: vms.copy() for home, vms in self._vms.items()}
+        copy._vms = {place: vms.copy() for place, vms in self._vms.items()}
         copy._used = self._used.copy()
         copy.with_snapshots = self.with_snapshots
         return copy
@@ -722,11 +732,11 @@ class StorageIndex:
             return
         old_places = _storage_places(old)
         new_places = _storage_places(new)
-        for home in old_places:
-            if home not in new_places:
-                self._vms[home].pop(present.id, None)
-        for home in new_places:
-            self._vms.setdefault(home, {})[present.id] = None
+        for place in old_places:
+            if place not in new_places:
+                self._vms[place].pop(present.id, None)
+        for place in new_places:
+            self._vms.setdefault(place, {})[present.id] = None
 
     def _count_snapshots(self, vm: VirtualMachine | None, sign: int) -> None:
         """Count the files of a VM's snapshots, and their saved memory, which is stored with the first disk."""
@@ -772,13 +782,13 @@ def _are_on_same_volumes(old: tuple[VirtualDisk, ...], new: tuple[VirtualDisk, .
 
 
 def _storage_places(disks: Iterable[VirtualDisk]) -> dict[_StoragePlaceKey, None]:
-    homes: dict[_StoragePlaceKey, None] = {}
+    places: dict[_StoragePlaceKey, None] = {}
     for disk in disks:
         if disk.volume is not None:
-            homes[(True, disk.volume)] = None
+            places[(True, disk.volume)] = None
         elif disk.lun is not None:
-            homes[(False, disk.lun)] = None
-    return homes
+            places[(False, disk.lun)] = None
+    return places
 
 
 _ALL_SLOTS = attrgetter(*Cluster.__slots__)

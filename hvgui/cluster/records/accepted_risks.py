@@ -14,10 +14,10 @@ class AcceptedRisk(msgspec.Struct, frozen=True, gc=False):
     """One accepted finding."""
 
     key: str
-    """That of the finding, which is the same in later readings."""
+    """The finding's key, which is the same in later readings."""
     note: str = ""
     severity: str = "critical"
-    """That of the finding at the time. It is open again if it becomes more serious."""
+    """The finding's severity when it was accepted. It is open again if it becomes more serious."""
 
 
 class AcceptedRisks(msgspec.Struct, frozen=True, omit_defaults=True):

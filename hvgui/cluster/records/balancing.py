@@ -1,5 +1,8 @@
 """Load balancing and power optimization: their settings, recommendations and progress.
 
+There are two balancers. `LoadWatch` has the settings of hvgui's own, which makes recommendations ("tips").
+`AutoBalancer` has those of the VM load balancing that is built into Windows Server from 2016 on.
+
 The meaning of each aggressiveness level is our own, because Microsoft publishes no values for its five levels.
 
 Power optimization is modeled on that of System Center (VMM 2012): it requires automatic load balancing, keeps quorum,
@@ -237,8 +240,10 @@ LIMITS = {BalancerLevel.LOW: 0.8, BalancerLevel.MEDIUM: 0.7}
 
 
 class AutoBalancer(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The settings. They only have an effect on platforms with VM load balancing, and while hvgui's own load balancing
-    is off."""
+    """The settings of Windows' own VM load balancing.
+
+    They only have an effect on platforms that have it, and while hvgui's load balancing is off.
+    """
 
     mode: BalancerMode = BalancerMode.ALWAYS
     level: BalancerLevel = BalancerLevel.LOW

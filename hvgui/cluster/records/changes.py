@@ -51,8 +51,7 @@ Record = _Hardware | VirtualMachine | Volume | Task | DetachedDisk | VirtualSwit
 
 
 class ClusterRecord(msgspec.Struct, frozen=True):
-    """A cluster as plain records, for files, inventories, samples and messages. It only has tasks that haven't
-    finished."""
+    """A cluster as plain records, for files, inventories, samples and messages. Finished tasks are left out."""
 
     name: str = "Cluster"
     domain: str = ""
@@ -71,7 +70,7 @@ class ClusterRecord(msgspec.Struct, frozen=True):
     last_volume_id: int = -1
     """The highest ID that a volume ever had, if that volume has been removed. Otherwise -1."""
     last_vm_id: int = -1
-    """The same for VMs."""
+    """Like `last_volume_id`, for VMs."""
     quorum: QuorumSettings = QuorumSettings()
     heartbeat: HeartbeatSettings = BY_RELEASE
     chaos: Chaos = Chaos()

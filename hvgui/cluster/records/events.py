@@ -105,11 +105,11 @@ class EventDetails(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     is_observed: bool = False
     """Whether hvgui has only seen it in the readings of a real cluster. What Windows has logged isn't known then."""
     vms: tuple[VmId, ...] = ()
-    """Those that were saved to make room, or the one that was renamed or deleted."""
+    """The VMs that were saved to make room, or the one that was renamed or deleted."""
     nodes: tuple[NodeId, ...] = ()
     """The server that was removed, or the node that `reason` refers to."""
     former_name: str = ""
-    """Of what was renamed, deleted or removed."""
+    """The name of what was renamed, deleted or removed."""
     down_seconds: float = 0.0
 
 
@@ -132,13 +132,13 @@ class Event(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def number(self) -> int:
-        """Return the event's number in Windows' own log. 0: unknown. 5136 only stands for redirected access that was
-        turned on."""
+        """Return the event's ID in Windows' own log, or 0 if Windows isn't known to log it."""
         if self.details is not None and self.details.is_observed:
             return 0
         if self.details is not None and self.details.reason is EventReason.NODE_LOST:
             return 0
         if self.code == "redirected-access" and self.level is Level.INFORMATION:
+            # Windows logs 5136 only when redirected access is turned on.
             return 0
         return EVENT_NUMBERS.get(self.code, 0)
 

@@ -31,7 +31,7 @@ class Question(enum.Enum):
 
     @property
     def clause(self) -> str:
-        """Return it as it follows `hvgui can't tell`."""
+        """Return the question as a clause that follows `hvgui can't tell`."""
         return _QUESTION_CLAUSES[self]
 
 
@@ -220,7 +220,7 @@ MAX_NOTES = 50
 
 
 class BadState(enum.Enum):
-    """A bad state that the simulation doesn't have."""
+    """A fault that a real cluster can report, but that the simulation doesn't model."""
 
     GUEST_SILENT = "guest silent"
     GUEST_APPLICATION = "guest application"
@@ -280,7 +280,7 @@ class BadState(enum.Enum):
 
     @property
     def is_of_pool(self) -> bool:
-        """Return whether it shows that the real pool is worse than the lab's."""
+        """Return whether the fault means that the real storage pool is in a worse state than the lab's."""
         return self in (BadState.POOL, BadState.VIRTUAL_DISK, BadState.REPAIR)
 
 
@@ -298,7 +298,7 @@ PATH_STATES = (
     BadState.ISCSI_CONNECTIONS_LOST,
     BadState.VOLUME_NOT_CONNECTED,
 )
-"""Those in which a node has too few paths to the SAN."""
+"""The faults in which a node has too few paths to the SAN."""
 
 
 class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -319,7 +319,7 @@ class ReportedFault(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def has_link_left(self) -> bool:
-        """Return whether it is of a team that has lost some of its links, but not all."""
+        """Return whether the fault is an adapter team that has lost some of its links, but not all."""
         return self.kind is BadState.ADAPTER_DOWN and self.amount > 0
 
 
@@ -353,7 +353,7 @@ class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     is_recorded: bool = False
     """False: the cluster wasn't imported, or by a version before 0.5."""
     checks: tuple[Check, ...] = ()
-    """Those that the inventory had the facts for, from every node that answered."""
+    """The checks that the inventory had the facts for, from every node that answered."""
     last_known: tuple[LastKnown, ...] = ()
     other_roles: tuple[str, ...] = ()
     """The names of the roles that are no VMs, such as a file server."""

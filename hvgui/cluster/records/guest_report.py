@@ -1,4 +1,7 @@
-"""What a real VM has reported for people to look up. No simulation depends on it, and it never refuses."""
+"""What a real VM reports about its guest: addresses, heartbeat, uptime and VLANs.
+
+These values are only shown and searched. No simulation depends on them, and an odd one never fails an import.
+"""
 
 from __future__ import annotations
 
@@ -31,13 +34,13 @@ class GuestReport(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Empty: the guest has reported none."""
     heartbeat: GuestHeartbeat | None = None
     uptime_seconds: int | None = None
-    """When the inventory was read."""
+    """The uptime at the moment when the inventory was read."""
     started_ns: int | None = None
-    """By the last light reading. It only fits the clock of the followed cluster, and not that of a lab."""
+    """When it started, by the last poll. This is a time on the followed cluster's clock, not on that of a lab."""
     are_checkpoints_read: bool = False
     are_vlans_read: bool = False
     trunk_vlans: tuple[tuple[int, int], ...] = ()
-    """Of all its adapters, as ranges from the first to the last ID, like the next."""
+    """The trunk VLANs of all its adapters, as ranges from the first to the last ID. `private_vlans` has this form."""
     private_vlans: tuple[tuple[int, int], ...] = ()
 
 

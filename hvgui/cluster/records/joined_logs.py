@@ -20,14 +20,14 @@ _MAX_UNPACKED_BYTES = 256 * 2**20
 
 
 def joined_excerpts(excerpts: Iterable[LogExcerpt]) -> tuple[LogExcerpt, ...]:
-    """Return as few excerpts as say the same, with each event once. Those of one log are in the order of time."""
+    """Merge overlapping excerpts of the same log, keeping each event once. Those of one log are in order of time."""
     by_log: defaultdict[tuple[str, WindowsLog], list[LogExcerpt]] = defaultdict(list)
     for excerpt in excerpts:
         by_log[excerpt.key].append(excerpt)
     joined: list[LogExcerpt] = []
-    for of_log in by_log.values():
-        of_log.sort(key=lambda excerpt: excerpt.from_ms - (excerpt.clock_ahead_ms or 0))
-        joined += map(_joined_run, _unbroken_runs(_without_repeats(of_log)))
+    for excerpts_of_log in by_log.values():
+        excerpts_of_log.sort(key=lambda excerpt: excerpt.from_ms - (excerpt.clock_ahead_ms or 0))
+        joined += map(_joined_run, _unbroken_runs(_without_repeats(excerpts_of_log)))
     return tuple(joined)
 
 
@@ -50,7 +50,7 @@ def without_floods(excerpt: LogExcerpt) -> LogExcerpt:
 
 
 def excerpts_until(excerpts: Iterable[LogExcerpt], time_ms: int) -> list[LogExcerpt]:
-    """Return what had been logged at a moment of the reader's clock."""
+    """Return the excerpts, cut off at a moment of the reader's clock."""
     earlier = []
     for excerpt in excerpts:
         until_ms = time_ms + (excerpt.clock_ahead_ms or 0)
@@ -63,7 +63,7 @@ def excerpts_until(excerpts: Iterable[LogExcerpt], time_ms: int) -> list[LogExce
 
 
 def packed_excerpts(excerpts: Sequence[LogExcerpt]) -> bytes:
-    """Return excerpts as a lab keeps them."""
+    """Return excerpts compressed, as a lab stores them."""
     if not excerpts:
         return b""
     return zlib.compress(msgspec.msgpack.encode(excerpts), level=1)
@@ -78,20 +78,22 @@ def unpacked_excerpts(packed: bytes) -> tuple[LogExcerpt, ...]:
         return ()
 
 
-def _follow_each_other(of_log: list[LogExcerpt]) -> bool:
+def _follow_each_other(excerpts_of_log: list[LogExcerpt]) -> bool:
     """Return whether each excerpt only has later events than the one before. That is usual, and rules out repeats."""
-    batches = (excerpt.events for excerpt in of_log if excerpt.events)
+    batches = (excerpt.events for excerpt in excerpts_of_log if excerpt.events)
     return all(earlier[-1].time_ms < later[0].time_ms for earlier, later in pairwise(batches))
 
 
-def _without_repeats(of_log: list[LogExcerpt]) -> list[LogExcerpt]:
-    if _follow_each_other(of_log):
-        return of_log
+def _without_repeats(excerpts_of_log: list[LogExcerpt]) -> list[LogExcerpt]:
+    if _follow_each_other(excerpts_of_log):
+        return excerpts_of_log
     # An earlier collector has the same event without its record's ID, and with fewer fields.
-    with_id = {(event.time_ms, event.number) for excerpt in of_log for event in excerpt.events if event.record_id}
+    with_id = {
+        (event.time_ms, event.number) for excerpt in excerpts_of_log for event in excerpt.events if event.record_id
+    }
     seen: set[tuple[object, ...]] = set()
     distinct = []
-    for excerpt in of_log:
+    for excerpt in excerpts_of_log:
         events = [event for event in excerpt.events if event.identity not in seen]
         seen.update(event.identity for event in events)
         events = [event for event in events if event.record_id or (event.time_ms, event.number) not in with_id]
@@ -99,10 +101,11 @@ def _without_repeats(of_log: list[LogExcerpt]) -> list[LogExcerpt]:
     return distinct
 
 
-def _unbroken_runs(of_log: list[LogExcerpt]) -> Iterator[list[LogExcerpt]]:
-    run = of_log[:1]
+def _unbroken_runs(excerpts_of_log: list[LogExcerpt]) -> Iterator[list[LogExcerpt]]:
+    """Group sorted excerpts into runs without a gap in time, and without a change of the node's clock."""
+    run = excerpts_of_log[:1]
     until_ms = run[0].until_ms
-    for excerpt in of_log[1:]:
+    for excerpt in excerpts_of_log[1:]:
         if excerpt.from_ms <= until_ms and _has_same_clock(run[0], excerpt):
             run.append(excerpt)
             until_ms = max(until_ms, excerpt.until_ms)

@@ -1,4 +1,7 @@
-"""The patch nights that a real cluster remembers in its event logs and its performance history."""
+"""Past patch nights of a real cluster, as its event logs and its performance history show them.
+
+A patch night is one round of updates: node after node is drained, updated and restarted. A node's part is its "turn".
+"""
 
 from __future__ import annotations
 
@@ -17,7 +20,7 @@ NOT_COLLECTED = "The cluster was read without the event logs of its patch nights
 
 
 class NightStep(enum.Enum):
-    """What is done with a node."""
+    """A step in the patching of a node."""
 
     DRAIN = "drain"
     INSTALL = "install"
@@ -30,8 +33,8 @@ class NightStep(enum.Enum):
         """Return the name for legends and tables."""
         if self is NightStep.REPAIR:
             return "Storage repair"
-        words: str = self.value.replace("-", " ")
-        return words.capitalize()
+        name: str = self.value.replace("-", " ")
+        return name.capitalize()
 
 
 class PastStep(msgspec.Struct, frozen=True, array_like=True, gc=False):
@@ -49,7 +52,7 @@ class PastStep(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
 
 class PastResync(msgspec.Struct, frozen=True, gc=False):
-    """What a node had to catch up after it was away."""
+    """The storage resync of a node after its restart: the writes that its drives missed, and how long it took."""
 
     left: str
     """When its drives began to miss writes, in ISO 8601."""
@@ -95,9 +98,9 @@ class PastNight(msgspec.Struct, frozen=True, omit_defaults=True):
     last_evening: str = ""
     """When its last part began, if it was spread over several."""
     timings_before: MigrationTimings | None = None
-    """Those that the live migrations before it give, so that its own don't flatter its forecast."""
+    """Timings calibrated on earlier live migrations only, so that the night's own don't flatter its forecast."""
     migrations_before: int = 0
-    """How many those were calibrated on. 0: they are the published ones."""
+    """How many migrations `timings_before` were calibrated on. 0: they are the published timings."""
 
     def __post_init__(self) -> None:
         """Refuse what can't be shown, so that a lab file with it counts as damaged."""
@@ -128,7 +131,10 @@ class PastNight(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def waiting_seconds(self) -> float:
-        """Return the time between the steps if only repairs are missing, so that it was repairs or pauses. Else 0."""
+        """Return the time between the steps if the logs lack only the storage repairs, or else 0.
+
+        That time was spent on repairs or on pauses, and the logs can't tell which.
+        """
         unknown = {step for turn in self.turns for step in turn.unknown}
         if unknown == {NightStep.REPAIR} and not self.lacks_nodes:
             return self._gap_seconds
@@ -149,7 +155,7 @@ class PastNight(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 def whole_nights(nights: Iterable[PastNight]) -> tuple[PastNight, ...]:
-    """Return nights, given the oldest first, without those of a single node that follow one of several nodes."""
+    """Return the nights (given oldest first) without restarts of a single node after a night of several nodes."""
     selected: list[PastNight] = []
     for night in nights:
         if len(night.turns) > 1 or night.lacks_nodes or all(len(earlier.turns) == 1 for earlier in selected):
@@ -158,7 +164,7 @@ def whole_nights(nights: Iterable[PastNight]) -> tuple[PastNight, ...]:
 
 
 def merged_nights(nights: Iterable[PastNight]) -> tuple[PastNight, ...]:
-    """Return the nights of several readings, the oldest first. Of two accounts of a night, the fuller one stays."""
+    """Return the nights of several readings, oldest first. Of two records of one night, the fuller one is kept."""
 
     def fullness(night: PastNight) -> tuple[int, int]:
         return len(night.turns), -sum(len(turn.unknown) for turn in night.turns)

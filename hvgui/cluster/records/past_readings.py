@@ -110,12 +110,12 @@ class ReadingDetails(msgspec.Struct, frozen=True, gc=False):
     vms: tuple[VmSize, ...] = ()
     facts: ClusterFacts = ClusterFacts()
     findings: tuple[tuple[Level, str, str], ...] = ()
-    """Those of its import: severity, place and sentence."""
+    """The findings of its import: severity, place and sentence."""
     health: tuple[tuple[str, str, str], ...] | None = None
     """What a first look at its health found: key, severity and title. None: it wasn't checked."""
 
     def packed(self) -> bytes:
-        """Return them as they are kept in a reading."""
+        """Return the details compressed, as `Reading.packed` stores them."""
         return zlib.compress(msgspec.msgpack.encode(self))
 
 
@@ -127,7 +127,7 @@ class Reading(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     totals: ReadingTotals = ReadingTotals()
     nodes: tuple[NodeSize, ...] = ()
     volumes: tuple[VolumeSize, ...] = ()
-    """Those whose use is known."""
+    """The volumes whose used space is known."""
     packed: bytes = b""
 
     def __post_init__(self) -> None:
@@ -224,11 +224,11 @@ class Readings(msgspec.Struct, frozen=True, omit_defaults=True):
     about_nights: str = ""
     """Sentences of the newest reading: why it has no patch night, or which restarts since the last one were none."""
     as_read: ClusterAsRead = ClusterAsRead()
-    """Only of the reading that the lab was created from."""
+    """Kept only for the reading that the lab was created from."""
     packed_logs: bytes = b""
 
     def logs(self) -> tuple[LogExcerpt, ...]:
-        """Unpack what all readings have of the events that tell incidents."""
+        """Return the excerpts of Windows' event logs from all readings. Incidents are reconstructed from them."""
         return unpacked_excerpts(self.packed_logs)
 
     @property
@@ -246,7 +246,7 @@ class Readings(msgspec.Struct, frozen=True, omit_defaults=True):
         return any(known.order == reading.order for known in self.by_date)
 
     def is_of(self, cluster: str, domain: str) -> bool:
-        """Return whether they are of this cluster. Clusters in different domains can have the same name."""
+        """Return whether the readings are of this cluster. Clusters in different domains can have the same name."""
         domains = {name.casefold() for name in (self.domain, domain) if name}
         return self.cluster.casefold() == cluster.casefold() and len(domains) < 2
 

@@ -36,7 +36,7 @@ from hvgui.cluster.values.portable_math import log1p, power
 
 
 class QuorumModel(enum.Enum):
-    """See the table of this module; the values are Failover Cluster Manager's words."""
+    """The quorum models, as Failover Cluster Manager names them. The module's docstring lists their votes."""
 
     NODE_MAJORITY = "Node Majority"
     NODE_AND_DISK = "Node and Disk Majority"
@@ -155,8 +155,10 @@ def losses_in_turn(nodes: int, *, has_witness: bool) -> int:
 
 
 def recommended_model(nodes: int, *, has_disk: bool, dynamic_witness: bool = False) -> QuorumModel:
-    """Return the recommended quorum model: with a disk witness if there is a suitable disk, or else a file share. An
-    odd number of nodes needs no witness, unless the witness is dynamic."""
+    """Return the recommended quorum model: with a disk witness if there is a suitable disk, or else a file share.
+
+    An odd number of nodes needs no witness, unless the witness is dynamic.
+    """
     if nodes < 2 or (nodes % 2 and not dynamic_witness):
         return QuorumModel.NODE_MAJORITY
     if has_disk:
@@ -172,8 +174,7 @@ def dynamic_votes(
     preferred: Container[NodeId] = (),
     yielding: NodeId | None = None,
 ) -> tuple[frozenset[NodeId], bool]:
-    """Return which nodes get a vote with dynamic quorum, and whether the witness does, so that the number of votes is
-    odd.
+    """Return which nodes get a vote with dynamic quorum, and whether the witness does. The total is always odd.
 
     With an even number of nodes, a witness votes. Without a witness, one node's vote is withdrawn: that of
     `yielding`, or else of the node with the highest number, as `LowerQuorumPriorityNodeID` would say, choosing a node
@@ -229,8 +230,7 @@ class HeartbeatSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=Fals
         return thresholds[Distance.CROSS_SUBNET if cross_subnet else distance]
 
     def detection_seconds(self, distance: Distance = Distance.SAME_SUBNET, *, cross_subnet: bool = False) -> float:
-        """Return the shortest time between the last heartbeat of a node and its removal. It can take one delay
-        longer."""
+        """Return the shortest time from a node's last heartbeat to its removal. It can take one delay longer."""
         applicable = Distance.CROSS_SUBNET if cross_subnet else distance
         return self.delay_seconds(applicable) * self.threshold(applicable)
 

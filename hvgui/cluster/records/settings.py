@@ -185,7 +185,7 @@ class MaintenancePlan(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
     failback: bool = False
     """Whether the VMs of each node return to it before the next one is drained."""
     install_seconds: float = 0.0
-    """This and the next nine are the choices of the request: see `PatchNodes`."""
+    """The fields from here to `also_fails` are copied from the request, `PatchNodes`, which explains them."""
     restart_seconds: float | None = None
     spread: float = 0.0
     at_once: int = 1

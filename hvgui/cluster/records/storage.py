@@ -100,7 +100,7 @@ class VirtualDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def key(self) -> DiskKey:
-        """See DiskKey. A pass-through disk has no file; its LUN stands for it."""
+        """Return what identifies the disk's file. A pass-through disk has no file, so its LUN stands for it."""
         if not self.path and self.kind is DiskKind.PHYSICAL and self.lun is not None:
             return (None, f"lun:{self.lun}")
         return (self.local_node, self.path.lower())
@@ -128,7 +128,7 @@ class DetachedDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def key(self) -> DiskKey:
-        """See DiskKey."""
+        """Return what identifies the disk's file."""
         return self.disk.key
 
 
@@ -336,10 +336,12 @@ def base_disk(files: Mapping[str, VirtualDisk], disk: VirtualDisk) -> VirtualDis
 
 
 def hot_bytes(first: VirtualDisk) -> float:
-    """Return the size of the frequently written data in the chain that begins with this file. If its parent is unknown,
-    the file's own size decides."""
-    data = first.size_bytes if first.kind is DiskKind.DIFFERENCING else min(first.file_bytes, first.size_bytes)
-    return HOT_SHARE * data
+    """Return the size of the frequently written data in the chain that begins with this file.
+
+    If the file's parent is unknown, the file's own size decides.
+    """
+    data_bytes = first.size_bytes if first.kind is DiskKind.DIFFERENCING else min(first.file_bytes, first.size_bytes)
+    return HOT_SHARE * data_bytes
 
 
 def merged_disk(upper: VirtualDisk, lower: VirtualDisk, hot: float) -> VirtualDisk:

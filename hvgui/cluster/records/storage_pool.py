@@ -221,12 +221,12 @@ class PoolVolume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class ResyncFit(msgspec.Struct, frozen=True, gc=False):
-    """What the resyncs of a real patch night say about a pool. It replaces two estimates."""
+    """A calibration of the pool's resyncs from a real patch night. It replaces two estimates."""
 
     began: str
     """When that night began, in ISO 8601."""
     factor: float
-    """In place of `pool_capacity.resync_per_written_byte`."""
+    """Bytes to resync for each byte written, in place of `pool_capacity.resync_per_written_byte`."""
     speed_ratio: float
     """How many times as fast as estimated the drives of a node repair."""
     bytes_per_second: int
@@ -270,7 +270,7 @@ class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
     """The pool of a cluster. Without drives, the cluster has none."""
 
     san: SanId = SanId(0)
-    """The record that has its name and its speed."""
+    """The `San` record that stands for the pool, and has its name and its speed."""
     drives: tuple[Drive, ...] = ()
     volumes: tuple[PoolVolume, ...] = ()
     repair_speed: RepairSpeed = RepairSpeed.MEDIUM
@@ -368,7 +368,7 @@ class StoragePool(msgspec.Struct, frozen=True, omit_defaults=True, dict=True):
         return replace(self, drives=tuple(drive if other.key == drive.key else other for other in self.drives))
 
     def with_drained(self, node: NodeId) -> StoragePool:
-        """Return the pool without the use of a node's drives, until the node is resumed."""
+        """Return the pool with a drained node's drives in storage maintenance mode, until the node is resumed."""
         in_maintenance = tuple(sorted({*self.in_maintenance, node}))
         drained = tuple(sorted({*self.drained, node}))
         return replace(self, in_maintenance=in_maintenance, drained=drained)

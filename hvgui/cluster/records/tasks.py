@@ -212,7 +212,7 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The settings that a restart applies, unless that was canceled."""
     origin: ImportOrigin | None = None
     storage_work: tuple[StorageWork, ...] = ()
-    """Only that whose speed is a guess. In a made-up lab there is none."""
+    """Only the work whose speed is a guess. A lab that wasn't imported has none."""
     moving_in: tuple[tuple[VolumeId, int], ...] = ()
     """The bytes that a storage migration has reserved on each volume."""
 

@@ -80,7 +80,7 @@ class FileUse(enum.Enum):
 
 
 class LocalFile(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """Such a file or folder on a node's own disk."""
+    """A file or folder of a VM, other than a disk, that is on a node's own disk."""
 
     use: FileUse
     path: str
@@ -161,8 +161,10 @@ class MoveType(enum.Enum):
 
 
 class AutomaticActions(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
-    """What a node does with its own VMs. For clustered VMs the cluster decides instead, and the stop action only
-    says whether they have a memory file."""
+    """The automatic start and stop actions of a VM.
+
+    For a clustered VM the cluster decides instead, and the stop action only says whether it has a memory file.
+    """
 
     start: StartAction = StartAction.IF_RUNNING
     delay_seconds: float = 0.0
@@ -336,8 +338,7 @@ class LoadCurve(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, cache
 
     @property
     def busiest(self) -> float:
-        """Return the load in the busiest hour. Bursts count with their average, because many guests never burst at the
-        same time."""
+        """Return the load in the busiest hour. Bursts count with their average: guests don't all burst at once."""
         if self.kind is CurveKind.RECORDED and self.recorded:
             return max(self.recorded)
         if self.kind in (CurveKind.DAILY, CurveKind.RAMP):

@@ -124,7 +124,7 @@ class FailoverPolicy(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class UnreadMemory(enum.Enum):
-    """What should have specified the memory of a VM."""
+    """The source that lacked the memory size of a VM."""
 
     INVENTORY = "inventory"
     TABLE = "table"
@@ -271,8 +271,10 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def role_name(self) -> str:
-        """Return the name of the VM's role in the cluster. It's that of the VM, unless one of them was renamed or
-        another tool, such as VMM, created the role."""
+        """Return the name of the VM's role in the cluster.
+
+        It's the VM's own name, unless one of them was renamed or another tool, such as VMM, created the role.
+        """
         return self.role or self.name
 
     @property
@@ -310,8 +312,7 @@ def discs_to_eject(vm: VirtualMachine) -> tuple[DvdImage, ...]:
 
 
 def is_computer_name(text: str) -> bool:
-    """Return whether Windows accepts a computer name: up to 15 letters, digits and hyphens, without a hyphen at either
-    end."""
+    """Return whether Windows accepts a computer name: up to 15 letters, digits and inner hyphens."""
     return _COMPUTER_NAME.fullmatch(text) is not None
 
 
@@ -364,7 +365,7 @@ class Copies:
 
 
 def reserves_memory_file(profile: Profile, vm: VirtualMachine) -> bool:
-    """Return whether a VM has the file while it runs."""
+    """Return whether a VM reserves its memory file while it runs."""
     return vm.automatic.stop is _SAVE or not profile.features.drain
 
 

@@ -8,7 +8,7 @@ import msgspec
 
 
 class WindowsLog(enum.Enum):
-    """The logs that tell an incident."""
+    """The event logs from which incidents are reconstructed."""
 
     SYSTEM = "System"
     CLUSTER = "Microsoft-Windows-FailoverClustering/Operational"
@@ -50,7 +50,10 @@ class WindowsEvent(msgspec.Struct, frozen=True, array_like=True, gc=False):
 
     @property
     def identity(self) -> tuple[object, ...]:
-        """Return what all readings of it share. Record IDs repeat, and earlier collectors don't read the level."""
+        """Return a key that is the same in every reading of this event.
+
+        The record ID alone won't do, because IDs repeat. The level is left out, because older collectors don't read it.
+        """
         return self.record_id, self.time_ms, self.provider, self.number, self.fields
 
 
@@ -69,7 +72,7 @@ class LogExcerpt(msgspec.Struct, frozen=True, omit_defaults=True):
     is_cut: bool = False
     """Whether a limit left out older events."""
     last_record_id: int = 0
-    """Of the log's newest event of any kind. The next reading goes on from there."""
+    """The record ID of the log's newest event of any kind. The next reading continues from there."""
 
     @property
     def key(self) -> tuple[str, WindowsLog]:

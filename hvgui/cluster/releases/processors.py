@@ -116,12 +116,14 @@ _ZEN5 = _with_features(_ZEN4, "avx_vnni movdiri")
 def _intel(
     key: str, name: str, year: int, generation: str, shape: tuple[int, int, int], features: tuple[str, ...]
 ) -> ProcessorModel:
+    """Return a model of Intel. `shape` is sockets, cores per socket and threads per core."""
     return ProcessorModel(key, f"Intel Xeon {name}", "Intel", year, generation, *shape, features, year >= 2009)
 
 
 def _amd(
     key: str, name: str, year: int, generation: str, shape: tuple[int, int, int], features: tuple[str, ...]
 ) -> ProcessorModel:
+    """Return a model of AMD. `shape` is sockets, cores per socket and threads per core."""
     return ProcessorModel(
         key, f"AMD {name}", "AMD", year, generation, *shape, features, year >= 2007, virtualises=year >= 2006
     )
@@ -167,8 +169,10 @@ PROCESSOR_MODELS: dict[str, ProcessorModel] = {
 
 
 def common_features(processor: Processor, others: Iterable[Processor]) -> tuple[str, ...]:
-    """Return the features that all processors of the same manufacturer in a cluster have. From 2025 on, guests with
-    processor compatibility see these."""
+    """Return the features that all processors of the same manufacturer in a cluster have.
+
+    From 2025 on, guests with processor compatibility see these.
+    """
     alike = [set(other.features) for other in others if other.vendor == processor.vendor]
     return tuple(feature for feature in processor.features if all(feature in features for features in alike))
 

@@ -32,8 +32,7 @@ _RELEASE = re.compile(r"(20\d\d)( R2)?")
 
 
 class Transport(enum.Enum):
-    """The performance option of live migration: TCP/IP, compression or SMB
-    (`VirtualMachineMigrationPerformanceOption`)."""
+    """The performance option of live migration (`VirtualMachineMigrationPerformanceOption`)."""
 
     TCP_IP = "tcp/ip"
     COMPRESSION = "compression"
@@ -469,8 +468,7 @@ def _profile_from_2012_r2(
 
 
 def _one_at_a_time(profile: Profile) -> Profile:
-    """Return a platform with the update of September 2022 or later: one live migration per node, and a limit for those
-    over SMB."""
+    """Return a platform as updated in September 2022: one live migration per node, and a limit for those over SMB."""
     return replace(profile, live_migrations_per_node=1, smb_limit_share=0.25)
 
 
@@ -534,3 +532,8 @@ def _translated(release: str, text: str) -> str:
     if version >= _CHECKPOINTS_SINCE:
         text = text.replace("snapshot", "checkpoint").replace("Snapshot", "Checkpoint")
     return text
+
+
+def runs_version(profile: Profile, version: float) -> bool:
+    """Return whether a release can run VMs with a configuration version."""
+    return not version or not profile.vm_version or profile.oldest_vm_version <= version <= profile.vm_version

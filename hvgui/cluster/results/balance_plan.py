@@ -25,8 +25,10 @@ class PlannedMove(msgspec.Struct, frozen=True, gc=False):
 
 
 class LeftOut(msgspec.Struct, frozen=True):
-    """A live migration that would improve the balance but isn't possible, or a VM that stays on a node that was to be
-    emptied or relieved. Then `target` is that node, too."""
+    """A live migration that would improve the balance, but isn't possible.
+
+    It also stands for a VM that stays on a node that was to be emptied or relieved. Then `target` is that node, too.
+    """
 
     vm: VmId
     source: NodeId

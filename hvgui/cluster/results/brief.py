@@ -22,7 +22,7 @@ class Remark(msgspec.Struct, frozen=True, gc=False):
     rating: Rating
     text: str
     code: str = ""
-    """The code of the problem that it tells, by which its remedy is found."""
+    """The code of the problem that it reports, by which its remedy is looked up."""
 
 
 class Detail(msgspec.Struct, frozen=True):
@@ -47,9 +47,9 @@ class Brief(msgspec.Struct, frozen=True):
     remarks: tuple[Remark, ...] = ()
     details: tuple[Detail, ...] = ()
     outcome: str = ""
-    """The gray line below a sentence that tells a problem: what happens all the same, and how long it takes."""
+    """The gray line below a sentence that reports a problem: what happens anyway, and how long it takes."""
     code: str = ""
-    """The code of the problem that the sentence tells."""
+    """The code of the problem that the sentence reports."""
 
     @property
     def summary(self) -> str:
@@ -58,7 +58,7 @@ class Brief(msgspec.Struct, frozen=True):
 
     @property
     def reasons(self) -> tuple[Remark, ...]:
-        """Return all remarks, also the one that has taken the place of the outcome."""
+        """Return all remarks, including the one that was promoted to the leading sentence."""
         if self.outcome:
             return (Remark(self.rating, self.sentence, self.code), *self.remarks)
         return self.remarks
@@ -91,9 +91,9 @@ def extended(brief: Brief, remarks: Iterable[Remark] = (), details: Iterable[Det
 
 
 def judged(brief: Brief, verdict: Remark) -> Brief:
-    """Return the answer in the color of a verdict that other places show too, whatever its remarks say.
+    """Return the answer with the rating of a verdict that is shown elsewhere too, so that both have the same color.
 
-    If the sentence is better than that, a remark of this color leads, or else the verdict's own words.
+    If the sentence is rated better than the verdict, a remark with the verdict's rating leads, or else the verdict.
     """
     brief = replace(brief, remarks=_worst_first(brief.remarks))
     if verdict.rating.rank <= brief.rating.rank:
@@ -103,6 +103,7 @@ def judged(brief: Brief, verdict: Remark) -> Brief:
 
 
 def _led_by(brief: Brief, reason: Remark) -> Brief:
+    """Return the answer with a remark as its sentence. The former sentence becomes the outcome, or a remark."""
     remarks = [remark for remark in brief.remarks if remark.text != reason.text]
     outcome = brief.outcome
     if brief.sentence == reason.text:
@@ -123,8 +124,10 @@ def _worst_first(remarks: Iterable[Remark]) -> tuple[Remark, ...]:
 
 
 def varied(statements: Iterable[Statement]) -> list[Statement]:
-    """Return the worst statement on each aspect before the second worst of any, so that ten overloaded nodes don't
-    push a broken rule out of sight."""
+    """Return the statements with the worst of each aspect before the second worst of any.
+
+    That way, ten overloaded nodes don't push a broken rule out of sight.
+    """
     seen: Counter[Aspect] = Counter()
     aspects = list(Aspect)
     places = []

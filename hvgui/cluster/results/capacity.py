@@ -1,4 +1,8 @@
-"""The answers on capacity: how many more VMs fit, until when each resource lasts, and what the answers rest on."""
+"""The results of the capacity analysis: how many more VMs fit, until when each resource lasts, and the assumptions.
+
+`CapacityReport`, at the end, holds all the others. The "room" is the number of VMs of one size that still fit, and a
+"runway" is the time until a resource runs out.
+"""
 
 from __future__ import annotations
 
@@ -125,7 +129,7 @@ class VmRoom(msgspec.Struct, frozen=True):
     like: VmId | None
     """None: the size was entered."""
     name: str
-    """That of the VM. Empty: the size was entered."""
+    """The name of the VM in `like`. Empty: the size was entered."""
     size: NewVmSize
     vms: int
     """With the failure that was asked for. 0 while there are `obstacles`."""
@@ -294,7 +298,7 @@ class CapacityResource(msgspec.Struct, frozen=True):
     kind: ResourceKind
     """`storage` is all volumes together, and `pool` the same with what the pool has left for them."""
     name: str
-    """That of a volume, or else the kind."""
+    """The name of the volume, or else the kind."""
     title: str
     """`Memory of running VMs`."""
     used: float
@@ -320,7 +324,7 @@ class CapacityResource(msgspec.Struct, frozen=True):
 
     @property
     def limited_by(self) -> LimitedBy:
-        """Return what it is called as a limit."""
+        """Return the kind of limit that this resource is."""
         if self.kind in ("pool", "volume"):
             return LimitedBy.STORAGE
         return LimitedBy(self.kind)
@@ -414,10 +418,11 @@ class CapacityResource(msgspec.Struct, frozen=True):
             ]
         is_trusted = self.growth_percent is not None or self.trend is None or self.trend.span_days >= TRUSTED_DAYS
         doubt = "" if self.trend is None or self.growth_percent is not None else self.trend.doubt
-        return Runway(self.today, days[0], days[1], days[2], self.has_growth or days[0] < math.inf, is_trusted, doubt)
+        likely, earliest, latest = days
+        return Runway(self.today, likely, earliest, latest, self.has_growth or likely < math.inf, is_trusted, doubt)
 
     def _days_for(self, free: float) -> list[float]:
-        """Return how long so much lasts: most likely, at least and at most."""
+        """Return how many days this free amount lasts: most likely, at least and at most."""
         if free < 0:
             return [0.0] * 3
         if self.growth_percent is not None or self.trend is None:
@@ -493,7 +498,7 @@ class CoreLicenses(msgspec.Struct, frozen=True, gc=False):
 
 
 class CapacityReport(msgspec.Struct, frozen=True):
-    """Everything on the page but the options."""
+    """All results of the capacity analysis, as the Capacity page shows them."""
 
     cluster: str
     question: CapacityQuestion
@@ -502,7 +507,7 @@ class CapacityReport(msgspec.Struct, frozen=True):
     answer: Brief
     """The sentence, its remarks, and what it rests on."""
     runway: Runway
-    """That of what runs out first. Single volumes don't count, because VMs can be moved between them."""
+    """The runway of what runs out first. Single volumes don't count, because VMs can be moved between them."""
     limited_by: LimitedBy | None
     """What runs out first. None: nothing is known to."""
     cards: tuple[CapacityCard, ...]

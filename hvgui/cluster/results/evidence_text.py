@@ -1,4 +1,7 @@
-"""Words how hvgui knows: where evidence comes from, what wasn't read, and what that means for a quiet time."""
+"""The wording of the evidence for incidents: where it comes from, and which times and logs weren't read.
+
+A "blind spot" is a period that no log or poll covers. A "quiet" period is one in which no failure was found.
+"""
 
 from __future__ import annotations
 
@@ -50,14 +53,17 @@ def evidence_label(evidence: IncidentEvidence) -> str:
 
 
 def blind_spot_sentences(spots: Iterable[BlindSpot], moment: MomentText) -> list[str]:
-    """Return what is missing, oldest first. Nodes share a sentence, and a time within another one has none."""
+    """Return a sentence for each blind spot, oldest first.
+
+    Nodes with the same gap share a sentence, and a gap that lies within another one is left out.
+    """
     nodes_by_lack: dict[tuple[BlindSpotKind, tuple[WindowsLog, ...], str], set[str]] = {}
-    told_until_ns: dict[tuple[BlindSpotKind, str], int] = {}
+    covered_until_ns: dict[tuple[BlindSpotKind, str], int] = {}
     for spot in sorted(spots, key=lambda spot: (spot.began_ns, -spot.ended_ns, spot.node)):
-        wider_ns = (told_until_ns.get((spot.kind, node), -math.inf) for node in (spot.node, ""))
+        wider_ns = (covered_until_ns.get((spot.kind, node), -math.inf) for node in (spot.node, ""))
         if spot.ended_ns <= max(wider_ns):
             continue
-        told_until_ns[spot.kind, spot.node] = spot.ended_ns
+        covered_until_ns[spot.kind, spot.node] = spot.ended_ns
         time = f"from {moment(spot.began_ns)} to {moment(spot.ended_ns)}"
         nodes_by_lack.setdefault((spot.kind, spot.logs, time), set()).add(spot.node)
     return [_blind_spot_sentence(*lack, sorted(nodes)) for lack, nodes in nodes_by_lack.items()]
@@ -122,7 +128,7 @@ def _what_was_read(happened: WhatHappened, moment: MomentText) -> str:
         return " ".join(["Something may have failed, because Windows logged errors or warnings.", *missing])
     if happened.is_unread:
         return " ".join(["It isn't known whether anything failed.", *missing])
-    sources = list_names([words for source, words in _SOURCES.items() if source in happened.sources])
+    sources = list_names([name for source, name in _SOURCES.items() if source in happened.sources])
     answer = f"There is no failure in {sources} since {moment(happened.began_ns)}."
     if not missing:
         return answer

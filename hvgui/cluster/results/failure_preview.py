@@ -10,12 +10,12 @@ from hvgui.cluster.values.ids import NodeId, VmId
 
 
 class FailurePreview(msgspec.Struct, frozen=True, kw_only=True):
-    """The lab does the same if the requests are made at `asked_ns`."""
+    """The simulated effects of a failure. The lab behaves in the same way if the failure happens at `asked_ns`."""
 
     asked_ns: int
     brief: Brief
     outages: tuple[IncidentAccount, ...] = ()
-    """As What happened will tell them. Some failures, such as that of a drive, have none."""
+    """The outages as the What happened page will show them. Some failures, such as that of a drive, cause none."""
     targets: dict[VmId, NodeId] = {}
     """The VMs that run on another node afterward."""
     offline: tuple[VmId, ...] = ()

@@ -1,8 +1,11 @@
-"""The account of an incident: what failed, what became of each VM, why, and how hvgui knows.
+"""The records of an incident: what failed, what became of each VM, why, and the evidence for that.
 
-Labs, readings and Windows' logs all give these records, and everything that tells an incident reads them. Objects have
-the names of that time, because they may be gone today. Moments are on the clock of the lab or the window, and are
-negative before its first day.
+`WhatHappened`, at the end, holds the incidents of a period. Each is an `IncidentAccount`, with the "parts" that failed
+(nodes, networks, storage...) and an outage for each VM. A "blind spot" is a period that no log or poll covers.
+
+The same records are built from a lab's events, from polls of a real cluster and from Windows' logs. Objects are given
+by the names that they had then, because they may be gone today. Times are on the clock of the lab or the window, and
+are negative before its first day.
 """
 
 from __future__ import annotations
@@ -21,7 +24,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 
 
 class IncidentKind(enum.Enum):
-    """What an account is about."""
+    """The kinds of incidents."""
 
     OUTAGE = "outage"
     PROBLEM = "problem"
@@ -30,7 +33,7 @@ class IncidentKind(enum.Enum):
     MAINTENANCE = "maintenance"
     """A rolling maintenance, or the restart of a node that interrupted no VM."""
     CHANGES = "changes"
-    """Of settings, or VMs that were stopped outside any failure."""
+    """Settings were changed, or VMs were stopped outside any failure."""
     GAP = "gap"
     """A time in which the cluster wasn't followed."""
 
@@ -89,7 +92,7 @@ class IncidentPartKind(enum.Enum):
     WITNESS = "witness"
     VM = "vm"
     ROLE = "role"
-    """One that isn't a VM."""
+    """A clustered role that isn't a VM."""
     RESOURCE = "resource"
 
 
@@ -117,7 +120,7 @@ class StateSpan(msgspec.Struct, frozen=True, gc=False):
     state: SpanState
     began_ns: int
     ended_ns: int | None
-    """None: it lasts."""
+    """None: it hasn't ended."""
 
     def is_down_at(self, time_ns: int) -> bool:
         """Return whether it shows that the object was unavailable at a moment."""
@@ -138,19 +141,19 @@ class IncidentPart(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     requested_by: str = ""
     """The account and the program that asked for a restart."""
     reached_from: str = ""
-    """Of a network or storage: the node whose link or path to it has failed. Empty: it has failed itself."""
+    """For a network or storage: the node whose link or path to it has failed. Empty: it has failed itself."""
     is_partitioned: bool = False
-    """Of a network: it's split, not down. Without a name, that's all networks."""
+    """For a network: it's split, not down. Without a name, that's all networks."""
     failed_ns: int | None = None
-    """Of a part without spans: when it failed."""
+    """For a part without spans: when it failed."""
     symptom: Symptom | None = None
     times: int = 1
     """How often it has failed, or was stopped."""
     last_failed_ns: int | None = None
-    """Of a part that has failed several times."""
+    """For a part that has failed several times."""
     error_code: int = 0
     role: str = ""
-    """Of a resource: the role that it belongs to."""
+    """For a resource: the role that it belongs to."""
     planned_quarantine_seconds: float | None = None
 
     @property
@@ -203,7 +206,7 @@ class EvidenceSource(enum.Enum):
 
 
 class IncidentEvidence(msgspec.Struct, frozen=True, kw_only=True, gc=False):
-    """One line of how hvgui knows."""
+    """One line of evidence for an incident: a simulated event, a poll, or some of Windows' events."""
 
     time_ns: int
     sentence: str
@@ -245,7 +248,7 @@ class BlindSpot(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     ended_ns: int
     node: str = ""
     logs: tuple[WindowsLog, ...] = ()
-    """Those of the node that are missing. Empty: all of them."""
+    """The node's logs that are missing. Empty: all of them."""
 
 
 class WorkEnding(enum.Enum):
@@ -263,13 +266,13 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """Everything that is known about one incident."""
 
     key: str
-    """Stays the same while the account grows and when it's completed."""
+    """Identifies the incident. It stays the same while more evidence is added."""
     kind: IncidentKind
     began_ns: int
     ended_ns: int | None
     """None: it's in progress, or may be. See also `known_end_ns`."""
     is_end_known: bool = True
-    """False: `ended_ns` is only its last sign."""
+    """False: `ended_ns` is only the time of the last evidence."""
     parts: tuple[IncidentPart, ...] = ()
     """In the order in which they failed."""
     vms: tuple[VmOutage, ...] = ()
@@ -283,17 +286,17 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     evidence: tuple[IncidentEvidence, ...] = ()
     blind_spots: tuple[BlindSpot, ...] = ()
     ending: WorkEnding | None = None
-    """Of a drain or maintenance that is over."""
+    """For a drain or maintenance that is over."""
     moved_vms: int = 0
-    """Of a drain or maintenance: its migrations, as far as they are known."""
+    """For a drain or maintenance: its migrations, as far as they are known."""
     logs_were_read: bool = False
-    """Of a gap: whether any of Windows' logs covers it. The blind spots name those that don't."""
+    """For a gap: whether any of Windows' logs covers it. The blind spots name those that don't."""
     logged_outages: int = 0
-    """Of a gap: how many outages the logs tell for that time."""
+    """For a gap: how many outages the logs tell for that time."""
     logged_errors: int = 0
-    """Of a gap: how many errors and warnings the logs have for that time."""
+    """For a gap: how many errors and warnings the logs have for that time."""
     began_earlier: bool = False
-    """Whether `began_ns` is only its first sign: a reading after a gap, or the next start of a node."""
+    """Whether `began_ns` is only the time of the first evidence: a poll after a gap, or the next start of a node."""
     is_continuation: bool = False
     """Whether it's the simulated rest of the outage that the lab's real cluster was in when it was read."""
 
@@ -353,13 +356,13 @@ class IncidentAccount(msgspec.Struct, frozen=True, kw_only=True, gc=False):
 
     def down_at(self, time_ns: int) -> list[str]:
         """Return the names of its nodes and VMs that are known not to have been up at a moment."""
-        courses = [(part.name, part.spans) for part in self.parts if part.kind is IncidentPartKind.NODE]
-        courses += [(vm.name, vm.spans) for vm in self.vms]
-        return [name for name, spans in courses if any(span.is_down_at(time_ns) for span in spans)]
+        named_spans = [(part.name, part.spans) for part in self.parts if part.kind is IncidentPartKind.NODE]
+        named_spans += [(vm.name, vm.spans) for vm in self.vms]
+        return [name for name, spans in named_spans if any(span.is_down_at(time_ns) for span in spans)]
 
 
 class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
-    """The incidents of a time, with what was read. A time without incidents is only quiet outside its blind spots."""
+    """The incidents of a period, and which sources were read. Nothing is known about the blind spots."""
 
     began_ns: int
     ended_ns: int
@@ -370,10 +373,10 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
     events: tuple[LoggedEvent, ...] = ()
     """All of Windows' events that were read, oldest first."""
     unplaced: tuple[IncidentEvidence, ...] = ()
-    """The errors and warnings among them that are no evidence of any incident."""
+    """The errors and warnings in `events` that don't belong to any incident."""
     logged_until_ns: int | None = None
     simulated_until_ns: int | None = None
-    """Of an imported lab, whose clock begins before its cluster was read: where each of its two accounts ends."""
+    """For an imported lab, whose clock begins before its cluster was read: where the logs and the simulation end."""
     still_down: tuple[str, ...] = ()
     """The nodes and VMs that earlier outages had left down when this time began."""
     absent_when_read: tuple[str, ...] = ()
@@ -382,7 +385,7 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
     """The VMs that were in a failed state then."""
 
     def since(self, time_ns: int) -> WhatHappened:
-        """Return what wasn't over before a moment."""
+        """Return a copy without the incidents, events and blind spots that were over before a moment."""
         over = [outage for outage in self.outages if outage.ended_ns is not None and outage.ended_ns < time_ns]
         spots = [spot for spot in self.blind_spots if spot.ended_ns > time_ns]
         return replace(
@@ -411,8 +414,8 @@ class WhatHappened(msgspec.Struct, frozen=True, kw_only=True):
         if EvidenceSource.READING in self.sources or EvidenceSource.WINDOWS_EVENT not in self.sources:
             return not self.sources
         until_ns = self.logged_until_ns or self.ended_ns
-        of_all_nodes = (spot for spot in self.blind_spots if not spot.node)
-        return any(spot.began_ns <= self.began_ns and until_ns <= spot.ended_ns for spot in of_all_nodes)
+        cluster_wide = (spot for spot in self.blind_spots if not spot.node)
+        return any(spot.began_ns <= self.began_ns and until_ns <= spot.ended_ns for spot in cluster_wide)
 
     @property
     def uninterpreted(self) -> tuple[IncidentEvidence, ...]:

@@ -1,4 +1,4 @@
-"""Gathers what repeats itself, so that a guest in a crash loop doesn't bury the one failure of a node."""
+"""Groups repeated incidents and events, so that a guest in a crash loop doesn't bury the one failure of a node."""
 
 from __future__ import annotations
 
@@ -75,7 +75,7 @@ class IncidentSeries(NamedTuple):
         return f"From {moment(self.incidents[0].began_ns)} to {moment(self.latest.began_ns)}"
 
     def sentence(self, moment: MomentText) -> str:
-        """Return the answer."""
+        """Return the sentences that describe the series: how often it happened, and the latest incident."""
         sentence = incident_sentence(self.latest, moment)
         if not self.is_repeated:
             return sentence
@@ -86,7 +86,7 @@ class IncidentSeries(NamedTuple):
         return f"{repeats} The last time: {sentence}"
 
     def rating(self) -> Rating:
-        """Return that of the worst incident."""
+        """Return the rating of the worst incident."""
         if not self.is_repeated:
             return incident_rating(self.latest)
         rating = incident_rating(self.latest)
@@ -100,7 +100,7 @@ class IncidentSeries(NamedTuple):
 
 
 def series_of(incidents: Sequence[IncidentAccount]) -> list[IncidentSeries]:
-    """Return each incident in one series. A series has the place of its latest incident."""
+    """Group incidents into series. Each incident is in exactly one, which is listed where its latest incident was."""
     alike: dict[Hashable, list[IncidentAccount]] = {}
     # Most repeats follow each other, and comparing is quicker than looking up.
     for likeness, run in groupby(incidents, _likeness):
@@ -115,16 +115,16 @@ def series_of(incidents: Sequence[IncidentAccount]) -> list[IncidentSeries]:
             repeated.update(dict.fromkeys(map(id, members), members))
     series = []
     for incident in incidents:
-        of_series = repeated.get(id(incident))
-        if of_series is None:
+        repeats = repeated.get(id(incident))
+        if repeats is None:
             series.append(IncidentSeries((incident,)))
-        elif incident is of_series[-1]:
-            series.append(IncidentSeries(tuple(of_series)))
+        elif incident is repeats[-1]:
+            series.append(IncidentSeries(tuple(repeats)))
     return series
 
 
 def _likeness(incident: IncidentAccount) -> tuple[Hashable, ...] | None:
-    """Return what its repeats have in common. None: it always stands alone, as what a user has done in a lab does."""
+    """Return a key that repeats of an incident share. None: it is never grouped, like any simulated incident."""
     if not incident.parts or not (incident.is_failure or incident.has_vm_stops) or incident.is_simulated:
         return None
     likeness: list[Hashable] = [incident.kind, incident.lost_quorum]
@@ -138,7 +138,7 @@ def _likeness(incident: IncidentAccount) -> tuple[Hashable, ...] | None:
 
 
 def condensed(lines: Sequence[IncidentEvidence], moment: MomentText) -> Sequence[IncidentEvidence]:
-    """Return lines with the repeats of Windows' events as one. Each event still belongs to exactly one line."""
+    """Return evidence with repeats of a Windows event merged into one line. Each event is still in exactly one line."""
     if len(lines) < _MIN_EQUAL_LINES:
         return lines
     equal: dict[tuple[int, str], list[IncidentEvidence]] = {}

@@ -1,6 +1,7 @@
-"""Words the account of an incident. Every place that tells one uses these texts, so that no two of them disagree.
+"""The wording of incidents. Every place that shows one uses these texts, so that no two of them disagree.
 
-The texts are plain, and may contain users' names. Estimates say "about", and what wasn't read is never called fine.
+Begin with `incident_title`, `incident_line` and `incident_sentence`. The texts are plain, not HTML, and may contain
+users' names. Estimates say "about", and what wasn't read is never called fine.
 """
 
 from __future__ import annotations
@@ -30,7 +31,7 @@ from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds
 from hvgui.cluster.values.windows_errors import error_meaning, error_sentence
 
 MomentText = Callable[[int], str]
-"""Names a moment, so that it can follow "at"."""
+"""A function that formats a time in nanoseconds, so that the text can follow "at"."""
 
 _NODE_FAILURES = {
     IncidentCause.CRASH: "{name} crashed",
@@ -76,7 +77,7 @@ _CAUSES = {
     IncidentCause.GUEST_CRASH: "The guest's operating system crashed.",
     IncidentCause.WATCHDOG: "The guest had stopped responding.",
 }
-_OF_ROLES = {
+_ROLE_FAILURES = {
     IncidentPartKind.ROLE: "The role{s} {name} failed",
     IncidentPartKind.RESOURCE: "The resource{s} {name} failed",
 }
@@ -106,7 +107,7 @@ _KINDS = {
     IncidentKind.CHANGES: "change",
     IncidentKind.GAP: "gap",
 }
-_MAX_TOLD = 2
+_MAX_NAMED = 2
 """How many failures a sentence names. The others are counted."""
 _MAX_NAMED_STOPS = 4
 
@@ -152,7 +153,7 @@ def incident_line(incident: IncidentAccount, moment: MomentText) -> str:
 
 
 def incident_sentence(incident: IncidentAccount, moment: MomentText) -> str:
-    """Return the answer: `HOST3 crashed at 03:12. Its 16 VMs were down for 5 to 7 min, and all run again.`"""
+    """Return the full summary: `HOST3 crashed at 03:12. Its 16 VMs were down for 5 to 7 min, and all run again.`"""
     began = moment(incident.began_ns)
     if incident.kind is IncidentKind.OUTAGE:
         details = _detail_sentences(incident, moment)
@@ -215,8 +216,8 @@ def tally_text(incidents: Iterable[IncidentAccount]) -> str:
 def failure_text(incident: IncidentAccount, moment: MomentText) -> str:
     """Return what failed and when, in up to three sentences."""
     sentences = failure_sentences(incident, moment)
-    if len(sentences) > _MAX_TOLD + 1:
-        sentences[_MAX_TOLD:] = [f"{len(sentences) - _MAX_TOLD:,} more failures followed."]
+    if len(sentences) > _MAX_NAMED + 1:
+        sentences[_MAX_NAMED:] = [f"{len(sentences) - _MAX_NAMED:,} more failures followed."]
     if incident.lost_quorum and incident.parts:
         sentences.append("The cluster lost quorum.")
     return _joined(*sentences)
@@ -225,13 +226,13 @@ def failure_text(incident: IncidentAccount, moment: MomentText) -> str:
 def failure_sentences(incident: IncidentAccount, moment: MomentText) -> list[str]:
     """Return a sentence for each failure, oldest first. There is at least one."""
     sentences = []
-    for words, time_ns in _failures(incident):
+    for clause, time_ns in _failures(incident):
         if incident.is_continuation and time_ns <= incident.began_ns:
-            sentences.append(f"{words}.")  # The lab's clock doesn't tell when it began.
+            sentences.append(f"{clause}.")  # The lab's clock doesn't tell when it began.
         elif incident.began_earlier and time_ns <= incident.began_ns:
-            sentences.append(f"{words} before {_moment_rounded_up(time_ns, moment)}.")
+            sentences.append(f"{clause} before {_moment_rounded_up(time_ns, moment)}.")
         else:
-            sentences.append(f"{words} at {moment(time_ns)}.")
+            sentences.append(f"{clause} at {moment(time_ns)}.")
     return sentences
 
 
@@ -291,7 +292,7 @@ def _is_stop_of_cluster(incident: IncidentAccount, part: IncidentPart) -> bool:
 
 
 def _failures(incident: IncidentAccount) -> list[tuple[str, int]]:
-    """Return each failure in words, with its moment. Parts that failed together in the same way are one."""
+    """Return a clause and a time for each failure. Parts that failed in the same second and way share a clause."""
     if not incident.parts:
         if incident.lost_quorum:
             return [("The cluster lost quorum", incident.began_ns)]
@@ -312,10 +313,10 @@ def _failures(incident: IncidentAccount) -> list[tuple[str, int]]:
             together.setdefault((pattern, part.reached_from, second), []).append(part)
     failures = []
     for (pattern, _, second), parts in together.items():
-        words = _fill_pattern(pattern, parts)
+        clause = _fill_pattern(pattern, parts)
         if second is None and len(parts) > 1:
-            words = f"{_fill_pattern(pattern, parts, _MAX_NAMED_STOPS)}, beginning"
-        failures.append((words, _failed_ns(incident, parts[0])))
+            clause = f"{_fill_pattern(pattern, parts, _MAX_NAMED_STOPS)}, beginning"
+        failures.append((clause, _failed_ns(incident, parts[0])))
     return failures
 
 
@@ -351,7 +352,7 @@ def _failure_pattern(part: IncidentPart) -> str:
         case IncidentPartKind.PLACE:
             pattern = "The {name} failed"
         case IncidentPartKind.ROLE | IncidentPartKind.RESOURCE:
-            pattern = _OF_ROLES[part.kind]
+            pattern = _ROLE_FAILURES[part.kind]
         case IncidentPartKind.WITNESS:
             pattern = "The witness failed"
         case IncidentPartKind.STORAGE if part.reached_from:
@@ -382,9 +383,9 @@ def _detail_sentences(incident: IncidentAccount, moment: MomentText) -> list[str
     if len(incident.parts) == 1 and incident.parts[0].role not in ("", incident.parts[0].name):
         sentences.append(f"It belongs to the role {incident.parts[0].role}.")
     repeated = [part for part in incident.parts if part.times > 1]
-    sentences += [_repeat_sentence(incident, part, moment) for part in repeated[:_MAX_TOLD]]
+    sentences += [_repeat_sentence(incident, part, moment) for part in repeated[:_MAX_NAMED]]
     codes = dict.fromkeys(part.error_code for part in incident.parts if part.error_code)
-    return [*sentences, *map(error_sentence, list(codes)[:_MAX_TOLD])]
+    return [*sentences, *map(error_sentence, list(codes)[:_MAX_NAMED])]
 
 
 def _repeat_sentence(incident: IncidentAccount, part: IncidentPart, moment: MomentText) -> str:
@@ -456,9 +457,9 @@ def _return_of_stopped_vms(stops: IncidentAccount) -> str:
 
 
 def _role_sentences(incident: IncidentAccount) -> list[str]:
-    sentences = [role_sentence(role) for role in incident.roles[:_MAX_TOLD]]
-    if len(incident.roles) > _MAX_TOLD:
-        sentences.append(f"{_count(len(incident.roles) - _MAX_TOLD, 'more role')} went offline.")
+    sentences = [role_sentence(role) for role in incident.roles[:_MAX_NAMED]]
+    if len(incident.roles) > _MAX_NAMED:
+        sentences.append(f"{_count(len(incident.roles) - _MAX_NAMED, 'more role')} went offline.")
     return sentences
 
 
@@ -474,7 +475,7 @@ def effect_line(incident: IncidentAccount) -> str:
     if not incident.vms:
         if incident.roles:
             return f"{_count(len(incident.roles), 'role')} offline for {down_text(incident.roles)}"
-        return _without_vms(incident)
+        return _effect_without_vms(incident)
     if waiting := _with_recovery(incident, VmRecovery.WAITING):
         return f"{_count(len(waiting), 'VM')} {_present_state(waiting)}"
     vms = _count(len(incident.vms), "VM")
@@ -493,7 +494,7 @@ def effect_line(incident: IncidentAccount) -> str:
 def effect_text(incident: IncidentAccount) -> str:
     """Return what became of the VMs, in sentences with the worst first."""
     if not incident.vms:
-        return f"{_without_vms(incident)}."
+        return f"{_effect_without_vms(incident)}."
     sentences = []
     if waiting := _with_recovery(incident, VmRecovery.WAITING):
         verb = plural(len(waiting), "is", "are")
@@ -583,7 +584,7 @@ def _range_text(shortest_seconds: float, longest_seconds: float) -> str:
 
 
 def _rough_seconds(seconds: float) -> float:
-    """Leave out the digits that an estimate doesn't have."""
+    """Round an estimate, so that it doesn't look more exact than it is."""
     if seconds < 30:
         return seconds
     if seconds < 600:
@@ -600,7 +601,7 @@ def _end_of_role_failure(incident: IncidentAccount) -> str:
     return "No event shows the role online again"
 
 
-def _without_vms(incident: IncidentAccount) -> str:
+def _effect_without_vms(incident: IncidentAccount) -> str:
     if incident.is_only_of_roles:
         return _end_of_role_failure(incident)
     if incident.ending is WorkEnding.INTERRUPTED:
@@ -624,6 +625,7 @@ def _back_sentence(incident: IncidentAccount, back: Sequence[VmOutage]) -> str:
 
 
 def _subject(incident: IncidentAccount, vms: Sequence[VmOutage]) -> str:
+    """Return the subject of a sentence about VMs: `SQL01`, `3 VMs`, or `Its 16 VMs` for all of one failed node."""
     is_one_node = len(incident.parts) == 1 and incident.cause in _STOP_ALL_VMS and not incident.lost_quorum
     are_all = incident.has_all_vms and len(vms) == len(incident.vms) > 1
     if is_one_node and are_all and all(vm.ran_on == incident.parts[0].name for vm in vms):

@@ -1,4 +1,4 @@
-"""Windows' events as an account has them: each once, with its node, and on the account's clock."""
+"""Windows' events as incidents refer to them: without repeats, with their node, and on one common clock."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ class LoggedEvent(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def is_error_or_warning(self) -> bool:
-        """Return whether an account has to explain it, or else to list it."""
+        """Return whether the event may be a problem. An unknown level counts as one."""
         return self.level is not WindowsLevel.INFORMATION
 
 

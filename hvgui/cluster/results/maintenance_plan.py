@@ -1,4 +1,8 @@
-"""A maintenance plan: what the user chooses, and the forecast of that night with its findings and their ways out.
+"""A maintenance plan: what the user chooses, and the forecast of how it goes.
+
+Begin with `MaintenanceChoices` and `MaintenanceForecast`. A "night" is one simulated run of the plan, from the first
+drain until the last node is back. A "way out" is a changed set of choices that avoids a finding, and a "shortcut" is
+one that saves time.
 
 `hvgui.lab.maintenance` makes the forecast. The window, the report and the command line all show these records, and
 have no limits or sentences of their own. Moments are nanoseconds on the lab's clock.
@@ -41,7 +45,7 @@ def format_minutes(duration_seconds: float) -> str:
 
 
 WEAK_DRIVES = "drives with a warning"
-"""The subject of the finding on them. The night works in the lab, but the preflight stops the real one."""
+"""The subject of the finding on such drives. The plan works in the lab, but its preflight check stops the real run."""
 
 
 class MaintenanceChoices(msgspec.Struct, frozen=True, kw_only=True, forbid_unknown_fields=True):
@@ -188,7 +192,7 @@ class VmNight(msgspec.Struct, frozen=True, gc=False):
     """Its owner when maintenance ends."""
     moves: int = 0
     longest_blackout_seconds: float = 0.0
-    """Of its live migrations."""
+    """The longest blackout of its live migrations."""
     downtimes: tuple[Downtime, ...] = ()
     clients_notice: bool = False
     """Whether it has downtime, loses connections, stalls a video, or runs on a node that lacks its network."""
@@ -204,7 +208,7 @@ class FullestNode(msgspec.Struct, frozen=True, gc=False):
 
     time_ns: int
     share: float
-    """Of its memory for VMs, 0..1."""
+    """The used share of its memory for VMs, 0..1."""
     node: NodeId
 
 
@@ -218,9 +222,9 @@ class Night(msgspec.Struct, frozen=True):
     stopped: str = ""
     """Why it is refused or doesn't complete, in whole sentences. Empty: it completes."""
     nodes: tuple[NodeNight, ...] = ()
-    """All that were chosen, in their order."""
+    """All chosen nodes, in their order."""
     vms: tuple[VmNight, ...] = ()
-    """All of the cluster, by ID."""
+    """All VMs of the cluster, by ID."""
     fullest: tuple[FullestNode, ...] = ()
     """From the start. The last one holds until the window ends."""
     offline_volumes: tuple[str, ...] = ()
@@ -263,7 +267,7 @@ class NightSoFar(msgspec.Struct, frozen=True):
 
     time_ns: int
     nodes: tuple[NodeNight, ...] = ()
-    """Those whose turn is over."""
+    """The nodes whose turn is over."""
 
 
 class OtherRun(msgspec.Struct, frozen=True, gc=False):
@@ -289,7 +293,7 @@ class CanLose(msgspec.Struct, frozen=True, gc=False):
     """A sentence on what one more would do."""
 
 
-# What to know
+# Findings and risks
 
 
 class FindingKind(enum.Enum):
@@ -314,7 +318,7 @@ class FindingKind(enum.Enum):
 
 
 class NightFinding(msgspec.Struct, frozen=True):
-    """One line of what to know."""
+    """One thing that the user should know about a plan, with the ways to avoid it."""
 
     kind: FindingKind
     rating: Rating
@@ -336,12 +340,12 @@ class NightFinding(msgspec.Struct, frozen=True):
     """The fact that wasn't read, if it's about one."""
 
     def offering(self, ways_out: Sequence[WayOut], plan: MaintenanceChoices) -> NightFinding:
-        """Return it with these ways out. Those that leave out a node come last, since the cause remains."""
+        """Return the finding with these ways out. Those that skip a node come last, since the cause remains."""
         ways = sorted(ways_out, key=lambda way: not way.keeps_all_nodes_of(plan))
         return msgspec.structs.replace(self, ways_out=tuple(ways))
 
     def advised(self) -> NightFinding:
-        """Return it with its advice at the end of the text. That is for a cause that no way out removes."""
+        """Return the finding with its advice appended to the text, for a cause that no way out removes."""
         return msgspec.structs.replace(self, text=f"{self.text} {self.advice}".rstrip(), advice="")
 
 
@@ -409,7 +413,7 @@ _ACTIVITIES = {
 
 
 class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
-    """What is known about a plan so far."""
+    """The forecast of a plan. It is filled in stage by stage, so it may be incomplete: see `stages`."""
 
     cluster: str
     title: str
@@ -419,7 +423,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     choices: MaintenanceChoices
     start_ns: int
     end_ns: int
-    """The end of the window. That of maintenance is the night's."""
+    """The end of the maintenance window. `night.end_ns` is when the work ends."""
     night: Night
     """With the lab's own seed, so this is what a rehearsal does."""
     findings: tuple[NightFinding, ...] = ()
@@ -435,7 +439,7 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     tried_in_vain: tuple[str, ...] = ()
     """Sentences on the other choices that were tried, and why they aren't shortcuts."""
     stages: tuple[Stage, ...] = (Stage.FIRST_RUN,)
-    """Those that are complete. What the others would find isn't known. Empty: it only serves to draw a night so far."""
+    """The stages that are complete. Empty: the forecast only serves to draw a first run that is still in progress."""
     basis: str = ""
     """What was assumed and what wasn't checked, as sentences."""
     calendar: Calendar = _NO_DATES
@@ -524,14 +528,29 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
     def verdict(self) -> str:
         """Return when maintenance ends, and the worst that happens."""
         night = self.night
+        has_failure = self.choices.has_failure
         if night.stopped:
             stops = f"stops at {self.clock(night.end_ns)}" if night.end_ns > night.start_ns else "can't start"
-            lead = "With the simulated failure," if self.choices.has_failure else "This plan can't work:"
+            lead = "With the simulated failure," if has_failure else "This plan can't work:"
             return f"{lead} maintenance {stops}. {self.headline}".rstrip()
-        spare_minutes = self.end_ns // MINUTE_NS - night.end_ns // MINUTE_NS
-        side = "before" if night.end_ns <= self.end_ns else "after"
+        ending = self._ending_text()
+        besides_duration = (finding for finding in self.findings if finding.kind is not FindingKind.TOO_LONG)
+        if any(finding.rating is Rating.BAD for finding in besides_duration):
+            lead = "With the simulated failure, this" if has_failure else "This"
+            return f"{lead} plan can't work. {self.headline} It would be done {ending}."
+        lead = "With the simulated failure: done" if has_failure else "Done"
+        ends_ns = [night.end_ns, *(run.end_ns for run in self.other_runs)]
+        if night.end_ns <= self.end_ns < max(ends_ns) + night.later_ns:
+            lead = f"It may not fit. {lead}"
+        return f"{lead} {ending}. {self.headline}".rstrip()
+
+    def _ending_text(self) -> str:
+        """Return `at 01:40, 1 h 20 min before the window ends`, with the range of the other runs or speeds."""
+        done_ns = self.night.end_ns
+        spare_minutes = self.end_ns // MINUTE_NS - done_ns // MINUTE_NS
+        side = "before" if done_ns <= self.end_ns else "after"
         margin = f"{format_minutes(60 * abs(spare_minutes))} {side}" if spare_minutes else f"just {side}"
-        text = f"at {self.clock(night.end_ns)}, {margin} the window ends"
+        text = f"at {self.clock(done_ns)}, {margin} the window ends"
         if self.depends_on_speed and self.outer_range_ns is not None:
             first, last = map(self.clock, self.outer_range_ns)
             text += f" ({first} to {last}, depending on the speed)"
@@ -541,20 +560,12 @@ class MaintenanceForecast(msgspec.Struct, frozen=True, kw_only=True):
                 text += f" ({first} to {last} over {self.runs} runs)"
             elif not any(run.stopped for run in self.other_runs):
                 text += f" (the same in {self.runs} runs)"
-        of_the_night = (finding for finding in self.findings if finding.kind is not FindingKind.TOO_LONG)
-        if any(finding.rating is Rating.BAD for finding in of_the_night):
-            lead = "With the simulated failure, this" if self.choices.has_failure else "This"
-            return f"{lead} plan can't work. {self.headline} It would be done {text}."
-        lead = "With the simulated failure: done" if self.choices.has_failure else "Done"
-        ends_ns = [night.end_ns, *(run.end_ns for run in self.other_runs)]
-        if night.end_ns <= self.end_ns < max(ends_ns) + night.later_ns:
-            lead = f"It may not fit. {lead}"
-        return f"{lead} {text}. {self.headline}".rstrip()
+        return text
 
     @property
     def not_known(self) -> str:
         """Return a sentence on what hasn't been calculated. Empty: everything has."""
-        missing = [words for stage, words in _MISSING.items() if stage not in self.stages]
+        missing = [phrase for stage, phrase in _MISSING.items() if stage not in self.stages]
         return f"Not known yet: {'; '.join(missing)}." if missing else ""
 
     def clock(self, time_ns: int) -> str:

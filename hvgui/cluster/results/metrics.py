@@ -30,8 +30,11 @@ def _empty_column() -> Column:
 
 
 class MetricsSample(msgspec.Struct, frozen=True, eq=False):
-    """The performance data of one simulated second. Row i of a `node_` column belongs to the node with ID i, and so on
-    for `vm_`, `lun_` and `volume_`. The last two are empty unless they were requested."""
+    """The performance data of one simulated second.
+
+    Row i of a `node_` column belongs to the node with ID i, and so on for `vm_`, `lun_` and `volume_`. The last two
+    are empty unless they were requested.
+    """
 
     time_ns: int
     node_cpu_share: Column
@@ -154,8 +157,10 @@ class StreamProgress(msgspec.Struct, frozen=True):
 
 
 def disks_in_use(disks: tuple[VirtualDisk, ...]) -> list[VirtualDisk]:
-    """Return the disks that a guest reads and writes: those that are online and have a formatted volume. If there is
-    none, all of them, because the guest is being installed or uses them raw."""
+    """Return the disks that a guest reads and writes: those that are online and have a formatted volume.
+
+    If there is none, return all of them, because the guest is being installed or uses them raw.
+    """
     formatted = [disk for disk in disks if not disk.away and (disk.contents is None or disk.contents.is_usable)]
     return formatted or [disk for disk in disks if not disk.away]
 
@@ -230,12 +235,12 @@ def disk_latency_seconds(sample: MetricsSample, vm: VmId) -> float | None:
 
 def disk_key(path: str) -> str:
     """Return what a disk's path and the name of its performance counter have in common."""
+    # A counter's name has `-` for each backslash, and may keep the `\\?\` or `\\?\UNC\` of a long path.
     return re.sub(r"^--\?-", "", re.sub(r"^--\?-unc-", "--", path.casefold().replace("\\", "-")))
 
 
 class BalancingMetrics(msgspec.Struct, frozen=True, eq=False):
-    """The load of each resource and node, as a share of its capacity. It's above 1 if guests need more than the node
-    has."""
+    """The load of each resource and node as a share of its capacity, above 1 if guests need more than there is."""
 
     time_ns: int
     now: Column

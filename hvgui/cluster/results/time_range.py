@@ -32,7 +32,7 @@ class TimeRange(msgspec.Struct, frozen=True, gc=False):
     low_seconds: float
     high_seconds: float
     guess: Guess
-    """The one that widens the range most."""
+    """The guess that widens the range most."""
     san: SanId | None = None
     storage: str = ""
     """The name of the storage that the guess is about."""
@@ -68,6 +68,7 @@ def format_time_range(low_seconds: float, high_seconds: float) -> str:
 
 
 def _rounded(seconds: float, *, is_upward: bool) -> tuple[float, str]:
+    """Return a duration as a round figure and its unit. Larger figures are rounded in larger steps."""
     unit, unit_seconds = next((unit, size) for unit, size, largest in _UNITS if seconds <= size * largest)
     value = seconds / unit_seconds
     step = 1.0

@@ -1,4 +1,8 @@
-"""How the use of a resource goes on: most likely, at the slowest and at the fastest."""
+"""The trend in the use of a resource: its most likely growth, and the slowest and fastest that fit its history.
+
+`UseTrend` is a straight line, unless the history shows one of three other shapes: growth that speeds up (`UseCurve`),
+a sawtooth (`UseTeeth`), or a sudden recent rise (`UseRise`).
+"""
 
 from __future__ import annotations
 
@@ -23,16 +27,16 @@ class UseCurve(msgspec.Struct, frozen=True, gc=False):
     """By how much the pace itself grows."""
 
     def gain(self, days: float) -> float:
-        """Return what it adds in so many days."""
+        """Return how much the use grows in this many days."""
         return self.per_day * expm1(min(_LARGEST_EXPONENT, self.share_per_day * days)) / self.share_per_day
 
     def days_for(self, free: float) -> float:
-        """Return how long so much lasts."""
+        """Return how many days this free amount lasts."""
         return log1p(max(0.0, free) * self.share_per_day / self.per_day) / self.share_per_day
 
 
 class UseTeeth(msgspec.Struct, frozen=True, gc=False):
-    """Use that climbs, and is cleaned up again and again. Its trend is that of the peaks."""
+    """A sawtooth: use that climbs, and is cleaned up again and again. Its trend is that of the peaks."""
 
     per_day: float
     """The pace between two cleanups."""
@@ -49,7 +53,7 @@ class UseRise(msgspec.Struct, frozen=True, gc=False):
     """Whether the trend continues it. False: so few values show it that it may have been one jump."""
 
     def days_for(self, free: float) -> float:
-        """Return how long so much lasts if it goes on."""
+        """Return how many days this free amount lasts if the rise continues."""
         return _days_at(free, self.per_day)
 
 
@@ -68,12 +72,12 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
     """How far one day's use may be from the line."""
     span_days: float
     jumps: int = 0
-    """How many were left out of the line."""
+    """How many one-off jumps in the history were left out of the line."""
     source: str = "history"
     leap: float = 0.0
     """What may come on top of the fastest line at any time: the next step, or the next peak."""
     curve: UseCurve | None = None
-    """The steepest one that the range covers."""
+    """The steepest curve that the range covers."""
     teeth: UseTeeth | None = None
     rise: UseRise | None = None
     speedup: UseCurve | None = None
@@ -143,7 +147,7 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
         return self.slowest_per_day * days - self.margin, max(highest, self.gain(days))
 
     def days_until_used(self, free: float) -> float | None:
-        """Return how long so much most likely lasts. None: the use doesn't grow that far."""
+        """Return how many days this free amount most likely lasts. None: the use doesn't grow that far."""
         days = _days_at(free, self.per_day) if self.speedup is None else self.speedup.days_for(free)
         if self.teeth is not None:
             beyond_peaks = free - self.teeth.below_peaks
@@ -152,7 +156,7 @@ class UseTrend(msgspec.Struct, frozen=True, gc=False):
         return days if days < math.inf else None
 
     def days_range(self, free: float) -> tuple[float, float]:
-        """Return how long so much lasts at least and at most."""
+        """Return how many days this free amount lasts, at least and at most."""
         beyond_leap = free - max(self.margin, self.leap)
         # Noise alone fills nothing, but a peak does.
         fewest_days = 0.0 if self.leap > max(free, self.margin) else _days_at(beyond_leap, self.fastest_per_day)

@@ -47,7 +47,7 @@ _ANSWERS: tuple[Answer, ...] = ("yes", "yes", "unknown", "no")
 
 
 class ReasonCode(enum.Enum):
-    """Why a verdict isn't a plain yes. The worst come first."""
+    """Why a verdict isn't a plain yes, worst first. The three groups give "no", "unknown" and "yes at a price"."""
 
     NO_NODE_UP = "no-node-up"
     QUORUM_LOST = "quorum-lost"
@@ -106,14 +106,14 @@ class Reason(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     code: ReasonCode
     vms: tuple[VmId, ...] = ()
-    """Those that are affected."""
+    """The affected VMs."""
     for_vms: tuple[VmId, ...] = ()
-    """Those for which they are saved."""
+    """The VMs of higher priority for which `vms` are saved."""
     nodes: tuple[NodeId, ...] = ()
-    """Those that are overloaded, or on which a VM has no network or breaks a rule."""
+    """The nodes that are overloaded, or on which a VM has no network or breaks a rule."""
     luns: tuple[LunId, ...] = ()
     name: str = ""
-    """That of the network, the affinity rule or the anti-affinity class."""
+    """The name of the network, the affinity rule or the anti-affinity class."""
     share: float = 0.0
     """What the VMs want of the processors of `nodes`. It can be more than 1."""
     lacking_bytes: int = 0
@@ -188,7 +188,7 @@ class StatedVerdict(msgspec.Struct, frozen=True):
     """A few words that answer `If a node fails`: `A node is overloaded`."""
     sentence: str
     reasons: tuple[StatedReason, ...] = ()
-    """Those of the worst failure."""
+    """The reasons of the worst failure."""
     worst: Failure = Failure()
     failing: tuple[str, ...] = ()
     """The names of what fails in the worst failure. Empty for a plain yes."""

@@ -157,13 +157,15 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def clients(self) -> int:
-        """Return the VMs whose clients notice the failure."""
+        """Return the number of VMs whose clients notice the failure."""
         return sum(fate.clients_notice for fate in self.fates)
 
     @property
     def is_survived(self) -> bool:
-        """Return whether the cluster and its clustered VMs run again, with their networks, and no volume of a pool goes
-        offline. That is N-1 capacity."""
+        """Return whether the cluster had N-1 capacity for this case.
+
+        That means that it keeps quorum, its clustered VMs run again with their networks, and no volume goes offline.
+        """
         return self.has_quorum and not (self.clustered_down or self.cut_off or self.offline_volumes or self.refused)
 
     @property
@@ -245,8 +247,8 @@ class WhatIfReport(msgspec.Struct, frozen=True):
     @property
     def main_warnings(self) -> tuple[str, ...]:
         """Return the warnings for a small display area: at most two of each kind."""
-        of_kinds = (self.assessment.about(aspect)[_MAX_OF_A_KIND:] for aspect in Aspect)
-        rest = {statement.sentence for statements in of_kinds for statement in statements}.intersection(self.warnings)
+        surplus = (self.assessment.about(aspect)[_MAX_OF_A_KIND:] for aspect in Aspect)
+        rest = {statement.sentence for statements in surplus for statement in statements}.intersection(self.warnings)
         if len(rest) < 2:
             return self.warnings
         return (

@@ -1,6 +1,7 @@
-"""Values that a lab can assume in place of a default of its import, if that default stands in the way of a request.
+"""Alternative assumptions: other values for facts that an import didn't read, when its default blocks a request.
 
-The new value is no better known than the old one, so its source and its gap stay.
+For example, the lab may assume that a node has more memory than the default, so that a VM can start. The new value is
+no better known than the old one, so it still counts as assumed, and its gap stays open.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ class Assumption(msgspec.Struct, frozen=True):
         raise NotImplementedError
 
     def clause(self, cluster: Cluster) -> str:
-        """Return it as it follows `The lab assumes that`."""
+        """Return the assumption as a clause that follows `The lab assumes that`."""
         raise NotImplementedError
 
 
@@ -167,7 +168,7 @@ def assume(cluster: Cluster, assumption: Assumption, put: Callable[[Assumed], No
     """Give a cluster the assumed values. `put` stores a record, because a simulation has to update its tables too."""
     for record in list(assumption.records(cluster)):
         before = _present_record(cluster, record)
-        origins = {what: origin_of(cluster, what, before) for what in inputs_of(before)}
+        origins = {input_kind: origin_of(cluster, input_kind, before) for input_kind in inputs_of(before)}
         put(record)
         for what, origin in origins.items():
             # Any other changed value would count as entered.

@@ -1,4 +1,4 @@
-"""What becomes of migration times that were calibrated on a real cluster when the lab changes."""
+"""Whether migration times that were calibrated on a real cluster still hold after a change of release or transport."""
 
 from __future__ import annotations
 

@@ -17,6 +17,8 @@ from hvgui.cluster.values.units import nanoseconds
 Side = tuple[NodeId, ...]
 """Nodes that can all communicate with each other, in the order of their IDs."""
 _Reach = frozenset[tuple[NetworkId, int]]
+"""The networks that carry a node's heartbeats, each with the node's group in a partition. Nodes that share an element
+can communicate."""
 
 
 def is_alive(cluster: Cluster, node: NodeId) -> bool:
@@ -42,8 +44,7 @@ def are_joined(cluster: Cluster, network: NetworkId, one: NodeId, other: NodeId)
 
 
 def can_communicate(cluster: Cluster, one: NodeId, other: NodeId) -> bool:
-    """Return whether two nodes receive each other's heartbeats over any network. In a cluster without networks they
-    always do."""
+    """Return whether two nodes receive each other's heartbeats. In a cluster without networks, they always do."""
     return one == other or not cluster.networks or bool(_reach(cluster, one) & _reach(cluster, other))
 
 
@@ -53,8 +54,7 @@ def has_network(cluster: Cluster, node: NodeId) -> bool:
 
 
 def is_cross_subnet(cluster: Cluster, one: NodeId, other: NodeId) -> bool:
-    """Return whether two nodes are in different subnets on all networks that connect them. The first three parts of
-    their addresses decide."""
+    """Return whether two nodes are in different /24 subnets on all networks that connect them."""
     shared = [network for network, _ in _reach(cluster, one) & _reach(cluster, other)]
     return bool(shared) and all(_subnets_differ(cluster, network, one, other) for network in shared)
 
@@ -96,8 +96,7 @@ def crosses_subnets(cluster: Cluster, node: NodeId) -> bool:
 
 
 def missed_heartbeats(cluster: Cluster, node: NodeId, now_ns: int) -> int | None:
-    """Return how many heartbeats of a node were missed in a row. None: it's communicating, or was removed from
-    membership."""
+    """Return how many heartbeats of a node were missed in a row. None: it's communicating, or was removed."""
     since = cluster.nodes[node].silent_since_ns
     if since is None:
         return None
@@ -122,6 +121,7 @@ def sides(cluster: Cluster, nodes: Iterable[NodeId]) -> tuple[Side, ...]:
     If not all nodes can communicate with each other, the node that reaches the fewest is left out, as in the cluster's
     regroup. It forms a side with the other nodes that are left out.
     """
+    # Nodes with the same reach behave alike, so only these few classes are compared, not all pairs of nodes.
     classes: dict[_Reach, list[NodeId]] = {}
     alone: list[Side] = []
     for node in sorted(nodes):
@@ -147,17 +147,20 @@ def _fully_joined(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
         return set(classes)
     left = _largest_component(classes)
     while True:
-        heard = {
+        reached_nodes = {
             reach: sum(len(classes[other]) for other in left if other & reach)
             for reach in left
             if any(not other & reach for other in left)
         }
-        if not heard:
+        if not reached_nodes:
             return left
-        left = left - {min(heard, key=lambda reach: (heard[reach], len(classes[reach]), -min(classes[reach])))}
+        left = left - {
+            min(reached_nodes, key=lambda reach: (reached_nodes[reach], len(classes[reach]), -min(classes[reach])))
+        }
 
 
 def _largest_component(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
+    """Return the connected group of classes that has the most nodes. The lowest node ID breaks a tie."""
     waiting = set(classes)
     best = set[_Reach]()
     best_size = -1

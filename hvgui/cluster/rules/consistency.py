@@ -1,7 +1,8 @@
 """Checks that the records of a cluster agree with each other, and that their values are in range.
 
 `inconsistencies` finds impossible states (a disk on a volume that does not exist, more memory assigned than a node
-has). `beyond_limits` finds what the platform does not support but a real cluster may still contain.
+has). `beyond_limits` finds what the platform does not support but a real cluster may still contain. `out_of_range`
+finds numbers of a VM that can't be simulated, such as NaN.
 
 Untrusted data (a checkpoint, an imported VM) gets these checks before anything is built from it.
 """
@@ -69,6 +70,7 @@ def beyond_limits(record: ClusterRecord) -> tuple[str, ...]:
     return tuple(faults)
 
 
+# Contradictions
 def _id_errors(record: ClusterRecord) -> Iterator[str]:
     kinds: tuple[tuple[str, Sequence[_WithId]], ...] = (
         ("network", record.networks),
@@ -96,9 +98,9 @@ def _id_errors(record: ClusterRecord) -> Iterator[str]:
 def _link_errors(record: ClusterRecord) -> Iterator[str]:
     nodes = _ids(record.nodes)
     networks = _ids(record.networks)
-    for key, count in Counter(link.key for link in record.links).items():
+    for (node, network), count in Counter(link.key for link in record.links).items():
         if count > 1:
-            yield f"Node {key[0]} has {count} links to network {key[1]}."
+            yield f"Node {node} has {count} links to network {network}."
     for link in record.links:
         if link.node not in nodes or link.network not in networks:
             yield (
@@ -172,9 +174,9 @@ def pool_inconsistencies(record: ClusterRecord) -> Iterator[str]:
     yield from _missing(
         "The pool has drives of", (*pool.nodes, *pool.in_maintenance, *pool.drained), _ids(record.nodes)
     )
-    for key, count in Counter(drive.key for drive in pool.drives).items():
+    for (node, number), count in Counter(drive.key for drive in pool.drives).items():
         if count > 1:
-            yield f"Node {key[0]} has {count} drives with the number {key[1]}."
+            yield f"Node {node} has {count} drives with the number {number}."
     if not all(drive.number > 0 and 0 < drive.size_bytes < MAX_FIGURE for drive in pool.drives):
         yield "The number or size of a drive is out of range."
     if all(drive.is_cache for drive in pool.drives):
@@ -196,9 +198,9 @@ def pool_inconsistencies(record: ClusterRecord) -> Iterator[str]:
 def _path_errors(record: ClusterRecord) -> Iterator[str]:
     nodes = _ids(record.nodes)
     sans = _ids(record.sans)
-    for key, count in Counter(path.key for path in record.paths).items():
+    for (node, san), count in Counter(path.key for path in record.paths).items():
         if count > 1:
-            yield f"Node {key[0]} has {count} paths to SAN {key[1]}."
+            yield f"Node {node} has {count} paths to SAN {san}."
     for path in record.paths:
         if path.node not in nodes or path.san not in sans:
             yield f"A path connects node {path.node} to SAN {path.san}, and one of them is missing."
@@ -212,9 +214,9 @@ def _attachment_errors(record: ClusterRecord) -> Iterator[str]:
     for detached in record.detached_disks:
         if detached.key in attached:
             yield f"{detached.disk.path} is both attached to a virtual machine and detached."
-    for key, count in Counter(detached.key for detached in record.detached_disks).items():
+    for (_, path), count in Counter(detached.key for detached in record.detached_disks).items():
         if count > 1:
-            yield f"{count} detached disks use the same file {key[1]}."
+            yield f"{count} detached disks use the same file {path}."
     pass_through_counts = Counter(disk.lun for vm in record.vms for disk in vm.disks if disk.kind is DiskKind.PHYSICAL)
     for lun, count in pass_through_counts.items():
         if lun is not None and count > 1:
@@ -287,21 +289,20 @@ def _disk_errors(
 
 
 def _snapshot_errors(
-    vm: VirtualMachine, snapshot: str, volumes: Collection[int], luns: Collection[int], nodes: Collection[int]
+    vm: VirtualMachine, term: str, volumes: Collection[int], luns: Collection[int], nodes: Collection[int]
 ) -> Iterator[str]:
-    """Check that the snapshots of a VM form a tree."""
+    """Check that the snapshots of a VM form a tree. `term` is the release's word: `snapshot` or `checkpoint`."""
     ids = {snapshot.id for snapshot in vm.snapshots}
-    for entry in vm.snapshots:
-        if entry.parent and (entry.parent not in ids or entry.parent >= entry.id):
-            yield f"The {snapshot} '{entry.name}' of {vm.name} depends on {entry.parent}, which is missing or newer."
-        yield from _disk_errors(replace(vm, disks=entry.disks), volumes, luns, nodes)
+    for snapshot in vm.snapshots:
+        if snapshot.parent and (snapshot.parent not in ids or snapshot.parent >= snapshot.id):
+            yield f"The {term} '{snapshot.name}' of {vm.name} depends on {snapshot.parent}, which is missing or newer."
+        yield from _disk_errors(replace(vm, disks=snapshot.disks), volumes, luns, nodes)
     if vm.current_snapshot and vm.current_snapshot not in ids:
-        yield f"{vm.name} depends on its {snapshot} {vm.current_snapshot}, which is missing."
+        yield f"{vm.name} depends on its {term} {vm.current_snapshot}, which is missing."
 
 
 def _shared_files(vms: Iterable[VirtualMachine]) -> Iterator[str]:
-    """Check that no two VMs use the same file on shared storage, unless it is a shared disk. Nodes may have files with
-    the same path on their own disks."""
+    """Check that no two VMs use the same file, unless it is a shared disk. Local files count for their node only."""
     disks: list[VirtualDisk] = []
     for vm in vms:
         disks += vm.disks
@@ -345,6 +346,7 @@ def _task_errors(record: ClusterRecord) -> Iterator[str]:
             yield f"Task {task.id} has ended, but is still active."
 
 
+# Limits of the platform
 def _node_limits(node: Node, vms: list[VirtualMachine], limits: Limits) -> Iterator[str]:
     vcpus = sum(vm.vcpus for vm in vms)
     yield from _above(f"{node.name}: logical processors", node.processor.logical, limits.most_logical_processors)
@@ -412,6 +414,7 @@ def _ids(records: Sequence[_WithId]) -> frozenset[int]:
     return frozenset(record.id for record in records)
 
 
+# Values out of range
 def out_of_range(vm: VirtualMachine) -> str:
     """Return which values of a VM are invalid, as the beginning of a sentence. Empty: none."""
     if not (0 <= vm.vcpus < MAX_VCPUS and _is_valid_load(vm.load)):

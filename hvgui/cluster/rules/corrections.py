@@ -1,4 +1,7 @@
-"""Nodes and VMs with a figure that the user has corrected: for requests, and for the lab of a new reading."""
+"""Copies of nodes and VMs with a corrected figure, such as their memory, and with all that depends on it.
+
+Requests use them, and so does the lab of a new reading, which takes over the user's corrections.
+"""
 
 from __future__ import annotations
 

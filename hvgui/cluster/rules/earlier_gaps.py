@@ -54,9 +54,9 @@ class _ParsedNotes(NamedTuple):
 def earlier_gaps(cluster: Cluster) -> FactGaps:
     """Return the record that a lab without one would have. It is empty if the cluster wasn't imported."""
     reading = cluster.readings.own
-    noted = _ParsedNotes() if reading is None else _parse_notes(reading)
-    faults = tuple(ReportedFault(BadState.GUEST_SILENT, vm=vm) for vm in _vms_named(cluster, noted.silent))
-    return FactGaps(tuple(_gaps(cluster, noted)), faults)
+    parsed = _ParsedNotes() if reading is None else _parse_notes(reading)
+    faults = tuple(ReportedFault(BadState.GUEST_SILENT, vm=vm) for vm in _vms_named(cluster, parsed.silent))
+    return FactGaps(tuple(_gaps(cluster, parsed)), faults)
 
 
 def with_coded_doubt(vm: VirtualMachine) -> VirtualMachine:
@@ -77,20 +77,20 @@ def without_noted_question(vm: VirtualMachine) -> VirtualMachine:
     return replace(vm, notes=vm.notes.replace(OPEN_QUESTION_NOTE, "").strip())
 
 
-def _gaps(cluster: Cluster, noted: _ParsedNotes) -> Iterator[FactGap]:
-    unread = tuple(node.id for node in cluster.nodes.values() if node.name.casefold() in noted.unread)
+def _gaps(cluster: Cluster, parsed: _ParsedNotes) -> Iterator[FactGap]:
+    unread = tuple(node.id for node in cluster.nodes.values() if node.name.casefold() in parsed.unread)
     if unread:
-        yield FactGap(Topic.NODE, GapCause.MISSING, unread, _vms_named(cluster, noted.unreported))
+        yield FactGap(Topic.NODE, GapCause.MISSING, unread, _vms_named(cluster, parsed.unreported))
     if cluster.sources.origins:
         origins = {node.id: origin_of(cluster, Input.NODE_MEMORY, node) for node in cluster.nodes.values()}
         guessed = tuple(node for node, origin in origins.items() if origin and origin.source.is_guess)
         if nodes := tuple(node for node in guessed if node not in unread):
             yield FactGap(Topic.NODE_MEMORY, GapCause.MISSING, nodes)
-    if vms := _vms_named(cluster, noted.with_unshared_disk):
+    if vms := _vms_named(cluster, parsed.with_unshared_disk):
         yield FactGap(Topic.UNSHARED_DISKS, GapCause.MISSING, vms=vms)
     if cluster.collected or cluster.sources.origins:
         yield FactGap(Topic.QUORUM, GapCause.MISSING)
-    for topic, notes in ((Topic.UNKNOWN_QUERY, noted.failed_queries), (Topic.OTHER, noted.others)):
+    for topic, notes in ((Topic.UNKNOWN_QUERY, parsed.failed_queries), (Topic.OTHER, parsed.others)):
         if notes:
             yield FactGap(topic, GapCause.FAILED, notes=notes[:MAX_NOTES], more_notes=max(0, len(notes) - MAX_NOTES))
 

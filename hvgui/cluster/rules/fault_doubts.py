@@ -18,7 +18,7 @@ from hvgui.cluster.values.ids import NodeId, VmId
 
 SHARE_INSIDE = BadState.SHARE_INSIDE.finding_kind
 FAULT_TOPICS = (Topic.NODE_FAULT, Topic.VM_FAULT, Topic.WITNESS_FAULT, Topic.PARTITION)
-"""Their gaps follow from faults, which have findings of their own."""
+"""The topics whose gaps follow from faults. Those faults already have findings of their own."""
 
 
 def node_fault_doubts(cluster: Cluster) -> Iterator[FactGap]:
@@ -55,7 +55,10 @@ def vm_fault_doubts(cluster: Cluster) -> Iterator[FactGap]:
 
 
 def files_on_inner_shares(cluster: Cluster) -> dict[VmId, str]:
-    """Return a path for each VM that needs a share inside the cluster. Disks on a node's are simulated instead."""
+    """Return a path for each VM that needs a file share that the cluster itself serves.
+
+    Disks on the share of one particular node are left out, because their loss is simulated.
+    """
     paths: dict[VmId, str] = {}
     for fault in cluster.gaps.faults:
         if fault.kind is BadState.SHARE_INSIDE and fault.vm is not None and fault.vm in cluster.vms:
@@ -71,6 +74,7 @@ def files_on_inner_shares(cluster: Cluster) -> dict[VmId, str]:
 
 
 def _doubtful_faults(cluster: Cluster) -> Sequence[ReportedFault]:
+    """Return the reported faults that make a verdict unknown. A team that still has a link doesn't."""
     doubtful = (fault for fault in cluster.gaps.faults if CHECK_OF_KIND[fault.kind.finding_kind].doubt)
     return [fault for fault in doubtful if not fault.has_link_left]
 
@@ -95,7 +99,10 @@ def with_other_system_drive(cluster: Cluster) -> set[NodeId]:
 
 
 def _has_unlocated_partition(cluster: Cluster) -> bool:
-    """Return whether a reported partition matters. That of an internal network doesn't while another one works."""
+    """Return whether Windows reports a partitioned network that matters, without saying which nodes it separates.
+
+    A network without clients doesn't matter while another network works.
+    """
     used = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
     partitioned = [network for network in used if network.is_reported_partitioned and not network.partition]
     if any(network.role is NetworkRole.CLUSTER_AND_CLIENT for network in partitioned):

@@ -36,7 +36,7 @@ def other_users(cluster: Cluster, key: DiskKey, vm: VmId | None) -> tuple[Virtua
 
 
 def vms_built_on(cluster: Cluster, path: str) -> list[VirtualMachine]:
-    """Return the VMs of which it was read that a disk builds on this file."""
+    """Return the VMs that have this file as a parent disk, according to the inventory."""
     children: dict[str, list[VmId]]
     revision, children = cluster.remembered.get(vms_built_on, (None, {}))
     if revision != cluster.doubt_changes:
@@ -65,7 +65,7 @@ def real_path(vm: VirtualMachine, disk: VirtualDisk) -> str:
 
 
 def protection_without(vm: VirtualMachine, slot: Slot) -> VmProtection:
-    """Return what was read of a VM without the files of a disk that is removed. Another disk may get its slot."""
+    """Return a VM's `protection` without the files of a disk that is removed, since another disk may get its slot."""
     return replace(
         vm.protection,
         chains=tuple(chain for chain in vm.protection.chains if chain.slot != slot),

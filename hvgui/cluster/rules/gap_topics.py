@@ -23,7 +23,7 @@ class TopicRules(NamedTuple):
 
     about: About
     questions: tuple[Question, ...]
-    """Those whose simulation uses it. The checks of Health that need it add theirs."""
+    """The questions whose simulation uses the fact. `gaps.QUESTIONS` adds those of the health checks that need it."""
     fact: str
     """A phrase that `of NODE1` can follow."""
     entry: str = ""

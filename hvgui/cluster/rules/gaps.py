@@ -1,6 +1,11 @@
 """Which gaps of an imported cluster are still open, which questions they leave unanswered, and how they are named.
 
-A gap is open for as long as the lab has the value that the import assumed, unless a request has confirmed that value.
+A gap (`FactGap`) is a fact that the import couldn't read, so that the lab has an assumed value in its place. It is open
+for as long as the lab has that value, unless a request has confirmed it. A "doubt" is an open gap that could change
+the answer to a question. Most gaps are recorded by the import. "Noted" gaps are carried by the VMs themselves, and
+others follow from reported faults.
+
+Begin with `open_gaps` and `doubts`. `gap_clause`, `gap_phrase` and `gap_remedy` put a gap into words.
 """
 
 from __future__ import annotations
@@ -65,6 +70,7 @@ _REMEDIES = {
 }
 
 
+# Which gaps are open
 def open_gaps(cluster: Cluster) -> tuple[FactGap, ...]:
     """Return the facts that aren't known, without those that have been entered in the lab since the import."""
     return _still_open(cluster, _all_gaps(cluster))
@@ -177,7 +183,9 @@ def mark_entered(cluster: Cluster, topic: Topic, subject: int | None = None) -> 
         cluster.put(replace(recorded, gaps=tuple(remaining), is_recorded=True))
 
 
+# Collecting gaps, and leaving out what has been entered since
 def _recorded(cluster: Cluster) -> FactGaps:
+    """Return the gaps that the import recorded, or else those reconstructed for a lab of a version before 0.5."""
     is_earlier = not cluster.gaps.is_recorded and not cluster.gaps.gaps
     return earlier_gaps(cluster) if is_earlier else cluster.gaps
 
@@ -272,6 +280,7 @@ def _is_entered(cluster: Cluster, entered_input: Input | None, subject: Subject)
     return entered_input not in SIZES or not is_tried(cluster, entered_input, subject)
 
 
+# Wording
 def gap_clause(cluster: Cluster, gap: FactGap) -> str:
     """Return a clause that names the fact, such as `the quorum settings couldn't be read`."""
     names = _names(cluster, gap)
@@ -369,6 +378,7 @@ def gap_remedy(cluster: Cluster, gap: FactGap) -> str:
 
 
 def _is_of_table(cluster: Cluster, gap: FactGap) -> bool:
+    """Return whether the gap is the memory of VMs that were imported from a table, and not from an inventory."""
     first = cluster.vms.get(gap.vms[0]) if gap.topic is Topic.VM_MEMORY and gap.vms else None
     return first is not None and with_coded_doubt(first).unread_memory is UnreadMemory.TABLE
 

@@ -95,6 +95,7 @@ _UNKNOWN = GuestSystem("", "none")
 _LINUX = next(system for system in GUEST_SYSTEMS if system.name == "Linux")
 
 
+# Operating systems and integration services
 def usual_guest(profile: Profile) -> Guest:
     """Return the guest of a VM for which none is named: the server of the cluster's own release."""
     if capabilities(profile).functional_level:
@@ -103,8 +104,7 @@ def usual_guest(profile: Profile) -> Guest:
 
 
 def system_of(guest: Guest) -> GuestSystem:
-    """Return what is known about a guest's operating system. An unknown one is assumed to have no integration
-    services."""
+    """Return what is known about a guest's operating system. An unknown one is taken to lack integration services."""
     return _system_named(guest.system)
 
 
@@ -147,6 +147,7 @@ def emulation_processors(guest: Guest, load: Load) -> float:
     return iops * EXTRA_SECONDS_AN_OPERATION + network * EXTRA_SECONDS_A_BYTE
 
 
+# Disks and drive letters
 class GuestDisk(msgspec.Struct, frozen=True):
     """A disk as Disk Management in the guest shows it."""
 
@@ -181,8 +182,7 @@ def disk_at(vm: VirtualMachine, slot: Slot) -> GuestDisk | None:
 
 
 def letters_of(contents: Iterable[DiskContents]) -> list[str]:
-    """Return the drive letters of the partitions on these disks. Offline disks count, because they get their letters
-    back."""
+    """Return the drive letters of the partitions on these disks. Offline disks count: they get their letters back."""
     return [part.letter for disk in contents for part in disk.partitions if part.letter]
 
 
@@ -205,8 +205,7 @@ def mount_points(vm: VirtualMachine) -> frozenset[str]:
 
 
 def with_known_disks(vm: VirtualMachine) -> VirtualMachine:
-    """Return the VM with the contents of every disk on record. From then on, drive letters don't change when disks are
-    added or removed."""
+    """Return the VM with the contents of every disk on record, so that adding or removing a disk changes no letter."""
     if all(disk.contents is not None for disk in vm.disks):
         return vm
     contents_by_slot = {disk.disk.slot: disk.contents for disk in guest_disks(vm)}
@@ -240,8 +239,7 @@ def is_blank(disk: VirtualDisk) -> bool:
 
 
 def formatted(vm: VirtualMachine, disk: VirtualDisk) -> DiskContents:
-    """Return what a blank disk holds after the guest has initialized and formatted it. Its volume gets the next drive
-    letter, or none after Z."""
+    """Return what a blank disk holds once the guest has formatted it: one volume, with the next free letter if any."""
     letter = next((candidate for candidate in free_letters(vm) if candidate in LETTERS[2:]), "")
     return with_one_volume(disk.size_bytes, letter)
 
@@ -262,12 +260,12 @@ def _letters_in_order() -> str:
     return LETTERS[2:] + LETTERS[:2]
 
 
-def _assumed_contents(disk: VirtualDisk, starts_from_it: bool, used: set[str]) -> DiskContents:
+def _assumed_contents(disk: VirtualDisk, is_boot_disk: bool, used: set[str]) -> DiskContents:
     """Return the assumed contents of a disk without a record."""
     empty = DiskContents(PartitionStyle.MBR if disk.size_bytes <= 2**41 else PartitionStyle.GPT)
     room = empty.most_bytes(disk.size_bytes)
     written = disk.file_bytes if disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING) else disk.size_bytes // 2
-    if not starts_from_it:
+    if not is_boot_disk:
         letter = next((candidate for candidate in LETTERS[2:] if candidate not in used), "")
         part = Partition(room, "NTFS", "New Volume", letter, used_bytes=min(written, room))
         return replace(empty, partitions=(part,))

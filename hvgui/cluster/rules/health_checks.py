@@ -13,19 +13,21 @@ from hvgui.cluster.rules.effects import RequestAction
 
 
 class HealthCheck(NamedTuple):
-    """One condition that Health looks for."""
+    """One condition that Health looks for. In the table below, the first five fields are given by position."""
 
     condition: str
+    """Its title."""
     kinds: tuple[str, ...]
     """How the keys of its findings begin."""
     needs: tuple[Topic, ...]
     """If the query for one of these fails, the condition may be there unseen, and its questions are unknown."""
     changes: tuple[Question, ...]
+    """The questions whose answers the condition changes."""
     endangers: tuple[RequestAction, ...]
     """A request that does one of these to the objects of a finding warns of it. If the lab simulates the condition,
     the request's own check does that, and may refuse."""
     code: str = ""
-    """The code of that warning. Empty: the kind of the finding."""
+    """The problem code of that warning. Empty: the kind of the finding."""
     told_as: tuple[str, ...] = ()
     """The codes of a request's own problems that say the same, and so replace the warning."""
     doubt: str = ""
@@ -36,7 +38,7 @@ class HealthCheck(NamedTuple):
     is_of_nodes: bool = False
     """Whether `of the nodes` follows that phrase."""
     reads: Check | None = None
-    """What the import must have found on every node. Older collectors didn't ask for it."""
+    """What the import must have found on every node for this check to count as made. Older collectors lack some."""
     remark: str = ""
     """Its thresholds and limits, for the guide."""
 

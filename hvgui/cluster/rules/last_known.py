@@ -1,4 +1,4 @@
-"""Finds and names the facts that the newest reading couldn't read, and that an earlier one has given."""
+"""Stale facts: those that the newest reading couldn't read, so that the lab shows the value of an earlier reading."""
 
 from __future__ import annotations
 
@@ -19,14 +19,14 @@ _WHOLE_OBJECTS = {
 
 
 def last_known_of(cluster: Cluster, subject: Node | VirtualMachine) -> list[LastKnown]:
-    """Return the old facts of a node or a VM."""
+    """Return the stale facts of a node or a VM."""
     if isinstance(subject, Node):
         return [part for part in cluster.gaps.last_known if subject.id in part.nodes]
     return [part for part in cluster.gaps.last_known if subject.id in part.vms]
 
 
 def last_known_fact(part: LastKnown) -> str:
-    """Return what is old, such as `the hardware`."""
+    """Return the name of a stale fact, such as `the hardware`."""
     return _WHOLE_OBJECTS.get(part.topic, TOPICS[part.topic].fact)
 
 

@@ -1,5 +1,8 @@
-"""Counts the core licenses of Windows Server 2016 to 2025 (Microsoft, "Windows Server virtualization licensing
-guidance"). The Product Terms decide; prices, access licenses and replica hosts are left out."""
+"""Counts the core licenses that a cluster needs for Windows Server 2016 to 2025.
+
+The source is Microsoft's "Windows Server virtualization licensing guidance", but the Product Terms decide. Prices,
+access licenses and replica hosts are left out.
+"""
 
 from __future__ import annotations
 

@@ -19,7 +19,7 @@ _PART_OF_PROCESSORS = 0.25
 """The maximum share of a node's logical processors that one migration uses for compression. An estimate."""
 _COMPRESSION = Transport.COMPRESSION
 _SMB = Transport.SMB
-"""Every step of a migration asks for these, and looking them up in their class is slow."""
+"""Aliases, because every step of a migration needs these, and reading a member from its enum is slow."""
 
 
 def transport_of(cluster: Cluster, vm: VirtualMachine | None = None) -> Transport:

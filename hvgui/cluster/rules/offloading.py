@@ -1,5 +1,4 @@
-"""Work on files that the node doesn't have to do byte by byte: ReFS only changes metadata, and an array with ODX works
-by itself.
+"""Offloaded file operations: ReFS only changes metadata, and an array with ODX zeroes and copies data by itself.
 
 Codes such as P5 are rows of `resources/measurements/published_hyper_v.csv`. Each speed rests on one or two rows.
 """

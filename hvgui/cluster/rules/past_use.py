@@ -28,7 +28,7 @@ _LEAST_SCALE = 0.9
 
 
 class PastUse(NamedTuple):
-    """The use of one resource by day, and its trend. That is None if the days cover too little time."""
+    """The use of one resource by day, and its trend. The trend is None if the days cover too little time."""
 
     days: tuple[tuple[date, float], ...] = ()
     trend: UseTrend | None = None
@@ -74,6 +74,7 @@ def _continued(by_day: Mapping[date, float], readings: Readings, value: Callable
 
 
 def _history_or_readings(history: PastUse, read: Callable[[], PastUse]) -> PastUse:
+    """Return the performance history if it has a trend. Otherwise fall back on `read`, which uses the readings."""
     if history.trend is not None:
         return history
     other = read()
@@ -163,6 +164,7 @@ def _by_week(by_day: Mapping[date, float]) -> Mapping[date, float]:
 
 
 def _used_by_day(readings: Readings, volume: str) -> dict[date, float]:
+    """Return the used space of a volume on each day of the performance history."""
     available, total = (readings.series(f"Volume.Size.{name}", volume) for name in ("Available", "Total"))
     if total or not available:
         # Without the total, a volume that was extended would seem to have emptied.

@@ -330,8 +330,10 @@ def write_traffic(copies: float, nodes: int) -> float:
 
 
 def as_san(cluster: Cluster, away: Iterable[NodeId] = ()) -> San:
-    """Return the pool's record as a SAN, with the speed that its drives and networks give a typical mix of reads and
-    writes. Without any drive it keeps its speed, because all its volumes are offline then."""
+    """Return the pool as a SAN, with the speed that its drives and networks give a typical mix of reads and writes.
+
+    Without any working drive it keeps its speed, because all its volumes are offline then.
+    """
     pool = cluster.pool
     away_nodes = set(away)
     san = cluster.sans[pool.san]

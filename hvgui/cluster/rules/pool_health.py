@@ -73,7 +73,7 @@ def present_outage(cluster: Cluster) -> PoolOutage:
     return PoolOutage(frozenset(away.union(pool.in_maintenance)), pool.failed_drives)
 
 
-# The two rules
+# The two conditions for being online: data and quorum
 
 _SPARE_IN_A_RACK = {Resiliency.TWO_WAY: 0, Resiliency.FOUR_COPIES: 1}
 """How many nodes a rack can lack and still have all data, if the pool's copies are divided between two racks."""
@@ -223,6 +223,7 @@ def outlook(cluster: Cluster, loss: Loss) -> dict[LunId, PoolOutage | None]:
     For a volume that is already offline, the failure is empty.
     """
     outage = present_outage(cluster)
+    # Volumes with the same resiliency and repairs fail together, so one of each group is tested.
     alike: dict[object, list[PoolVolume]] = {}
     for volume in cluster.pool.volumes:
         lacking = ((repair.node, repair.drive) for repair in volume.repairs)
@@ -267,8 +268,7 @@ def _cases(cluster: Cluster, loss: Loss, outage: PoolOutage) -> Iterator[PoolOut
 
 
 def would_survive(cluster: Cluster, resiliency: Resiliency, loss: Loss) -> bool:
-    """Return whether a new volume would stay online in every failure of this kind, with the nodes and drives that work
-    now."""
+    """Return whether a new volume would survive every failure of this kind, with the nodes and drives that work now."""
     with_volume = cluster.fork()
     lun = LunId(len(cluster.luns))
     with_volume.put(cluster.pool.with_volume(PoolVolume(lun, resiliency, 0)))

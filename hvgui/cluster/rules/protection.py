@@ -1,4 +1,4 @@
-"""Judges what was read of a VM's protection, and words it, so that Health and the VM's page say the same."""
+"""Rules and wording for a VM's replication, backups and disk chains, shared by Health and the VM's page."""
 
 from __future__ import annotations
 
@@ -51,7 +51,7 @@ def is_lagging(vm: VirtualMachine, replication: Replication) -> bool:
     """Return whether a replica has missed several cycles. A single one is normal."""
     if replication.age_seconds is None or replication.state in _WITHOUT_CYCLES:
         return False
-    # A VM that is off changes nothing. Whether that of a replica is off, only the replication's health can tell.
+    # A primary VM that is off has nothing to replicate. A replica can't see whether its primary is off.
     is_sound = replication.health is ReplicationHealth.NORMAL
     if is_sound and not replication.is_copy and not vm.state.holds_memory:
         return False

@@ -1,4 +1,8 @@
-"""Quorum status: which nodes continue as the cluster after a failure, and which sites and racks fail together."""
+"""Quorum status: which nodes continue as the cluster after a failure, and which sites and racks fail together.
+
+Begin with `quorum_status` and `quorum_status_among`. A "side" is a group of nodes that can all communicate with each
+other (see `connectivity.sides`). The arithmetic of votes, which needs no cluster, is in `records/quorum.py`.
+"""
 
 from __future__ import annotations
 
@@ -20,6 +24,7 @@ from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.values.ids import LunId, NodeId, SanId
 
 _Domain = tuple[str, str, str, int]
+"""A fault domain as site, rack, chassis and node ID. The ID is -1 unless the node is a domain of its own."""
 
 
 class QuorumStatus(msgspec.Struct, frozen=True, gc=False):
@@ -59,6 +64,7 @@ def voters(cluster: Cluster, among: Iterable[NodeId]) -> list[NodeId]:
     return [node for node in among if cluster.nodes[node].may_vote]
 
 
+# The witness
 def witness_lun(cluster: Cluster) -> LunId | None:
     """Return the disk witness, or the LUN that would become one."""
     chosen = cluster.quorum.witness_lun
@@ -178,9 +184,11 @@ def has_witness_without_site(cluster: Cluster) -> bool:
 
 
 def _reaches_share(cluster: Cluster, node: NodeId) -> bool:
-    """Return whether a node can access the file share witness, which is in a network for clients. In a partition it's
-    on the side of its site, else of the nodes without a group, or of the first group. A cloud witness is on no side:
-    every node with a link to such a network can access it."""
+    """Return whether a node can access the file share witness, which is in a network for clients.
+
+    In a partition, the share is on the side of its site, else of the nodes without a group, or of the first group. A
+    cloud witness is on no side: every node with a link to such a network can access it.
+    """
     wanted = cluster.quorum.share_network
     is_in_cloud = model_of(cluster) is QuorumModel.NODE_AND_CLOUD
     if not cluster.networks:
@@ -213,8 +221,10 @@ def _group_of_share(cluster: Cluster, network: Network) -> int:
 
 
 def witness_side(cluster: Cluster, found: Sequence[Side]) -> Side:
-    """Return the nodes that keep the witness: those with its owner, or else the largest group that can access it; of
-    groups of the same size, that with the preferred site. Empty: no node can access it, or there is none."""
+    """Return the side that keeps the witness. Empty: no node can access it, or there is none.
+
+    That is the side with the disk's owner, or else the largest that can access it. The preferred site breaks a tie.
+    """
     reaching = [side for side in found if any(reaches_witness(cluster, node) for node in side)]
     if not reaching:
         return ()
@@ -227,10 +237,12 @@ def witness_side(cluster: Cluster, found: Sequence[Side]) -> Side:
     return min(reaching, key=lambda side: (-len(side), -_count_in_preferred_site(cluster, side), side))
 
 
+# Votes, and which side continues
 def _continues_in_split(cluster: Cluster, all_sides: Sequence[Side], holder: Side) -> Side:
-    """Return the half that continues if neither can access the witness: that with the preferred site, or else with the
-    lowest node number. `LowerQuorumPriorityNodeID` names a node whose half stops. Empty: it isn't such a split. A node
-    without any network doesn't count as a half.
+    """Return the half that continues after an even split in which neither has the witness. Empty: it's no such split.
+
+    That is the half with the preferred site, or else with the lowest node number. `LowerQuorumPriorityNodeID` names a
+    node whose half stops. A node without any network doesn't count as a half.
     """
     if holder or len(all_sides) != 2 or not cluster.profile.failures.dynamic_witness:
         return ()
@@ -260,8 +272,10 @@ def tally_of(cluster: Cluster, side: Iterable[NodeId], *, with_witness: bool) ->
 
 
 def with_assigned_votes(cluster: Cluster) -> Cluster:
-    """Return the cluster with the votes that dynamic quorum gives its nodes and its witness. A simulation keeps them up
-    to date, but the records of an import or a sample don't have them yet."""
+    """Return the cluster with the votes that dynamic quorum gives its nodes and its witness.
+
+    A simulation keeps them up to date, but the records of an import or a sample don't have them yet.
+    """
     if any(node.is_unnoticed or node.silent_since_ns is not None for node in cluster.nodes.values()):
         return cluster  # No vote changes while heartbeats are being missed.
     records = assigned_votes(cluster, quorum_status(cluster).active)
@@ -272,22 +286,24 @@ def with_assigned_votes(cluster: Cluster) -> Cluster:
 
 
 def quorum_status_among(cluster: Cluster, nodes: Iterable[NodeId], *, is_running: bool = True) -> QuorumStatus:
-    """Return which of these nodes continue as the cluster: the group with quorum, or the nodes that were forced to
-    start. `is_running` False: they are about to form it, which takes a real majority.
+    """Return which of these nodes continue as the cluster: the side with quorum, or nodes that were forced to start.
 
-    A node that is up but not among them is taken to have failed, with a witness share on it or on its VMs.
+    With `is_running` False, they are about to form the cluster, which takes a real majority. A node that is up but not
+    among them is taken to have failed, with a witness share on it or on its VMs.
     """
     all_sides = sides(cluster, nodes)
     holder = () if _lacks_witness_node(cluster, all_sides) else witness_side(cluster, all_sides)
-    best: tuple[Side, Tally] = ((), tally_of(cluster, (), with_witness=False))
+    best_side: Side = ()
+    best = tally_of(cluster, (), with_witness=False)
     for side in all_sides:
         votes = tally_of(cluster, side, with_witness=side == holder)
         if votes.has_quorum:
             return QuorumStatus(model_of(cluster), side, votes, side == holder)
-        if votes.present > best[1].present:
-            best = (side, votes)
-    if _is_whole_cluster(cluster, all_sides) and best[1].present:
-        return QuorumStatus(model_of(cluster), all_sides[0], Tally(best[1].present, best[1].present), has_witness=False)
+        if votes.present > best.present:
+            best_side, best = side, votes
+    # No side has a majority. There are three exceptions: all members together, a tie, and a forced start.
+    if _is_whole_cluster(cluster, all_sides) and best.present:
+        return QuorumStatus(model_of(cluster), all_sides[0], Tally(best.present, best.present), has_witness=False)
     half = _continues_in_split(cluster, all_sides, holder) if is_running else ()
     if half:
         voting = sum(cluster.nodes[node].has_vote for node in half)
@@ -296,7 +312,7 @@ def quorum_status_among(cluster: Cluster, nodes: Iterable[NodeId], *, is_running
         if any(node in cluster.quorum.forced for node in side):
             votes = tally_of(cluster, side, with_witness=side == holder)
             return QuorumStatus(model_of(cluster), side, votes, side == holder, forced=True)
-    return QuorumStatus(model_of(cluster), (), best[1], bool(holder) and best[0] == holder)
+    return QuorumStatus(model_of(cluster), (), best, bool(holder) and best_side == holder)
 
 
 def _lacks_witness_node(cluster: Cluster, all_sides: Sequence[Side]) -> bool:
@@ -329,8 +345,10 @@ def assigned_votes(cluster: Cluster, among: Collection[NodeId]) -> tuple[Node | 
 
 
 def _votes_among(cluster: Cluster, among: Collection[NodeId]) -> tuple[frozenset[NodeId], bool]:
-    """Return which of these nodes would have a vote as the cluster, and whether the witness would. A witness that
-    failed has none until the cluster has tried it again."""
+    """Return which of these nodes would have a vote as the cluster, and whether the witness would.
+
+    A witness that failed has none until the cluster has tried it again.
+    """
     holds = model_of(cluster).has_witness and any(reaches_witness(cluster, node) for node in among)
     voting = frozenset(node for node in members(cluster) if cluster.nodes[node].has_vote)
     present_voters = voters(cluster, among)
@@ -402,10 +420,11 @@ def shown_quorum_status(cluster: Cluster) -> QuorumStatus:
     waiting = [node.id for node in cluster.nodes.values() if node.is_member and node.state is NodeState.ISOLATED]
     if not waiting:
         return status
-    of_waiting = quorum_status_among(cluster, waiting)
-    return QuorumStatus(of_waiting.model, (), of_waiting.tally, of_waiting.has_witness)
+    waiting_status = quorum_status_among(cluster, waiting)
+    return QuorumStatus(waiting_status.model, (), waiting_status.tally, waiting_status.has_witness)
 
 
+# Fault domains: sites, racks and chassis
 class FaultDomain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, order=True):
     """A site, a rack or a chassis, described by the names that everything in it has in common."""
 
@@ -501,6 +520,7 @@ def _alone(node: Node) -> _Domain:
     return "", "", "", node.id
 
 
+# Isolation
 def stays_until_ns(cluster: Cluster, vm: VirtualMachine) -> int | None:
     """Return the time until which a VM stays on its isolated node, or None if the node isn't isolated."""
     since_ns = cluster.nodes[vm.owner].isolated_since_ns

@@ -1,4 +1,4 @@
-"""What a cluster rests on: for each input, how many of its objects have which source."""
+"""The table of data sources: for each input, how many objects have it read, measured, assumed and so on."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ class SourceGroup(NamedTuple):
     source: Source
     subjects: tuple[Subject, ...]
     hows: tuple[str, ...]
-    """The different phrases of their origins."""
+    """The distinct `Origin.how` phrases of these objects, such as `a sample of 10 s`."""
 
     @property
     def text(self) -> str:

@@ -1,4 +1,9 @@
-"""Answers where an input of a cluster comes from now: from its import, or from a change in the lab."""
+"""Where each input of a cluster comes from now: from its import, or from a change in the lab.
+
+An "input" is a value that results depend on, such as a VM's memory, and its "subject" is the object that has it. The
+import stores each input's origin with a number that stands for its value (`_FIGURES`). If the present value gives
+another number, the input was changed in the lab, and counts as entered. Begin with `origin_of`.
+"""
 
 from __future__ import annotations
 
@@ -30,7 +35,7 @@ _NETWORKS_PER_NODE = 2**16
 
 
 class _Figure(NamedTuple):
-    """What has an input, and a number that changes when the input does."""
+    """The kind of record that has an input, and a function for a number that changes when the input does."""
 
     kind: type
     value: Callable[[Any], float]

@@ -72,6 +72,7 @@ class Access(enum.Enum):
         return self is not Access.NONE
 
 
+# Paths to SANs, and the networks of a pool
 def luns_outside_pool(cluster: Cluster) -> set[LunId]:
     """Return the LUNs that are on a SAN, and neither in a pool nor a file share."""
     pools = {san.id for san in cluster.sans.values() if san.is_pool or cluster.pool.is_san(san.id)}
@@ -106,8 +107,10 @@ def path_bytes_per_second(cluster: Cluster, node: NodeId, san: SanId) -> float:
 
 
 def storage_networks(cluster: Cluster, node: NodeId | None = None) -> tuple[NetworkId, ...]:
-    """Return the networks that carry the copies of a pool: those for cluster traffic only, or else those that also
-    allow clients. With a node, only its links that are up count."""
+    """Return the networks that carry a pool's copies: those for cluster traffic only, or else those with clients too.
+
+    With a node, only its links that are up count.
+    """
     usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
     if node is not None:
         usable = [
@@ -136,8 +139,7 @@ def storage_links(cluster: Cluster) -> dict[LinkKey, float]:
 
 
 def reaches_lun(cluster: Cluster, node: NodeId, lun: Lun) -> bool:
-    """Return whether a node can access the LUN directly. The LUN must be up and presented to it, and the path must be
-    up."""
+    """Return whether a node can access a LUN directly: it is up and presented to the node, and the path is up."""
     presented = lun.paths is None or node in lun.paths
     return presented and lun.up and path_is_up(cluster, node, lun.san)
 
@@ -174,6 +176,7 @@ def _connected_to(cluster: Cluster, volume: Volume) -> Iterator[NodeId]:
     return (node.id for node in cluster.nodes.values() if node.is_up and reaches_lun(cluster, node.id, lun))
 
 
+# Access to volumes, LUNs and disks
 def is_working(cluster: Cluster, node: NodeId) -> bool:
     """Return whether a node is up in the cluster."""
     record = cluster.nodes.get(node)
@@ -327,6 +330,7 @@ def redirection_networks(cluster: Cluster) -> tuple[NetworkId, ...]:
     return tuple(network.id for network in sorted(usable, key=lambda network: (network.metric, network.id)))
 
 
+# Disks that several VMs share
 def others_with(cluster: Cluster, disk: VirtualDisk, vm: VmId | None) -> tuple[VirtualMachine, ...]:
     """Return the other VMs that have this shared disk attached."""
     if not disk.shared or disk.volume is None:
@@ -355,6 +359,7 @@ def attached_again(vm: VirtualMachine) -> VirtualMachine:
     return replace(vm, disks=tuple(replace(disk, away=False) for disk in vm.disks))
 
 
+# Slow SANs
 def slow_san(cluster: Cluster, disks: Iterable[VirtualDisk]) -> San | None:
     """Return the slowest SAN with one of these disks, if it's slower than usual."""
     if not _is_any_san_slow(cluster):

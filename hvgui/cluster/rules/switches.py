@@ -1,4 +1,4 @@
-"""Which virtual switch an adapter uses, the MAC address pools of nodes, and the table of the physical switch."""
+"""The networking of VMs, in four sections: virtual switches, lost networks, the physical switch, and MAC addresses."""
 
 from __future__ import annotations
 
@@ -26,6 +26,7 @@ _SENDING_STATES = (VmState.RUNNING, VmState.STOPPING)
 _HYPER_V_MAC_PREFIX = 0x00155D << 24
 
 
+# Virtual switches
 def every_switch(cluster: Cluster) -> tuple[VirtualSwitch, ...]:
     """Return the switches on any node: first the network switches that VMs or clients use, then the others."""
     used = {adapter.switch or adapter.network for vm in cluster.vms.values() for adapter in vm.adapters}
@@ -82,8 +83,8 @@ def joined_to_switch(
         return replace(adapter, network=network)
     if network is None:
         return replace(adapter, network=None, switch=None if adapter.switch else adapter.switch)
-    leading = (switch for switch in possible_switches(cluster) if switch.network == network and switch.is_on(node))
-    first = next(leading, None)
+    for_network = (switch for switch in possible_switches(cluster) if switch.network == network and switch.is_on(node))
+    first = next(for_network, None)
     is_own = first is None or first.name == cluster.networks[network].name
     return replace(adapter, network=network, switch="" if first is None or is_own else first.name)
 
@@ -179,9 +180,12 @@ def unbound_switches(cluster: Cluster) -> set[tuple[NodeId, str]]:
     return unbound
 
 
+# Networks that VMs have lost
 class NetworkOutages:
-    """The nodes on which VMs have no connection to a network, protected or not: its link is down, a partition
-    separates the node from the clients, or their switch isn't external there."""
+    """The nodes on which VMs have no connection to a network, whether it is protected or not.
+
+    Either the link is down, a partition separates the node from the clients, or the VM's switch isn't external there.
+    """
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster = cluster
@@ -263,6 +267,7 @@ def loses_networks(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Ne
     return ()
 
 
+# The address table of the physical switch
 class SwitchRow(msgspec.Struct, frozen=True):
     """A MAC address, and the port to which the switch sends packets for it."""
 
@@ -304,14 +309,14 @@ def known_at(cluster: Cluster, vm: VirtualMachine) -> NodeId:
     return vm.owner
 
 
+# MAC addresses
 def mac_text(number: int) -> str:
     """Return a MAC address as Windows writes it: `00-15-5D-00-0B-00`."""
     return number.to_bytes(6).hex("-").upper()
 
 
 def first_of_pool(host_address: str) -> int:
-    """Return the first MAC address of a node with this IP address, such as `10.0.0.11`. Raises ValueError for invalid
-    ones."""
+    """Return the first MAC address of a node with an IP address such as `10.0.0.11`. Raises ValueError if invalid."""
     octets = [int(octet) for octet in host_address.split(".")]
     if len(octets) != 4 or not all(0 <= octet <= 255 for octet in octets):
         raise ValueError(f"'{host_address[:40]}' isn't a valid IP address")

@@ -26,11 +26,11 @@ from hvgui.cluster.rules.storage_access import path_bytes_per_second
 from hvgui.cluster.values.units import format_link_speed, in_seconds
 
 _SLOWEST_COPY, _FASTEST_COPY = 25e6, 600e6
-"""In bytes per second: M2 and C1."""
+"""The slowest and fastest published copy, in bytes per second (M2 and C1)."""
 _SLOWEST_ODX_COPY = 200e6
-"""M1."""
+"""The slowest published copy with ODX (M1)."""
 _SLOWEST_ZEROS = 18e6
-"""F3."""
+"""The slowest published creation of a fixed disk (F3)."""
 _FASTER_THAN_ASSUMED = 2.0
 """Nobody has published times of flash, so it may be this much faster than the assumed bandwidth. An estimate."""
 _POOL_SLOWER = 6.0
@@ -49,7 +49,7 @@ _MEASURED_OVER_SMB = 20 * GIGABIT
 _UNREAD_LINK_FASTER = 10.0
 """A link that is assumed to have 1 Gbit/s often has 10."""
 _SAME_SHARE, _SAME_SECONDS = 0.15, 2.0
-"""A narrower range is one time. Our own choice."""
+"""A range that is narrower than this is shown as a single time. Our own choice."""
 
 
 class WorkKind(enum.Enum):
@@ -154,7 +154,7 @@ def _seconds_if_unknown_odx(
     if kind is WorkKind.ZEROS:
         return offloading.metadata_seconds(size_bytes, offloading.ODX_ZEROED_BYTES_PER_SECOND)
     if san.copy_speeds:
-        return None  # They have had its help, if there is any.
+        return None  # The earlier copies already used ODX, if the array has it.
     return size_bytes / (san.bytes_per_second * offloading.ODX_COPY_GAIN)
 
 
@@ -232,7 +232,7 @@ def _is_unread(cluster: Cluster, link: Link) -> bool:
 
 
 def time_range_of(cluster: Cluster, tasks: Iterable[Task], seconds: float) -> TimeRange | None:
-    """Return the range of a job that took `seconds` in the simulation, with these tasks. None: it's one time."""
+    """Return the range of a job that took `seconds` in the simulation, with these tasks. None: one time will do."""
     if not cluster.sources.origins:
         return None
     ended = [task for task in tasks if task.ended_ns is not None]

@@ -3,6 +3,9 @@
 A jump is a change far larger than the usual ones, such as a migration project or a cleanup. If there are many, they
 are how the use grows. The range covers the noise, and also the other courses that fit the values: that jumps come
 again, and those of `trend_shapes`. All limits here are our own, and were chosen on generated histories.
+
+Begin with `trend_of`. Below it, `days` and `used` are parallel arrays, in which days count up to 0 at the last value.
+A "step" is a jump upward, a "pace" is growth per day, and `off` is the distance of values from a line or a usual pace.
 """
 
 from __future__ import annotations
@@ -63,8 +66,8 @@ _ROUNDING_SHARE = 1e-6
 
 def trend_of(points: Sequence[tuple[float, float]], source: str = "history") -> UseTrend | None:
     """Return the trend of (day, use) pairs in ascending order of their days. None: they cover too little time."""
-    points = list(dict(points).items())
-    last_year = [point for point in points if point[0] > points[-1][0] - _LONGEST_DAYS]
+    points = list(dict(points).items())  # One value for each day.
+    last_year = [(day, use) for day, use in points if day > points[-1][0] - _LONGEST_DAYS]
     points = last_year if len(last_year) >= _MIN_POINTS_FOR_JUMPS else points[-_MIN_POINTS_FOR_JUMPS:]
     if not points or points[-1][0] - points[0][0] < MIN_DAYS:
         return None
@@ -73,6 +76,7 @@ def trend_of(points: Sequence[tuple[float, float]], source: str = "history") -> 
     teeth = sawtooth(days, used)
     rising = open_rise(days, used)
     if teeth is not None and teeth.is_overdue and rising is None:
+        # The cleanups have stopped, so the climb since the last one may simply go on.
         first = int(teeth.peaks[-1]) + 1
         per_day = slope_of(days[first:], used[first:]) if first < len(days) - 1 else 0.0
         if per_day > teeth.per_day / 2:
@@ -92,9 +96,11 @@ def _linear_trend(all_days: Values, all_used: Values) -> UseTrend:
     if len(days) < 2:
         days, used = all_days, all_used
     jumps, steps = _jumps(days, used)
+    # Fit the line to the use without its jumps.
     steady = used - np.concatenate(([0.0], np.cumsum(sum(jumps, np.zeros(len(days) - 1)))))
     per_day = slope_of(days, steady)
     error = _slope_error(days, steady)
+    # Collect every plausible slope: the range has to cover them all. A clearly different recent one is the likely one.
     slopes = [per_day]
     recent = days > -_RECENT_DAYS
     if span_days >= 2 * _RECENT_DAYS and min(recent.sum(), (~recent).sum()) >= _MIN_POINTS_FOR_JUMPS:
@@ -120,6 +126,7 @@ def _linear_trend(all_days: Values, all_used: Values) -> UseTrend:
         # What looked like a jump may only have been the largest of many lumps.
         lumps = sum(min(size, _LARGEST_LUMP * noise) for size in steps.values())
         slopes.append(per_day + _ERRORS_OF_LUMPS * error + lumps / span_days)
+    # Turn the slopes into a range. Slopes within the rounding error of the stored values count as 0.
     least = _LEAST_RANGE if len(days) >= _MIN_POINTS_FOR_JUMPS else _RANGE_OF_FEW
     spread = max(_RANGE_ERRORS * error, least * abs(per_day))
     tiny = _ROUNDING_SHARE * float(np.abs(used).max()) / span_days
@@ -133,16 +140,21 @@ def _linear_trend(all_days: Values, all_used: Values) -> UseTrend:
     trend = UseTrend(per_day, slowest, fastest, margin, span_days, len(jumps), leap=leap, steps=len(step_sizes))
     if per_day <= 0:
         return trend
-    steady += used[-1] - steady[-1]
+    return _with_curves(trend, days, steady + (used[-1] - steady[-1]))
+
+
+def _with_curves(trend: UseTrend, days: Values, steady: Values) -> UseTrend:
+    """Return a rising trend with the steepest curve that fits, and with a likely curve if the growth speeds up."""
     trend = replace(trend, curve=steepest_curve(days, steady))
-    likely = None if step_sizes else likely_curve(days, steady)
+    likely = None if trend.steps else likely_curve(days, steady)
     if likely is None:
         return trend
-    return replace(trend, per_day=likely.per_day, fastest_per_day=max(fastest, likely.per_day), speedup=likely)
+    fastest = max(trend.fastest_per_day, likely.per_day)
+    return replace(trend, per_day=likely.per_day, fastest_per_day=fastest, speedup=likely)
 
 
 def _missed_by_chance(steps: Mapping[float, float]) -> float:
-    """Return how much more than these steps, each a day and a size, the same time may usually bring."""
+    """Return how much more growth than these steps (sizes by day) a period of the same length may bring by chance."""
     sizes = np.array(list(steps.values()))
     waits = np.diff(list(steps))
     is_regular = len(waits) >= RECURRING and waits.std() < _UNEVEN_WAITS * waits.mean()
@@ -152,7 +164,7 @@ def _missed_by_chance(steps: Mapping[float, float]) -> float:
 
 
 def _changes_stay(days: Values, used: Values) -> bool:
-    """Return whether a gain is no sign of a loss next time. Mere noise takes half of it back."""
+    """Return whether changes persist, as in a random walk. With mere noise, the next value takes half of one back."""
     off = np.diff(used) - slope_of(days, used) * np.diff(days)
     return len(off) >= _MIN_POINTS_FOR_JUMPS and bool((off[1:] * off[:-1]).sum() > -_TAKEN_BACK * (off * off).sum())
 
@@ -240,7 +252,11 @@ def _slope_error(days: Values, used: Values) -> float:
 
 
 def _jumps(days: Values, used: Values) -> tuple[list[Values], dict[float, float]]:
-    """Return what each jump that is no part of the trend adds between two values, and all jumps up by their days."""
+    """Find the jumps in the use.
+
+    Return the jumps to leave out of the line, each as an array of what it adds between neighboring values, and the
+    sizes of all upward jumps by their day.
+    """
     if len(days) < _MIN_POINTS_FOR_JUMPS:
         return [], {}
     steps = np.diff(days)

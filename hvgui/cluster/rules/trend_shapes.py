@@ -1,4 +1,4 @@
-"""Recognizes the courses of use that aren't a straight line: a rise that hasn't ended, a sawtooth, and a curve.
+"""Recognizes use that doesn't follow a straight line: a rise that hasn't ended, a sawtooth, and a curve.
 
 Days count back from the last value, which is day 0. All limits are our own, and were chosen on generated histories.
 """
@@ -6,6 +6,7 @@ Days count back from the last value, which is day 0. All limits are our own, and
 from __future__ import annotations
 
 import math
+from operator import itemgetter
 from typing import NamedTuple
 
 import numpy as np
@@ -20,16 +21,16 @@ JUMP_DEVIATIONS = 4.5
 LEAST_JUMP_SHARE = 0.005
 LONGEST_JUMP_DAYS = 42
 RECURRING = 3
-"""So many jumps in one direction are how the use goes."""
+"""From this many jumps in one direction on, they count as the normal way in which the use changes."""
 _DEVIATION_PER_MEDIAN = 1.4826
 """Turns the median distance from the median into a standard deviation, if values are normally distributed."""
 _RISE_LENGTHS = (1, 2, 3, 4, 5, 6, 7, 8, 10, 12, 14, 17, 21, 25, 30, 35, 42, 50, 60, 75, 90)
-"""In values, which are days in a performance history."""
+"""The lengths that are tried for a rise, as numbers of values. In a performance history, these are days."""
 _RISE_DEVIATIONS = 4.0
 _LEAST_RISE_SHARE = 0.01
 _RISE_PACES = 2.0
 _FEW_VALUES = 5
-"""So few values before a rise say so little about what is usual that it must stand out twice as much."""
+"""With only this many values before it, little is known of the usual pace, and a rise must stand out twice as much."""
 _LARGEST_STEP_SHARE = 0.6
 _ENDED_SHARE = 0.3
 _TAILS = (3, 7, 14)
@@ -75,8 +76,10 @@ class OpenRise(NamedTuple):
 
 def open_rise(days: Values, used: Values) -> OpenRise | None:
     """Return the last stretch of days, if the use has grown far faster than before all through it."""
-    scored = (_scored_rise(days, used, len(days) - 1 - length) for length in _RISE_LENGTHS if length < len(days) - 2)
-    return max(filter(None, scored), key=lambda pair: pair[0], default=(0.0, None))[1]
+    lengths = (length for length in _RISE_LENGTHS if length < len(days) - 2)
+    scored = filter(None, (_scored_rise(days, used, len(days) - 1 - length) for length in lengths))
+    _, best = max(scored, key=itemgetter(0), default=(0.0, None))
+    return best
 
 
 def _scored_rise(days: Values, used: Values, first: int) -> tuple[float, OpenRise] | None:
@@ -86,6 +89,7 @@ def _scored_rise(days: Values, used: Values, first: int) -> tuple[float, OpenRis
     gain = float(used[-1] - used[first])
     if gain < _LEAST_RISE_SHARE * abs(used[-1]) or (length == 1 and rise_days < 7):
         return None
+    # It must stand out against the usual gain of such a stretch.
     earlier = days[: first + 1], used[: first + 1]
     usual_per_day, deviation = _usual_gain(*earlier, length, length)
     # A history has few long stretches, so the weeks also tell how far the use wanders.
@@ -95,6 +99,7 @@ def _scored_rise(days: Values, used: Values, first: int) -> tuple[float, OpenRis
     dip = float(used[: first + 1][days[: first + 1] > days[first] - 7].max() - used[first])
     if extra - dip <= _RISE_DEVIATIONS * deviation or gain < _RISE_PACES * usual_per_day * rise_days:
         return None
+    # The extra gain must be spread over the whole stretch.
     extras = np.diff(used[first:]) - usual_per_day * np.diff(days[first:])
     shares_of_time = np.diff(days[first:]) / rise_days
     earlier_paces = np.diff(used[: first + 1]) / np.diff(days[: first + 1])
@@ -105,6 +110,7 @@ def _scored_rise(days: Values, used: Values, first: int) -> tuple[float, OpenRis
     is_usual_climb = gain / rise_days < _RISE_PACES * (np.median(earlier_paces) - noise / math.sqrt(first))
     if is_one_jump or is_in_steps or is_usual_climb:
         return None
+    # It must not have ended: each tail of the stretch has to have its share of the gain.
     for tail in (tail for tail in (max(1, length // 2), *_TAILS) if tail < length):
         expected = extra * shares_of_time[-tail:].sum()
         gained = extras[-tail:].sum()

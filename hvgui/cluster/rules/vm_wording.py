@@ -1,4 +1,4 @@
-"""What may be said of a VM whose record says more than the cluster knows."""
+"""Wording for a VM's state and disks that doesn't claim more than the cluster knows, or than was read."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def is_lost_unnoticed(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def vm_state_words(cluster: Cluster | None, vm: VirtualMachine) -> str:
-    """Return the words after `it is`, which agree with the tree. Without a cluster, the record alone counts."""
+    """Return a VM's state as it follows `it is`, in the same words as the tree. Without a cluster, its own state."""
     if cluster is not None and is_lost_unnoticed(cluster, vm):
         return "unmonitored"
     return label(vm.state)

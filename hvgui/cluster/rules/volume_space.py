@@ -211,7 +211,7 @@ def arriving_files(cluster: Cluster, volume: VolumeId | None) -> Iterator[tuple[
 
 
 class SpaceLedger:
-    """Adds up the files in one place, again and again. It only looks at the VMs that have changed in between."""
+    """Adds up the files in one place for a view that refreshes often. It only recounts the VMs that have changed."""
 
     def __init__(self, place: StoragePlace) -> None:
         self.place = place
@@ -230,11 +230,11 @@ class SpaceLedger:
         shared_files: set[DiskKey] = set()
         for vm_id in self.place.vms_in(cluster):
             vm = cluster.vms[vm_id]
-            counted = self._counted.get(vm_id)
-            if counted is None or counted[0] is not vm:
-                self.renames += counted is not None and counted[0].name != vm.name
-                counted = self._counted[vm_id] = (vm, vm_space(cluster, vm, self.place))
-            space = counted[1]
+            seen_vm, space = self._counted.get(vm_id, (None, None))
+            if space is None or seen_vm is not vm:
+                self.renames += seen_vm is not None and seen_vm.name != vm.name
+                space = vm_space(cluster, vm, self.place)
+                self._counted[vm_id] = (vm, space)
             # A shared disk counts for the first of its VMs.
             for disk in space.shared_disks:
                 if disk.key in shared_files:

@@ -131,7 +131,7 @@ class Calendar(msgspec.Struct, frozen=True, gc=False):
         return self.weekday_and_time(time_ns)
 
     def present_ns(self, now_ns: int) -> int:
-        """Return the moment from which plans look ahead. The hours before the cluster was read are really over."""
+        """Return the moment from which plans look ahead: now, but not before the cluster was read."""
         return max(now_ns, self.read_ns)
 
     def parse(self, text: str, earliest_ns: int) -> int:

@@ -220,8 +220,10 @@ def hour_of(time_ns: int) -> float:
 
 
 def is_within(from_hour: float | None, until_hour: float | None, time_ns: int) -> bool:
-    """Return whether a moment is within a time span. A span that ends before it begins includes midnight, and one
-    without an end is the whole day."""
+    """Return whether a moment is within some hours of the day.
+
+    A span that ends before it begins includes midnight, and one without an end is the whole day.
+    """
     if from_hour is None or until_hour is None:
         return True
     hour = hour_of(time_ns)

@@ -1,4 +1,4 @@
-"""Says Windows' error codes in words. Its own texts are translated, and most events only have the code."""
+"""English texts for Windows' error codes. Windows' own texts are translated, and most events only have the code."""
 
 from __future__ import annotations
 

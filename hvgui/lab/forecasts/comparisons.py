@@ -23,7 +23,7 @@ from hvgui.cluster.results.what_if import (
     SideSubject,
 )
 from hvgui.cluster.rules.pool_capacity import POOL_FROM
-from hvgui.cluster.rules.versions import on_release
+from hvgui.cluster.rules.release_change import on_release
 from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.metrics import metrics_sample

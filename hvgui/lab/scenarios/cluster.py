@@ -24,7 +24,7 @@ from hvgui.cluster.records.storage import San
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES, MigrationTimings, Profile, StopRule, profile_named
 from hvgui.cluster.rules.consistency import inconsistencies
-from hvgui.cluster.rules.versions import on_release
+from hvgui.cluster.rules.release_change import on_release
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
 from hvgui.exchange.building.hardware import PROCESSORS
 from hvgui.lab.scenarios.fields import key_of, with_given_fields

@@ -8,12 +8,12 @@ from collections.abc import Callable, Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.releases.profiles import capabilities, runs_version
 from hvgui.cluster.results.validation import Category, ValidationFinding
 from hvgui.cluster.rules.consistency import beyond_limits
 from hvgui.cluster.rules.live_migration import LIVE_WORKGROUPS_FROM
 from hvgui.cluster.rules.misconfigurations import Misconfiguration
-from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, release_of, runs_version, version_of
+from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, release_of, version_of
 from hvgui.cluster.values.units import format_bytes
 from hvgui.lab.validation import bases
 from hvgui.lab.validation.definitions import (

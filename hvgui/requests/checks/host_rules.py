@@ -17,9 +17,10 @@ from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, MemorySettings, MoveType
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import runs_version
 from hvgui.cluster.rules.quorum import fault_domains
 from hvgui.cluster.rules.switches import protected_inner_adapters
-from hvgui.cluster.rules.versions import needs_slat, release_of, runs_version, version_of
+from hvgui.cluster.rules.versions import needs_slat, release_of, version_of
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.names import plural
 from hvgui.requests.checks.assumptions import is_guess

@@ -22,16 +22,10 @@ from hvgui.cluster.records.vm_settings import (
     start_order_of,
 )
 from hvgui.cluster.records.vms import VirtualMachine, VmState, discs_to_eject, reserves_memory_file
-from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.releases.profiles import capabilities, runs_version
 from hvgui.cluster.rules.guests import may_lack_components, system_of
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.versions import (
-    PRODUCTION_CHECKPOINTS_VERSION,
-    has_version,
-    release_of,
-    runs_version,
-    version_of,
-)
+from hvgui.cluster.rules.versions import PRODUCTION_CHECKPOINTS_VERSION, has_version, release_of, version_of
 from hvgui.cluster.rules.vm_wording import vm_state_words
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import one_line
@@ -95,6 +89,7 @@ CHECKPOINTS_IN_POWERSHELL = {
 }
 
 
+# Name, notes and tags
 class RenameVm(FreeVmRequest, frozen=True, tag="rename-vm"):
     """Rename a VM and its role in the cluster. Its files, the role's resources and the guest's computer name keep the
     old name."""
@@ -134,7 +129,7 @@ class RenameVm(FreeVmRequest, frozen=True, tag="rename-vm"):
         return self.name
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Hyper-V renames the VM alone; the cluster's role has a name of its own."""
+        # Hyper-V renames the VM alone; the cluster's role has a name of its own.
         vm = cluster.vms.get(self.vm)
         rename = on_vm(cluster, self.vm, f"Rename-VM -NewName {quoted(self.name)}", f"Rename it to {self.name}.")
         if vm is None or not vm.highly_available:
@@ -198,7 +193,7 @@ class ChangeTags(Request, frozen=True, tag="change-tags"):
         return tuple(tags.values())
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Hyper-V has no tags; Virtual Machine Manager keeps them as one text."""
+        # Hyper-V has no tags; Virtual Machine Manager keeps them as one text.
         vm = cluster.vms.get(self.vm)
         tags = ", ".join(self.tags_after(() if vm is None else vm.tags))
         step = f"set the tag of {vm_name(cluster, self.vm)} to: {tags}" if tags else "clear its tag"
@@ -209,6 +204,7 @@ def _is_tag(text: str) -> bool:
     return bool(text.strip()) and text == one_line(text).strip() and len(text) <= LONGEST_TAG and "," not in text
 
 
+# The DVD drive
 class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
     """Insert an ISO file into a VM's DVD drive, or eject it."""
 
@@ -252,7 +248,7 @@ class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
             )
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. A VM may have several drives, so each is found by the disc that it has."""
+        # A VM may have several drives, so each is found by the disc that it has.
         vm = cluster.vms.get(self.vm)
         if not is_2012(cluster):
             step = f"In its settings, insert {self.path} in the DVD drive." if self.path else "Eject its disc."
@@ -288,8 +284,7 @@ def image_problems(cluster: Cluster, path: str) -> Iterator[Problem]:
 
 
 def home_of(cluster: Cluster, vm: VirtualMachine, path: str) -> NodeId | None:
-    """Return the node that has the file on its own disk, given the path on the VM's node. None: all nodes can access
-    the file."""
+    """Return the node that has a file on its own disk, given its path on the VM's node. None: all nodes reach it."""
     if path.startswith("\\\\") or _is_on_volume(cluster, path):
         return None
     return vm.owner
@@ -299,6 +294,7 @@ def _is_on_volume(cluster: Cluster, path: str) -> bool:
     return any(path.casefold().startswith(f"{volume.path}\\".casefold()) for volume in cluster.volumes.values())
 
 
+# Starting and stopping
 class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
     """Set the order in which a VM tries to start from its DVD drive, hard disk, network adapter and floppy disk."""
 
@@ -409,6 +405,7 @@ def _automatic_parameters(actions: AutomaticActions) -> dict[str, object]:
     }
 
 
+# Integration services
 class InstallIntegrationServices(FreeVmRequest, frozen=True, tag="install-integration-services"):
     """Install the integration services in a guest. They become active when the guest is restarted."""
 
@@ -441,7 +438,7 @@ class InstallIntegrationServices(FreeVmRequest, frozen=True, tag="install-integr
         return None
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. From 2016 on the host has no set-up disk: Windows Update brings the services."""
+        # From 2016 on the host has no set-up disk: Windows Update brings the services.
         name = vm_name(cluster, self.vm)
         if is_2016(cluster):
             return comment(f"Install Windows updates in {name}. They include its integration services.")
@@ -472,7 +469,7 @@ class SetIntegrationServices(FreeVmRequest, frozen=True, tag="set-integration-se
             yield warning("shutdown-service-off", text)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Services that the lab doesn't change stay as they are."""
+        # Services that the lab doesn't change stay as they are.
         if not is_2012(cluster):
             names = ", ".join(service.value for service in self.off) or "none"
             step = f"In its settings under Integration Services, select all services except: {names}."
@@ -495,6 +492,7 @@ def get_service(service: IntegrationService) -> str:
     return f"$vm | Get-VMIntegrationService | Where-Object {{ $_.Id -like '*{service.guid}' }}"
 
 
+# The configuration version
 class UpdateVmVersion(FreeVmRequest, frozen=True, tag="update-vm-version"):
     """Update a VM that is off to the newest configuration version of its cluster."""
 
@@ -536,6 +534,7 @@ def _turn_off_remedy(cluster: Cluster, vm: VirtualMachine) -> str:
     return "No node can start it, so delete its saved state."
 
 
+# The type of checkpoints
 class SetCheckpointType(FreeVmRequest, frozen=True, tag="set-checkpoint-type"):
     """Set the checkpoint type of a VM: production, standard or disabled."""
 
@@ -581,8 +580,7 @@ class SetDomainController(FreeVmRequest, frozen=True, tag="set-domain-controller
 
 
 def checkpoint_type(cluster: Cluster, vm: VirtualMachine) -> CheckpointType:
-    """Return the kind of checkpoints that a VM has: production by default from 2016 on, unless its configuration is
-    older."""
+    """Return a VM's checkpoint type. From 2016 on, the default is production unless its configuration is older."""
     if vm.checkpoints is not None:
         return vm.checkpoints
     is_able = has_version(cluster, vm, PRODUCTION_CHECKPOINTS_VERSION)
@@ -604,6 +602,5 @@ def not_for_controllers(vm: VirtualMachine) -> Problem:
 
 
 def can_prepare(vm: VirtualMachine) -> bool:
-    """Return whether a guest can prepare its disks for a production checkpoint. It needs the integration service for
-    VSS."""
+    """Return whether a guest can prepare its disks for a production checkpoint, which needs the VSS service."""
     return vm.guest.integration_components and IntegrationService.BACKUP not in vm.services_off

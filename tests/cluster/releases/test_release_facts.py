@@ -16,7 +16,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumModel, QuorumSettings, losses_in_turn
 from hvgui.cluster.releases.profiles import PROFILES, FailureRules
 from hvgui.cluster.rules.quorum import assigned_votes, model_of, quorum_status, quorum_status_among, witness_lun
-from hvgui.cluster.rules.versions import on_release
+from hvgui.cluster.rules.release_change import on_release
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.generated import generate_cluster
 from small_cluster import small_record

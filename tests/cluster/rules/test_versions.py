@@ -12,7 +12,8 @@ from hvgui.cluster.records.nodes import Installation
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.vm_settings import CheckpointType, DeviceKind, HostDevice
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.versions import is_in_upgrade, on_release, release_of
+from hvgui.cluster.rules.release_change import on_release
+from hvgui.cluster.rules.versions import is_in_upgrade, release_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import LiveMigrate

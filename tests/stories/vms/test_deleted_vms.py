@@ -16,7 +16,7 @@ from hvgui.cluster.records.tasks import Phase
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, sid_of
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.versions import on_release
+from hvgui.cluster.rules.release_change import on_release
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.details.summary_tab import SummaryTab
 from hvgui.gui.model.bridge import Bridge

@@ -23,7 +23,7 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.versions import on_release
+from hvgui.cluster.rules.release_change import on_release
 from hvgui.cluster.values.ids import NetworkId, VmId
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.settings.page import SettingsPage
