@@ -1,4 +1,5 @@
 """Upgrades a saved simulation to today's format, and checks it before `saved_world.restore` builds a world from it.
+
 A field with a default can be added without any of this, because older saved states simply get the default. Any other
 change to a saved state's contents (a field's name, type or meaning, or a new field without a default) needs a step, or
 existing labs would no longer open:

@@ -50,7 +50,7 @@ from hvgui.requests.nodes.membership import why_node_waits
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.nodes.shutdown import ShutDownCluster, StartCluster
 from hvgui.requests.storage.shared_volumes import users_of
-from hvgui.requests.vms.snapshots import why_pending
+from hvgui.requests.vms.merging import why_pending
 
 if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster

@@ -21,15 +21,14 @@ from hvgui.requests.checks.storage_checks import place_of
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import DeleteSavedState, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
+from hvgui.requests.vms.merging import merging_of, why_pending
 from hvgui.requests.vms.snapshots import (
     ApplySnapshot,
     DeleteSnapshot,
     RevertVm,
     TakeSnapshot,
     memory_to_keep,
-    merging_of,
     rest_after,
-    why_pending,
 )
 
 FOLLOWED_SECONDS = 60.0

@@ -166,8 +166,7 @@ def start_request(vm: VirtualMachine, node: NodeId) -> Request:
 
 
 def _offline_move_commands(cluster: Cluster, vm: VmId, node: str, action: int) -> str:
-    """Return the commands that move a VM of 2008 R2 that was saved or shut down, and restore its settings
-    afterwards."""
+    """Return the commands that move a VM of 2008 R2 with a temporary OfflineAction, which saves it or shuts it down."""
     return steps(
         f"$resource = {get_vm_resource(cluster, vm)}",
         "$before = ($resource | Get-ClusterParameter -Name OfflineAction).Value",

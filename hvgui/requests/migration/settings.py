@@ -69,7 +69,7 @@ class SetMigrationSettings(Request, frozen=True, tag="set-migration"):
             yield warning("many-at-once", text)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. From 2022 on the cluster's own number overwrites that of the hosts."""
+        # From 2022 on the cluster's own number overwrites that of the hosts.
         if not capabilities(cluster.profile).functional_level:
             return comment(f"Windows Server {cluster.profile.title} has no such settings.")
         commands: list[str] = []

@@ -186,6 +186,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
 
     def _space_problems(self, cluster: Cluster, going: Relocation) -> Iterator[Problem]:
         place = place_of(cluster, VirtualDisk("", 0, volume=self.volume, lun=self.lun))
+        name, _, free_bytes = place or ("", 0, 0)
         vm = cluster.vms[self.vm]
         needed_bytes = going.size_bytes
         is_other_volume = self.volume not in (None, memory_file_volume(vm))
@@ -194,9 +195,9 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             needed_bytes += memory_file_bytes(cluster.profile, vm)
         with_copies = replace(vm, disks=(*vm.disks, *(file for _, file in going.files)))
         yield from slow_storage_problems(cluster, with_copies)
-        if place is not None and needed_bytes > place[2]:
-            needed, free = format_compared_bytes(needed_bytes, place[2])
-            text = f"The files of {vm_name(cluster, self.vm)} need {needed}, and {place[0]} has {free} of free space."
+        if place is not None and needed_bytes > free_bytes:
+            needed, free = format_compared_bytes(needed_bytes, free_bytes)
+            text = f"The files of {vm_name(cluster, self.vm)} need {needed}, and {name} has {free} of free space."
             target = StoragePlace(self.volume, self.lun)
             if present_bytes := sum(disk.file_bytes for disk in vm.disks if target.holds(disk)):
                 text += f" The {format_bytes(present_bytes)} that are already there are copied too."

@@ -248,7 +248,7 @@ def vlan_problems(vlan: int) -> Iterator[Problem]:
 
 
 def _adapter_in_powershell(cluster: Cluster, vm: VmId, adapter: int) -> str:
-    """Return the command that gets one adapter: by its name, or by its position if several adapters have that name."""
+    """Return the command that gets one adapter of a VM: by its position, unless it's the only one."""
     machine = cluster.vms.get(vm)
     adapters = f"{get_vm(cluster, vm)} | Get-VMNetworkAdapter"
     if machine is None or len(machine.adapters) == 1:

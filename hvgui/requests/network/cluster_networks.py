@@ -135,7 +135,7 @@ class CutLink(LinkRequest, frozen=True, tag="cut-link"):
         return with_findings(self, cluster, (*self._isolation(cluster).warnings(), *self._vm_warnings(cluster)))
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.refusals. There are only warnings while it's up."""
+        # While it's up, `check` only finds warnings, so the slow search for them is skipped.
         link = cluster.links.get((self.node, self.network))
         if link is not None and link.up:
             return ()
@@ -190,8 +190,7 @@ class SetLinkSpeed(LinkRequest, frozen=True, tag="set-link-speed"):
 
 
 def network_name(cluster: Cluster, network: NetworkId | None) -> str:
-    """Return the name of a network, or other words if it doesn't exist. None stands for all networks with cluster
-    traffic."""
+    """Return the name of a network, even of one that doesn't exist. None stands for all with cluster traffic."""
     if network is None:
         return "all cluster networks"
     record = cluster.networks.get(network)
@@ -219,8 +218,7 @@ class PartitionNetwork(Request, frozen=True, tag="partition-network"):
         return f"Partition {network_name(cluster, self.network)}: {self._groups_text(cluster)}"
 
     def _groups_text(self, cluster: Cluster) -> str:
-        """Return the groups in words. If they are large, only the numbers of nodes are given, because the event names
-        all of them."""
+        """Return the groups in words. Large ones are only counted, because the event names all their nodes."""
         named = {node for group in self.groups for node in group}
         if len(named) <= _MAX_NAMED:
             groups = " from ".join(", ".join(node_name(cluster, node) for node in group) for group in self.groups)

@@ -323,8 +323,10 @@ def _rebind_commands(cluster: Cluster, before: VirtualSwitch, after: VirtualSwit
 
 
 def _with_adapters(cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[NodeId], command: str) -> str:
-    """Return a command for each node, with the names of the switch's physical adapters there in `$adapters`. An
-    inventory may know an adapter by its description, so the node is asked for the name."""
+    """Return a command for each node, with the names of the switch's physical adapters there in `$adapters`.
+
+    An inventory may know an adapter by its description, so the node is asked for the name.
+    """
     groups: dict[str, list[NodeId]] = {}
     for node in nodes:
         groups.setdefault(quoted_list(switch.team or _real_adapter(cluster, switch, node)), []).append(node)

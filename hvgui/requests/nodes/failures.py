@@ -33,6 +33,7 @@ from hvgui.requests.findings.join import with_findings
 _REGISTRY = "HKLM:\\SYSTEM\\CurrentControlSet\\Control\\CrashControl"
 
 
+# Failures of a node or its Cluster service
 class CrashNode(NodeRequest, frozen=True, tag="crash-node"):
     """Simulate failure of a node, as if it lost power."""
 
@@ -137,15 +138,18 @@ class CrashClusterService(NodeRequest, frozen=True, tag="crash-cluster-service")
             yield warning("vms-unmonitored", f"{vm_names(cluster, on_shares)} will keep running without monitoring.")
 
 
-class _MisconfigurationTexts(msgspec.Struct, frozen=True):
-    """The titles, event texts and cmdlets that cause (`harm`, `wrong`) and fix (`mend`, `right`) a misconfiguration."""
+# Misconfigurations
 
-    harm: str
-    wrong: str
-    mend: str
-    right: str
-    harm_cmdlet: str
-    mend_cmdlet: str
+
+class _MisconfigurationTexts(msgspec.Struct, frozen=True):
+    """The texts of the two requests that cause and fix a misconfiguration: their titles, events and cmdlets."""
+
+    cause_title: str
+    cause_event: str
+    fix_title: str
+    fix_event: str
+    cause_cmdlet: str
+    fix_cmdlet: str
 
 
 WORDS: dict[Misconfiguration, _MisconfigurationTexts] = {
@@ -267,7 +271,7 @@ class MisconfigureNode(NodeRequest, frozen=True, tag="misconfigure-node"):
     wrong: Misconfiguration
 
     def title(self, cluster: Cluster) -> str:
-        return _filled_in(cluster, self, WORDS[self.wrong].harm)
+        return _filled_in(cluster, self, WORDS[self.wrong].cause_title)
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         del state
@@ -291,14 +295,14 @@ class MisconfigureNode(NodeRequest, frozen=True, tag="misconfigure-node"):
 
     def event(self, cluster: Cluster) -> str:
         """Return the text of the event, without its final period."""
-        return _filled_in(cluster, self, WORDS[self.wrong].wrong)
+        return _filled_in(cluster, self, WORDS[self.wrong].cause_event)
 
     def changed(self, cluster: Cluster) -> Node:
         """Return the node's record with the misconfiguration."""
         return misconfigured(cluster.nodes[self.node], self.wrong)
 
     def powershell(self, cluster: Cluster) -> str:
-        return _cmdlet(cluster, self, WORDS[self.wrong].harm_cmdlet)
+        return _cmdlet(cluster, self, WORDS[self.wrong].cause_cmdlet)
 
 
 class SetNodeRight(NodeRequest, frozen=True, tag="set-node-right"):
@@ -307,7 +311,7 @@ class SetNodeRight(NodeRequest, frozen=True, tag="set-node-right"):
     wrong: Misconfiguration
 
     def title(self, cluster: Cluster) -> str:
-        return _filled_in(cluster, self, WORDS[self.wrong].mend)
+        return _filled_in(cluster, self, WORDS[self.wrong].fix_title)
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         del state
@@ -320,14 +324,14 @@ class SetNodeRight(NodeRequest, frozen=True, tag="set-node-right"):
 
     def event(self, cluster: Cluster) -> str:
         """Return the text of the event, without its final period."""
-        return _filled_in(cluster, self, WORDS[self.wrong].right)
+        return _filled_in(cluster, self, WORDS[self.wrong].fix_event)
 
     def changed(self, cluster: Cluster) -> Node:
         """Return the node's record without the misconfiguration."""
         return corrected(cluster, cluster.nodes[self.node], self.wrong)
 
     def powershell(self, cluster: Cluster) -> str:
-        return _cmdlet(cluster, self, WORDS[self.wrong].mend_cmdlet)
+        return _cmdlet(cluster, self, WORDS[self.wrong].fix_cmdlet)
 
 
 def _cmdlet(cluster: Cluster, request: MisconfigureNode | SetNodeRight, template: str) -> str:

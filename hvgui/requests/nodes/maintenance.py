@@ -1,4 +1,8 @@
-"""Requests for rolling maintenance and rolling upgrades, which drain and restart one node after the other."""
+"""Requests for rolling maintenance and rolling upgrades, which drain and restart one node after the other.
+
+`PatchNodes` comes first, then the PowerShell loop that does the same on a real cluster, and then `UpgradeNodes`. A
+"batch" is the nodes that are updated at once, and a node's "turn" lasts from its drain until it is back.
+"""
 
 from __future__ import annotations
 
@@ -8,13 +12,13 @@ from collections.abc import Callable, Iterable, Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NODE_BOOT_SECONDS, NodeState
 from hvgui.cluster.records.settings import PlanState, RepairWait, Unmovable
-from hvgui.cluster.releases.profiles import DrainedDrives, Profile, capabilities
+from hvgui.cluster.releases.profiles import DrainedDrives, Profile, capabilities, runs_version
 from hvgui.cluster.rules.effects import (
     Effect,
     maintaining,
 )
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, runs_version, version_of
+from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, version_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_bytes, format_seconds
@@ -256,8 +260,7 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
         return saved
 
     def _room_problems(self, cluster: Cluster) -> Iterator[Problem]:
-        """Check that the other nodes have enough memory for the VMs of a node. Nodes that were updated before it can
-        host VMs again by then."""
+        """Check that the other nodes, including those updated before, have enough memory for the VMs of each batch."""
         free = {node: max(0, cluster.free_bytes_on(node)) for node, record in cluster.nodes.items() if record.takes_vms}
         for batch in self.batches(cluster):
             vms = (cluster.vms[vm] for node in batch for vm in cluster.vms_on(node))
@@ -282,12 +285,12 @@ class PatchNodes(Request, frozen=True, tag="patch-nodes"):
         return maintaining(cluster, self.meant(cluster), restarts=self.restarts)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Cluster-Aware Updating can't do this for some of the nodes, hence a loop."""
+        # Cluster-Aware Updating can't do this for some of the nodes, hence a loop.
         return _PatchLoop(self, cluster).text()
 
 
 class _PatchLoop:
-    """The PowerShell loop of a plan. A part has lines for one `$node`, and is run for each node of a batch."""
+    """Writes the PowerShell loop of a plan. Each step yields lines for one `$node`, which run for a whole batch."""
 
     def __init__(self, request: PatchNodes, cluster: Cluster) -> None:
         self._plan = request
@@ -321,11 +324,13 @@ class _PatchLoop:
         return steps(*tables, head, *indented(*body), "}")
 
     def _for_each_node(self, *lines: str) -> tuple[str, ...]:
+        """Return lines wrapped in a loop over `$batch`, or as they are if nodes are updated one at a time."""
         if self._is_batched and any(lines):
             return ("foreach ($node in $batch) {", *indented(*lines), "}")
         return lines
 
     def _drain(self) -> Iterator[str]:
+        """Yield the start of the loop: wait for repairs, pause the nodes, and move or stop their VMs."""
         cluster = self._cluster
         if is_2016(cluster):
             repairs = "Get-VirtualDisk -CimSession $node | Where-Object { $_.HealthStatus -ne 'Healthy' }"
@@ -356,7 +361,7 @@ class _PatchLoop:
         return f"Where-Object {{ @({names}) -contains $_.OwnerGroup.Name }}"
 
     def _guard(self) -> Iterator[str]:
-        """Stop at a node whose turn would interrupt a VM that must not be interrupted."""
+        """Yield the lines that stop the loop at a node whose turn would interrupt a protected VM."""
         plan = self._plan
         cluster = self._cluster
         if not plan.protected:
@@ -369,6 +374,7 @@ class _PatchLoop:
                 yield stop_if(f"$node -eq {name}", interruption_text(cluster, interrupted))
 
     def _stop_unmovable(self) -> Iterator[str]:
+        """Yield the lines that save or shut down the VMs that are left after a drain, and note them in `$stopped`."""
         yield f"$stopped[$node] = @({_NODE} | {VM_RESOURCES} | Where-Object {{ $_.State -eq 'Online' }})"
         if self._plan.protected:
             left = f"$stopped[$node] | {self._protected_filter(self._plan.protected)}"
@@ -386,6 +392,7 @@ class _PatchLoop:
             yield f"{vms} | ForEach-Object {{ {stop} }}"
 
     def _update_and_restart(self) -> Iterator[str]:
+        """Yield the middle of the loop: wait for the updates, restart the nodes, and wait until they have joined."""
         plan = self._plan
         nodes = "$batch" if self._is_batched else "$node"
         yield from self._storage_mode("Enable")
@@ -414,8 +421,8 @@ class _PatchLoop:
         command = on_drives(self._cluster, f"{verb}-StorageMaintenanceMode", "$node")
         if drives is DrainedDrives.STAY:
             return self._for_each_node(command)
-        look = f"$byDrain = [bool]({_DRIVES_IN_MAINTENANCE})" if verb == "Enable" else ""
-        return self._for_each_node(look, f"if (-not $byDrain) {{ {command} }}")
+        note_drain = f"$byDrain = [bool]({_DRIVES_IN_MAINTENANCE})" if verb == "Enable" else ""
+        return self._for_each_node(note_drain, f"if (-not $byDrain) {{ {command} }}")
 
     def _resume(self) -> Iterator[str]:
         """Yield the end of the loop. Roles that fail back are waited for, because the next drain needs their room."""
@@ -476,6 +483,7 @@ class CancelMaintenance(Request, frozen=True, tag="cancel-maintenance"):
         return steps(stop, *(on_node(cluster, "Resume-ClusterNode", node) for node in paused))
 
 
+# Rolling upgrades
 class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
     """Upgrade one node after the other to the next release: drain it, install the release, and return it to the
     cluster."""
@@ -510,7 +518,7 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
         )
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.refusals. It doesn't look at every VM."""
+        # Quicker than `check`, which looks at every VM.
         return blockers(self._quick_problems(cluster))
 
     def _quick_problems(self, cluster: Cluster) -> tuple[Problem, ...]:
@@ -653,7 +661,7 @@ def installation_of(cluster: Cluster, node: NodeId) -> tuple[str, ...]:
 
 
 def _no_next_release_problem(cluster: Cluster, code: str) -> Problem:
-    """The problem that a cluster has no next release: there is none yet, or it's too old for rolling upgrades."""
+    """Return the problem that a cluster has no next release: there is none yet, or it's too old to be upgraded."""
     name = f"Windows Server {cluster.profile.title}"
     if capabilities(cluster.profile).functional_level and _next_release(cluster) is None:
         return Problem(code, f"{name} is the newest release.")

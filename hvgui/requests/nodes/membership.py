@@ -213,7 +213,7 @@ class AddNode(NodeRequest, frozen=True, tag="add-node"):
         return problems or tuple(_hardware_problems(cluster, node))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Without -NoStorage, every disk that the nodes share would be added, too."""
+        # Without -NoStorage, every disk that the nodes share would be added, too.
         command = f"Add-ClusterNode -Name {quoted(node_name(cluster, self.node))}"
         if is_2012(cluster):
             command += " -NoStorage"
@@ -262,8 +262,7 @@ def _hardware_problems(cluster: Cluster, node: Node) -> Iterator[Problem]:
 
 
 def processor_warnings(cluster: Cluster, node: Node) -> Iterator[Problem]:
-    """Warn of nodes from another manufacturer, of VMs that can't migrate to the server, and of VMs that couldn't return
-    from it."""
+    """Warn of nodes from another manufacturer, and of VMs that couldn't migrate to the server or back from it."""
     others = [cluster.nodes[member] for member in members(cluster) if member != node.id]
     vendors = sorted({other.processor.vendor for other in others})
     if others and node.processor.vendor not in vendors:
@@ -303,6 +302,7 @@ def _incompatible_vms(cluster: Cluster, node: Node) -> list[VmId]:
     return incompatible
 
 
+# Why a node that has started doesn't join
 def why_node_waits(cluster: Cluster, node: NodeId) -> str:
     """Return sentences on which nodes a node outside the cluster is waiting for, and what would help."""
     if cluster.nodes[node].service is ServiceState.CRASHED:
@@ -318,9 +318,9 @@ def _why_it_cannot_join(cluster: Cluster, node: NodeId) -> str:
         return "it isn't joined to the cluster's domain. Join it to the domain."
     alive = [member for member in members(cluster) if is_alive(cluster, member)]
     if alive:
-        unheard = [other for other in alive if not can_communicate(cluster, node, other)]
-        names = node_names(cluster, unheard, _MAX_NAMED)
-        if unheard:
+        unreachable = [other for other in alive if not can_communicate(cluster, node, other)]
+        names = node_names(cluster, unreachable, _MAX_NAMED)
+        if unreachable:
             return f"it can't communicate with {names}. Restore its networks."
         return ""
     return _why_no_cluster_forms(cluster, node)

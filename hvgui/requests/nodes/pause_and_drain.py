@@ -37,9 +37,7 @@ from hvgui.requests.findings.join import with_findings
 
 VM_RESOURCES = "Get-ClusterResource | Where-Object { $_.ResourceType.Name -eq 'Virtual Machine' }"
 VMS_LEAVE = VM_RESOURCES + " | ForEach-Object { Move-ClusterVirtualMachineRole -InputObject $_.OwnerGroup }"
-"""The commands that live migrate the VMs of the piped-in node to nodes that the cluster chooses. A node has other roles
-as well.
-"""
+"""The commands that live migrate the VMs of the piped-in node, but not its other roles. The cluster chooses where."""
 
 
 class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
@@ -91,7 +89,7 @@ class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
         return draining(cluster, (self.node,))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Before 2012 a paused node keeps its VMs: each is moved."""
+        # Before 2012 a paused node keeps its VMs: each is moved.
         if is_2012(cluster):
             return on_node(cluster, "Suspend-ClusterNode", self.node, "-Drain -Wait")
         node = get("Get-ClusterNode", node_name(cluster, self.node))

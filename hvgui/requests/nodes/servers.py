@@ -19,9 +19,10 @@ from hvgui.cluster.records.nodes import (
     ServiceState,
 )
 from hvgui.cluster.records.settings import PlanState
-from hvgui.cluster.records.storage import StoragePath, VirtualDisk
-from hvgui.cluster.records.vms import LONGEST_COMPUTER_NAME, VirtualMachine, computer_name_of, is_computer_name
+from hvgui.cluster.records.storage import StoragePath
+from hvgui.cluster.records.vms import LONGEST_COMPUTER_NAME, computer_name_of, is_computer_name
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
+from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.host_reserve import default_host_reserve_bytes
 from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
@@ -150,8 +151,10 @@ class NewServer(Request, frozen=True, tag="new-server"):
         return tuple(paths)
 
     def records(self, cluster: Cluster) -> tuple[Record, ...]:
-        """Return all records that are added to the cluster: the server, its links and paths, and the LUNs that are
-        presented to it. Raises KeyError if a processor model, network or SAN doesn't exist."""
+        """Return all records that change: the server, its links and paths, and the LUNs that are presented to it.
+
+        Raises KeyError if a processor model, network or SAN doesn't exist.
+        """
         node = self.server(cluster)
         links = (self._link(cluster, node.id, link) for link in self.all_links(cluster))
         paths = self._paths(cluster, node.id)
@@ -167,7 +170,7 @@ class NewServer(Request, frozen=True, tag="new-server"):
         )
 
     def _link(self, cluster: Cluster, node: NodeId, wanted: ServerLink) -> Link:
-        others = [link for key, link in sorted(cluster.links.items()) if key[1] == wanted.network]
+        others = [link for (_, network), link in sorted(cluster.links.items()) if network == wanted.network]
         return Link(
             node,
             wanted.network,
@@ -177,8 +180,7 @@ class NewServer(Request, frozen=True, tag="new-server"):
         )
 
     def _paths(self, cluster: Cluster, node: NodeId) -> Iterator[StoragePath]:
-        """Return the records of the storage paths. A path at the speed of its SAN needs none, and a missing cable is a
-        path that is down."""
+        """Yield the records of the storage paths. One at its SAN's speed needs none, and a missing one is down."""
         wanted = {path.san: path.bytes_per_second for path in self.all_paths(cluster)}
         for san in (san for san in cluster.sans.values() if not cluster.pool.is_san(san.id)):
             if san.id not in wanted:
@@ -287,6 +289,7 @@ class NewServer(Request, frozen=True, tag="new-server"):
             text = f"The guest of {twin.name} also has the computer name {self.name}."
             yield warning("name-of-guest", text, "Enter another name.")
 
+    # PowerShell
     def powershell(self, cluster: Cluster) -> str:
         name = one_line(self.name)
         lines = [f"Put {name} into the rack: {self.hardware(cluster)}", *self._setup_by_hand(cluster)]
@@ -429,7 +432,7 @@ class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
 
     def _storage_problems(self, cluster: Cluster) -> Iterator[Problem]:
         name = node_name(cluster, self.node)
-        holders = [vm.id for vm in cluster.vms.values() if any(disk.local_node == self.node for disk in _all_disks(vm))]
+        holders = [vm.id for vm in cluster.vms.values() if any(disk.local_node == self.node for disk in disk_files(vm))]
         if holders:
             text = f"Can't remove {name} because files of {vm_names(cluster, holders)} are on its local disk."
             yield Problem("files-there", text, "Move or delete the files first.")
@@ -461,7 +464,7 @@ class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
             yield Problem("plan-runs", text, "Wait until maintenance has finished, or cancel it.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Remove-Computer works on other computers from PowerShell 3 on."""
+        # Remove-Computer works on other computers from PowerShell 3 on.
         name = node_name(cluster, self.node)
         leave = f"Remove-Computer -ComputerName {quoted(name)} -Force"
         by_hand = comment(f"On {name}, run Remove-Computer.")
@@ -471,13 +474,6 @@ class RemoveServer(NodeRequest, frozen=True, tag="remove-server"):
             comment(f"Take it out of the domain: {leave}") if is_2012(cluster) else by_hand,
             comment(f"Take {name} out of the rack."),
         )
-
-
-def _all_disks(vm: VirtualMachine) -> Iterator[VirtualDisk]:
-    """Return the VM's disks and those of its snapshots."""
-    yield from vm.disks
-    for snapshot in vm.snapshots:
-        yield from snapshot.disks
 
 
 class ReplaceProcessors(Request, frozen=True, tag="replace-processors"):

@@ -18,11 +18,11 @@ from hvgui.requests.core.request import NodeRequest, node_name
 _LONGEST_UPDATE = 100
 
 
-def _is_update(name: str) -> bool:
+def _is_update_name(name: str) -> bool:
     return name.strip() == name and name.isprintable() and 0 < len(name) <= _LONGEST_UPDATE
 
 
-def _not_simulated(node: Node, action: str) -> tuple[Problem, ...]:
+def _skipped_restart_warning(node: Node, action: str) -> tuple[Problem, ...]:
     text = f"{node.name} would have to be drained and {action}. The lab leaves that out."
     if node.has_power:
         return (warning("restart-not-simulated", text, "Use Plan maintenance to try it."),)
@@ -30,7 +30,7 @@ def _not_simulated(node: Node, action: str) -> tuple[Problem, ...]:
 
 
 def _last_step(cluster: Cluster, node: NodeId) -> str:
-    """Return the last thing to do with a node, which ends as it began."""
+    """Return the last manual step, which leaves the node paused or resumed as it was before."""
     is_paused = node in cluster.nodes and cluster.nodes[node].state is NodeState.PAUSED
     return "leave it paused" if is_paused else "resume it"
 
@@ -60,14 +60,14 @@ class InstallUpdates(NodeRequest, frozen=True, tag="install-updates"):
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         del state
         node = cluster.nodes[self.node]
-        if not self.updates or not all(map(_is_update, self.updates)):
+        if not self.updates or not all(map(_is_update_name, self.updates)):
             return (Problem("update", "The name of an update isn't valid.", "Enter names such as KB5046615."),)
         if not node.has_power:
             text = f"Can't install updates on {node.name} because it's {node.state_text}."
             return (Problem("node-down", text, "Bring the node up first."),)
         if self.changed(node).installation == node.installation:
             return (Problem("nothing-to-do", f"{node.name} already has {self._listed(3)}."),)
-        return _not_simulated(node, "restarted")
+        return _skipped_restart_warning(node, "restarted")
 
     def powershell(self, cluster: Cluster) -> str:
         updates = self._listed(len(self.updates))
@@ -137,7 +137,7 @@ class AddNodeMemory(NodeMemoryRequest, frozen=True, tag="add-node-memory"):
         if self.memory_bytes <= node.memory_bytes:
             text = f"{node.name} already has {format_bytes(node.memory_bytes)} of memory."
             return (Problem("memory", text, "Enter more than that."),)
-        return _not_simulated(node, "shut down")
+        return _skipped_restart_warning(node, "shut down")
 
     def powershell(self, cluster: Cluster) -> str:
         name = node_name(cluster, self.node)

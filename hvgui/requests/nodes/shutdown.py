@@ -93,7 +93,7 @@ class ShutDownCluster(Request, frozen=True, tag="shut-down-cluster"):
         return with_findings(self, cluster, (warning("vms-stop", text),))
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.refusals. It doesn't look at every VM."""
+        # Quicker than `check`, which looks at every VM.
         if cluster.maintenance.state is PlanState.RUNNING:
             text = f"Can't shut down {cluster.name} while maintenance is in progress."
             return (Problem("plan-runs", text, "Wait until it has finished, or cancel it."),)
@@ -114,7 +114,7 @@ class ShutDownCluster(Request, frozen=True, tag="shut-down-cluster"):
             yield Effect(RequestAction.RESTART_NODE, nodes=members(cluster))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Stop-Cluster saves the VMs, so others are stopped before."""
+        # Stop-Cluster saves the VMs, so others are stopped before.
         names = quoted_list(node_name(cluster, node) for node in members(cluster) if cluster.nodes[node].has_power)
         return steps(
             *self._stop_commands(cluster, (vm for vm in self.concerned(cluster) if vm.highly_available)),

@@ -119,7 +119,7 @@ class AddDiskCommands:
         yield " ".join(parts)
 
     def _find_free_location(self, disk: VirtualDisk) -> Iterator[str]:
-        """The lab's location comes first, because later steps find the disk by it."""
+        """Yield the commands that find a free SCSI location. The lab's is tried first: later steps expect it there."""
         controller = f"-ControllerNumber {disk.controller_number}"
         last = self.plan.cluster.profile.limits.disks_per_scsi_controller - 1
         disks = f"$vm | Get-VMHardDiskDrive -ControllerType SCSI {controller}"

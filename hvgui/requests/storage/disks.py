@@ -94,7 +94,7 @@ class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
         return DiskPlan(cluster, cluster.vms[self.vm], self.disks, controllers)
 
     def commands(self, cluster: Cluster) -> AddDiskCommands:
-        """Return what writes its PowerShell."""
+        """Return the builder of this request's PowerShell."""
         return AddDiskCommands(self.plan(cluster), self.format, self.replicate)
 
     def title(self, cluster: Cluster) -> str:
@@ -234,7 +234,7 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
         return problems
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The file goes last: Hyper-V may still merge checkpoints into it."""
+        # The file goes last: Hyper-V may still merge checkpoints into it.
         vm = cluster.vms.get(self.vm)
         disk = self.disk(cluster)
         deletes = self.delete_file and disk is not None
@@ -261,8 +261,7 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
 
 
 def _runs_from(vm: VirtualMachine, disk: VirtualDisk) -> bool:
-    """Return whether the guest operating system is on this disk. If its contents are unknown, the first disk is
-    assumed."""
+    """Return whether the guest operating system is on this disk. With unknown contents, the first disk is assumed."""
     if disk.contents is not None:
         return any(part.boot for part in disk.contents.partitions)
     return disk == vm.disks[0]

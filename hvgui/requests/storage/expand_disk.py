@@ -254,7 +254,10 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> I
 
 
 def _replica_warnings(vm: VirtualMachine, disk: VirtualDisk) -> Iterator[Problem]:
-    """See Microsoft, "Online resize of virtual disks attached to replicating virtual machines"."""
+    """Warn that the replica's disk doesn't grow too.
+
+    See Microsoft, "Online resize of virtual disks attached to replicating virtual machines".
+    """
     replication = vm.protection.replication
     if replication is None or not is_replicated(vm):
         return

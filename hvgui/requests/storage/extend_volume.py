@@ -30,7 +30,7 @@ MIN_STEP_BYTES = GIB
 
 
 class LunExtension:
-    """What it means to make a LUN, and the volume on it, larger by some bytes."""
+    """The extension of a LUN and its volume by some bytes: the new records, its problems and its PowerShell."""
 
     def __init__(self, cluster: Cluster, lun: LunId, more_bytes: int) -> None:
         self.cluster = cluster
@@ -80,7 +80,7 @@ class LunExtension:
             yield self.cluster.pool.with_volume(replace(self.in_pool, footprint_bytes=footprint_bytes))
 
     def problems(self) -> tuple[Problem, ...]:
-        """Return what prevents it, or else what to consider."""
+        """Return the first blocker, or else all warnings."""
         problems = tuple(self._problems())
         return blockers(problems)[:1] or (*problems, *upgrade_warnings(self.cluster))
 
@@ -179,7 +179,7 @@ class ExtendVolume(VolumeRequest, frozen=True, tag="extend-volume"):
         return f"Extend {volume_name(cluster, self.volume)} to {format_bytes(self.size_bytes)}"
 
     def extension(self, cluster: Cluster) -> LunExtension:
-        """Return what it does to a volume that exists."""
+        """Return the extension of the volume's LUN. The volume must exist."""
         volume = cluster.volumes[self.volume]
         return LunExtension(cluster, volume.lun, self.size_bytes - volume.size_bytes)
 
@@ -203,7 +203,7 @@ class ExtendLun(LunRequest, frozen=True, tag="extend-lun"):
         return f"Extend {lun_name(cluster, self.lun)} to {format_bytes(self.size_bytes)}"
 
     def extension(self, cluster: Cluster) -> LunExtension:
-        """Return what it does to a LUN that exists."""
+        """Return the extension of the LUN, which must exist."""
         return LunExtension(cluster, self.lun, self.size_bytes - cluster.luns[self.lun].size_bytes)
 
     def lun_problems(self, cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:

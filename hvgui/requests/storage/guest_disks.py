@@ -62,7 +62,7 @@ class GuestDiskRequest(Request, frozen=True):
         return f"Disk {number} of {vm_name(cluster, self.vm)}"
 
     def inside(self, cluster: Cluster) -> str:
-        """Return the words that say where its PowerShell has to run."""
+        """Return the start of its PowerShell comment: `In the guest of WEB01, run`."""
         return f"In the guest of {vm_name(cluster, self.vm)}, run"
 
     def number(self, cluster: Cluster) -> str:
@@ -304,6 +304,7 @@ class SetDiskOnline(GuestDiskRequest, frozen=True, tag="set-disk-online"):
         return comment(f"{self.inside(cluster)}: Set-Disk -Number {self.number(cluster)} -IsOffline {offline}")
 
 
+# Shared checks
 def _offline(disk: GuestDisk) -> Problem:
     return Problem("disk-offline", f"Disk {disk.number} is offline.", "Bring it online first.")
 

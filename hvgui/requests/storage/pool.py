@@ -123,6 +123,7 @@ class PoolRequest(Request, frozen=True):
         return super().powershell(cluster)
 
 
+# Volumes
 class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
     """Create a Cluster Shared Volume in the pool."""
 
@@ -208,7 +209,8 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
     def _thin_problems(self, cluster: Cluster, room_bytes: int) -> tuple[Problem, ...]:
         if why := why_not_thin(cluster.profile):
             return (Problem("not-in-release", why, "Create a fixed volume."),)
-        if self.size_bytes > (max_bytes := max_raw_bytes(cluster.profile)[1]):
+        _, max_bytes = max_raw_bytes(cluster.profile)
+        if self.size_bytes > max_bytes:
             return (
                 Problem("size", f"A volume can't be larger than {format_bytes(max_bytes)}.", "Enter a smaller size."),
             )
@@ -248,6 +250,7 @@ class CreateVolume(PoolRequest, frozen=True, tag="create-volume"):
         return steps(pool, *templates, f"{change}{_THIN}", f"try {{ {create} }}", f"finally {{ {change}{_FIXED} }}")
 
 
+# Drives
 class AddDrives(PoolRequest, frozen=True, tag="add-drives"):
     """Add capacity drives to the nodes of the pool. After 15 minutes, a rebalance moves data onto them."""
 
@@ -425,6 +428,7 @@ class ReplaceDrive(DriveRequest, frozen=True, tag="replace-drive"):
         return ()
 
 
+# Repair speed and storage maintenance mode
 class SetRepairSpeed(PoolRequest, frozen=True, tag="set-repair-speed"):
     """Set how much of the drives' time repairs get. Faster repairs leave less to virtual machines."""
 

@@ -62,7 +62,7 @@ class FailSan(SanRequest, frozen=True, tag="fail-san"):
         return losing_storage(cluster, vms_on_san(cluster, self.san), replace(cluster.sans[self.san], up=False))
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.refusals. There are only warnings while it's up."""
+        # While it's up, `check` only finds warnings, so the slow search for them is skipped.
         san = cluster.sans.get(self.san)
         if san is not None and san.up and not san.is_pool:
             return ()
@@ -115,7 +115,7 @@ class FailLun(LunRequest, frozen=True, tag="fail-lun"):
         return losing_storage(cluster, vms_above(cluster, self.lun), replace(cluster.luns[self.lun], up=False))
 
     def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.refusals. There are only warnings while it's up."""
+        # While it's up, `check` only finds warnings, so the slow search for them is skipped.
         lun = cluster.luns.get(self.lun)
         if lun is not None and lun.up and not cluster.pool.is_san(lun.san):
             return ()

@@ -232,7 +232,7 @@ class MoveLun(LunRequest, frozen=True, tag="move-lun"):
         return luns
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Windows translates the names of its own groups, and 2008 R2 has no types of them."""
+        # Windows translates the names of its own groups, and 2008 R2 has no types of them.
         lun = cluster.luns.get(self.lun)
         kind = "Cluster" if lun is not None and lun.use is LunUse.WITNESS else "AvailableStorage"
         group = f"Get-ClusterGroup | Where-Object {{ $_.GroupType -eq {quoted(kind)} }}"
@@ -242,7 +242,7 @@ class MoveLun(LunRequest, frozen=True, tag="move-lun"):
 
 
 def _group_problems(cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
-    """Return the problem that the LUN has VMs, so that it moves with them."""
+    """Check that the LUN can move by itself: it has no disks of VMs, and isn't being moved already."""
     users = cluster.vms_on_lun(lun.id)
     if users:
         text = f"Can't move {lun.name} separately because it contains disks of {vm_names(cluster, users)}."
@@ -419,7 +419,7 @@ class LeaveRequest(VolumeRequest, frozen=True):
         return stopping([cluster.vms[vm] for vm in users_of(cluster, self.volume)])
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The volume stays if a VM that the lab doesn't know still runs on it."""
+        # The volume stays if a VM that the lab doesn't know still runs on it.
         volume = cluster.volumes.get(self.volume)
         if volume is None:
             return super().powershell(cluster)

@@ -53,9 +53,12 @@ def assess(
     verdicts: FailureVerdicts | None = None,
     of_nodes: Sequence[FailureVerdict] = (),
 ) -> Assessment:
-    """Return the assessment of a cluster, which isn't changed. Without `cpu_shares`, the guests have their average
-    load. `failures`: also check what the loss of a node or a site would do, which needs all VMs and more time.
-    `verdicts`: those of this cluster, and `of_nodes`: those on each of its nodes, if the caller has them."""
+    """Return the assessment of a cluster, which isn't changed.
+
+    Without `cpu_shares`, the guests have their average load. With `failures`, it also checks what the loss of a node
+    or a site would do, which needs all VMs and more time. A caller that already has the cluster's `verdicts`, or those
+    on each of its nodes (`of_nodes`), can pass them to save that time.
+    """
     shares = usual_cpu_shares(cluster) if cpu_shares is None else cpu_shares
     members = (node for node in cluster.nodes.values() if node.is_member)
     statements = [
@@ -120,9 +123,9 @@ def _assumed(cluster: Cluster) -> Iterator[str]:
         yield "every volume of the pool has data on all of its drives"
     if cluster.pool.drained and cluster.profile.drained_drives is DrainedDrives.ASSUMED_OUT:
         yield f"a drain takes the node's drives out of the pool in Windows Server {cluster.profile.title}"
-    parted = [network for network in cluster.networks.values() if network.partition]
-    used = {adapter.network for vm in cluster.vms.values() for adapter in vm.adapters} if parted else ()
-    if names := [network.name for network in parted if network.id in used]:
+    partitioned = [network for network in cluster.networks.values() if network.partition]
+    used = {adapter.network for vm in cluster.vms.values() for adapter in vm.adapters} if partitioned else ()
+    if names := [network.name for network in partitioned if network.id in used]:
         yield f"the clients on {list_names(names)} are on the side of the partition with the most nodes"
 
 
@@ -137,16 +140,16 @@ def _assumed_for_failures(cluster: Cluster) -> Iterator[str]:
         yield "the VMs that a node takes over have the average load, and break no rule, unless they were simulated"
     if not has_real_loads(cluster):
         return
-    steady = without_week(cluster)
-    if len(steady) < sum(bool(vm.assigned_bytes) for vm in cluster.vms.values()):
+    without_peak = without_week(cluster)
+    if len(without_peak) < sum(bool(vm.assigned_bytes) for vm in cluster.vms.values()):
         yield "a failure comes in the busiest hour of a usual week"
         if any(vm.memory.settings.dynamic for vm in cluster.vms.values()):
             yield "guests with Dynamic Memory then give up their buffer, which they don't for a drain"
-    origins = {vm: origin_of(cluster, Input.CPU_LOAD, cluster.vms[vm]) for vm in steady}
+    origins = {vm: origin_of(cluster, Input.CPU_LOAD, cluster.vms[vm]) for vm in without_peak}
     if unread := [vm for vm, origin in origins.items() if origin is not None and origin.source is Source.ASSUMED]:
         yield f"the load of {vm_names(cluster, unread)} is a typical one, because it wasn't read"
-    if steady:
-        yield f"the load of {vm_names(cluster, steady)} has no peak, because it wasn't measured for a day"
+    if without_peak:
+        yield f"the load of {vm_names(cluster, without_peak)} has no peak, because it wasn't measured for a day"
 
 
 def worsened(
@@ -199,21 +202,23 @@ def only_worse(now: Assessment, before: Cluster, after: Cluster, *, failures: bo
 
 
 def as_side_effect(statement: Statement) -> Statement:
-    """Return a lost reserve as a warning: like a drain of one of two nodes, the change takes nothing down."""
+    """Return a statement on lost N-1 capacity or a lost spare vote as a mere warning, since nothing goes down yet."""
     if statement.aspect is Aspect.N_MINUS_1 or statement.code == "no-spare-vote":
         return replace(statement, rating=Rating.WARNING)
     return statement
 
 
 def placement_troubles(cluster: Cluster, nodes: Iterable[NodeId], cpu_shares: CpuShares) -> tuple[Statement, ...]:
-    """Return what is wrong with the VMs on some nodes: overload, broken rules and missing networks. Unlike `assess`,
-    this is quick enough for every refresh of the window."""
+    """Return what is wrong with the VMs on some nodes: overload, broken rules and missing networks.
+
+    Unlike `assess`, this is quick enough for every refresh of the window.
+    """
     records = [cluster.nodes[node] for node in sorted(set(nodes)) if node in cluster.nodes]
-    of_nodes = (statement for node in records for statement in node_statements(cluster, node, cpu_shares))
+    about_nodes = (statement for node in records for statement in node_statements(cluster, node, cpu_shares))
     rules = broken_rules(cluster)
     ids = {node.id for node in records}
     troubles = (
-        *(statement for statement in of_nodes if statement.aspect is not Aspect.NODE_STATE),
+        *(statement for statement in about_nodes if statement.aspect is not Aspect.NODE_STATE),
         *(statement for statement in rules if any(cluster.vms[vm].owner in ids for vm in statement.vms)),
         *(statement for statement in without_network(cluster) if statement.node in ids),
     )

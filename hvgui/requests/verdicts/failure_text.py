@@ -1,4 +1,8 @@
-"""The texts of verdicts on failures: a title, a short answer and a sentence, which all views share."""
+"""The texts of verdicts on failures: a title, a short answer and a sentence, which all views share.
+
+The `state_` functions put verdicts into words, as a `StatedVerdict`. The `_statement` functions do so for an
+assessment. A "place" is a site, a rack or a chassis.
+"""
 
 from __future__ import annotations
 
@@ -59,7 +63,7 @@ _AMOUNTS = {
     ReasonCode.LOW_ON_MEMORY: 0.2,
     ReasonCode.RULE_BROKEN: 0.1,
 }
-"""Each is less than one node that can't fail at all, so that losing N-1 capacity counts as worse."""
+"""The `Statement.amount` of each price. All are below 1, the amount of one node that can't fail at all."""
 
 
 def state_each_node(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> StatedVerdict:
@@ -226,6 +230,7 @@ def _any_node_can_fail(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> 
 
 
 def _answer(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> str:
+    """Return the worst outcome in a few words, such as `The cluster stops` or `SQL01 stays offline`."""
     worst = worst_of(verdicts)
     if not worst.reasons:
         return "All VMs restart"

@@ -1,4 +1,7 @@
-"""The one entry point for "what if these fail?".
+"""Answers "what if these nodes fail?" with a verdict: yes, yes at a price, unknown or no. Begin with `FailureVerdicts`.
+
+A "price" is a side effect of a failure after which all clustered VMs restart, such as an overloaded node. "Effort" is
+the number of VMs that have to be placed one by one to get an answer.
 
 A verdict puts together four things: whether the VMs restart (`SpareCapacity`, or a simulation of the failure), what
 they want at their usual peak (`UsualPeak`), what else the failure costs, and which facts weren't read. Each answer
@@ -73,8 +76,11 @@ class FailureVerdicts:
         *,
         with_prices: bool = True,
     ) -> None:
-        """`time_ns`: the VMs have their load of that hour, instead of that of the usual peak. `spare`: that of this
-        cluster, if the caller has it. Without `with_prices`, a yes doesn't say what it costs, which is quicker."""
+        """Prepare to judge a cluster.
+
+        With `time_ns`, the VMs have their load of that hour instead of their usual peak. `spare` is the cluster's
+        spare capacity, if the caller has it. Without `with_prices`, a yes comes without its price, which is quicker.
+        """
         self._with_prices = with_prices
         self.spare = spare or SpareCapacity(cluster)
         self.cluster = self.spare.cluster
@@ -96,7 +102,7 @@ class FailureVerdicts:
     # Questions
 
     def of(self, failure: Failure, loss: LossResult | None = None) -> FailureVerdict:
-        """Return the verdict on a failure. `loss`: what becomes of the VMs, if the caller has followed them."""
+        """Return the verdict on a failure. `loss`: what becomes of the VMs, if the caller has simulated that."""
         if loss is None:
             loss = self.loss_of(failure)
         reasons = [loss.reason] if loss.reason else []
@@ -266,8 +272,8 @@ class FailureVerdicts:
 
     def doubts_on(self, failure: Failure) -> tuple[FactGap, ...]:
         """Return the facts that weren't read, and whose worst value could change the verdict on a failure."""
-        of_place = doubts(self.cluster, Question.SITE) if failure.place else ()
-        return tuple(gap for gap in dict.fromkeys((*self._gaps, *of_place)) if self._matters(gap, failure))
+        site_gaps = doubts(self.cluster, Question.SITE) if failure.place else ()
+        return tuple(gap for gap in dict.fromkeys((*self._gaps, *site_gaps)) if self._matters(gap, failure))
 
     def doubts_on_nodes(self) -> tuple[FactGap, ...]:
         """Return `doubts_on` for the failure of any one node."""

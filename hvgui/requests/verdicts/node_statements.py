@@ -184,7 +184,7 @@ def quorum_statement(cluster: Cluster) -> Statement:
 
 def _statement_on_votes(cluster: Cluster, tally: Tally, votes: str) -> Statement:
     if tally.spare <= 0:
-        # While nodes are away, that is the fact to mend. Otherwise one node stops the cluster as it was built.
+        # It's only critical if the cluster was built like this. Absent nodes have their own statements.
         are_all_nodes_up = all(node.takes_vms or node.saves_power for node in cluster.nodes.values() if node.is_member)
         is_critical = are_all_nodes_up and model_of(cluster) is not QuorumModel.DISK_ONLY
         return Statement(

@@ -39,6 +39,7 @@ class NMinus1Check:
             yield
 
     def _prepare(self) -> Iterator[None]:
+        """Judge each node's failure without the VM, and build the arrays that `_doubtful` filters with."""
         now = self._present
         spare = now.spare
         for node in now.up:
@@ -55,8 +56,7 @@ class NMinus1Check:
         self._able = np.array(takers, dtype=np.bool_).reshape(len(now.up), len(spare.hosts))
 
     def lost_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> tuple[NodeId, ...]:
-        """Return the nodes whose failure the cluster could no longer sustain, or only by stopping other VMs, if the VM
-        ran on that node.
+        """Return the nodes whose failure couldn't be sustained without stopping VMs if the VM ran on that node.
 
         `leaves`: the VM runs on its current owner and frees its memory there.
         """
@@ -74,7 +74,7 @@ class NMinus1Check:
 
     def verdicts_with(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> tuple[Cluster, list[FailureVerdict]]:
         """Return a copy of the cluster in which the VM runs on a node, and the verdict on each node in that copy."""
-        for _ in self._steps:
+        for _ in self._steps:  # Finish whatever `preparing` has left.
             pass
         after = self._verdicts_with_vm(vm, to, leaves=leaves)
         if not after.up:
@@ -97,6 +97,7 @@ class NMinus1Check:
         room = now.room.copy()
         if to in now.hosts:
             room[now.hosts.index(to)] -= (vm.memory_bytes + SHADOW_BYTES_A_VM, vm.vcpus, 1)
+        # A quick bound first: a failure is safe if the hosts have a slot of its largest VM's size for each of its VMs.
         pieces = np.floor(np.maximum(room, 0.0) / self._largest[:, np.newaxis]).min(axis=2)
         is_sure = (pieces * self._able).sum(axis=1) >= self._counts
         # Moving a clustered VM doesn't change what all of them want together.
@@ -124,6 +125,7 @@ class NMinus1Check:
 
 
 def _without_stopping(verdict: FailureVerdict) -> Answer:
+    """Return a verdict's answer, where a yes that stops other VMs counts as no."""
     is_stopping = verdict.reason(ReasonCode.VMS_STOPPED) is not None
     if is_stopping and verdict.value.answer == "yes":
         return "no"

@@ -32,16 +32,16 @@ def storage_statements(cluster: Cluster) -> Iterator[Statement]:
     yield from (san_statement(san) for san in cluster.sans.values() if not san.up)
     # Volumes of the pool have one statement together, with the reason.
     down = [lun for lun in cluster.luns.values() if not lun.up]
-    of_pool = {lun.id for lun in down if cluster.pool.is_san(lun.san)}
-    yield from (lun_statement(cluster, lun) for lun in down if lun.id not in of_pool)
+    down_in_pool = {lun.id for lun in down if cluster.pool.is_san(lun.san)}
+    yield from (lun_statement(cluster, lun) for lun in down if lun.id not in down_in_pool)
     for path in cluster.paths.values():
         node = cluster.nodes[path.node]
         san = cluster.sans[path.san]
         if not path.up and san.up and node.is_member:
             yield path_statement(node, san)
     for volume in cluster.volumes.values():
-        if volume.lun not in of_pool and (of_state := volume_state_statement(cluster, volume)):
-            yield of_state
+        if volume.lun not in down_in_pool and (statement := volume_state_statement(cluster, volume)):
+            yield statement
         if fullness(volume).is_trouble:
             yield from _space_statements(cluster, volume)
 

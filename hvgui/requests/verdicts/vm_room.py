@@ -2,6 +2,10 @@
 
 New VMs are put into a copy of the cluster, each on the node with the most free memory and the volume with the most free
 space. The N-1 rule and the usual peak then judge that copy, as they judge the cluster in Health.
+
+Begin with `RoomCounter.room_for`. An "obstacle" is anything but capacity that keeps the cluster from sustaining a
+failure, such as a VM with a local disk. Obstacles are reported, and the count is made on a copy without them. They are
+told from a lack of capacity by trying the failure on a "roomy" copy, whose nodes have unlimited memory and processors.
 """
 
 from __future__ import annotations
@@ -175,13 +179,14 @@ class RoomCounter:
         self._accepted = accepted
         verdicts = FailureVerdicts(cluster)
         self._original = self.cluster = verdicts.cluster
+        # `_remove_obstacles` and `_make_room_for_large_vm` replace `cluster` by changed copies, in this order.
         self.cases = spare_cases(self.cluster, spare_for)
         failures = (Failure(case.nodes, case.sans, case.witness, case.site) for case in self.cases)
         self.gaps = tuple(dict.fromkeys(gap for failure in failures for gap in verdicts.doubts_on(failure)))
         """The facts that weren't read, and on which it depends whether the failure is sustained."""
         obstacles = [*(_Obstacle(self.doubt_sentence(gap)) for gap in self.gaps), *self._remove_obstacles()]
         self._spare = SpareCapacity(self.cluster)
-        self.shortfall = self._first_failure(self._spare)
+        self.shortfall = self._first_harmful_case(self._spare)
         """The failure for which the cluster lacks capacity even without the obstacles, if there is one."""
         too_large = self._make_room_for_large_vm()
         self.needs_moves = too_large is not None
@@ -190,11 +195,11 @@ class RoomCounter:
         self.obstacles = tuple(dict.fromkeys(obstacle.sentence for obstacle in obstacles))
         """What keeps the cluster from sustaining the failure although it has the capacity. `cluster` is without it."""
         self.open_obstacles = tuple(dict.fromkeys(text for text, is_accepted in obstacles if not is_accepted))
-        """Those that weren't accepted as risks."""
+        """The obstacles that weren't accepted as risks."""
         self.peak = UsualPeak(self.cluster)
 
     def doubt_sentence(self, gap: FactGap) -> str:
-        """Return the obstacle that a fact wasn't read."""
+        """Return the sentence for the obstacle that a fact wasn't read."""
         return f"It isn't known whether the cluster can lose {self.spare_for.loss}: {gap_clause(self._original, gap)}."
 
     def _remove_obstacles(self) -> Iterator[_Obstacle]:
@@ -236,6 +241,7 @@ class RoomCounter:
         return result.answer == "yes" or (bool(vms) and vms <= accepted.offline_vms)
 
     def _remove_ties(self, roomy: SpareCapacity, case: SpareCase) -> None:
+        """Strip the VMs of a failure of all that limits their hosts, and drop affinity rules if they still block it."""
         failing_over = [vm for node in case.nodes for vm in roomy.failing_over_from(node)]
         for vm in (vm for vm in failing_over if roomy.hosts_of(vm) != -1):
             bare = VirtualMachine(vm.id, vm.name, vm.guid, vm.owner, vm.state, vm.vcpus, vm.memory, vm.assigned_bytes)
@@ -256,7 +262,10 @@ class RoomCounter:
         return None
 
     def _make_room_for_large_vm(self) -> _Obstacle | None:
-        """If all that is short is a node with room for one large VM, move others off a node, and say so."""
+        """If all that is lacking is a node with room for one large VM, move others off a node in `cluster`.
+
+        Return the obstacle that reports these moves. None: they aren't needed, or wouldn't help.
+        """
         case = self.shortfall
         spare = self._spare
         if case is None or len(case.nodes) > 1 or (largest := self._largest_vm(case.nodes)) is None:
@@ -275,7 +284,10 @@ class RoomCounter:
                 continue
             moved.put(replace(vm, owner=target))
             count += 1
-            if moved.free_bytes_on(node) > size_bytes and self._first_failure(after := SpareCapacity(moved)) is None:
+            if (
+                moved.free_bytes_on(node) > size_bytes
+                and self._first_harmful_case(after := SpareCapacity(moved)) is None
+            ):
                 break
         else:
             return None
@@ -288,7 +300,8 @@ class RoomCounter:
 
     # The N-1 rule
 
-    def _first_failure(self, spare: SpareCapacity) -> SpareCase | None:
+    def _first_harmful_case(self, spare: SpareCapacity) -> SpareCase | None:
+        """Return the first failure for which capacity is lacking. None: the cluster sustains them all."""
         doubtful = self.cases
         if self.spare_for is SpareFor.TWO_NODES and self.cases:
             pairs = set(spare.pairs_in_doubt([node.id for node in spare.cluster.nodes.values() if node.is_up]))
@@ -321,8 +334,8 @@ class RoomCounter:
             grown.put(replace(vm, id=VmId(grown.vm_rows), owner=node))
         return grown
 
-    def _by_rule(self, vm: VirtualMachine, nodes: Sequence[NodeId]) -> tuple[int, SpareCase | None]:
-        """Return how many of the first places can be taken, and the failure that one more makes harmful."""
+    def _count_by_n_minus_1(self, vm: VirtualMachine, nodes: Sequence[NodeId]) -> tuple[int, SpareCase | None]:
+        """Return how many new VMs fit on `nodes`, taken in order, and the failure that one more makes harmful."""
         if self.shortfall is not None:
             return 0, self.shortfall
         # The answer is usually near the top, so the search goes down in growing steps before it bisects.
@@ -332,7 +345,7 @@ class RoomCounter:
         failure = None
         while good + 1 < bad:
             count = max(bad - step, (good + bad) // 2)
-            failed_case = self._first_failure(self._spare.after_moves(self._with_new_vms(vm, nodes[:count])))
+            failed_case = self._first_harmful_case(self._spare.after_moves(self._with_new_vms(vm, nodes[:count])))
             if failed_case is None:
                 good = count
             else:
@@ -341,15 +354,15 @@ class RoomCounter:
                 failure = failed_case
         return good, failure
 
-    def _by_totals(self, vm: VirtualMachine) -> int:
-        """Return a number of VMs that is too many for the rule, unless Dynamic Memory makes room for them."""
+    def _upper_bound(self, vm: VirtualMachine) -> int:
+        """Return a number of VMs that is too many by the totals alone, unless Dynamic Memory makes room for them."""
         room = self._spare.room
         hosts = np.array(self._spare.hosts)
         size_per_vm = np.array([vm.memory_bytes, max(vm.vcpus, 1e-3)])
         counts = [(room[~np.isin(hosts, case.nodes), :2].sum(axis=0) / size_per_vm).min() for case in self.cases]
         return max(0, int(min(counts, default=0))) + 1
 
-    def _by_peak(self, vm: VirtualMachine, cases: Sequence[SpareCase]) -> Iterator[_Count]:
+    def _counts_at_peak(self, vm: VirtualMachine, cases: Sequence[SpareCase]) -> Iterator[_Count]:
         """Return how many VMs the processors and the memory of the remaining nodes carry at the usual peak."""
         load_per_vm = self.peak.wanted([vm])
         for case in cases:
@@ -366,7 +379,7 @@ class RoomCounter:
                 clause = f"the VMs need {needs} the {resource}{rest} at their usual peak"
                 yield _Count(count, limit, _sentence(case, clause, is_already=share > 1))
 
-    # Places
+    # Choosing nodes and volumes
 
     def _nodes_for(self, vm: VirtualMachine, max_count: int, *, keeps_room: bool) -> tuple[list[NodeId], _Count]:
         """Return the nodes of new VMs until no node takes another, and why that is.
@@ -395,16 +408,16 @@ class RoomCounter:
         nodes: list[NodeId] = []
         ends = Counter[LimitedBy]({LimitedBy.VCPUS: len(hosts) - len(large)})
         while heap and len(nodes) < max_count:
-            lacking, row, vcpus, count = heapq.heappop(heap)
+            negated_free_bytes, row, vcpus, count = heapq.heappop(heap)
             node = cluster.nodes[spare.hosts[row]]
             size_bytes = vm.memory_bytes + (0 if node.processor.slat else SHADOW_BYTES_A_VM)
-            if -lacking < size_bytes:
+            if -negated_free_bytes < size_bytes:
                 ends[LimitedBy.MEMORY] += 1
             elif vcpus < vm.vcpus or count < 1:
                 ends[LimitedBy.VCPUS if vcpus < vm.vcpus else LimitedBy.OTHER] += 1
             else:
                 nodes.append(node.id)
-                heapq.heappush(heap, (lacking + size_bytes, row, vcpus - vm.vcpus, count - 1))
+                heapq.heappush(heap, (negated_free_bytes + size_bytes, row, vcpus - vm.vcpus, count - 1))
         if not hosts:
             return nodes, _Count(0, LimitedBy.OTHER, "No node can host virtual machines now.")
         if len(nodes) >= max_count:
@@ -423,9 +436,10 @@ class RoomCounter:
         volumes = [volume for volume in self.cluster.volumes.values() if _is_online(self.cluster, volume)]
         if not self.cluster.volumes or not all(is_size_known(self.cluster, volume) for volume in volumes):
             return [volumes[0].id if volumes else None] * max_count, _Count(MAX_COUNTED, LimitedBy.STORAGE, "")
+        # The free space is negated, so that the volume with the most is on top.
         heap = [(volume.used_bytes - FULL * volume.size_bytes, volume.id) for volume in volumes]
-        filling = [volume for lacking, volume in heap if volume in self._filling and -lacking > size_bytes]
-        heap = [place for place in heap if place[1] not in filling]
+        filling = [volume for negated, volume in heap if volume in self._filling and -negated > size_bytes]
+        heap = [(negated, volume) for negated, volume in heap if volume not in filling]
         heapq.heapify(heap)
         chosen: list[VolumeId] = []
         pool = self.cluster.pool
@@ -439,13 +453,13 @@ class RoomCounter:
             names = list_names([self.cluster.volumes[volume].name for volume in filling])
             why = f"Storage is the limit: {names} will soon be full even without new VMs."
         while heap and -heap[0][0] > size_bytes and len(chosen) <= max_count:
-            lacking_bytes, volume_id = heapq.heappop(heap)
+            negated_free_bytes, volume_id = heapq.heappop(heap)
             if (taken_bytes := size_bytes * thin.get(volume_id, 0.0)) > pool_bytes:
                 why = f"Storage is the limit: with its copies, another {size} would use the pool's reserve."
                 continue
             pool_bytes -= taken_bytes
             chosen.append(volume_id)
-            heapq.heappush(heap, (lacking_bytes + size_bytes, volume_id))
+            heapq.heappush(heap, (negated_free_bytes + size_bytes, volume_id))
         return chosen, _Count(len(chosen), LimitedBy.STORAGE, why)
 
     # Answers
@@ -476,11 +490,12 @@ class RoomCounter:
         max_count = min(MAX_COUNTED, max(0, cluster.profile.limits.vms - len(cluster.vms)))
         nodes, on_nodes = self._nodes_for(vm, max_count, keeps_room=False)
         volumes, stored = self._volumes_for(size.disk_bytes + memory_file_bytes(cluster.profile, vm), len(nodes))
-        in_all = min((on_nodes, stored, *self._by_peak(vm, [SpareCase("", ())])), key=lambda count: count.vms)
-        count = self._with_failure(vm, nodes, in_all)
+        in_all = min((on_nodes, stored, *self._counts_at_peak(vm, [SpareCase("", ())])), key=lambda count: count.vms)
+        count = self._count_with_failure(vm, nodes, in_all)
         if count.limit is LimitedBy.MEMORY and (reserved_room := self._reserved_room_text()):
+            # More may fit if the new VMs avoid the node that the largest VM needs after a failure.
             careful, on_careful = self._nodes_for(vm, max_count, keeps_room=True)
-            more = self._with_failure(vm, careful, min(in_all, on_careful, key=lambda count: count.vms))
+            more = self._count_with_failure(vm, careful, min(in_all, on_careful, key=lambda count: count.vms))
             if more.vms > count.vms and self.needs_moves:
                 count = more._replace(why=f"{more.why} New VMs must leave {reserved_room}.")
             elif more.vms > count.vms:
@@ -508,7 +523,7 @@ class RoomCounter:
         )
 
     def _is_room_known(self) -> bool:
-        """Return whether the count holds despite facts that weren't read. As in a verdict, only a no does."""
+        """Return whether the count holds despite unread facts. It only does if it's 0 for another reason anyway."""
         if any(gap.topic in OF_ROOM for gap in self.gaps):
             return False
         unread = set(map(self.doubt_sentence, self.gaps))
@@ -524,13 +539,14 @@ class RoomCounter:
         is_large = self.needs_moves or vm.memory.settings.startup_bytes > _LARGE_SHARE * node.memory_bytes
         return f"room for {vm.name} on {node.name}" if is_large else ""
 
-    def _with_failure(self, vm: VirtualMachine, nodes: Sequence[NodeId], in_all: _Count) -> _Count:
+    def _count_with_failure(self, vm: VirtualMachine, nodes: Sequence[NodeId], in_all: _Count) -> _Count:
+        """Return how many of the VMs that fit in all (`in_all`) still fit if the cluster has to sustain a failure."""
         if not self.cases:
             return _Count(0, LimitedBy.OTHER, self.obstacles[0])
-        fewest = min((*self._by_peak(vm, self.cases), in_all), key=lambda count: count.vms)
-        count, failure = self._by_rule(vm, nodes[: min(fewest.vms, self._by_totals(vm))])
+        fewest = min((*self._counts_at_peak(vm, self.cases), in_all), key=lambda count: count.vms)
+        count, failure = self._count_by_n_minus_1(vm, nodes[: min(fewest.vms, self._upper_bound(vm))])
         if failure is None and count < fewest.vms:
-            count, failure = self._by_rule(vm, nodes[: fewest.vms])
+            count, failure = self._count_by_n_minus_1(vm, nodes[: fewest.vms])
         if failure is None:
             return fewest
         is_already = self.shortfall is not None
@@ -552,9 +568,9 @@ class RoomCounter:
         for keeps_room in {False, bool(self._reserved_room_text())}:
             nodes, on_nodes = self._nodes_for(probe, MAX_COUNTED, keeps_room=keeps_room)
             if self.shortfall is None:
-                counts.append(self._with_failure(probe, nodes, on_nodes).vms)
+                counts.append(self._count_with_failure(probe, nodes, on_nodes).vms)
             else:  # Something else is short, so the rule can't tell.
-                counts.append(min(count.vms for count in (*self._by_peak(probe, self.cases), on_nodes)))
+                counts.append(min(count.vms for count in (*self._counts_at_peak(probe, self.cases), on_nodes)))
         return max(counts) * size_bytes
 
     def vcpus_left(self) -> int:

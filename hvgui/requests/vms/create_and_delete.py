@@ -193,7 +193,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
             yield starting_new(machine)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The disk is made first: then the same command creates the VM in every release."""
+        # The disk is made first: then the same command creates the VM in every release.
         name = quoted(self.name)
         host = on_host(cluster, self.node)
         if not is_2012(cluster) or self.lun is not None:  # the lab doesn't know the drive letter of a LUN
@@ -346,6 +346,7 @@ def _with_disk(cluster: Cluster, machine: VirtualMachine, request: NewVm) -> Vir
     return replace(machine, disks=(disk,))
 
 
+# Deleting
 class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
     """Delete a VM. Its disk files are kept unless they are to be deleted, too."""
 
@@ -397,8 +398,8 @@ class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
         return needed_file_problems(cluster, vm, deleted, f"delete the files of {vm.name}", remedy)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Files go last: Hyper-V merges those of checkpoints first. Node and paths are
-        noted while the role still exists."""
+        # Files go last: Hyper-V merges those of checkpoints first. Node and paths are noted while the role still
+        # exists.
         vm = cluster.vms.get(self.vm)
         clustered = vm is None or vm.highly_available
         role = on_role(cluster, self.vm, "Remove-ClusterGroup", "-RemoveResources -Force") if clustered else ""

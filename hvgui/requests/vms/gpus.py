@@ -64,7 +64,7 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
         yield from self._free_device_problems(cluster, vm)
 
     def _free_device_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """A warning if the VM couldn't start where it is now."""
+        """Warn if the VM couldn't start on its present node with the device."""
         given = replace(vm, devices=(*vm.devices, HostDevice(self.kind, self.device)))
         for problem in gpu_problems(cluster, given, vm.owner):
             yield warning(problem.code, problem.message, problem.remedy)

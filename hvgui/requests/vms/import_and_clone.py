@@ -129,7 +129,7 @@ class RecordExport(Request, frozen=True, tag="record-export"):
         return (Effect(RequestAction.COPY, (cluster.vms[self.vm],)),)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The lab's folder is on this computer, and Hyper-V needs one that the node reaches."""
+        # The lab's folder is on this computer, and Hyper-V needs one that the node reaches.
         if not is_2012(cluster):
             exported = f"its snapshot {self.snapshot_name}" if self.snapshot_name else "it"
             return in_hyper_v_manager(cluster, self.vm, f"Export {exported}.")
@@ -218,12 +218,13 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
         yield from _arrival_effects(self.incoming(cluster))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. No cmdlet clones a VM: an export and an import with a new ID do."""
+        # No cmdlet clones a VM: an export and an import with a new ID do.
         if not self.has_its_objects(cluster):
             return in_hyper_v_manager(cluster, self.vm, f"Export it, and import the export as {self.name}.")
         return import_script(cluster, self.incoming(cluster))
 
 
+# Problems of exports and copies
 def export_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
     """Return why the state or the files of a VM prevent its export. None: it doesn't."""
     may_run = exports_running_vms(cluster.profile)
@@ -298,6 +299,7 @@ def memory_warnings(vm: VirtualMachine) -> tuple[Problem, ...]:
     return (warning("without-memory", text),)
 
 
+# Planning a copy
 def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
     """Return the VM that a clone request plans. The original, the node and the location must exist."""
     vm = cluster.vms[wish.vm]
@@ -355,7 +357,7 @@ def cloned(cluster: Cluster, wish: CloneVm) -> VirtualMachine:
 
 def _copied_disks(cluster: Cluster, vm: VirtualMachine, request: CloneVm, owner: NodeId) -> tuple[VirtualDisk, ...]:
     disks_by_path = {disk.path.lower(): disk for snapshot in vm.snapshots for disk in snapshot.disks}
-    disks_by_path |= {key[1]: detached.disk for key, detached in cluster.detached_disks.items()}
+    disks_by_path |= {path: detached.disk for (_, path), detached in cluster.detached_disks.items()}
     copies: list[VirtualDisk] = []
     for disk in vm.disks:
         merged = _merged_with_parents(disk, disks_by_path)
@@ -374,17 +376,18 @@ def _merged_with_parents(disk: VirtualDisk, disks_by_path: dict[str, VirtualDisk
     size = disk.file_bytes
     path = disk.parent.lower()
     seen = set()
-    named = disk.path
+    merged_path = disk.path
     while path in disks_by_path and path not in seen:
         seen.add(path)
         # Hyper-V merges the file of a checkpoint into the one below it.
-        named = disks_by_path[path].path if named.lower().endswith((".avhd", ".avhdx")) else named
+        merged_path = disks_by_path[path].path if merged_path.lower().endswith((".avhd", ".avhdx")) else merged_path
         size += disks_by_path[path].file_bytes
         path = disks_by_path[path].parent.lower()
-    return replace(disk, kind=DiskKind.DYNAMIC, path=named, file_bytes=min(size, disk.size_bytes))
+    return replace(disk, kind=DiskKind.DYNAMIC, path=merged_path, file_bytes=min(size, disk.size_bytes))
 
 
 def _home(disk: VirtualDisk, request: CloneVm, owner: NodeId) -> dict[str, VolumeId | LunId | NodeId | None]:
+    """Return where the copy of a disk is stored, as values for the fields of `VirtualDisk`."""
     if request.volume is None and request.lun is None:
         local = owner if disk.local_node is not None else None
         return {"volume": disk.volume, "lun": disk.lun, "local_node": local}
@@ -416,6 +419,7 @@ def _free_path(
     )
 
 
+# Templates and Sysprep
 class SetTemplate(FreeVmRequest, frozen=True, tag="set-template"):
     """Make a VM a template, which can be cloned but not started, or make a template a VM again."""
 
@@ -436,7 +440,7 @@ class SetTemplate(FreeVmRequest, frozen=True, tag="set-template"):
             yield Problem("wrong-state", text, "Shut it down first.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Only Virtual Machine Manager has templates."""
+        # Only Virtual Machine Manager has templates.
         name = vm_name(cluster, self.vm)
         if self.is_template:
             return comment(f"In Virtual Machine Manager, create a template from {name}.")
@@ -469,5 +473,5 @@ class Generalise(FreeVmRequest, frozen=True, tag="generalise"):
             yield warning("shuts-down", text)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. No cmdlet works in a guest without an account of that guest."""
+        # No cmdlet works in a guest without an account of that guest.
         return comment(f"Sign in to {vm_name(cluster, self.vm)} as an administrator and run {SYSPREP}")

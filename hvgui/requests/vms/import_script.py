@@ -311,9 +311,7 @@ def copied_to(folder: str) -> str:
 
 
 def settled(cluster: Cluster, machine: VirtualMachine, *, moves_disks: bool = True) -> str:
-    """Return the commands that finish the imported VM in `$new`. They move disks that belong outside its folder, and
-    create its role.
-    """
+    """Return the commands that finish the imported VM in `$new`: move disks that belong elsewhere, and add its role."""
     folder = home_folder(cluster, machine).lower()
     commands = []
     if moves_disks:

@@ -119,7 +119,7 @@ class VmRequest(Request, frozen=True):
         return [Effect(action, (vm,), (vm.owner,)) for action in self.actions]
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. WMI of 2008 R2 asks for a state by its number."""
+        # WMI of 2008 R2 asks for a state by its number.
         if is_2012(cluster):
             return f"{get_vm(cluster, self.vm)} | {self.cmdlet}"
         vm = vm_by_wmi(cluster, self.vm, "Msvm_ComputerSystem", "Name")
@@ -136,7 +136,7 @@ class StartVm(VmRequest, frozen=True, tag="start"):
     wmi_state = 2
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check. The cluster may already be starting it, for a VM of a later set."""
+        # The cluster may already be starting it, for a VM of a later set.
         vm = cluster.vms.get(self.vm)
         if vm is not None and is_started_for_others(cluster, vm):
             return (warning("starts-already", f"{vm.name} is already being started."),)
@@ -156,7 +156,7 @@ class StartVm(VmRequest, frozen=True, tag="start"):
         return (*problems, warning("starts-others", text))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. Only the cluster knows the start order, and brings a failed role online."""
+        # Only the cluster knows the start order, and brings a failed role online.
         vm = cluster.vms.get(self.vm)
         if vm is not None and vm.highly_available and vm.is_failed:
             return on_role(cluster, self.vm, "Start-ClusterGroup")
@@ -192,7 +192,7 @@ class ShutDownVm(VmRequest, frozen=True, tag="shut-down"):
         return (*super().further_problems(cluster, vm), *doubts, *slow_storage_problems(cluster, vm))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The guest shuts itself down. Before 2012, its integration service is called."""
+        # The guest shuts itself down. Before 2012, its integration service is called.
         if is_2012(cluster):
             return f"{get_vm(cluster, self.vm)} | Stop-VM"
         service = vm_by_wmi(cluster, self.vm, "Msvm_ShutdownComponent", "SystemName")
@@ -209,14 +209,14 @@ class TurnOffVm(VmRequest, frozen=True, tag="turn-off"):
     wmi_state = 3
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check. A VM that still waits to be started stays as it is."""
+        # A VM that still waits to be started stays as it is.
         vm = cluster.vms.get(self.vm)
         if vm is not None and _waits_to_start(cluster, vm):
             return ()
         return super().check(cluster)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. It's the cluster that lets a VM wait."""
+        # It's the cluster that lets a VM wait.
         vm = cluster.vms.get(self.vm)
         if vm is not None and _waits_to_start(cluster, vm):
             return on_role(cluster, self.vm, "Stop-ClusterGroup")
@@ -300,8 +300,7 @@ class ResetVm(VmRequest, frozen=True, tag="reset"):
     wmi_state = 10
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-        """Warn of the data that is lost, and check that the startup memory is available. Dynamic memory may have given
-        it to other VMs."""
+        """Warn of lost data, and check that the startup memory is free: Dynamic Memory may have given it away."""
         lost = warning("data-loss", f"{vm.name} will lose data that its guest hasn't written to disk.")
         return (*super().further_problems(cluster, vm), lost, *self._memory_problems(cluster, vm))
 

@@ -1,25 +1,22 @@
-"""Requests that take, apply, rename and delete checkpoints (snapshots), and merge their files."""
+"""Requests that take, apply, rename and delete checkpoints (snapshots), and merge their files.
+
+What a merge does, and what prevents it, is in `merging.py`.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from typing import ClassVar
 
-import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.records import storage
 from hvgui.cluster.records.snapshots import (
     CheckpointPurpose,
     Snapshot,
     by_id,
-    deleted,
     descendants,
-    disks_above,
-    files,
-    mergeable,
     shown,
 )
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
@@ -37,7 +34,7 @@ from hvgui.cluster.rules.file_users import disk_files
 from hvgui.cluster.rules.sources import has_unread_disks
 from hvgui.cluster.rules.storage_access import disk_access
 from hvgui.cluster.rules.vm_wording import WAIT_FOR_ISOLATED_NODE, is_lost_unnoticed, vm_state_words
-from hvgui.cluster.values.ids import LunId, VmId, VolumeId
+from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_clock, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.checks.host_rules import restarts_to_move
@@ -58,6 +55,14 @@ from hvgui.requests.core.powershell import (
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import FreeVmRequest, vm_name
 from hvgui.requests.findings.join import with_findings
+from hvgui.requests.vms.merging import (  # noqa: F401  released names of this module
+    Merging,
+    merging_of,
+    next_merging,
+    room_problem,
+    state_problem,
+    why_pending,
+)
 from hvgui.requests.vms.settings import can_prepare, checkpoint_type, not_for_controllers, takes_disks_alone
 
 LONGEST_NAME = 100
@@ -103,8 +108,10 @@ class OneSnapshot(FreeVmRequest, frozen=True):
         yield from ()
 
     def in_powershell(self, cluster: Cluster, command: str, by_hand: str, first: str = "") -> str:
-        """Return a command on this snapshot. If others have the same name, it is found by its time. `first` runs once
-        it has been found."""
+        """Return the commands that find this snapshot, run `first`, and then pipe the snapshot to `command`.
+
+        If others have the same name, it is found by its time. Before 2012, `by_hand` is the instruction instead.
+        """
         snapshot = self.found(cluster)
         vm = cluster.vms.get(self.vm)
         if snapshot is None or vm is None:
@@ -122,6 +129,7 @@ class OneSnapshot(FreeVmRequest, frozen=True):
         return steps(f"$checkpoint = {pick}", lacks, first, f"$checkpoint | {command}")
 
 
+# Taking
 class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
     """Take a snapshot of a VM: its disks, settings and memory. The VM then writes to new differencing disks."""
 
@@ -186,7 +194,7 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
         return on_vm(cluster, self.vm, _checkpoint_command(cluster, self.vm, self.name), by_hand)
 
     def powershell_at(self, cluster: Cluster, now_ns: int) -> str:
-        """See Request.powershell_at. Later commands find the snapshot by the name that it has in the lab."""
+        # Later commands find the snapshot by the name that it has in the lab.
         name = self.name.strip() or default_name(vm_name(cluster, self.vm), now_ns)
         return replace(self, name=name).powershell(cluster)
 
@@ -202,9 +210,7 @@ def _checkpoint_command(cluster: Cluster, vm: VmId, name: str) -> str:
 
 
 def _turn_off_command(cluster: Cluster, vm: VmId) -> str:
-    """Return the command that turns a running VM off, so that it stays stopped after a snapshot is applied, as in a
-    lab.
-    """
+    """Return the command that turns a running VM off, so that it stays stopped after applying, as in the lab."""
     machine = cluster.vms.get(vm)
     if machine is not None and machine.state.holds_memory:
         return f"{get_vm(cluster, vm)} | Stop-VM -TurnOff"
@@ -221,6 +227,14 @@ def _memory_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     elif checkpoint_type(cluster, vm) is CheckpointType.PRODUCTION and not can_prepare(vm):
         text = f"The guest of {vm.name} can't prepare its disks, so this will be a standard checkpoint with memory."
         yield warning("standard-instead", text, "Turn on its integration service for VSS for a production checkpoint.")
+
+
+def _no_disks_problem(cluster: Cluster, vm: VirtualMachine) -> Problem:
+    subject = f"a {in_terms_of(cluster.profile, 'snapshot')} of {vm.name}"
+    if has_unread_disks(cluster, vm):
+        text = f"Can't simulate {subject} because no disks of it were read."
+        return Problem("no-disks", text, "If it has any, read the cluster again.")
+    return Problem("no-disks", f"Can't take {subject} because it has no disks.", "Add a disk first.")
 
 
 def _is_name(name: str, *, least: int) -> bool:
@@ -241,8 +255,7 @@ def _access_problems(cluster: Cluster, vm: VirtualMachine, disks: tuple[VirtualD
 
 
 def memory_to_keep(vm: VirtualMachine, cluster: Cluster | None = None) -> int:
-    """Return how much memory a snapshot would contain, in bytes. Without a cluster, a standard checkpoint is
-    assumed."""
+    """Return how much memory a snapshot would contain. Without a cluster, a standard checkpoint is assumed."""
     if cluster is not None and takes_disks_alone(cluster, vm):
         return 0
     if vm.state in _IN_MEMORY_STATES:
@@ -253,8 +266,7 @@ def memory_to_keep(vm: VirtualMachine, cluster: Cluster | None = None) -> int:
 
 
 def room_problems(cluster: Cluster, vm: VirtualMachine, needed: int) -> Iterator[Problem]:
-    """Check that the saved memory fits where the VM's first disk is stored, and warn if the space could run out
-    later."""
+    """Check that the saved memory fits beside the VM's first disk, and warn if little space is left then."""
     for disk in vm.disks[:1]:
         place = place_of(cluster, disk)
         if place is None:
@@ -272,6 +284,7 @@ def room_problems(cluster: Cluster, vm: VirtualMachine, needed: int) -> Iterator
             yield warning("little-room", text, "Free some space.")
 
 
+# Applying
 class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
     """Return a VM to a snapshot, with its disks, settings and memory. The current state is lost unless a snapshot of it
     is taken first."""
@@ -334,8 +347,9 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
 
 
 def rest_after(one: Snapshot) -> str:
-    """Return the VM's state after a snapshot has been applied, as a sentence fragment. Hyper-V doesn't start the VM by
-    itself on any release (`ApplyVirtualSystemSnapshot`).
+    """Return the VM's state after a snapshot has been applied, as the end of a sentence that begins with its name.
+
+    Hyper-V doesn't start the VM by itself on any release (`ApplyVirtualSystemSnapshot`).
     """
     if one.memory_bytes:
         return "will be saved. Start it to continue."
@@ -406,7 +420,7 @@ class RevertVm(FreeVmRequest, frozen=True, tag="revert"):
         return (Effect(RequestAction.REWRITE, (vm,), (vm.owner,)), starting(vm, vm.owner))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The snapshot that "Now" builds on may not be the newest one."""
+        # The snapshot that "Now" builds on may not be the newest one.
         if not is_2012(cluster):
             return in_hyper_v_manager(cluster, self.vm, "Select Revert.")
         parent = f"Get-VMSnapshot -ParentOf ({get_vm(cluster, self.vm)})"
@@ -414,6 +428,7 @@ class RevertVm(FreeVmRequest, frozen=True, tag="revert"):
         return steps(f"$checkpoint = {parent}", _turn_off_command(cluster, self.vm), restore)
 
 
+# Renaming, deleting and merging
 class RenameSnapshot(OneSnapshot, frozen=True, tag="rename-snapshot"):
     """Rename a snapshot."""
 
@@ -496,111 +511,6 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
         return self.in_powershell(cluster, f"Remove-VMSnapshot{more}", by_hand)
 
 
-class Merging(msgspec.Struct, frozen=True):
-    """The files of a deleted snapshot and those based on them, before and after they are merged."""
-
-    lower: Snapshot
-    pairs: tuple[tuple[VirtualDisk, VirtualDisk], ...]
-    """Each child file with the result of merging it. A file that isn't based on the snapshot stays unchanged."""
-
-    @property
-    def moved_bytes(self) -> int:
-        """Return how much has to be read and written."""
-        return sum(upper.file_bytes for upper, merged in self.pairs if merged.path != upper.path)
-
-    @property
-    def freed_bytes(self) -> int:
-        """Return how much space the merge frees."""
-        before = {disk.path: disk.file_bytes for disk in self.lower.disks}
-        taken = sum(
-            merged.file_bytes - before.get(merged.path, 0) for upper, merged in self.pairs if merged.path != upper.path
-        )
-        return self.moved_bytes - taken
-
-    def growth(self) -> dict[tuple[VolumeId | None, LunId | None], int]:
-        """Return how much the parent files grow in each location while the other files still exist."""
-        before = {disk.path: disk.file_bytes for disk in self.lower.disks}
-        bytes_by_home: dict[tuple[VolumeId | None, LunId | None], int] = {}
-        for upper, merged in self.pairs:
-            if merged.path != upper.path:
-                home = (upper.volume, upper.lun)
-                growth_bytes = max(0, merged.file_bytes - before.get(merged.path, 0))
-                bytes_by_home[home] = bytes_by_home.get(home, 0) + growth_bytes
-        return bytes_by_home
-
-
-def merging_of(vm: VirtualMachine, lower: Snapshot) -> Merging:
-    """Return what merging the files of a deleted snapshot would do."""
-    known = files(vm.snapshots, vm.disks)
-    frozen = {disk.path: disk for disk in lower.disks}
-    pairs = []
-    for upper in disks_above(vm.snapshots, lower.id, vm.disks):
-        below = frozen.get(upper.parent)
-        hot = storage.hot_bytes(storage.base_disk(known, upper))
-        pairs.append((upper, upper if below is None else storage.merged_disk(upper, below, hot)))
-    return Merging(lower, tuple(pairs))
-
-
-def next_merging(vm: VirtualMachine) -> Merging | None:
-    """Return the first merge that is possible. None: nothing to merge, or several snapshots depend on each file."""
-    lower = mergeable(vm.snapshots, vm.current_snapshot)
-    return merging_of(vm, lower) if lower is not None else None
-
-
-def state_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
-    """Return why the VM's state prevents merging. None: it doesn't."""
-    if not deleted(vm.snapshots):
-        return Problem("nothing-to-merge", f"No files of {vm.name} are waiting to be merged.")
-    merging = next_merging(vm)
-    if merging is None:
-        text = f"Several {in_terms_of(cluster.profile, 'snapshots')} still depend on the deleted ones of {vm.name}."
-        return Problem("branches", text, "Their files can be merged when only one of them is left.")
-    live = cluster.profile.features.live_merge
-    if vm.state is not VmState.OFF and not (live and vm.state is VmState.RUNNING):
-        when = "off or running" if live else "off"
-        text = f"The files can only be merged while {vm.name} is {when}, and it is {vm_state_words(cluster, vm)}."
-        return Problem("not-off", text, "Shut down the virtual machine.")
-    node = cluster.nodes[vm.owner]
-    if not node.is_up:
-        text = f"{node.name}, the owner of {vm.name}, is {label(node.state)}."
-        return Problem("node-down", text, "Bring the node up, or move the virtual machine to another node.")
-    for disk in (*merging.lower.disks, *(upper for upper, _ in merging.pairs)):
-        if not disk_access(cluster, vm.owner, disk).is_there:
-            text = f"{node.name} can't access {disk.name} of {vm.name}."
-            return Problem("no-way", text, "Restore its storage (path, LUN, SAN or volume).")
-    return None
-
-
-def room_problem(cluster: Cluster, vm: VirtualMachine, merging: Merging) -> Problem | None:
-    """Return the problem that there isn't enough space for the merge. None: there is."""
-    needed = merging.growth()
-    for upper, _ in merging.pairs:
-        place = place_of(cluster, upper)
-        wanted = needed.get((upper.volume, upper.lun), 0)
-        if place is not None and wanted > place[2]:
-            needed_text, free_text = format_compared_bytes(wanted, place[2])
-            text = f"Merging the files of {vm.name} needs {needed_text} on {place[0]}, which has"
-            return Problem("no-room", f"{text} {free_text} of free space.", "Free some space there.")
-    return None
-
-
-def why_pending(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
-    """Return why the files of deleted snapshots haven't been merged yet. None: they're being merged, or will be at
-    once."""
-    problem = state_problem(cluster, vm)
-    if problem is not None:
-        return problem
-    if any(snapshot.is_put_off for snapshot in vm.snapshots):
-        text = f"Merging the files of {vm.name} was canceled."
-        return Problem(
-            "put-off",
-            text,
-            "It starts again when you select Merge, or the next time the virtual machine is turned off.",
-        )
-    merging = next_merging(vm)
-    return room_problem(cluster, vm, merging) if merging is not None else None
-
-
 class MergeSnapshots(FreeVmRequest, frozen=True, tag="merge-snapshots"):
     """Merge the files of deleted snapshots after merging was canceled."""
 
@@ -647,11 +557,3 @@ class CancelSnapshot(CancelRequest, frozen=True, tag="cancel-snapshot"):
         merges = task.kind is TaskKind.MERGE
         text = "Cancel merging the snapshots of {vm}" if merges else "Cancel the snapshot of {vm}"
         return in_terms_of(cluster.profile, text).format(vm=vm_name(cluster, task.vm))
-
-
-def _no_disks_problem(cluster: Cluster, vm: VirtualMachine) -> Problem:
-    subject = f"a {in_terms_of(cluster.profile, 'snapshot')} of {vm.name}"
-    if has_unread_disks(cluster, vm):
-        text = f"Can't simulate {subject} because no disks of it were read."
-        return Problem("no-disks", text, "If it has any, read the cluster again.")
-    return Problem("no-disks", f"Can't take {subject} because it has no disks.", "Add a disk first.")

@@ -55,22 +55,18 @@ from hvgui.engine.storage import transfers
 from hvgui.requests.checks.storage_checks import vms_above
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import FreeVmRequest, Request
+from hvgui.requests.vms.merging import Merging, merging_of, next_merging, room_problem, state_problem
 from hvgui.requests.vms.settings import takes_disks_alone
 from hvgui.requests.vms.snapshots import (
     ApplySnapshot,
     DeleteSnapshot,
     MergeSnapshots,
-    Merging,
     RenameSnapshot,
     RevertVm,
     TakeSnapshot,
     added_since,
     default_name,
-    merging_of,
-    next_merging,
-    room_problem,
     room_problems,
-    state_problem,
 )
 
 if TYPE_CHECKING:

@@ -51,7 +51,8 @@ from hvgui.requests.migration.storage_migration import MoveStorage
 from hvgui.requests.storage.extend_volume import ExtendVolume
 from hvgui.requests.verdicts.storage_statements import fullness
 from hvgui.requests.vms.lifecycle import ResumeVm
-from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots, merging_of, why_pending
+from hvgui.requests.vms.merging import merging_of, why_pending
+from hvgui.requests.vms.snapshots import DeleteSnapshot, MergeSnapshots
 
 OLD_DAYS = 7
 """Our own limit: a checkpoint is a finding from this age on."""

@@ -26,15 +26,8 @@ from hvgui.requests.storage.disks import DeleteDetachedDisk
 from hvgui.requests.storage.sans import FailSan, RestoreSan
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetProcessors
-from hvgui.requests.vms.snapshots import (
-    CancelSnapshot,
-    DeleteSnapshot,
-    MergeSnapshots,
-    RenameSnapshot,
-    TakeSnapshot,
-    next_merging,
-    why_pending,
-)
+from hvgui.requests.vms.merging import next_merging, why_pending
+from hvgui.requests.vms.snapshots import CancelSnapshot, DeleteSnapshot, MergeSnapshots, RenameSnapshot, TakeSnapshot
 from memory_labs import MemoryLab
 from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, limit_free_space, machine, snapshot_lab, take_snapshot
 from storage_labs import VOLUME1, busy_guest

@@ -19,7 +19,7 @@ from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel, vbox
 from hvgui.gui.widgets.forms.lists import listing
-from hvgui.requests.vms.snapshots import merging_of, next_merging, why_pending
+from hvgui.requests.vms.merging import merging_of, next_merging, why_pending
 
 _RIGHT = Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter
 

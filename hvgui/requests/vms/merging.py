@@ -1,0 +1,136 @@
+"""Merging the files of a deleted checkpoint: what the merge does, and what keeps it from starting.
+
+The "lower" files are those of the deleted checkpoint, and the "upper" ones are the differencing disks based on them.
+Each upper file is merged into its lower one.
+"""
+
+from __future__ import annotations
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records import storage
+from hvgui.cluster.records.snapshots import (
+    Snapshot,
+    deleted,
+    disks_above,
+    files,
+    mergeable,
+)
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.storage_access import disk_access
+from hvgui.cluster.rules.vm_wording import vm_state_words
+from hvgui.cluster.values.ids import LunId, VolumeId
+from hvgui.cluster.values.units import format_compared_bytes
+from hvgui.requests.checks.storage_checks import place_of
+from hvgui.requests.core.problems import Problem
+
+
+class Merging(msgspec.Struct, frozen=True):
+    """The files of a deleted snapshot and those based on them, before and after they are merged."""
+
+    lower: Snapshot
+    pairs: tuple[tuple[VirtualDisk, VirtualDisk], ...]
+    """Each child file with the result of merging it. A file that isn't based on the snapshot stays unchanged."""
+
+    @property
+    def moved_bytes(self) -> int:
+        """Return how much has to be read and written."""
+        return sum(upper.file_bytes for upper, merged in self.pairs if merged.path != upper.path)
+
+    @property
+    def freed_bytes(self) -> int:
+        """Return how much space the merge frees."""
+        before = {disk.path: disk.file_bytes for disk in self.lower.disks}
+        taken = sum(
+            merged.file_bytes - before.get(merged.path, 0) for upper, merged in self.pairs if merged.path != upper.path
+        )
+        return self.moved_bytes - taken
+
+    def growth(self) -> dict[tuple[VolumeId | None, LunId | None], int]:
+        """Return how much the parent files grow in each location while the other files still exist."""
+        before = {disk.path: disk.file_bytes for disk in self.lower.disks}
+        bytes_by_home: dict[tuple[VolumeId | None, LunId | None], int] = {}
+        for upper, merged in self.pairs:
+            if merged.path != upper.path:
+                home = (upper.volume, upper.lun)
+                growth_bytes = max(0, merged.file_bytes - before.get(merged.path, 0))
+                bytes_by_home[home] = bytes_by_home.get(home, 0) + growth_bytes
+        return bytes_by_home
+
+
+def merging_of(vm: VirtualMachine, lower: Snapshot) -> Merging:
+    """Return what merging the files of a deleted snapshot would do."""
+    known = files(vm.snapshots, vm.disks)
+    frozen = {disk.path: disk for disk in lower.disks}
+    pairs = []
+    for upper in disks_above(vm.snapshots, lower.id, vm.disks):
+        below = frozen.get(upper.parent)
+        hot = storage.hot_bytes(storage.base_disk(known, upper))
+        pairs.append((upper, upper if below is None else storage.merged_disk(upper, below, hot)))
+    return Merging(lower, tuple(pairs))
+
+
+def next_merging(vm: VirtualMachine) -> Merging | None:
+    """Return the first merge that is possible. None: nothing to merge, or several snapshots depend on each file."""
+    lower = mergeable(vm.snapshots, vm.current_snapshot)
+    return merging_of(vm, lower) if lower is not None else None
+
+
+def state_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
+    """Return why the VM's state prevents merging. None: it doesn't."""
+    if not deleted(vm.snapshots):
+        return Problem("nothing-to-merge", f"No files of {vm.name} are waiting to be merged.")
+    merging = next_merging(vm)
+    if merging is None:
+        text = f"Several {in_terms_of(cluster.profile, 'snapshots')} still depend on the deleted ones of {vm.name}."
+        return Problem("branches", text, "Their files can be merged when only one of them is left.")
+    live = cluster.profile.features.live_merge
+    if vm.state is not VmState.OFF and not (live and vm.state is VmState.RUNNING):
+        when = "off or running" if live else "off"
+        text = f"The files can only be merged while {vm.name} is {when}, and it is {vm_state_words(cluster, vm)}."
+        return Problem("not-off", text, "Shut down the virtual machine.")
+    node = cluster.nodes[vm.owner]
+    if not node.is_up:
+        text = f"{node.name}, the owner of {vm.name}, is {label(node.state)}."
+        return Problem("node-down", text, "Bring the node up, or move the virtual machine to another node.")
+    for disk in (*merging.lower.disks, *(upper for upper, _ in merging.pairs)):
+        if not disk_access(cluster, vm.owner, disk).is_there:
+            text = f"{node.name} can't access {disk.name} of {vm.name}."
+            return Problem("no-way", text, "Restore its storage (path, LUN, SAN or volume).")
+    return None
+
+
+def room_problem(cluster: Cluster, vm: VirtualMachine, merging: Merging) -> Problem | None:
+    """Return the problem that there isn't enough space for the merge. None: there is."""
+    needed = merging.growth()
+    for upper, _ in merging.pairs:
+        place = place_of(cluster, upper)
+        if place is None:
+            continue
+        name, _, free_bytes = place
+        needed_bytes = needed.get((upper.volume, upper.lun), 0)
+        if needed_bytes > free_bytes:
+            needed_text, free_text = format_compared_bytes(needed_bytes, free_bytes)
+            text = f"Merging the files of {vm.name} needs {needed_text} on {name}, which has"
+            return Problem("no-room", f"{text} {free_text} of free space.", "Free some space there.")
+    return None
+
+
+def why_pending(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
+    """Return why the files of deleted snapshots haven't been merged yet. None: nothing holds the merge up."""
+    problem = state_problem(cluster, vm)
+    if problem is not None:
+        return problem
+    if any(snapshot.is_put_off for snapshot in vm.snapshots):
+        text = f"Merging the files of {vm.name} was canceled."
+        return Problem(
+            "put-off",
+            text,
+            "It starts again when you select Merge, or the next time the virtual machine is turned off.",
+        )
+    merging = next_merging(vm)
+    return room_problem(cluster, vm, merging) if merging is not None else None
