@@ -9,8 +9,10 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.balance_plan import BalancePlan
+from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.results.validation import ValidationReport, ValidationResult, Verdict
 from hvgui.cluster.results.what_if import WhatIfOutcome, WhatIfReport
+from hvgui.cluster.rules.time_ranges import range_of_moves
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.what_if_report import case_title
 from hvgui.lab.messages.frames import Forecast
@@ -126,7 +128,8 @@ def balance_summary(cluster: Cluster, plan: BalancePlan) -> PrintedAnswer:
     scores = f"score {plan.score_before:.3g} before, {plan.score_after:.3g} after"
     conclusion = f"No migrations needed; {scores}."
     if rows:
-        conclusion = f"Takes about {format_seconds(plan.seconds)}; {scores}."
+        time_range = range_of_moves(cluster, plan.moves, plan.seconds)
+        conclusion = f"Takes {duration_text(plan.seconds, time_range)}; {scores}."
     return PrintedAnswer(f"{conclusion} {plan.assessment.warning}".rstrip(), ("VM", "From", "To", "Round"), rows)
 
 

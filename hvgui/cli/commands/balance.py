@@ -22,9 +22,9 @@ from hvgui.cluster.labels import label, result_label
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
-from hvgui.cluster.results.time_range import blackout_text, format_time_range
+from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.rules.quorum import members
-from hvgui.cluster.rules.time_ranges import migration_range_seconds
+from hvgui.cluster.rules.time_ranges import range_of_moves
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes, format_clock, format_seconds, one_line
@@ -47,7 +47,7 @@ def add_balance_arguments(parser: argparse.ArgumentParser) -> None:
             JSON keys:
               policy, score_before, score_after (hbal's cluster score: 0 is a perfect balance), seconds, rounds
               range_seconds: the fast and the slow end, if a real cluster's speed is a guess
-              moves: list of round, vm, from, to, seconds, blackout_seconds, memory_bytes, on_the_way
+              moves: list of round, vm, from, to, seconds, range_seconds, blackout_seconds, memory_bytes, on_the_way
               left_out: list of vm, from, to (the same node if no other can host the VM), reason
               nodes: list of node, vms_before, vms_after, memory_before, memory_after, processor_before,
                 processor_after (shares), covered_before, covered_after (N-1 capacity)
@@ -182,13 +182,14 @@ def _json_value(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         "score_before": plan.score_before,
         "score_after": plan.score_after,
         "seconds": plan.seconds,
-        "range_seconds": migration_range_seconds(cluster, plan.seconds),
+        "range_seconds": _ends_seconds(range_of_moves(cluster, plan.moves, plan.seconds)),
         "rounds": plan.rounds,
         "moves": [
             {
                 "round": move.round,
                 **_move_names(cluster, move),
                 "seconds": move.seconds,
+                "range_seconds": _ends_seconds(range_of_moves(cluster, (move,), move.seconds)),
                 "blackout_seconds": move.blackout_seconds,
                 "memory_bytes": move.memory_bytes,
                 "on_the_way": move.on_the_way,
@@ -260,11 +261,13 @@ def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         yield from format_table(
             ("Round", "VM", "From", "To", "Memory", "Time", "Blackout"), [_row(cluster, move) for move in plan.moves]
         )
-        ends = migration_range_seconds(cluster, plan.seconds)
-        total = format_seconds(plan.seconds) if ends is None else format_time_range(*ends)
+        time_range = range_of_moves(cluster, plan.moves, plan.seconds)
+        total = _time_text(plan.seconds, time_range)
         moves = "1 migration" if len(plan.moves) == 1 else f"{len(plan.moves)} migrations"
         rounds = "1 round" if plan.rounds == 1 else f"{plan.rounds} rounds"
         yield f"{moves} in {rounds}, expected duration {total}."
+        if time_range is not None:
+            yield time_range.doubt
     yield from (trouble.forecast for trouble in plan.assessment.troubles)
     yield plan.assessment.basis
     for left_out in plan.left_out:
@@ -283,18 +286,27 @@ def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         yield f"{done} of {len(outcomes)} migrations {verb} completed."
 
 
+def _ends_seconds(time_range: TimeRange | None) -> tuple[float, float] | None:
+    return None if time_range is None else time_range.ends_seconds
+
+
+def _time_text(seconds: float, time_range: TimeRange | None) -> str:
+    return format_seconds(seconds) if time_range is None else time_range.text
+
+
 def _yes_or_no(covered: bool) -> str:
     return "yes" if covered else "no"
 
 
 def _row(cluster: Cluster, move: PlannedMove) -> tuple[str, ...]:
     names = _move_names(cluster, move)
+    time_range = range_of_moves(cluster, (move,), move.seconds)
     return (
         str(move.round),
         str(names["vm"]),
         str(names["from"]),
         f"{names['to']} (temporary)" if move.on_the_way else str(names["to"]),
         format_bytes(move.memory_bytes),
-        format_seconds(move.seconds),
-        blackout_text(move.blackout_seconds, is_real=is_imported(cluster)),
+        _time_text(move.seconds, time_range),
+        blackout_text(move.blackout_seconds, time_range, is_real=is_imported(cluster)),
     )

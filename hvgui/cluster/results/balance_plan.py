@@ -5,12 +5,14 @@ from __future__ import annotations
 import msgspec
 
 from hvgui.cluster.records.balancing import Policy
+from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import in_seconds
 
 
 class PlannedMove(msgspec.Struct, frozen=True, gc=False):
-    """One live migration of a plan, with its forecast from the pre-copy model."""
+    """One live migration of a plan, with its forecast."""
 
     vm: VmId
     source: NodeId
@@ -22,6 +24,15 @@ class PlannedMove(msgspec.Struct, frozen=True, gc=False):
     memory_bytes: int
     on_the_way: bool = False
     """Whether it only makes room, so that the VM moves again in a later round."""
+    task: Task | None = None
+    """How it has ended when the plan was tried on a copy of the lab. None: its times are the planner's estimate."""
+
+    def as_tried(self, task: Task) -> PlannedMove:
+        """Return the move with the times of its simulated task, if that has succeeded."""
+        if task.state is not TaskState.SUCCEEDED or task.result is None or task.ended_ns is None:
+            return self
+        seconds = in_seconds(task.ended_ns - task.asked_ns)
+        return msgspec.structs.replace(self, seconds=seconds, blackout_seconds=task.result.blackout_seconds, task=task)
 
 
 class LeftOut(msgspec.Struct, frozen=True):

@@ -196,6 +196,8 @@ class VmNight(msgspec.Struct, frozen=True, gc=False):
     downtimes: tuple[Downtime, ...] = ()
     clients_notice: bool = False
     """Whether it has downtime, loses connections, stalls a video, or runs on a node that lacks its network."""
+    migration_range: TimeRange | None = None
+    """That of the live migration with the longest blackout, where a real cluster's speed is a guess."""
 
     @property
     def is_interrupted(self) -> bool:

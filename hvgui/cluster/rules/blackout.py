@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.results.time_range import TimeRange
 
 LONG_BLACKOUT_SECONDS = 2.0
@@ -14,14 +14,32 @@ def is_long_blackout(blackout_seconds: float) -> bool:
     return blackout_seconds >= LONG_BLACKOUT_SECONDS
 
 
-def is_long_at_slow_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
+def notice_verb(
+    blackout_seconds: float,
+    time_range: TimeRange | None,
+    kind: TaskKind = TaskKind.LIVE_MIGRATION,
+    *,
+    is_noticed: bool = False,
+) -> str:
+    """Return `will` or `may` for a forecast blackout that clients notice, and otherwise an empty string.
+
+    `is_noticed`: they noticed it in the simulation, if only by a lost connection.
+    """
+    if not is_noticed and not is_long_blackout(blackout_seconds):
+        return "may" if _is_long_at_slow_end(blackout_seconds, time_range) else ""
+    if kind is TaskKind.LIVE_MIGRATION and _is_short_at_fast_end(blackout_seconds, time_range):
+        return "may"
+    return "will"
+
+
+def _is_long_at_slow_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
     """Return whether a forecast blackout is long if the guessed speed turns out to be low."""
     if time_range is None:
         return False
     return is_long_blackout(blackout_seconds * time_range.high_seconds / time_range.seconds)
 
 
-def is_short_at_fast_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
+def _is_short_at_fast_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
     """Return whether a forecast blackout is short if the guessed speed turns out to be high."""
     if time_range is None:
         return False

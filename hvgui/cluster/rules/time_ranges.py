@@ -16,6 +16,7 @@ from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import FileSystem, San, VirtualDisk
 from hvgui.cluster.records.tasks import Guess, StorageWork, Task, TaskKind
 from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.results.balance_plan import PlannedMove
 from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.rules import offloading
 from hvgui.cluster.rules.copy_speeds import san_of, speeds_without_odx
@@ -200,23 +201,23 @@ def _links_of(cluster: Cluster, task: Task) -> list[Link]:
     return [cluster.links[key] for key in keys if key in cluster.links]
 
 
-def migration_range_seconds(cluster: Cluster, seconds: float) -> tuple[float, float] | None:
-    """Return the ends of a time that only live migrations take. None: their speed is known."""
-    if is_migration_speed_known(cluster, transport_of(cluster)):
-        return None
-    return seconds / MIGRATION_FACTOR, seconds * MIGRATION_FACTOR
+def range_of_moves(cluster: Cluster, moves: Sequence[PlannedMove], seconds: float) -> TimeRange | None:
+    """Return the range of some moves of a plan, which take `seconds` together."""
+    tasks = [move.task for move in moves if move.task is not None]
+    if len(tasks) < len(moves):
+        return planned_range(cluster, seconds)
+    return time_range_of(cluster, tasks, seconds)
 
 
 def planned_range(cluster: Cluster, seconds: float) -> TimeRange | None:
     """Return the range of live migrations that weren't simulated, so that their network isn't known."""
-    ends = migration_range_seconds(cluster, seconds)
-    if ends is None or not seconds:
+    if not seconds or is_migration_speed_known(cluster, transport_of(cluster)):
         return None
-    low_seconds, high_seconds = ends
+    high_seconds = seconds * MIGRATION_FACTOR
     unread_networks = {network for (_, network), link in cluster.links.items() if _is_unread(cluster, link)}
     if unread_networks >= cluster.networks.keys():
         return TimeRange(seconds, seconds / _UNREAD_LINK_FASTER, high_seconds, Guess.LINK_SPEED)
-    return TimeRange(seconds, low_seconds, high_seconds, Guess.MIGRATION_SPEED)
+    return TimeRange(seconds, seconds / MIGRATION_FACTOR, high_seconds, Guess.MIGRATION_SPEED)
 
 
 def _has_unread_link(cluster: Cluster, task: Task) -> bool:

@@ -249,7 +249,7 @@ def _interrupted_rows(forecast: MaintenanceForecast, cluster: Cluster) -> Iterat
             downtime = "Doesn't end" if total == float("inf") else format_seconds(total)
         blackout = ""
         if vm.longest_blackout_seconds:
-            blackout = blackout_text(vm.longest_blackout_seconds, is_real=is_imported(cluster))
+            blackout = blackout_text(vm.longest_blackout_seconds, vm.migration_range, is_real=is_imported(cluster))
         yield vm.name, node_name(cluster, vm.first_node), effect, downtime, blackout
     in_other_runs = [set(run.interrupted) for run in forecast.other_runs]
     for vm in vms:

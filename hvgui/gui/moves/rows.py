@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
+from msgspec.structs import replace
+
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.results.rating import Rating
@@ -82,6 +84,7 @@ def _as_expected(row: MoveRow, course: MoveCourse, cluster: Cluster) -> MoveRow:
     blackout = blackout_text(course.blackout_seconds or 0.0, time_range, is_real=is_imported(cluster))
     if time_range is None:
         return _with_figures(row, course, format_seconds(course.seconds), blackout)
+    course = replace(course, is_noticed=bool(course.notice_verb(cluster)))
     row = _with_figures(row, course, time_range.text, blackout)
     if course.is_noticed:
         return row

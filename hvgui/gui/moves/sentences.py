@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.blackout import is_long_at_slow_end, is_short_at_fast_end
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
@@ -43,22 +42,17 @@ def troubles_of(moves: Sequence[VmMove], cluster: Cluster, *, knows_clients: boo
 
 
 def _coming_blackouts(moves: Sequence[VmMove], cluster: Cluster, knows_clients: bool) -> list[Remark]:
-    noticed = _noticed(moves)
-    worst = max(noticed or moves, key=_blackout_seconds, default=None)
-    if worst is None or worst.expected is None:
+    noticed = [move for move in moves if move.expected is not None and move.expected.notice_verb(cluster)]
+    noticed.sort(key=_blackout_seconds, reverse=True)
+    if not noticed or noticed[0].expected is None:
         return []
-    seconds = _blackout_seconds(worst)
-    time_range = worst.expected.time_range(cluster)
-    if not noticed and not is_long_at_slow_end(seconds, time_range):
-        return []
-    is_harmless_if_fast = worst.expected.kind is TaskKind.LIVE_MIGRATION and is_short_at_fast_end(seconds, time_range)
-    words = "Clients of {vms} will notice: the longest blackout is {blackout}."
-    if not noticed or is_harmless_if_fast:
-        words = "Clients of {vms} may notice: the longest blackout is {blackout}."
-    elif not knows_clients:
+    worst = noticed[0].expected
+    verb = worst.notice_verb(cluster)
+    words = "Clients of {vms} {verb} notice: the longest blackout is {blackout}."
+    if verb == "will" and not knows_clients:
         words = "{vms} will have a long blackout. The longest is {blackout}."
-    blackout = blackout_text(seconds, time_range, is_real=is_imported(cluster))
-    return [Remark(Rating.WARNING, tr(words, vms=_names(noticed or [worst]), blackout=blackout))]
+    blackout = blackout_text(worst.blackout_seconds or 0.0, worst.time_range(cluster), is_real=is_imported(cluster))
+    return [Remark(Rating.WARNING, tr(words, vms=_names(noticed), verb=verb, blackout=blackout))]
 
 
 def _noticed(moves: Sequence[VmMove]) -> list[VmMove]:

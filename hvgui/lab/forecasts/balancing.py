@@ -1,15 +1,26 @@
-"""Makes load balancing plans, and the requests that carry them out."""
+"""Makes load balancing plans, and the requests that carry them out.
+
+The planner chooses among thousands of moves by a quick estimate, which takes a link to be shared for a whole round.
+The times that users read come from trying the plan on a copy of the simulation, as every other forecast does.
+"""
 
 from __future__ import annotations
 
 import enum
+import time
+from collections.abc import Callable, Sequence
+
+from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine import run
 from hvgui.engine.balancing.planner import ProgressCallback, Wish, plan
 from hvgui.engine.balancing.score import present_loads, usual_loads
+from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
-from hvgui.engine.state.world import World
+from hvgui.engine.state.world import Recorder, World
 from hvgui.requests.migration.live_migration import LiveMigrate
 
 __all__ = [
@@ -21,6 +32,11 @@ __all__ = [
     "request_for_move",
 ]
 """The window takes `Wish` from here, because it must not import the engine."""
+
+MAX_TRIAL_SECONDS = 3.0
+"""Processor time after which the remaining moves keep the planner's estimate."""
+_HORIZON_NS = 86_400 * NANOSECONDS
+_ESTIMATED = "the times of moves that weren't simulated are those of a rough estimate"
 
 
 class LoadBasis(enum.Enum):
@@ -38,7 +54,56 @@ def plan_balance(
     """Return the plan for a running cluster, without changing it. `on_progress` receives the progress."""
     present = present_loads(world)
     planned_loads = present if loads is LoadBasis.NOW else usual_loads(world.cluster)
-    return plan(world.cluster, planned_loads, wish, on_progress, present)
+    estimated = plan(world.cluster, planned_loads, wish, on_progress, present)
+    return _with_simulated_times(world, estimated, on_progress)
+
+
+def _with_simulated_times(world: World, estimated: BalancePlan, on_progress: ProgressCallback) -> BalancePlan:
+    """Return the plan with the times that its moves have on a copy of the simulation."""
+    if not estimated.moves:
+        return estimated
+    fork = world.fork()
+    deadline = time.thread_time() + MAX_TRIAL_SECONDS
+
+    def is_late() -> bool:
+        on_progress(1.0)
+        return time.thread_time() >= deadline
+
+    moves: list[PlannedMove] = []
+    seconds = 0.0
+    for number in range(1, estimated.rounds + 1):
+        round_moves = estimated.round_of(number)
+        if not is_late():
+            round_moves = _try_round(fork, round_moves, is_late)
+        moves += round_moves
+        seconds += max(move.seconds for move in round_moves)
+    assessment = estimated.assessment
+    if any(move.task is None for move in moves):
+        assessment = replace(assessment, assumed=(*assessment.assumed, _ESTIMATED))
+    return replace(estimated, moves=tuple(moves), seconds=seconds, assessment=assessment)
+
+
+def _try_round(fork: World, moves: Sequence[PlannedMove], is_late: Callable[[], bool]) -> tuple[PlannedMove, ...]:
+    """Run one round to its end in `fork`, and return its moves with the times that they had."""
+    recorder = Recorder()
+    task_ids = []
+    for move in moves:
+        task_ids.append(run.apply(fork, request_for_move(move), recorder).task)
+        run.advance_to(fork, fork.now_ns, recorder)  # as the lab does before the next request
+
+    def should_stop() -> bool:
+        return fork.cluster.tasks.keys().isdisjoint(task_ids) or is_late()
+
+    if not should_stop():
+        run.advance_to(fork, fork.now_ns + _HORIZON_NS, recorder, should_stop)
+    ended = {task.id: task for task in recorder.tasks}
+    tried = []
+    for move, task_id in zip(moves, task_ids, strict=True):
+        if task_id is not None and task_id in ended:
+            tried.append(move.as_tried(ended[task_id]))
+        else:
+            tried.append(move)
+    return tuple(tried)
 
 
 def plan_balance_from_state(data: bytes, on_progress: ProgressCallback, wish: Wish, loads: LoadBasis) -> BalancePlan:
@@ -48,7 +113,8 @@ def plan_balance_from_state(data: bytes, on_progress: ProgressCallback, wish: Wi
 
 def plan_balance_for_cluster(cluster: Cluster, wish: Wish) -> BalancePlan:
     """Return the plan for a cluster, based on its usual loads."""
-    return plan(cluster, usual_loads(cluster), wish)
+    estimated = plan(cluster, usual_loads(cluster), wish)
+    return _with_simulated_times(new_world(cluster.record()), estimated, lambda _: None)
 
 
 def request_for_move(move: PlannedMove) -> LiveMigrate:

@@ -30,6 +30,9 @@ from hvgui.cluster.results.maintenance_plan import (
     format_minutes,
 )
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import blackout_text
+from hvgui.cluster.rules.time_ranges import range_of_task
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds, in_seconds
@@ -378,7 +381,7 @@ class _FindingMaker(Candidates):
         if len(tasks) > 1:
             stall = f"up to {stall}"
         blackouts = [
-            f"{format_seconds(result.blackout_seconds)} at {self._clock(task.ended_ns or task.asked_ns)}"
+            f"{self._blackout_text(task, result.blackout_seconds)} at {self._clock(task.ended_ns or task.asked_ns)}"
             for task, result in zip(tasks, results, strict=True)
         ]
         if len(tasks) == 1:
@@ -386,6 +389,9 @@ class _FindingMaker(Candidates):
             return f"a blackout of {blackouts[0]}, which {effect}"
         effect = f"stall a video for {stall}" if is_only_video else "end connections"
         return f"{len(tasks):,} blackouts, which {effect}: {list_names(blackouts, _MAX_BLACKOUTS)}"
+
+    def _blackout_text(self, task: Task, seconds: float) -> str:
+        return blackout_text(seconds, range_of_task(self._cluster, task), is_real=is_imported(self._cluster))
 
     def _noticed(self, *vms: VmId) -> list[Task]:
         """Return the live migrations of these VMs that their clients notice, in the order of time."""

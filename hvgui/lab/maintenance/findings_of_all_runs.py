@@ -22,12 +22,12 @@ from hvgui.cluster.results.maintenance_plan import (
 )
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.blackout import is_long_blackout
+from hvgui.cluster.rules.blackout import notice_verb
 from hvgui.cluster.rules.pool_capacity import ASSUMED_IOPS, without_disk_load
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS, Calendar
 from hvgui.cluster.values.names import list_names, plural
-from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
+from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.lab.maintenance.basis import fit_night
 from hvgui.lab.maintenance.choices import MAX_DAYS, protected_vms, window_of
 from hvgui.requests.core.problems import vm_names
@@ -217,22 +217,38 @@ def _uninterrupted(cluster: Cluster, night: Night, others: Sequence[OtherRun]) -
     interrupted = {vm for run in others for vm in run.interrupted}
     interrupted.update(vm_night.vm for vm_night in night.vms if vm_night.is_interrupted)
     moved = [vm_night for vm_night in night.vms if vm_night.moves and vm_night.vm not in interrupted]
-    noticed = [vm_night for vm_night in moved if is_long_blackout(vm_night.longest_blackout_seconds)]
-    unnoticed = [vm_night for vm_night in moved if not is_long_blackout(vm_night.longest_blackout_seconds)]
+    noticed = [vm_night for vm_night in moved if _notice_verb(vm_night)]
+    unnoticed = [vm_night for vm_night in moved if not _notice_verb(vm_night)]
     if noticed:
-        yield _long_blackouts(noticed)
+        yield _long_blackouts(noticed, cluster)
     if unnoticed:
         yield _unnoticed(unnoticed, has_others=bool(interrupted or noticed), is_real=is_imported(cluster))
 
 
-def _long_blackouts(noticed: Sequence[VmNight]) -> NightFinding:
-    longest_first = sorted(noticed, key=lambda vm_night: -vm_night.longest_blackout_seconds)
+def _notice_verb(vm_night: VmNight) -> str:
+    return notice_verb(vm_night.longest_blackout_seconds, vm_night.migration_range)
+
+
+def _longest_blackout_text(vm_nights: Sequence[VmNight], *, is_real: bool) -> str:
+    worst = max(vm_nights, key=lambda vm_night: vm_night.longest_blackout_seconds)
+    return blackout_text(worst.longest_blackout_seconds, worst.migration_range, is_real=is_real)
+
+
+def clients_text(vm_nights: Sequence[VmNight], cluster: Cluster) -> str:
+    """Return the sentence on whose clients notice their live migrations, and for how long, as Drain has it."""
+    longest_first = sorted(vm_nights, key=lambda vm_night: -vm_night.longest_blackout_seconds)
     names = list_names([vm_night.name for vm_night in longest_first], 3)
-    blackout = format_seconds(longest_first[0].longest_blackout_seconds)
+    worst = longest_first[0]
+    verb = notice_verb(worst.longest_blackout_seconds, worst.migration_range, is_noticed=True)
+    blackout = _longest_blackout_text(vm_nights, is_real=is_imported(cluster))
+    return f"Clients of {names} {verb} notice: the longest blackout is {blackout}."
+
+
+def _long_blackouts(noticed: Sequence[VmNight], cluster: Cluster) -> NightFinding:
     return NightFinding(
         FindingKind.LONG_BLACKOUT,
         Rating.WARNING,
-        f"Clients of {names} notice a blackout of up to {blackout}, but keep their connections. "
+        f"{clients_text(noticed, cluster)} They keep their connections in the simulation. "
         "To shorten it, pause heavy work for the night, or migrate over a faster network.",
         vms=tuple(vm_night.vm for vm_night in noticed),
     )
@@ -245,7 +261,7 @@ def _unnoticed(good: Sequence[VmNight], *, has_others: bool, is_real: bool) -> N
         which = f"The other {len(good):,} VMs move"
     else:
         which = f"{len(good):,} VMs move"
-    blackout = blackout_text(max(vm_night.longest_blackout_seconds for vm_night in good), is_real=is_real)
+    blackout = _longest_blackout_text(good, is_real=is_real)
     text = f"{which} without losing a connection. The longest blackout, in which clients wait, is {blackout}."
     return NightFinding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(vm_night.vm for vm_night in good))
 

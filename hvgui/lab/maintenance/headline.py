@@ -19,7 +19,7 @@ from hvgui.cluster.rules.gaps import gap_clause
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import plural
 from hvgui.lab.maintenance.findings import SHORT_DOWNTIME_SECONDS, downtime_seconds
-from hvgui.lab.maintenance.findings_of_all_runs import PAUSES, REPAIR_ESTIMATE, SLOW_END
+from hvgui.lab.maintenance.findings_of_all_runs import PAUSES, REPAIR_ESTIMATE, SLOW_END, clients_text
 from hvgui.requests.core.problems import vm_names
 
 
@@ -61,6 +61,7 @@ def _warnings(forecast: MaintenanceForecast, cluster: Cluster, troubles: Sequenc
     sentences = [finding.text for finding in too_long if finding.rating is Rating.WARNING]
     if troubles and troubles[0].kind in _SHORT:
         sentences.append(_in_short(troubles, forecast.night, cluster))
+    sentences += _who_notices(troubles, forecast.night, cluster)
     if gaps := [finding.gap for finding in forecast.findings if finding.gap]:
         sentences.append(f"That isn't certain, because {gap_clause(cluster, gaps[0])}.")
     for finding in troubles:
@@ -72,6 +73,20 @@ def _warnings(forecast: MaintenanceForecast, cluster: Cluster, troubles: Sequenc
     return sentences
 
 
+def _who_notices(troubles: Sequence[NightFinding], night: Night, cluster: Cluster) -> list[str]:
+    """Return the sentences on clients. They are what users ask for, so they're told beside worse troubles too."""
+    sentences = []
+    noticed: set[VmId] = set()
+    for finding in troubles:
+        if finding.kind is FindingKind.CLIENTS and finding.subject == "network":
+            sentences.append(f"Clients can't reach {vm_names(cluster, finding.vms)} after a move.")
+        elif finding.kind in (FindingKind.CLIENTS, FindingKind.LONG_BLACKOUT):
+            noticed.update(finding.vms)
+    if vm_nights := [vm_night for vm_night in night.vms if vm_night.vm in noticed]:
+        sentences.append(clients_text(vm_nights, cluster))
+    return sentences
+
+
 _DOUBTS = {
     REPAIR_ESTIMATE: "A slow storage repair wouldn't fit.",
     SLOW_END: "With slow migrations, it wouldn't fit.",
@@ -80,10 +95,8 @@ _DOUBTS = {
 _SHORT = {
     FindingKind.VOLUME_OFFLINE: "Volumes go offline.",
     FindingKind.DOWNTIME: "",
-    FindingKind.CLIENTS: "",
     FindingKind.RULE: "A rule is broken.",
     FindingKind.OVERLOAD: "",
-    FindingKind.LONG_BLACKOUT: "Clients notice a blackout.",
     FindingKind.NODE_STAYS_DOWN: "If a node doesn't come back, VMs or volumes stay offline.",
     FindingKind.OTHER_NODE_FAILS: "The cluster can't sustain another failure meanwhile.",
     FindingKind.OTHER_RUNS: "Some runs have more problems.",
@@ -92,7 +105,7 @@ _SHORT = {
 
 def _downtime_in_short(vms: Sequence[VmId], night: Night, cluster: Cluster) -> str:
     count = len(vms)
-    text = f"{vm_names(cluster, vms)} has downtime" if count == 1 else f"{count:,} VMs have downtime"
+    text = f"{vm_names(cluster, vms)} {plural(count, 'has', 'have')} downtime"
     longest = (max(map(downtime_seconds, vm_night.downtimes)) for vm_night in night.vms if vm_night.downtimes)
     if not (long := [seconds for seconds in longest if seconds >= SHORT_DOWNTIME_SECONDS]):
         return f"{text}."
@@ -106,7 +119,6 @@ def _in_short(troubles: Sequence[NightFinding], night: Night, cluster: Cluster) 
     kind = troubles[0].kind
     alike = [finding for finding in troubles if finding.kind is kind]
     affected = sorted({vm for finding in alike for vm in finding.vms})
-    count = len(affected)
     if kind is FindingKind.DOWNTIME:
         is_for_good = troubles[0].rating is Rating.BAD
         return "Not all VMs run again." if is_for_good else _downtime_in_short(affected, night, cluster)
@@ -114,9 +126,6 @@ def _in_short(troubles: Sequence[NightFinding], night: Night, cluster: Cluster) 
         state = "low on memory" if alike[0].subject == Aspect.MEMORY.value else "overloaded"
         nodes_are = plural(len(alike[0].nodes), "A node is", "Nodes are")
         return f"{nodes_are} {state} for a time."
-    if kind is FindingKind.CLIENTS:
-        vms = plural(count, "one VM", f"{count:,} VMs")
-        return f"Clients of {vms} notice."
     if kind is FindingKind.OTHER_RUNS and troubles[0].rating is Rating.BAD:
         return "In some runs, VMs are interrupted that must not be."
     if kind is FindingKind.RULE and len(alike) > 1:

@@ -19,6 +19,7 @@ from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.maintenance_plan import Downtime, FullestNode, VmNight
 from hvgui.cluster.rules.quorum import quorum_status, storage_site
 from hvgui.cluster.rules.switches import NetworkOutages, is_any_link_down, unbound_switches
+from hvgui.cluster.rules.time_ranges import range_of_task
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
@@ -113,6 +114,8 @@ class NightWatch(Silent):
         self.before = world.cluster.fork()
         self.moves: Counter[VmId] = Counter()
         self.blackouts: dict[VmId, float] = {}
+        self._longest: dict[VmId, Task] = {}
+        """The live migration that had that blackout."""
         self.noticed: dict[VmId, Task] = {}
         """The live migration with the longest blackout of those that clients notice."""
         self.migrations: list[Task] = []
@@ -175,6 +178,8 @@ class NightWatch(Silent):
         self.migrations.append(task)
         blackout = result.blackout_seconds
         self.blackouts[task.vm] = max(blackout, self.blackouts.get(task.vm, 0.0))
+        if blackout >= self.blackouts[task.vm]:
+            self._longest[task.vm] = task
         if is_noticed(self.before, task) and (task.vm not in self.noticed or blackout >= self.blackouts[task.vm]):
             self.noticed[task.vm] = task
 
@@ -315,6 +320,7 @@ class NightWatch(Silent):
                 self.blackouts.get(vm.id, 0.0),
                 tuple(self.downtimes.get(vm.id, ())),
                 vm.id in self.noticed or vm.id in self.cut_off or vm.id in self.downtimes,
+                range_of_task(self.before, self._longest[vm.id]) if vm.id in self._longest else None,
             )
             for vm in sorted(self.before.vms.values(), key=lambda vm: vm.id)
         )

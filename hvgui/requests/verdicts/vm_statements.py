@@ -13,7 +13,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import blackout_text
-from hvgui.cluster.rules.blackout import is_long_blackout, is_short_at_fast_end
+from hvgui.cluster.rules.blackout import notice_verb
 from hvgui.cluster.rules.quorum import (
     fault_domains,
 )
@@ -75,7 +75,7 @@ def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ..
         has_restarted = task.kind is TaskKind.FAILOVER and (vm.clients.connections or vm.clients.video is not None)
         if has_restarted or (result is not None and (result.connections_lost or result.streams_stalled)):
             vms[vm.id] = None
-        elif result is not None and task.kind.is_migration and is_long_blackout(result.blackout_seconds):
+        elif result is not None and _may_be_felt(cluster, task, result.blackout_seconds):
             blackouts.append((result.blackout_seconds, task))
     if not vms:
         return _long_blackouts(cluster, blackouts)
@@ -83,6 +83,10 @@ def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ..
     sentence = f"Clients of {names} were interrupted."
     forecast = f"Clients of {names} will be interrupted."
     return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients are affected", sentence, forecast, amount=len(vms)),)
+
+
+def _may_be_felt(cluster: Cluster, task: Task, blackout_seconds: float) -> bool:
+    return task.kind.is_migration and bool(notice_verb(blackout_seconds, range_of_task(cluster, task), task.kind))
 
 
 def _long_blackouts(cluster: Cluster, blackouts: list[tuple[float, Task]]) -> tuple[Statement, ...]:
@@ -94,8 +98,7 @@ def _long_blackouts(cluster: Cluster, blackouts: list[tuple[float, Task]]) -> tu
     sentence = f"Clients of {names} noticed a blackout of up to {format_seconds(seconds)}."
     forecast = f"Clients of {names} will notice a blackout of up to {format_seconds(seconds)}."
     if time_range := range_of_task(cluster, longest):
-        may_be_short = longest.kind is TaskKind.LIVE_MIGRATION and is_short_at_fast_end(seconds, time_range)
-        verb = "may" if may_be_short else "will"
+        verb = notice_verb(seconds, time_range, longest.kind)
         blackout = blackout_text(seconds, time_range, is_real=True)
         forecast = f"Clients of {names} {verb} notice: the longest blackout is {blackout}."
     return (Statement(Aspect.CLIENTS, Rating.WARNING, "Clients notice", sentence, forecast, amount=len(vms)),)

@@ -11,9 +11,12 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
 from hvgui.cluster.records.settings import NodeOutcome, PlanStep
 from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.connectivity import can_communicate
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured, lacks_domain
 from hvgui.cluster.rules.quorum import FaultDomain, quorum_status
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.model.labels.states import NODE_ICONS, NODE_STATES
 from hvgui.gui.model.objects import place_ref
 from hvgui.gui.style.translate import tr
@@ -207,11 +210,18 @@ def what_was_interrupted(cluster: Cluster, moves: Sequence[Task]) -> Iterator[st
     disconnected = {
         task.vm for task in noticed if task.vm not in stalled or (task.result and task.result.connections_lost)
     }
+    blackouts: dict[VmId, float] = {}
+    for task in moves:
+        if task.result is not None:
+            blackouts[task.vm] = max(task.result.blackout_seconds, blackouts.get(task.vm, 0.0))
+    waited = {vm for vm, seconds in blackouts.items() if is_long_blackout(seconds)} - paused - disconnected - stalled
     for vms, template in (
         (stopped & cluster.vms.keys(), "{names} had to be stopped."),
-        (paused, "{names} had downtime while moving."),
-        (disconnected, "Clients of {names} lost their connections in a migration."),
-        (stalled, "The video of {names} stalled in a migration."),
+        (paused, "{names} had downtime of up to {span} while moving."),
+        (disconnected, "Clients of {names} lost their connections in a blackout of up to {span}."),
+        (stalled, "The video of {names} stalled in a blackout of up to {span}."),
+        (waited, "Clients of {names} noticed a blackout of up to {span}."),
     ):
         if vms:
-            yield tr(template, names=vm_names(cluster, list(vms)))
+            longest_seconds = max(blackouts.get(vm, 0.0) for vm in vms)
+            yield tr(template, names=vm_names(cluster, list(vms)), span=format_seconds(longest_seconds))

@@ -9,6 +9,7 @@ from hvgui.cluster.records.balancing import Tip, TipState
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.brief import Brief, Remark, brief_of, extended
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.balancing.balance.job import BalanceJob
 from hvgui.gui.features.balancing.balance.plan_texts import plan_brief
@@ -91,11 +92,9 @@ def _after(job: BalanceJob, moves: Sequence[VmMove]) -> Brief:
         remarks.append(Remark(Rating.WARNING, tr(words, vms=vm_names(job.cluster, balanced))))
     if job.phase is not JobPhase.DONE:
         return brief_of(f"{tr('The plan was stopped.')} {count}", Rating.WARNING, remarks)
-    forecast_seconds = job.draft.plan.seconds if job.draft.plan is not None else job.draft.moves[0].seconds
+    forecast = duration_text(job.forecast_seconds, job.forecast_range)
     took = format_seconds(_busy_seconds(job))
-    times = tr(
-        "That took {took}, and the forecast was {forecast}.", took=took, forecast=format_seconds(forecast_seconds)
-    )
+    times = tr("That took {took}, and the forecast was {forecast}.", took=took, forecast=forecast)
     return brief_of(f"{count} {times}", Rating.GOOD, remarks)
 
 

@@ -12,7 +12,7 @@ from PySide6.QtCore import Signal
 
 from hvgui.cluster.results.balance_plan import PlannedMove
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.rules.time_ranges import planned_range
+from hvgui.cluster.rules.time_ranges import range_of_moves
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.features.balancing.balance.draft import BalanceDraft
@@ -25,6 +25,7 @@ from hvgui.gui.model.bridge import WantedRehearsal
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.style.translate import tr
 from hvgui.lab.forecasts.balancing import request_for_move
+from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.lab.messages.errors import READ_ONLY
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import node_name
@@ -83,16 +84,40 @@ class BalanceJob(Job[BalanceDraft]):
 
     @property
     def time_range(self) -> TimeRange | None:
-        if self.phase is not JobPhase.DRAFTING or self.draft.plan is None:
+        if self.phase is not JobPhase.DRAFTING:
             return None
-        return planned_range(self.cluster, self.draft.plan.seconds)
+        return self.forecast_range
+
+    @property
+    def forecast_moves(self) -> tuple[PlannedMove, ...]:
+        """The moves of the draft. That of a recommendation gets its times from the forecast."""
+        preview = self.forecast.preview
+        if self.draft.tip is None or preview is None:
+            return self.draft.moves
+        tasks = {task.vm: task for task in preview.tasks}
+        return tuple(move.as_tried(tasks[move.vm]) if move.vm in tasks else move for move in self.draft.moves)
+
+    @property
+    def forecast_seconds(self) -> float:
+        """How long all rounds should take."""
+        if self.draft.plan is not None:
+            return self.draft.plan.seconds
+        return sum(move.seconds for move in self.forecast_moves)
+
+    @property
+    def forecast_range(self) -> TimeRange | None:
+        """The range of `forecast_seconds`, in any phase."""
+        return range_of_moves(self.cluster, self.forecast_moves, self.forecast_seconds)
 
     @property
     def drawn_range(self) -> TimeRange | None:
         return self.time_range
 
-    def question(self) -> None:
-        """The plan is its own forecast."""
+    def question(self) -> PreviewQuestion | None:
+        """A plan comes with its forecast, but a recommendation only has an estimate."""
+        if self.phase is not JobPhase.DRAFTING or self.draft.tip is None or not self.draft.requests:
+            return None
+        return PreviewQuestion(self.draft.requests, metrics=(), min_seconds=0.0, seconds_after=0.0)
 
     def parts_of_round(self, number: int) -> list[tuple[PlannedMove, JobPart]]:
         """Return the moves of a round with their parts."""
@@ -236,12 +261,17 @@ class BalanceJob(Job[BalanceDraft]):
 
     # Time
 
+    def known_round_end_ns(self) -> int | None:
+        """Return when the present round will end according to the lab's own forecast, if that is known."""
+        tasks = [part.task for part in self.due_parts() if part.phase.is_active]
+        return job_clock_of(self.bridge).end_ns(task.id for task in tasks if task is not None)
+
     def round_end_ns(self) -> int:
         """Return when the present round should end. That may have passed if it takes longer than forecast."""
-        running = [(move, part.task) for move, part in self.parts_of_round(self.round) if part.phase.is_active]
-        end_ns = job_clock_of(self.bridge).end_ns(task.id for _, task in running if task is not None)
+        end_ns = self.known_round_end_ns()
         if end_ns is not None:
             return end_ns
+        running = [(move, part.task) for move, part in self.parts_of_round(self.round) if part.phase.is_active]
         end_ns = self.bridge.time_ns
         for move, task in running:
             asked_ns = self.bridge.time_ns if task is None else task.asked_ns

@@ -19,7 +19,7 @@ from hvgui.requests.core.request import vm_name
 def moves_of(job: BalanceJob) -> list[VmMove]:
     """Return the moves in the order of their rounds."""
     starts_ns = job.round_starts_ns()
-    moves = [_as_planned(job, move, starts_ns.get(move.round, job.bridge.time_ns)) for move in job.draft.moves]
+    moves = [_as_planned(job, move, starts_ns.get(move.round, job.bridge.time_ns)) for move in job.forecast_moves]
     for move, part in zip(moves, job.parts, strict=False):
         _add_part(job, move, part)
     tip = job.draft.tip
@@ -34,6 +34,9 @@ def moves_of(job: BalanceJob) -> list[VmMove]:
 def _as_planned(job: BalanceJob, move: PlannedMove, start_ns: int) -> VmMove:
     end_ns = start_ns + nanoseconds(move.seconds)
     expected = MoveCourse(start_ns, end_ns, move.blackout_seconds, is_long_blackout(move.blackout_seconds))
+    if move.task is not None:
+        course = MoveCourse.of_task(move.task)
+        expected = course.delayed(start_ns - course.start_ns)
     words = "Round {round}, from {node}."
     if move.on_the_way:
         words = "Round {round}, from {node}. This only makes room, and it moves on in a later round."

@@ -12,7 +12,7 @@ from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance
 from hvgui.cluster.results.brief import Brief, Detail, Remark, extended, forecast_remarks, rests_on, sentences_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import duration_text
-from hvgui.cluster.rules.time_ranges import planned_range
+from hvgui.cluster.rules.time_ranges import range_of_moves
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.tree import name_key
@@ -98,7 +98,7 @@ def _effort_text(cluster: Cluster, plan: BalancePlan) -> str:
         "This takes {moves} in {rounds} and {time}.",
         moves=counted(len(plan.moves), "{count} live migration", "{count} live migrations"),
         rounds=counted(plan.rounds, "{count} round", "{count} rounds"),
-        time=duration_text(plan.seconds, planned_range(cluster, plan.seconds)),
+        time=duration_text(plan.seconds, range_of_moves(cluster, plan.moves, plan.seconds)),
     )
 
 

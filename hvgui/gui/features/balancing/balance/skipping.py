@@ -83,7 +83,8 @@ class RoundSkipper(QObject):
         if is_in_step or not self._is_round_running():
             return
         self._step_round = self._job.round
-        self._step_end_ns = max(self._job.round_end_ns(), bridge.time_ns + NANOSECONDS)
+        # The plan's own times may be outdated, and a step that is too long would delay the next round.
+        self._step_end_ns = self._job.known_round_end_ns() or bridge.time_ns + NANOSECONDS
         if target_ns is not None:
             self._step_end_ns = min(self._step_end_ns, target_ns)
         bridge.session.skip_to(self._step_end_ns)
@@ -92,6 +93,5 @@ class RoundSkipper(QObject):
         """A request that is still on its way would end the step."""
         tasks = [part.task for part in self._job.due_parts() if part.phase.is_active]
         running = [task.id for task in tasks if task is not None and task.id in self._bridge.cluster.tasks]
-        # The plan's own times are rough, and a step that is too long would delay the next round.
         is_end_known = not any(map(job_clock_of(self._bridge).is_calculating, running))
         return bool(tasks) and len(running) == len(tasks) and is_end_known

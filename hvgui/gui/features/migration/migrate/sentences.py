@@ -12,10 +12,9 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, blackout_text
 from hvgui.cluster.rules.blackout import (
     clients_notice,
-    is_long_at_slow_end,
     is_long_blackout,
     is_noticed,
-    is_short_at_fast_end,
+    notice_verb,
 )
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds, in_seconds
@@ -66,9 +65,10 @@ def verdict_before(
     blackout = blackout_text(blackout_seconds, forecast.time_range, is_real=is_real)
     values = {"vm": vm, "node": node, "span": span, "blackout": blackout}
     outcome = tr("It will be on {node} after {span}.", **values)
+    verb = notice_verb(blackout_seconds, forecast.time_range, kind, is_noticed=_will_be_noticed(forecast))
     if _will_be_noticed(forecast):
         words = "Clients will notice: {vm} will have a blackout of {blackout}."
-        if kind is TaskKind.LIVE_MIGRATION and is_short_at_fast_end(blackout_seconds, forecast.time_range):
+        if verb == "may":
             words = "Clients may notice: {vm} will have a blackout of {blackout}."
         elif not knows_clients:
             words = "{vm} will have a long blackout of {blackout}."
@@ -76,7 +76,7 @@ def verdict_before(
         return Brief(tr(words, **values), Rating.WARNING, losses, outcome=outcome, code=CLIENTS_NOTICE)
     if not blackout_seconds:
         return Brief(tr("{vm} will be on {node} after {span}.", **values), Rating.GOOD)
-    if is_long_at_slow_end(blackout_seconds, forecast.time_range):
+    if verb:
         words = "Clients may notice: {vm} will have a blackout of {blackout}."
         return Brief(tr(words, **values), Rating.WARNING, outcome=outcome)
     words = "Clients won't notice: {vm} will have a blackout of {blackout}."
@@ -193,6 +193,10 @@ def _blackout_seconds(task: Task) -> float:
     return task.result.blackout_seconds
 
 
+def _notice_verb(task: Task, time_range: TimeRange | None) -> str:
+    return notice_verb(_blackout_seconds(task), time_range, task.kind, is_noticed=is_noticed(task))
+
+
 def several_before(
     tasks: Sequence[Task],
     count: int,
@@ -212,14 +216,16 @@ def several_before(
     if time_range is not None:
         tally.values["span"] = time_range.text
     outcome = tr("{moved} of {count} VMs will move in {span}.", **tally.values)
-    if tally.noticed:
-        words = "Clients of {vms} will notice: the longest blackout is {blackout}."
-        if not knows_clients:
-            words = "{vms} will have a long blackout, of up to {blackout}."
-        brief = Brief(tr(words, **tally.values), Rating.WARNING, outcome=outcome, code=CLIENTS_NOTICE)
-    elif is_long_at_slow_end(longest_seconds, time_range):
-        words = "Clients may notice: the longest blackout is {blackout}."
-        brief = Brief(tr(words, **tally.values), Rating.WARNING, outcome=outcome)
+    longest_first = sorted(tally.moved, key=_blackout_seconds, reverse=True)
+    noticed = [task for task in longest_first if _notice_verb(task, time_range)]
+    if noticed:
+        verb = _notice_verb(noticed[0], time_range)
+        tally.values["vms"] = first_names([name_of(task.vm) for task in noticed])
+        words = "Clients of {vms} {verb} notice: the longest blackout is {blackout}."
+        if verb == "will" and not knows_clients:
+            words = "{vms} will have a long blackout. The longest is {blackout}."
+        code = CLIENTS_NOTICE if tally.noticed else ""
+        brief = Brief(tr(words, verb=verb, **tally.values), Rating.WARNING, outcome=outcome, code=code)
     else:
         words = "Clients won't notice: the longest blackout is {blackout}."
         if not knows_clients:

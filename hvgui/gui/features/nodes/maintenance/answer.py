@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import math
 from collections.abc import Sequence
+from operator import itemgetter
 
 from msgspec.structs import replace
 
 from hvgui.cluster.records.settings import PlanState
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.brief import RESTS_ON, Brief, Detail, Remark, brief_of, sentences_of
-from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast
+from hvgui.cluster.results.maintenance_plan import FindingKind, MaintenanceForecast, VmNight
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
 from hvgui.gui.features.nodes.maintenance.planner import NightPlanner
@@ -108,9 +110,23 @@ def _troubles_as_forecast(job: MaintenanceJob, forecast: MaintenanceForecast, en
         return []
     troubles = {finding.kind: finding for finding in forecast.findings if finding.rating.is_trouble}
     texts = [tr(words) for kind, words in _AS_FORECAST.items() if kind in troubles]
-    if blackouts := troubles.get(FindingKind.LONG_BLACKOUT):
-        texts.append(tr("As forecast: {finding}", finding=sentences_of(blackouts.text)[0]))
+    if FindingKind.DOWNTIME in troubles:
+        texts += _downtime_texts(forecast.night.vms)
     return [Remark(Rating.WARNING, text) for text in texts]
+
+
+def _downtime_texts(vm_nights: Sequence[VmNight]) -> list[str]:
+    """Return how long the VMs were unavailable that run again, the longest first."""
+    seconds_by_name: dict[str, float] = {}
+    for vm_night in vm_nights:
+        spans_ns = [down.end_ns - down.start_ns for down in vm_night.downtimes if down.end_ns is not None]
+        if spans_ns and len(spans_ns) == len(vm_night.downtimes):
+            seconds_by_name[vm_night.name] = in_seconds(sum(spans_ns))
+    if not seconds_by_name:
+        return []
+    longest_first = sorted(seconds_by_name.items(), key=itemgetter(1), reverse=True)
+    times = [f"{name} for {format_seconds(seconds)}" for name, seconds in longest_first]
+    return [tr("Unavailable: {times}.", times=list_names(times))]
 
 
 def _against_forecast(job: MaintenanceJob, forecast: MaintenanceForecast, end_ns: int) -> str:
