@@ -173,6 +173,7 @@ class Guess(enum.Enum):
     FILE_SYSTEM = "file system"
     MIGRATION_SPEED = "migration speed"
     LINK_SPEED = "link speed"
+    FILE_SIZE = "file size"
 
 
 class StorageWork(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -185,6 +186,8 @@ class StorageWork(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     san: SanId | None = None
     """None: a node's own disk."""
     volume: VolumeId | None = None
+    unread_bytes: int = 0
+    """How much more it can be, because the size of a file wasn't read. Only the slow end counts that."""
 
 
 class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

@@ -21,6 +21,7 @@ _DOUBTS = {
     Guess.FILE_SYSTEM: "The file system of {storage} wasn't read.",
     Guess.MIGRATION_SPEED: "The speed of live migration isn't known.",
     Guess.LINK_SPEED: "The speed of the network wasn't read.",
+    Guess.FILE_SIZE: "The size of a disk file wasn't read.",
 }
 
 
@@ -39,6 +40,15 @@ class TimeRange(msgspec.Struct, frozen=True, gc=False):
     size_bytes: int = 0
     """What is written to storage. 0: there are only live migrations."""
     volume: VolumeId | None = None
+    unread_bytes: int = 0
+    """How much more is written at the slow end, because the size of a file wasn't read."""
+
+    def stretched(self, part_seconds: float) -> tuple[float, float]:
+        """Return the ends of a part of the duration, such as a blackout, which is as much faster or slower."""
+        if self.unread_bytes or not self.seconds:
+            return part_seconds, part_seconds  # More data says nothing about the speed.
+        share = part_seconds / self.seconds
+        return share * self.low_seconds, share * self.high_seconds
 
     @property
     def ends_seconds(self) -> tuple[float, float]:
@@ -60,6 +70,8 @@ def format_time_range(low_seconds: float, high_seconds: float) -> str:
     """Format a range in round figures that include it: `6 to 35 min`, `40 s to 2.5 h`."""
     low, low_unit = _rounded(low_seconds, is_upward=False)
     high, high_unit = _rounded(high_seconds, is_upward=True)
+    if not low:
+        return f"up to {high:g} {high_unit}"
     if low_unit != high_unit:
         return f"{low:g} {low_unit} to {high:g} {high_unit}"
     if low == high:
@@ -96,8 +108,4 @@ def blackout_text(blackout_seconds: float, time_range: TimeRange | None = None, 
     if time_range is None:
         figure, unit = _rounded(blackout_seconds, is_upward=True)
         return f"about {figure:g} {unit}"
-    share = blackout_seconds / time_range.seconds
-    if share * time_range.low_seconds < REAL_BLACKOUT_SECONDS:
-        figure, unit = _rounded(share * time_range.high_seconds, is_upward=True)
-        return f"up to {figure:g} {unit}"
-    return format_time_range(share * time_range.low_seconds, share * time_range.high_seconds)
+    return format_time_range(*time_range.stretched(blackout_seconds))

@@ -103,11 +103,12 @@ class RunningVm(Assumption, frozen=True):
 
 
 class SharedDisk(Assumption, frozen=True):
-    """A disk is on a shared volume."""
+    """A disk is on storage that all nodes share."""
 
     vm: VmId
     slot: Slot
-    volume: VolumeId
+    volume: VolumeId | None
+    """None: the cluster has no shared volume, so the disk has no known location, such as on a file server."""
 
     def records(self, cluster: Cluster) -> Iterator[Assumed]:
         yield _with_disk(cluster.vms[self.vm], self.slot, self._moved)
@@ -116,6 +117,8 @@ class SharedDisk(Assumption, frozen=True):
         return replace(disk, volume=self.volume, local_node=None)
 
     def clause(self, cluster: Cluster) -> str:
+        if self.volume is None:
+            return "every node can access the disk"
         return f"the disk is on {cluster.volumes[self.volume].name}"
 
 

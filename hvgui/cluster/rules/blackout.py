@@ -36,14 +36,16 @@ def _is_long_at_slow_end(blackout_seconds: float, time_range: TimeRange | None) 
     """Return whether a forecast blackout is long if the guessed speed turns out to be low."""
     if time_range is None:
         return False
-    return is_long_blackout(blackout_seconds * time_range.high_seconds / time_range.seconds)
+    _, high_seconds = time_range.stretched(blackout_seconds)
+    return is_long_blackout(high_seconds)
 
 
 def _is_short_at_fast_end(blackout_seconds: float, time_range: TimeRange | None) -> bool:
     """Return whether a forecast blackout is short if the guessed speed turns out to be high."""
     if time_range is None:
         return False
-    return not is_long_blackout(blackout_seconds * time_range.low_seconds / time_range.seconds)
+    low_seconds, _ = time_range.stretched(blackout_seconds)
+    return not is_long_blackout(low_seconds)
 
 
 def clients_notice(blackout_seconds: float, connections_lost: int, streams_stalled: int) -> bool:

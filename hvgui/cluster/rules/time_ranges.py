@@ -15,15 +15,17 @@ from hvgui.cluster.records.network import GIGABIT, Link
 from hvgui.cluster.records.sources import Input, Source
 from hvgui.cluster.records.storage import FileSystem, San, VirtualDisk
 from hvgui.cluster.records.tasks import Guess, StorageWork, Task, TaskKind
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.results.balance_plan import PlannedMove
-from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.results.time_range import TimeRange, format_time_range
 from hvgui.cluster.rules import offloading
 from hvgui.cluster.rules.copy_speeds import san_of, speeds_without_odx
 from hvgui.cluster.rules.live_migration import transport_of
 from hvgui.cluster.rules.offloading import Offload
 from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
+from hvgui.cluster.rules.unread_sizes import max_unread_bytes
 from hvgui.cluster.values.units import format_link_speed, in_seconds
 
 _SLOWEST_COPY, _FASTEST_COPY = 25e6, 600e6
@@ -85,10 +87,13 @@ class _Part(NamedTuple):
 
 
 def storage_work(
-    cluster: Cluster, kind: WorkKind, file: VirtualDisk, size_bytes: int, offload: Offload
+    cluster: Cluster, kind: WorkKind, file: VirtualDisk, size_bytes: int, offload: Offload, unread_bytes: int = 0
 ) -> StorageWork | None:
-    """Return how long work on a file, or beside it, may take. None: the simulation's time rests on no guess."""
-    if not cluster.sources.origins or not size_bytes:
+    """Return how long work on a file, or beside it, may take. None: the simulation's time rests on no guess.
+
+    `unread_bytes`: how much larger the file can be, because its size wasn't read.
+    """
+    if not cluster.sources.origins or not (size_bytes or unread_bytes):
         return None
     refs_seconds = _seconds_if_unread_refs(cluster, kind, file, size_bytes)
     if offload.is_metadata_only and refs_seconds is None:
@@ -102,9 +107,24 @@ def storage_work(
     if refs_seconds is not None:
         low_seconds = min(low_seconds, refs_seconds)
         guess = Guess.FILE_SYSTEM
+    if unread_bytes and guess is not Guess.STORAGE_SPEED:
+        guess = Guess.FILE_SIZE
     if guess is None:
         return None
-    return StorageWork(size_bytes, low_seconds, size_bytes / slow, guess, None if san is None else san.id, file.volume)
+    high_seconds = (size_bytes + unread_bytes) / slow
+    san_id = None if san is None else san.id
+    return StorageWork(size_bytes, low_seconds, high_seconds, guess, san_id, file.volume, unread_bytes)
+
+
+def copy_time_text(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return how long the real cluster may take to copy the files of a VM whose size wasn't read, such as for an
+    export. Empty: it was read, or there is no bound."""
+    unread_bytes = max_unread_bytes(cluster, vm)
+    if not unread_bytes:
+        return ""
+    known_bytes = sum(disk.file_bytes for disk in vm.disks)
+    work = storage_work(cluster, WorkKind.COPY, vm.disks[0], known_bytes, offloading.NO_OFFLOAD, unread_bytes)
+    return "" if work is None else format_time_range(work.low_seconds, work.high_seconds)
 
 
 def _speeds(cluster: Cluster, san: San | None, kind: WorkKind, offload: Offload) -> _Speeds:
@@ -253,7 +273,8 @@ def time_range_of(cluster: Cluster, tasks: Iterable[Task], seconds: float) -> Ti
         return TimeRange(seconds, low_seconds, high_seconds, guess, size_bytes=size_bytes)
     work = _widest(works)
     name = _storage_name(cluster, work)
-    return TimeRange(seconds, low_seconds, high_seconds, guess, work.san, name, size_bytes, work.volume)
+    unread_bytes = sum(work.unread_bytes for work in works)
+    return TimeRange(seconds, low_seconds, high_seconds, guess, work.san, name, size_bytes, work.volume, unread_bytes)
 
 
 def range_of_task(cluster: Cluster, task: Task) -> TimeRange | None:

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk
+from hvgui.cluster.records.tasks import StorageWork
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.copy_speeds import job_bytes_per_second, san_of
 from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload
@@ -69,6 +70,11 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
     def bytes_of(self, disk: VirtualDisk) -> float:
         """Return how much data has to be sent for a file."""
         return float(disk.file_bytes)
+
+    def unread_bytes(self, world: World, disk: VirtualDisk) -> int:
+        """Return how much larger a file can be on the real cluster, because the size of its original wasn't read."""
+        del world, disk
+        return 0
 
     def left_bytes(self, world: World) -> float:
         """Return how much of all its files is still to be sent."""
@@ -203,11 +209,13 @@ def write(world: World, procedure: FileWriting) -> None:
     world.cluster.put(replace(task, pass_number=procedure.written + 1, message=procedure.saying(disk)))
     if procedure.work_kind is not None:
         offload = procedure.offload(world, disk)
-        _note_work(world, procedure.task, procedure.work_kind, disk, disk.file_bytes, offload)
+        unread_bytes = procedure.unread_bytes(world, disk)
+        work = storage_work(world.cluster, procedure.work_kind, disk, disk.file_bytes, offload, unread_bytes)
+        _note_work(world, procedure.task, work)
     elif task.storage_work:
         # This part has a fixed time, which is added to both ends of the task's range.
         seconds = procedure.bytes_of(disk) / procedure.local_bytes_per_second
-        fixed = replace(task.storage_work[-1], size_bytes=0, low_seconds=seconds, high_seconds=seconds)
+        fixed = replace(task.storage_work[-1], size_bytes=0, unread_bytes=0, low_seconds=seconds, high_seconds=seconds)
         world.cluster.put(replace(world.cluster.tasks[task.id], storage_work=(*task.storage_work, fixed)))
     links = procedure.flow_links(world, disk)
     if links is None:
@@ -216,11 +224,8 @@ def write(world: World, procedure: FileWriting) -> None:
         _open_flow(world, procedure, disk, links, procedure.bytes_of(disk))
 
 
-def _note_work(
-    world: World, task_id: TaskId, kind: WorkKind, file: VirtualDisk, size_bytes: int, offload: Offload
-) -> None:
+def _note_work(world: World, task_id: TaskId, work: StorageWork | None) -> None:
     """Note in the task how long this may take on a real cluster."""
-    work = storage_work(world.cluster, kind, file, size_bytes, offload)
     task = world.cluster.tasks.get(task_id)
     if work is not None and task is not None:
         world.cluster.put(replace(task, storage_work=(*task.storage_work, work)))
@@ -278,7 +283,7 @@ def open_state_flow(
         kind = WorkKind.SAVED_STATE
         size_bytes = float(saved_state_plan(world.cluster, vm).state_bytes)
     if vm.disks:
-        _note_work(world, task, kind, vm.disks[0], round(size_bytes), offload)
+        _note_work(world, task, storage_work(world.cluster, kind, vm.disks[0], round(size_bytes), offload))
     links = _state_links(world, vm, offload)
     if links is None:
         return None

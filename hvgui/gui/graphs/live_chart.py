@@ -53,6 +53,7 @@ _EDGE_LABELS = {
     Guess.FILE_SYSTEM: ("ReFS", "NTFS"),
     Guess.MIGRATION_SPEED: ("fast migration", "slow migration"),
     Guess.LINK_SPEED: ("fast link", "slow link"),
+    Guess.FILE_SIZE: ("empty file", "full file"),
 }
 _LABEL_GAP = 6
 
@@ -83,12 +84,21 @@ class Curve:
     def with_range(self, start_seconds: float, time_range: TimeRange) -> Curve:
         """Return the curve with a band: its forecast, which begins at that moment, run faster and slower."""
         times, values = self.forecast
-        if not len(times):
+        if not len(times) or not time_range.seconds:
             return self
         during = times <= start_seconds + time_range.seconds + _SAMPLE_SECONDS
         ahead = (times[during] - start_seconds) / time_range.seconds
         edges = tuple((start_seconds + ahead * end, values[during]) for end in time_range.ends_seconds)
         return replace(self, edges=edges, edge_labels=tuple(map(tr, _EDGE_LABELS[time_range.guess])))
+
+    def with_unread_bytes(self, start_seconds: float, time_range: TimeRange) -> Curve:
+        """Return the curve of the bytes left with a band, from the files that are known to the most that they hold."""
+        sizes = (time_range.size_bytes, time_range.size_bytes + time_range.unread_bytes)
+        edges = tuple(
+            (start_seconds + np.array([0.0, seconds]), np.array([size_bytes, 0.0]))
+            for seconds, size_bytes in zip(time_range.ends_seconds, sizes, strict=True)
+        )
+        return replace(self, edges=edges, edge_labels=tuple(map(tr, _EDGE_LABELS[Guess.FILE_SIZE])))
 
 
 @dataclass(frozen=True)
@@ -217,6 +227,7 @@ class LiveChart(Chart):
         measured = _stacked_lines(self.curves, lines)
         forecast = _stacked_lines(self.curves, drawing.lines[count:])
         tops = [limit.value for limit in self._limits if limit.always_in_view]
+        tops += [float(values.max(initial=0.0)) for curve in self.curves for _, values in curve.edges]
         self._min_top = max(tops, default=0.0)
         super()._paint(plot, replace(drawing, lines=(*measured, *forecast)))
         if isinstance(plot, _LivePlot):

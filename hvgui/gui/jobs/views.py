@@ -147,7 +147,8 @@ def work_views(job: Job[Any], title: str, size_bytes: float) -> list[GraphView]:
     """
     has_readings = len(job.bytes_left.line(job.now_seconds)[0]) > 0
     is_to_come = not job.phase.is_over and (size_bytes > 0 or job.forecast.line(BytesLeft())[1].any())
-    if not has_readings and not is_to_come:
+    has_unread_bytes = job.drawn_range is not None and job.drawn_range.unread_bytes > 0
+    if not has_readings and not is_to_come and not has_unread_bytes:
         return []
     curves = partial(_work_curves, job, size_bytes)
     return [
@@ -171,6 +172,8 @@ def _work_curves(job: Job[Any], size_bytes: float) -> list[Curve]:
 
 def _with_band(curve: Curve, now_seconds: float, time_range: TimeRange) -> Curve:
     """Only the writing is faster or slower. What follows it, such as a VM's start, takes the same time."""
+    if time_range.unread_bytes:
+        return curve.with_unread_bytes(now_seconds, time_range)
     times, values = curve.forecast
     if not values.any():
         return curve

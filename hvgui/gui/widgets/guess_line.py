@@ -52,9 +52,10 @@ class GuessLine(QWidget):
         if is_followed and not is_local and time_range.guess in _LEARNED_BY_FOLLOWING:
             doubt += " " + tr("Jobs that hvgui measures narrow the range.")
         self.doubt.setText(doubt)
-        self.link.setText(tr(_LINKS[time_range.guess]))
+        link_text = _LINKS.get(time_range.guess, "")
+        self.link.setText(tr(link_text))
         # Only a lab's values can be corrected.
-        self.link.setVisible(not is_followed and not is_local)
+        self.link.setVisible(bool(link_text) and not is_followed and not is_local)
 
     def _narrow(self) -> None:
         if self.time_range is not None:

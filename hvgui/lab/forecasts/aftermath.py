@@ -30,7 +30,7 @@ from hvgui.lab.messages.frames import Aftermath, NodeAfterward, RestartSummary
 from hvgui.requests.core.problems import vm_names
 from hvgui.requests.failover_rules.reason_text import reason_clause
 from hvgui.requests.verdicts.assessment import assess
-from hvgui.requests.verdicts.failure_text import failure_sentence, verdict_rating
+from hvgui.requests.verdicts.failure_text import failure_sentence
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MAX_REASONS = 8
@@ -120,7 +120,7 @@ def failure_brief(
     if verdict is None:
         return brief_of(sentence, rating, remarks, details)
     brief = replace(brief_of(sentence, rating, details=details), remarks=tuple(remarks))
-    return judged(brief, Remark(verdict_rating(verdict), failure_sentence(before, verdict)))
+    return judged(brief, Remark(verdict.rating, failure_sentence(before, verdict)))
 
 
 def _verdict(trial: FailureTrial, failure: Failure) -> FailureVerdict:

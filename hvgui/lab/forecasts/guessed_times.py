@@ -27,8 +27,9 @@ def real_blackout(cluster: Cluster, task: Task, span: Span, time_range: TimeRang
     """Return the range of a task's blackout. On a real cluster, it stretches as the duration does."""
     low, high = span.low, span.high
     if time_range is not None:
-        low = min(low, span.middle * time_range.low_seconds / time_range.seconds)
-        high = max(high, span.middle * time_range.high_seconds / time_range.seconds)
+        fast_seconds, slow_seconds = time_range.stretched(span.middle)
+        low = min(low, fast_seconds)
+        high = max(high, slow_seconds)
     if task.kind is TaskKind.LIVE_MIGRATION and is_imported(cluster) and span.middle < REAL_BLACKOUT_SECONDS:
         low = 0.0
         high = max(high, REAL_BLACKOUT_SECONDS)

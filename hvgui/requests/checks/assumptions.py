@@ -13,8 +13,16 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import GapCause, Topic
 from hvgui.cluster.records.guest_report import GuestHeartbeat
 from hvgui.cluster.records.sources import Input
+from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.assumptions import Assumption, MoreNodeMemory, RunningVm, SmallerHostReserve, SmallerVms
+from hvgui.cluster.rules.assumptions import (
+    Assumption,
+    MoreNodeMemory,
+    RunningVm,
+    SmallerDisk,
+    SmallerHostReserve,
+    SmallerVms,
+)
 from hvgui.cluster.rules.corrections import with_node_memory
 from hvgui.cluster.rules.gaps import (
     doubt_on_free_memory,
@@ -28,6 +36,7 @@ from hvgui.cluster.rules.gaps import (
 from hvgui.cluster.rules.guests import may_lack_components
 from hvgui.cluster.rules.sources import Subject, origin_of
 from hvgui.cluster.rules.switches import uncommon_switches
+from hvgui.cluster.rules.unread_sizes import ASSUMED_DISK_BYTES, has_assumed_disk
 from hvgui.cluster.rules.volume_facts import is_size_known
 from hvgui.cluster.values.ids import NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
@@ -61,6 +70,21 @@ def unless_space_is_assumed(cluster: Cluster, volume: VolumeId | None, needed_by
     text = f"The size of {name} wasn't read, so it isn't known whether {format_bytes(needed_bytes)} fit there."
     remedy = "Look that up first, or select another location."
     return AssumedSpaceWarning("not-read", text, remedy, Severity.WARNING, volume=volume, needed_bytes=needed_bytes)
+
+
+def with_assumed_disk_size(cluster: Cluster, vm: VirtualMachine, missing_bytes: int, refusal: Problem) -> Problem:
+    """Return the refusal that a VM's files don't fit, or a `GuessedRefusal` if a fixed disk may be smaller."""
+    if refusal.severity is Severity.WARNING or not has_assumed_disk(cluster, vm):
+        return refusal
+    # It isn't noted which disk's size is assumed, but none that is larger than the default.
+    disks = [disk for disk in vm.disks if disk.kind is DiskKind.FIXED and GIB < disk.size_bytes <= ASSUMED_DISK_BYTES]
+    if not disks:
+        return refusal
+    disk = max(disks, key=lambda candidate: candidate.size_bytes)
+    smaller_bytes = max(GIB, (disk.size_bytes - missing_bytes) // 2 // GIB * GIB)
+    text = f"It isn't known whether the files of {vm.name} fit, because the size of a disk wasn't read."
+    instead = SmallerDisk(vm.id, disk.slot, smaller_bytes)
+    return GuessedRefusal(refusal.code, text, "Read the cluster again.", instead=instead)
 
 
 def with_assumed_memory(

@@ -16,7 +16,7 @@ from hvgui.cluster.rules.volume_facts import is_size_known
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_compared_bytes
-from hvgui.requests.checks.assumptions import is_guess
+from hvgui.requests.checks.assumptions import is_guess, with_assumed_disk_size
 from hvgui.requests.checks.disk_plan import Home, free_bytes
 from hvgui.requests.checks.host_needs import TPM_STORE, can_unlock_tpm
 from hvgui.requests.checks.host_rules import release_problems, size_problems
@@ -43,7 +43,7 @@ def import_problems(cluster: Cluster, incoming: IncomingVm, new_vm_problems: Ite
         text = f"Can't give {incoming.vm.name} {incoming.processors} virtual processors."
         return (Problem("figures", text, "Enter at least 1."),)
     if blockers(problems):
-        return problems
+        return tuple(_unless_size_is_assumed(cluster, incoming, problem) for problem in problems)
     if incoming.original is not None:
         problems += tuple(real_copy_problems(cluster, incoming.original))
     return (
@@ -130,6 +130,14 @@ def _real_cluster_problems(cluster: Cluster, incoming: IncomingVm) -> Iterator[P
         free, needed = format_compared_bytes(room_bytes, peak_bytes(incoming))
         text = f"The real cluster needs {needed} on {volume.name} while it copies {vm.name}, and {free} is free."
         yield warning("no-room-meanwhile", text, "Select another volume, or free some space.")
+
+
+def _unless_size_is_assumed(cluster: Cluster, incoming: IncomingVm, problem: Problem) -> Problem:
+    if problem.code != "no-room" or incoming.original is None:
+        return problem
+    needs = needs_of(incoming.vm)
+    missing_bytes = max(needs[home] - free_bytes(cluster, *home) for home in needs if home != (None, None))
+    return with_assumed_disk_size(cluster, incoming.original, missing_bytes, problem)
 
 
 def space_problems(cluster: Cluster, needs: Mapping[Home, int]) -> Iterator[Problem]:

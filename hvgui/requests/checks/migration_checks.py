@@ -314,12 +314,12 @@ def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: 
 
 
 def _local_disk_problem(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, home: NodeId, to: NodeId) -> Problem:
-    if is_imported(cluster) and not real_path(vm, disk) and cluster.volumes:
+    if is_imported(cluster) and not real_path(vm, disk):
         text = (
             f"It isn't known whether {node_name(cluster, to)} can access a disk of {vm.name}, whose path wasn't read."
         )
         volumes = [other.volume for other in vm.disks if other.volume is not None] or list(cluster.volumes)
-        instead = SharedDisk(vm.id, disk.slot, volumes[0])
+        instead = SharedDisk(vm.id, disk.slot, next(iter(volumes), None))
         return GuessedRefusal("local-disk", text, "Read the cluster again.", instead=instead)
     text = (
         f"{disk.name} of {vm.name} is on a local disk of {node_name(cluster, home)}, which "

@@ -7,15 +7,16 @@ from itertools import chain, islice
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Question, Topic
-from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
 from hvgui.cluster.rules.gaps import doubt_on_free_memory, doubts, gap_clause, gap_remedy, is_assumed_off
 from hvgui.cluster.rules.sources import has_unread_disks
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size, max_files_bytes
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import NodeId, VolumeId
-from hvgui.requests.checks.assumptions import assumed_switch_warnings, is_guess
+from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.checks.assumptions import assumed_switch_warnings
 from hvgui.requests.checks.move_warnings import (
     later_start_problems,
     workgroup_problems,
@@ -101,7 +102,8 @@ def real_copy_problems(cluster: Cluster, original: VirtualMachine) -> Iterator[P
         text = f"{original.name} has a parent disk whose size wasn't read, so its copy takes more space and time."
         yield warning("files-not-read", text, "Check that the volume also has room for the parent.")
     elif has_unread_file_size(cluster, original):
-        text = f"The size of a disk file of {original.name} wasn't read, so its copy can take more space and time."
+        space = _more_space_text(cluster, original)
+        text = f"The size of a disk file of {original.name} wasn't read, so its copy can take {space}."
         yield warning("files-not-read", text, "Look that up first, or read the cluster again.")
 
 
@@ -115,19 +117,17 @@ def real_space_problems(cluster: Cluster, volume: VolumeId | None) -> Iterator[P
 def real_file_size_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
     """Yield a warning if it isn't known how much there is to copy when a VM's files move."""
     if has_unread_file_size(cluster, vm):
-        text = f"The size of a disk file of {vm.name} wasn't read, so the move can take more space and time."
+        text = (
+            f"The size of a disk file of {vm.name} wasn't read, so the move can take {_more_space_text(cluster, vm)}."
+        )
         yield warning("files-not-read", text, "Look that up first, or read the cluster again.")
 
 
-def has_unread_file_size(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether the lab only assumes how large one of a VM's disk files is."""
-    if not cluster.gaps.is_recorded:
-        return False
-    files = [*vm.disks, *(disk for snapshot in vm.snapshots for disk in snapshot.disks)]
-    # Only the file of a checkpoint starts empty. A fixed disk is as large as its size, which may be assumed too.
-    has_empty_file = any(not disk.file_bytes and not disk.parent for disk in files)
-    has_fixed_disk = any(disk.kind is DiskKind.FIXED for disk in files)
-    return has_empty_file or (has_fixed_disk and is_guess(cluster, Input.DISK_SIZES, vm))
+def _more_space_text(cluster: Cluster, vm: VirtualMachine) -> str:
+    max_bytes = max_files_bytes(cluster, vm)
+    if max_bytes is None:
+        return "more space and time"
+    return f"up to {format_bytes(max_bytes)}"
 
 
 def _has_unread_parent(vm: VirtualMachine) -> bool:

@@ -29,7 +29,7 @@ from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import format_bytes, format_compared_bytes
 from hvgui.requests.cancel import CancelRequest
-from hvgui.requests.checks.assumptions import assumed_switch_warnings, unless_space_is_assumed
+from hvgui.requests.checks.assumptions import assumed_switch_warnings, unless_space_is_assumed, with_assumed_disk_size
 from hvgui.requests.checks.disk_plan import NewDisk, folder, shared_file_name
 from hvgui.requests.checks.host_needs import local_file_problems
 from hvgui.requests.checks.host_rules import device_problems, other_gpu_problems
@@ -202,7 +202,8 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             if present_bytes := sum(disk.file_bytes for disk in vm.disks if target.holds(disk)):
                 text += f" The {format_bytes(present_bytes)} that are already there are copied too."
             refusal = Problem("no-room", text, "Free space there, or select another location.")
-            yield unless_space_is_assumed(cluster, self.volume, needed_bytes, refusal)
+            problem = unless_space_is_assumed(cluster, self.volume, needed_bytes, refusal)
+            yield with_assumed_disk_size(cluster, vm, needed_bytes - place[2], problem)
         else:
             yield from real_space_problems(cluster, self.volume)
         yield from real_file_size_problems(cluster, vm)

@@ -109,7 +109,8 @@ def state_each_place(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> St
         names = list_names([verdict.failure.place for verdict in verdicts if verdict.value is worst.value], word="or")
         title = f"Not protected against the loss of a {kind}"
         sentence = f"The cluster can't sustain the loss of the {kind} {names}: {_without_place(cluster, worst)}."
-        return replace(_stated(cluster, verdicts, title, sentence), rating=verdict_rating(worst))
+        # Few clusters are built to lose a site or a rack. Only the trial of such a failure is red.
+        return replace(_stated(cluster, verdicts, title, sentence), rating=Rating.WARNING)
     if worst.value is VerdictValue.UNKNOWN:
         title = f"Loss of a {kind} is unknown"
         sentence = (
@@ -122,13 +123,6 @@ def state_each_place(cluster: Cluster, verdicts: Sequence[FailureVerdict]) -> St
         title = f"Any one {kind} can fail"
         sentence = f"The cluster can sustain the loss of any {kind}."
     return _stated(cluster, verdicts, title, sentence)
-
-
-def verdict_rating(verdict: FailureVerdict) -> Rating:
-    """Return the color that a failure has wherever it's judged."""
-    if verdict.failure.place and verdict.value is VerdictValue.NO:
-        return Rating.WARNING  # Few clusters are built to lose a site or a rack.
-    return verdict.rating
 
 
 def failure_sentence(cluster: Cluster, verdict: FailureVerdict) -> str:

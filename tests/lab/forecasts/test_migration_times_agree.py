@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 
 from barely_read import barely_read_record
+from hvgui import Lab
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.time_ranges import range_of_moves
 from hvgui.cluster.values.ids import NodeId
@@ -14,7 +15,6 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder, World
-from hvgui.exchange.building.samples import sample
 from hvgui.lab.forecasts import balancing
 from hvgui.lab.forecasts.balancing import Wish, plan_balance, request_for_move
 from hvgui.lab.forecasts.forecast import forecast
@@ -43,7 +43,7 @@ def test_single_move_of_a_plan_has_the_ranges_of_migrate(world: World) -> None:
 @pytest.mark.parametrize("name", ["", pytest.param("inherited-cluster", marks=pytest.mark.thorough)])
 def test_moves_that_share_a_link_take_as_long_as_planned(world: World, name: str) -> None:
     if name:
-        world = new_world(sample(name))
+        world = Lab.sample(name).world
     plan = plan_balance(world, EMPTY_IT)
     assert len(plan.round_of(1)) > 1
     for number in range(1, plan.rounds + 1):

@@ -175,7 +175,7 @@ def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast
     window.redraw()
     plan, words = cluster_of(app).maintenance, visible_widget(app, MaintenanceDialog).answer.text
     assert (plan.state, plan.ended_ns, plan.release) == (PlanState.COMPLETED, forecast.night.end_ns, "2022")
-    assert words.splitlines()[0].endswith(f". {vms[0].name} had downtime while moving.")
+    assert f". {vms[0].name} had downtime of up to " in words.splitlines()[0]
     assert words.splitlines()[1].endswith("Every VM ended where the plan said.")
     visible_widget(app, MaintenanceDialog).close()
     band, update = app.window.panes.page.status_line, "status cluster.functional-level"

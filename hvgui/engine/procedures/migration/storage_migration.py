@@ -29,6 +29,7 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, copying_offload
 from hvgui.cluster.rules.storage_access import path_bytes_per_second
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size, max_unread_bytes
 from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.engine.cluster_service import storage_site_timer
@@ -42,7 +43,6 @@ from hvgui.engine.storage.transfers import LOCAL_DISK_BYTES_PER_SECOND, FileWrit
 from hvgui.requests.checks.migration_checks import memory_problems, target_problems
 from hvgui.requests.checks.migration_networks import migration_network
 from hvgui.requests.checks.storage_checks import lost_disk
-from hvgui.requests.checks.unread_facts import has_unread_file_size
 from hvgui.requests.core.problems import blockers, lun_name, volume_name
 from hvgui.requests.core.request import node_name
 from hvgui.requests.migration.storage_migration import MoveStorage, Relocation, busy_nodes, relocation
@@ -79,6 +79,9 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         if self.network is not None:
             return NO_OFFLOAD
         return copying_offload(world.cluster, self._original(world, disk), disk)
+
+    def unread_bytes(self, world: World, disk: VirtualDisk) -> int:
+        return max_unread_bytes(world.cluster, world.cluster.vms[self.vm], (disk,))
 
     def touched(self, world: World, disk: VirtualDisk) -> tuple[VirtualDisk, ...]:
         return disk, self._original(world, disk)

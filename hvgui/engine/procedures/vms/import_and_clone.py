@@ -23,6 +23,7 @@ from hvgui.cluster.records.vms import VirtualMachine, computer_name_of, identity
 from hvgui.cluster.rules.offloading import NO_OFFLOAD, Offload, copying_offload
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.switches import free_macs
+from hvgui.cluster.rules.unread_sizes import max_unread_bytes
 from hvgui.cluster.values.ids import LunId, NodeId, TaskId
 from hvgui.cluster.values.units import one_line
 from hvgui.engine.procedures.vms import lifecycle
@@ -71,6 +72,14 @@ class ImportProcedure(FileWriting, frozen=True, kw_only=True, tag="import-vm"):
         # Copies aren't paired with their originals, so the array has to have them all.
         offloads = {copying_offload(world.cluster, original, disk) for original in self._originals_left(world)}
         return offloads.pop() if len(offloads) == 1 else NO_OFFLOAD
+
+    def unread_bytes(self, world: World, disk: VirtualDisk) -> int:
+        del disk
+        origin = world.cluster.tasks[self.task].origin
+        # Copies aren't paired with their originals, so the first one stands for all.
+        if self.written or origin is None or origin.vm is None or origin.vm not in world.cluster.vms:
+            return 0
+        return max_unread_bytes(world.cluster, world.cluster.vms[origin.vm])
 
     def _originals_left(self, world: World) -> tuple[VirtualDisk, ...]:
         """Return the originals, or none if the storage of one has been removed meanwhile."""

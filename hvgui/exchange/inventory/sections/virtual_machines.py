@@ -35,6 +35,7 @@ from hvgui.cluster.records.vm_settings import (
 from hvgui.cluster.records.vms import Priority, UnreadMemory, VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.rules.earlier_gaps import with_coded_doubt
+from hvgui.cluster.rules.unread_sizes import ASSUMED_DISK_BYTES
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.cluster_builder import Platform
@@ -77,7 +78,6 @@ _NAMESPACE = uuid.UUID("6f0d6e2e-9d0b-4f0e-8f6e-2f5f0c9d7b11")
 
 MAX_DISKS_PER_VM = 1_024
 LONGEST_PATH = 1_024
-_ASSUMED_DISK = 60 * GIB
 _LAST_LOCATION = 63
 _MAC = re.compile(r"(?:[0-9A-F]{2}[-:. ]?){5}[0-9A-F]{2}", re.IGNORECASE)
 
@@ -564,7 +564,7 @@ class InventoryDevices:
         is_passed_through = drive.has("DiskNumber") or path.lower().startswith("disk ")
         if not size:
             self._findings.assumed("The size of a disk isn't specified. 60 GB was assumed.", vm)
-            size = _ASSUMED_DISK
+            size = ASSUMED_DISK_BYTES
             self.assumed_sizes += 1
         if is_passed_through:
             name = f"Disk {drive.text('DiskNumber')} of {vm}" if drive.has("DiskNumber") else f"{path[:40]} of {vm}"

@@ -73,10 +73,11 @@ def test_all_choices_together_are_the_scenarios_of_the_command_line() -> None:
 
 
 @pytest.mark.thorough
-def test_worst_site_has_the_color_of_its_card() -> None:
+def test_lost_site_is_red_in_every_trial_and_only_amber_as_a_finding() -> None:
     world = Lab.sample("medium-business").world
     card = next(card for card in first_look(world.cluster).cards if card.key == "site")
     report = run_study(world, scenarios_of(ScenarioKind.PLACE, world.cluster, 10))
     worst = max(report.outcomes, key=badness_of)
-    assert (worst.case, scenario_brief(worst, world.cluster, report).rating) == (card.case, card.rating)
-    assert preview_failure(world, [FailPlace(worst.case.failure.place)], lambda: None).brief.rating is card.rating
+    assert (worst.case, scenario_brief(worst, world.cluster, report).rating) == (card.case, Rating.BAD)
+    assert preview_failure(world, [FailPlace(worst.case.failure.place)], lambda: None).brief.rating is Rating.BAD
+    assert card.rating is Rating.WARNING

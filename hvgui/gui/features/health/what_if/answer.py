@@ -27,7 +27,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.core.problems import capitalized, vm_names
 from hvgui.requests.core.request import node_name
 from hvgui.requests.failover_rules.reason_text import reason_clause, volumes_go_offline
-from hvgui.requests.verdicts.failure_text import failure_sentence, verdict_rating
+from hvgui.requests.verdicts.failure_text import failure_sentence
 
 _MAX_VM_REMARKS = 3
 """Remarks on single VMs. The list of VMs has the rest."""
@@ -55,7 +55,7 @@ def value_of(outcome: WhatIfOutcome) -> VerdictValue:
 def rating_of(outcome: WhatIfOutcome) -> Rating:
     """Return the color of a scenario."""
     if outcome.verdict is not None:
-        return verdict_rating(outcome.verdict)
+        return outcome.verdict.rating
     return value_of(outcome).rating
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from PySide6.QtWidgets import QTreeWidgetItem
 
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size, max_files_bytes
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
@@ -17,7 +18,6 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import push_button
 from hvgui.gui.widgets.forms.lists import listing
-from hvgui.requests.checks.unread_facts import has_unread_file_size
 
 _FORM_WIDTH = 400
 _MAX_LISTED = 200
@@ -91,7 +91,8 @@ class ExportDialog(RequestDialog):
         result = self._result(export) or tr("Ready")
         size = format_bytes(export.plan.shown_bytes)
         if export.plan.disks and has_unread_file_size(self._export.cluster, export.plan.vm):
-            size = tr("Not read")
+            max_bytes = max_files_bytes(self._export.cluster, export.plan.vm)
+            size = tr("Not read") if max_bytes is None else tr("Up to {size}", size=format_bytes(max_bytes))
         return export.name, size, format_bytes(needed_bytes), result
 
     def _sign(self, export: PlannedExport) -> tuple[str, str]:

@@ -11,8 +11,11 @@ from pathlib import Path
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import by_id
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.time_ranges import copy_time_text
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size, max_files_bytes
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.export.plan import ExportPlan, export_folder
@@ -27,10 +30,11 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.forms.fields import check_box
 from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
-from hvgui.requests.checks.unread_facts import has_unread_file_size
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.import_and_clone import RecordExport
+
+_MAX_UNREAD = 5
 
 FOLDER_SETTING = "export/folder"
 
@@ -150,9 +154,8 @@ class ExportForm(JobForm):
                 "{count} virtual machines can't be exported now.",
             )
             remarks.append(Remark(Rating.WARNING, counted(left_out, *templates)))
-        if any(plan.disks and has_unread_file_size(self.cluster, plan.vm) for plan in planned.plans):
-            unread = "The size of a disk file wasn't read, so an export of the real VM can be much larger."
-            remarks.append(Remark(Rating.WARNING, tr(unread)))
+        unread = [plan.vm for plan in planned.plans if plan.disks and has_unread_file_size(self.cluster, plan.vm)]
+        remarks += (Remark(Rating.WARNING, _unread_size_text(self.cluster, vm)) for vm in unread[:_MAX_UNREAD])
         requests = tuple(check.request for check in checks)
         return dataclasses.replace(planned, requests=requests, checks=checks, remarks=tuple(remarks))
 
@@ -172,6 +175,18 @@ class ExportForm(JobForm):
                 yield tr("Running VMs keep running. Their memory isn't exported.")
         if (free := free_bytes(draft.folder)) is not None:
             yield tr("{free} is available there.", free=format_bytes(free))
+
+
+def _unread_size_text(cluster: Cluster, vm: VirtualMachine) -> str:
+    max_bytes = max_files_bytes(cluster, vm)
+    if max_bytes is None:
+        return tr("The size of a disk file of {vm} wasn't read, so its real export can be much larger.", vm=vm.name)
+    return tr(
+        "The size of a disk file of {vm} wasn't read, so its real export can have up to {size}, and take {time}.",
+        vm=vm.name,
+        size=format_bytes(max_bytes),
+        time=copy_time_text(cluster, vm),
+    )
 
 
 def _size_text(draft: ExportDraft) -> str:

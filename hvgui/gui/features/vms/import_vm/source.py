@@ -12,6 +12,7 @@ from PySide6.QtGui import QKeyEvent, QWheelEvent
 from PySide6.QtWidgets import QComboBox, QListView, QWidget
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size
 from hvgui.cluster.rules.vm_lookup import namesakes_in, vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
@@ -27,7 +28,6 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, vbox, with_name
 from hvgui.gui.widgets.file_dialogs import ask_file, ask_folder
 from hvgui.gui.widgets.forms.lists import listing
-from hvgui.requests.checks.unread_facts import has_unread_file_size
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.import_and_clone import copy_problem, memory_warnings
 

@@ -1,0 +1,87 @@
+"""A size or a path that wasn't read widens a forecast, and neither passes nor refuses a request."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from barely_read import GB, barely_read, barely_read_record
+from hvgui import Lab
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.lab.forecasts.forecast import forecast
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.vms.import_and_clone import CloneVm
+
+SLOWEST_BYTES_PER_SECOND = 25e6
+
+
+def _lab(folder: Path, inventory: dict[str, Any] | None = None) -> tuple[Lab, VmId]:
+    lab = Lab(barely_read_record(folder, inventory))
+    return lab, lab.vms["WEB02"].id
+
+
+def _copy_of(kind: str, vm: VmId) -> Request:
+    if kind == "move":
+        return MoveStorage(vm, volume=VolumeId(1))
+    return CloneVm(vm, "COPY", "11111111-2222-3333-4444-555555555555", volume=VolumeId(1))
+
+
+def _codes(lab: Lab, request: Request) -> set[str]:
+    return {problem.code for problem in request.check(lab.world.cluster)}
+
+
+@pytest.mark.parametrize("kind", ["move", "clone"])
+@pytest.mark.parametrize("has_checkpoint", [False, True])
+def test_copy_of_an_unread_file_may_take_as_long_as_a_full_one(tmp_path: Path, kind: str, has_checkpoint: bool) -> None:
+    lab, vm = _lab(tmp_path)
+    if has_checkpoint:
+        lab.take_snapshot("WEB02", "Before")
+    lab.run(minutes=10)
+    answer = forecast(lab.world, _copy_of(kind, vm), runs=1)
+    assert answer.time_range is not None
+    assert answer.time_range.high_seconds == pytest.approx(120 * GB / SLOWEST_BYTES_PER_SECOND, rel=0.1)
+    assert any("can take up to 120 GB" in problem.message for problem in answer.problems)
+
+
+def test_assumed_virtual_size_is_no_upper_bound(tmp_path: Path) -> None:
+    inventory = barely_read()
+    del inventory["vms"][-1]["HardDrives"][0]["Size"]
+    lab, vm = _lab(tmp_path, inventory)
+    messages = [problem.message for problem in _copy_of("move", vm).check(lab.world.cluster)]
+    assert any(message.endswith("can take more space and time.") for message in messages)
+
+
+@pytest.mark.parametrize("kind", ["move", "clone"])
+@pytest.mark.parametrize("is_size_read", [False, True])
+def test_only_a_size_that_was_read_is_refused_for_lack_of_space(tmp_path: Path, kind: str, is_size_read: bool) -> None:
+    inventory = barely_read()
+    inventory["sharedVolumes"][1]["SharedVolumeInfo"][0]["Partition"]["FreeSpace"] = 25 * GB
+    disk = inventory["vms"][-1]["HardDrives"][0]
+    disk.update(VhdType="Fixed", Size=60 * GB)
+    if not is_size_read:
+        del disk["Size"]
+    lab, vm = _lab(tmp_path, inventory)
+    request = _copy_of(kind, vm)
+    codes = _codes(lab, request)
+    assert ("no-room" in codes) is is_size_read
+    assert ("not-known" in codes) is not is_size_read
+    assert forecast(lab.world, request, runs=1).result == ("refused" if is_size_read else "succeeded")
+
+
+def test_unread_path_is_no_refusal_without_a_shared_volume(tmp_path: Path) -> None:
+    inventory = barely_read()
+    inventory["sharedVolumes"] = []
+    for machine in inventory["vms"]:
+        del machine["HardDrives"][0]["Path"]
+        del machine["ConfigurationLocation"]
+    lab, vm = _lab(tmp_path, inventory)
+    assert not lab.world.cluster.volumes
+    assert "not-known" in _codes(lab, LiveMigrate(vm, NodeId(0)))
+    task = lab.live_migrate("WEB02", "HV1")
+    lab.run_until_idle()
+    assert task.state is TaskState.SUCCEEDED
