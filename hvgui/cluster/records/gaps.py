@@ -345,6 +345,39 @@ class Check(enum.Enum):
     MIGRATION_ENABLED = "migration enabled"
 
 
+class OptionalSetting(enum.Enum):
+    """A setting that gets its default if an inventory lacks it. No verdict doubts that, but pages say so."""
+
+    HEARTBEATS = "heartbeat settings"
+    RESILIENCY = "compute resiliency"
+    BALANCER = "automatic balancing"
+    ANTI_AFFINITY = "enforcement of anti-affinity"
+    TRANSPORT = "live migration transport"
+    GPUS = "GPUs"
+    PRIORITY = "priority"
+    PREFERRED_OWNERS = "preferred owners"
+    MAXIMUM_FAILURES = "maximum failures"
+    FAILBACK = "failback"
+    ISOLATION_WAIT = "wait for an isolated node"
+    STORAGE_WAIT = "wait for storage"
+    RESOURCE_CONTROL = "resource control"
+    COMPATIBILITY = "processor compatibility"
+    DVD_DRIVES = "DVD drives"
+    DEVICES = "host devices"
+    INTEGRATION_SERVICES = "integration services"
+    CHECKPOINT_TYPE = "checkpoint type"
+    AUTOMATIC_ACTIONS = "automatic start and stop actions"
+    VERSION = "configuration version"
+
+
+class AbsentSetting(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """An optional setting that an inventory lacks."""
+
+    setting: OptionalSetting
+    subjects: tuple[int, ...] = ()
+    """The nodes or the VMs that lack it. Empty for a setting of the cluster."""
+
+
 class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Where a lab may be better than its real cluster: what wasn't read, and what was read but isn't simulated."""
 
@@ -357,6 +390,7 @@ class FactGaps(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     last_known: tuple[LastKnown, ...] = ()
     other_roles: tuple[str, ...] = ()
     """The names of the roles that are no VMs, such as a file server."""
+    absent: tuple[AbsentSetting, ...] = ()
 
     @property
     def is_partial(self) -> bool:

@@ -29,7 +29,7 @@ from hvgui.cluster.values.units import format_link_speed
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.accounting.checks import possible_checks
 from hvgui.exchange.inventory.accounting.faults import reported_faults
-from hvgui.exchange.inventory.accounting.gap_search import inventory_gaps, problem_finding
+from hvgui.exchange.inventory.accounting.gap_search import absent_settings, inventory_gaps, problem_finding
 from hvgui.exchange.inventory.accounting.last_known import with_last_known
 from hvgui.exchange.inventory.accounting.parts import WRITTEN_BY_HVGUI, ImportedParts
 from hvgui.exchange.inventory.accounting.pending import with_pending
@@ -164,6 +164,7 @@ def read_inventory(path: Path, *, content: bytes | None = None, recorded: Sequen
     fact_gaps = inventory_gaps(cluster, parts, findings)
     faults = reported_faults(cluster, parts)
     known_gaps = replace(cluster.gaps, gaps=fact_gaps, faults=faults, is_recorded=True, checks=possible_checks(parts))
+    known_gaps = replace(known_gaps, absent=absent_settings(cluster, parts))
     known_gaps = with_pending(with_last_known(known_gaps, cluster, parts, findings), root)
 
     # Store this reading, so that a later one can be compared with it.

@@ -95,7 +95,7 @@ def _effect_on_clients(runbook: Runbook) -> str:
     if not clients and not lost:
         return "Clients aren't interrupted"
     forecasts = [step.forecast for step in runbook.steps]
-    longest = max(forecasts, key=lambda forecast: forecast.interruption_seconds).interruption or "0 s"
+    longest = max(forecasts, key=lambda forecast: forecast.max_interruption_seconds).interruption or "0 s"
     return f"Blackouts make {clients:,} connections wait, for up to {longest}; {lost:,} of them are lost"
 
 

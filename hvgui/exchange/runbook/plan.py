@@ -84,6 +84,13 @@ class StepForecast(msgspec.Struct, frozen=True):
     """The sentence on that guess."""
     is_real: bool = False
     """Whether it's of a real cluster, whose blackouts aren't known to the millisecond."""
+    slow_interruption_seconds: float = 0.0
+    """The longest blackout at the slow end of its migration's range."""
+
+    @property
+    def max_interruption_seconds(self) -> float:
+        """The longest interruption, whatever the guessed speed turns out to be."""
+        return max(self.interruption_seconds, self.slow_interruption_seconds)
 
     @property
     def interruption(self) -> str:
@@ -91,7 +98,7 @@ class StepForecast(msgspec.Struct, frozen=True):
         if not self.interruption_seconds:
             return ""
         if self.is_real:
-            return format_seconds(math.ceil(self.interruption_seconds)).replace(".0 s", " s")
+            return format_seconds(math.ceil(self.max_interruption_seconds)).replace(".0 s", " s")
         return format_seconds(self.interruption_seconds)
 
     @property

@@ -21,6 +21,7 @@ from hvgui.cluster.rules.switches import every_switch, switch_kind_on
 from hvgui.cluster.rules.versions import platform_title, system_of
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
+from hvgui.gui.details.unread_rows import with_unread_marked
 from hvgui.gui.features.balancing.properties import is_of_interest, load_balancing_sections, power_rows
 from hvgui.gui.features.storage import properties as storage_properties
 from hvgui.gui.features.vms.processor_labels import integration_rows, logical_text, slat_text, vcpu_text
@@ -61,6 +62,7 @@ _ONLY_SIMULATED = ("Writes", "Clients", "Video stream", "Misconfiguration")
 def properties(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
     """Return all sections of an object."""
     sections = (*_last_known(cluster_view, ref), *_sections(cluster_view, ref))
+    sections = tuple((heading, with_unread_marked(cluster_view.cluster, ref, rows)) for heading, rows in sections)
     if is_simulated():
         return sections
     left_out = {tr(caption) for caption in _ONLY_SIMULATED}

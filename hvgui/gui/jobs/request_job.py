@@ -154,7 +154,7 @@ class RequestJob(Job[Draft]):
         if seconds is None or preview is None:
             return extended(without_duration(self.forecast), remarks, draft.details)
         time = ""
-        if seconds >= _AT_ONCE_SECONDS:
+        if seconds >= _AT_ONCE_SECONDS or self.time_range is not None:
             time = ready_time_text(self, seconds)
         remarks = [*forecast_remarks(preview.consequences), *remarks]
         return self.promising(time, remarks, (*draft.details, rests_on(preview.consequences)))

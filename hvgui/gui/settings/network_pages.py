@@ -75,6 +75,7 @@ class LinksPage(SettingsPage[Link]):
     """Single links, or all links of networks."""
 
     object_name = "link settings"
+    facts = (Input.LINK_SPEED, "the latency")
 
     @staticmethod
     def summary(cluster: Cluster, record: Network | Link) -> str:

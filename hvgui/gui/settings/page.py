@@ -11,6 +11,7 @@ from PySide6.QtWidgets import QAbstractSpinBox, QCheckBox, QComboBox, QFrame, QG
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.rules.unread_settings import Fact, unread_names
 from hvgui.gui.commands.opens import built
 from hvgui.gui.settings.setting import Setting
 from hvgui.gui.settings.subject import Subject
@@ -47,6 +48,8 @@ class SettingsPage(FormPage, Generic[R]):
     object_name: ClassVar[str]
     topics: ClassVar[tuple[Topic, ...]] = ()
     """If one of them wasn't read of a followed cluster, no value on the page is known."""
+    facts: ClassVar[tuple[Fact, ...]] = ()
+    """What else it shows that may not have been read of a real cluster."""
     has_forecast: ClassVar[bool] = False
     """Whether its changes take time, so that the answer forecasts them."""
 
@@ -56,9 +59,11 @@ class SettingsPage(FormPage, Generic[R]):
         self._problems: dict[Setting[Any], str] = {}
         self._shape: object = None
         self._lock_note = Explanation(self.why_locked, name="reason", role="")
+        self._unread_note = Explanation(self._unread_text, name="not read")
         super().__init__("", self.object_name)
         self.column.setContentsMargins(*_MARGINS)
         self.column.insertWidget(0, self._lock_note)
+        self.column.insertWidget(1, self._unread_note)
         self.column.addStretch(1)
         self._wheel_guard = WheelGuard(self)
 
@@ -81,6 +86,27 @@ class SettingsPage(FormPage, Generic[R]):
     def first(self) -> R:
         """The record, or the first of several."""
         return self.records[0]
+
+    @classmethod
+    def is_wholly_unread(cls, cluster: Cluster, record: object) -> bool:
+        """Return whether none of the page's values was read of an object, so that its summary is the lab's own."""
+        if unread_names(cluster, cls.topics, record):
+            return True
+        return bool(cls.facts) and len(unread_names(cluster, cls.facts, record)) == len(cls.facts)
+
+    def unread_facts(self) -> list[str]:
+        """Return the names of what the page shows without having read it. The first object stands for several."""
+        if not self.records:
+            return []
+        return unread_names(self.cluster, (*self.topics, *self.facts), self.first)
+
+    def _unread_text(self) -> str:
+        names = list(dict.fromkeys(self.unread_facts()))
+        # The fields of a followed cluster say it themselves.
+        if not names or self.subject.is_unread(self.topics):
+            return ""
+        words = "Not read: {names}. The page shows what the lab assumes, or what you entered."
+        return tr(words, names=", ".join(names))
 
     def why_locked(self) -> str:
         """Return why nothing on the page can be changed now, or an empty string."""
@@ -156,6 +182,7 @@ class SettingsPage(FormPage, Generic[R]):
             return
         super().refresh()
         self._lock_note.refresh()
+        self._unread_note.refresh()
         is_locked = bool(self._lock_note.text())
         for card in self.findChildren(Card):
             card.setEnabled(not is_locked)

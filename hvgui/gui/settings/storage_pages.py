@@ -17,6 +17,7 @@ from hvgui.gui.commands.request_commands import always_refused
 from hvgui.gui.features.storage.offload_fields import file_system_field, file_system_text, odx_field, odx_text
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.settings.page import SettingsPage
+from hvgui.gui.space.reach import was_access_read
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
@@ -97,6 +98,12 @@ class VolumeAccessPage(SettingsPage[Volume]):
         )
         self.card("", self.coordinator)
         self.card(tr("Access"), self.state)
+
+    def unread_facts(self) -> list[str]:
+        names = super().unread_facts()
+        if not all(was_access_read(self.cluster, volume) for volume in self.records):
+            names.append(tr("whether each node has direct access"))
+        return names
 
     def requests_for(self, volume: Volume) -> Iterator[Request]:
         if self.coordinator.is_changed and self.state.is_changed:
@@ -192,6 +199,7 @@ class SanPage(SettingsPage[San]):
     """What a storage system can do, how it's connected, and where it stands."""
 
     object_name = "san settings"
+    facts = ("the latency", "the network", "the persistent reservations")
 
     @staticmethod
     def summary(cluster: Cluster, san: San) -> str:
@@ -271,6 +279,7 @@ class StoragePathsPage(SettingsPage[_Path]):
     """The paths of nodes to every SAN, or those of every node to SANs."""
 
     object_name = "storage paths"
+    facts = ("the speed of the paths",)
 
     @staticmethod
     def summary(cluster: Cluster, record: Node | San) -> str:

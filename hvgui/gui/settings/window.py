@@ -221,7 +221,10 @@ class SettingsWindow(SecondaryWindow):
             lines.update(page_class.summary(self.subject.cluster, record) for record in records)
             if len(lines) > 1:
                 return tr(DIFFERENT_VALUES)
-        return next(iter(lines), "")
+        line = next(iter(lines), "")
+        if line in ("", tr(NOT_READ)) or not page_class.is_wholly_unread(self.subject.cluster, self.subject.records[0]):
+            return line
+        return tr("Not read; in the lab: {value}", value=line)
 
     def _show_summaries(self) -> None:
         for page_id in self.listed:

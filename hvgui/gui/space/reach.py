@@ -150,7 +150,7 @@ def _route_of(node: Node, access: Access) -> NodeRoute:
 def _reported_routes(cluster: Cluster, volume: Volume) -> dict[str, NodeRoute]:
     """Return, by name, the nodes that have direct access in the lab, but not surely in the cluster that was read."""
     routes = {}
-    if not _was_access_read(cluster, volume):
+    if not was_access_read(cluster, volume):
         routes = {node.name: NodeRoute.UNKNOWN for node in cluster.nodes.values()}
     others = [node.name for node in cluster.nodes.values() if node.id != volume.coordinator]
     faults = [fault for fault in open_faults(cluster) if fault.part == volume.name]
@@ -164,7 +164,8 @@ def _reported_routes(cluster: Cluster, volume: Volume) -> dict[str, NodeRoute]:
     return routes
 
 
-def _was_access_read(cluster: Cluster, volume: Volume) -> bool:
+def was_access_read(cluster: Cluster, volume: Volume) -> bool:
+    """Return whether it's known if the nodes have direct access to a volume."""
     if not cluster.collected:
         return True
     if is_cluster_silent(cluster):

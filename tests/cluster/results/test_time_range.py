@@ -22,7 +22,7 @@ def test_range_has_round_figures(low: float, high: float, text: str) -> None:
 @given(st.floats(0, 1e6), st.floats(1.2, 100))
 def test_written_range_includes_both_ends(low: float, factor: float) -> None:
     high = low * factor + 2
-    first, last = (part.split() for part in format_time_range(low, high).split(" to "))
+    first, last = (part.split() for part in format_time_range(low, high).replace("up to", "0 to").split(" to "))
     assert float(first[0]) * UNIT_SECONDS[(first[1:] or last[1:])[0]] <= low + 1e-6
     assert float(last[0]) * UNIT_SECONDS[last[1]] >= high - 1e-6
 

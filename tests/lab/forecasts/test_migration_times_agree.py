@@ -15,6 +15,7 @@ from hvgui.cluster.values.units import in_seconds
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Recorder, World
+from hvgui.lab.batch.runbook_making.timing import forecast_of_tasks
 from hvgui.lab.forecasts import balancing
 from hvgui.lab.forecasts.balancing import Wish, plan_balance, request_for_move
 from hvgui.lab.forecasts.forecast import forecast
@@ -57,6 +58,13 @@ def test_moves_that_share_a_link_take_as_long_as_planned(world: World, name: str
             assert result is not None
             assert move.blackout_seconds == pytest.approx(result.blackout_seconds, rel=0.01)
     assert plan.seconds == pytest.approx(in_seconds(world.now_ns), rel=0.01)
+
+
+def test_runbook_promises_no_shorter_blackout_than_migrate(world: World) -> None:
+    (move,) = plan_balance(world, Wish(most_moves=1)).moves
+    alone = forecast(world, request_for_move(move), runs=1)
+    assert "a blackout of 1 to 19 s" in alone.message
+    assert forecast_of_tasks(world.cluster, alone.tasks, move.seconds).interruption == "19 s"
 
 
 def test_plan_that_is_too_long_to_try_says_so(world: World, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -9,7 +9,6 @@ import pytest
 
 from barely_read import GB, barely_read, barely_read_record
 from hvgui import Lab
-from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.requests.core.request import Request
@@ -84,4 +83,4 @@ def test_unread_path_is_no_refusal_without_a_shared_volume(tmp_path: Path) -> No
     assert "not-known" in _codes(lab, LiveMigrate(vm, NodeId(0)))
     task = lab.live_migrate("WEB02", "HV1")
     lab.run_until_idle()
-    assert task.state is TaskState.SUCCEEDED
+    assert task.state == "succeeded"

@@ -7,6 +7,7 @@ import csv
 import pytest
 from msgspec.structs import replace
 
+from barely_read import barely_read_record
 from hvgui.cluster.records.balancing import AutoBalancer, BalancerMode, Policy
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.tasks import TaskState
@@ -300,3 +301,19 @@ def test_dialog_closes_with_its_lab(story_of):
     story.start()
     story.app.close_lab()
     story.until(lambda: not any(dialog.isVisible() for dialog in story.app.window.findChildren(BalanceDialog)))
+
+
+@pytest.mark.thorough
+def test_skip_ahead_begins_each_round_right_after_the_one_before(story_of, tmp_path):
+    story = story_of(barely_read_record(tmp_path))
+    story.dialog.form.toggle_emptied(NodeId(0))
+    story.until(lambda: not story.job.draft.is_checking and story.job.draft.rounds > 1)
+    assert "may notice: the longest blackout is 1 to " in story.answer
+    plan = story.job.draft.plan
+    story.start()
+    story.dialog.buttons.skip.click()
+    story.until(lambda: story.job.phase.is_over)
+    first, second = ([part.task for _, part in story.job.parts_of_round(number)] for number in (1, 2))
+    idle_ns = min(task.asked_ns for task in second) - max(task.ended_ns for task in first)
+    assert 0 <= idle_ns < 2 * NANOSECONDS
+    assert (story.job.ended_ns - story.job.began_ns) / NANOSECONDS == pytest.approx(plan.seconds, rel=0.1)

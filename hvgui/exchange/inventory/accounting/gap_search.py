@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 from functools import cached_property
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import MAX_NOTES, FactGap, GapCause, Topic
+from hvgui.cluster.records.gaps import MAX_NOTES, AbsentSetting, FactGap, GapCause, OptionalSetting, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.protection import CHECKPOINT_FILES
 from hvgui.cluster.records.quorum import QuorumModel
@@ -58,6 +58,32 @@ _NEEDED_BY: dict[Topic, Callable[[VirtualMachine], object]] = {
     Topic.CHECKPOINT_EVENTS: lambda vm: any(disk.path.lower().endswith(CHECKPOINT_FILES) for disk in vm.disks),
 }
 """The facts of nodes that only matter if a VM has such a part."""
+OPTIONAL_PROPERTIES = {
+    OptionalSetting.HEARTBEATS: ("cluster.SameSubnetThreshold",),
+    OptionalSetting.RESILIENCY: ("cluster.ResiliencyLevel",),
+    OptionalSetting.BALANCER: ("cluster.AutoBalancerMode",),
+    OptionalSetting.ANTI_AFFINITY: ("cluster.ClusterEnforcedAntiAffinity",),
+    OptionalSetting.TRANSPORT: ("hosts.VMHost.VirtualMachineMigrationPerformanceOption",),
+    OptionalSetting.GPUS: ("hosts.PartitionableGpus", "hosts.DismountedDevices", "hosts.Gpus"),
+    OptionalSetting.PRIORITY: ("groups.Priority",),
+    OptionalSetting.PREFERRED_OWNERS: ("groups.PreferredOwners",),
+    OptionalSetting.MAXIMUM_FAILURES: ("groups.FailoverThreshold",),
+    OptionalSetting.FAILBACK: ("groups.AutoFailbackType",),
+    OptionalSetting.ISOLATION_WAIT: ("groups.ResiliencyPeriod",),
+    OptionalSetting.STORAGE_WAIT: ("vms.AutomaticCriticalErrorAction",),
+    OptionalSetting.RESOURCE_CONTROL: ("vms.Processor.RelativeWeight",),
+    OptionalSetting.COMPATIBILITY: (
+        "vms.Processor.CompatibilityForMigrationEnabled",
+        "vms.CompatibilityForMigrationEnabled",
+    ),
+    OptionalSetting.DVD_DRIVES: ("vms.DvdDrives",),
+    OptionalSetting.DEVICES: ("vms.AssignedDevices", "vms.AssignableDevices", "vms.GpuPartitions"),
+    OptionalSetting.INTEGRATION_SERVICES: ("vms.IntegrationServices",),
+    OptionalSetting.CHECKPOINT_TYPE: ("vms.CheckpointType",),
+    OptionalSetting.AUTOMATIC_ACTIONS: ("vms.AutomaticStopAction",),
+    OptionalSetting.VERSION: ("vms.Version",),
+}
+"""The properties that give a setting. One of them is enough."""
 _COLLECTOR = "Collect-HvguiInventory.ps1"
 _INDEX = re.compile(r"\[\d+\]")
 _ENTRY = re.compile(r".*?\w\[\d+\]")
@@ -111,6 +137,20 @@ def inventory_gaps(cluster: Cluster, parts: ImportedParts, findings: Findings) -
     search.add_uncertainties(findings.uncertainties)
     search.add_unseen_local_checkpoints()
     return tuple(search.gaps())
+
+
+def absent_settings(cluster: Cluster, parts: ImportedParts) -> tuple[AbsentSetting, ...]:
+    """Return the optional settings that an inventory lacks, each with the objects that it concerns."""
+    search = _GapSearch(cluster, parts)
+    absent = []
+    for setting, paths in OPTIONAL_PROPERTIES.items():
+        section, _, name = paths[0].partition(".")
+        if section == "cluster":
+            if not any(entry.has(name) for entry in entries_at(parts.root, section)):
+                absent.append(AbsentSetting(setting))
+        elif subjects := search.lacking_all(paths):
+            absent.append(AbsentSetting(setting, subjects))
+    return tuple(absent)
 
 
 def _with_notes(topic: Topic, cause: GapCause, notes: Sequence[str], scope: _Scope | None = None) -> FactGap:
@@ -335,6 +375,14 @@ class _GapSearch:
             self._add(Topic.PROCESSOR_MODELS, GapCause.MISSING, _Scope(nodes=unread))
         elif unread:
             self._add(Topic.PROCESSOR_MODELS, GapCause.NOT_ASKED, _Scope())
+
+    def lacking_all(self, paths: Sequence[str]) -> tuple[int, ...]:
+        """Return the objects that have none of these properties."""
+        lacking = set(self._lacking(paths[0]))
+        for path in paths[1:]:
+            if lacking:
+                lacking.intersection_update(self._lacking(path))
+        return tuple(sorted(lacking))
 
     def _lacking(self, path: str) -> list[int]:
         """Return the objects without an entry in a section, or whose entry lacks a property."""

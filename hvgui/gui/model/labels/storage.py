@@ -6,6 +6,7 @@ from collections import Counter
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Lun, LunUse, San, VirtualDisk, Volume, VolumeState
 from hvgui.cluster.records.storage_pool import Health
 from hvgui.cluster.rules.last_known import is_cluster_silent, is_pool_state_old, is_volume_state_unread
@@ -27,6 +28,7 @@ from hvgui.gui.model.labels.following import unless_unread
 from hvgui.gui.model.labels.pool_states import health_text, node_drives_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.checks.assumptions import is_guess
 from hvgui.requests.checks.disk_plan import lun_root
 
 VOLUME_STATES = {
@@ -106,7 +108,16 @@ def path_text(cluster: Cluster, node: NodeId, san: San) -> str:
         return tr("SAN has failed")
     if not path_is_up(cluster, node, san.id):
         return tr("Path has failed")
-    return format_link_speed(path_bytes_per_second(cluster, node, san.id))
+    return _path_speed_text(cluster, node, san)
+
+
+def _path_speed_text(cluster: Cluster, node: NodeId, san: San) -> str:
+    bytes_per_second = path_bytes_per_second(cluster, node, san.id)
+    speed = format_link_speed(bytes_per_second)
+    # A path whose speed wasn't entered is as fast as its SAN.
+    if bytes_per_second == san.bytes_per_second and is_guess(cluster, Input.STORAGE_SPEED, san):
+        return tr("{speed} (assumed)", speed=speed)
+    return speed
 
 
 def mpio_rows(cluster: Cluster, node: Node) -> tuple[tuple[str, str], ...]:

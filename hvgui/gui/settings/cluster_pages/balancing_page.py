@@ -18,6 +18,7 @@ from hvgui.cluster.records.balancing import (
     WatchedResource,
     WatchMode,
 )
+from hvgui.cluster.records.gaps import OptionalSetting
 from hvgui.cluster.results.metrics import BalancingMetrics
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.features.balancing.node_loads import LoadRequester
@@ -71,6 +72,7 @@ class BalancingPage(SettingsPage[Cluster]):
     """The settings of automatic balancing. Each change is evaluated against the current loads."""
 
     object_name = "load watch"
+    facts = (OptionalSetting.BALANCER,)
 
     @staticmethod
     def summary(cluster: Cluster, _record: Cluster) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import Transport, capabilities
 from hvgui.cluster.rules.live_migration import (
@@ -31,6 +31,7 @@ class MigrationSettingsPage(SettingsPage[Cluster]):
     """The settings that Hyper-V hosts and the cluster share."""
 
     object_name = "migration settings"
+    facts = (OptionalSetting.TRANSPORT,)
     topics = (Topic.MIGRATION_SETTINGS,)
 
     @staticmethod

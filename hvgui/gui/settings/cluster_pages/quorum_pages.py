@@ -9,7 +9,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.quorum import Distance, HeartbeatSettings, QuorumModel, ranges_of
 from hvgui.cluster.rules.quorum import assigned_votes, members, model_of, quorum_status, tally_of, witness_lun
@@ -203,6 +203,7 @@ class HeartbeatsPage(SettingsPage[Cluster]):
     """The delay and threshold of heartbeats. Those across sites appear only if the nodes have sites."""
 
     object_name = "heartbeat settings"
+    facts = (OptionalSetting.HEARTBEATS,)
     topics = (Topic.HEARTBEATS,)
 
     @staticmethod

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import UNTIL_CLEARED_SECONDS, ResiliencyLevel, ResiliencySettings, isolation_end_ns
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.values.units import format_seconds, in_seconds
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.style.translate import tr
@@ -23,6 +23,7 @@ class ComputeResiliencyPage(SettingsPage[Cluster]):
     """How long VMs stay on an unresponsive node, and when a node is quarantined."""
 
     object_name = "resiliency settings"
+    facts = (OptionalSetting.RESILIENCY,)
     topics = (Topic.HEARTBEATS,)
 
     @staticmethod

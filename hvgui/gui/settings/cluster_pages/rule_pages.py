@@ -8,7 +8,7 @@ from typing import Any, ClassVar
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.gui.commands.opens import Assembly, Steps, built
@@ -339,6 +339,7 @@ class AntiAffinityPage(SettingsPage[Cluster]):
     """What happens when the only remaining node hosts a VM of the same class."""
 
     object_name = "anti-affinity"
+    facts = (OptionalSetting.ANTI_AFFINITY,)
 
     @staticmethod
     def summary(cluster: Cluster, _record: Cluster) -> str:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.rules.corrections import with_node_memory
@@ -32,6 +32,7 @@ class NodeMemoryPage(SettingsPage[Node]):
     """The memory of nodes and their host reserve. Memory can be added while a node is on, but not removed."""
 
     object_name = "node memory page"
+    facts = (Input.NODE_MEMORY, Input.HOST_RESERVE)
     topics = (Topic.NODE, Topic.NODE_MEMORY)
     has_forecast = True
 
@@ -117,6 +118,7 @@ class GpusPage(SettingsPage[Node]):
     """The GPUs that nodes provide to VMs."""
 
     object_name = "node gpus"
+    facts = (OptionalSetting.GPUS,)
     topics = (Topic.NODE, Topic.NODE_DEVICES)
 
     @staticmethod

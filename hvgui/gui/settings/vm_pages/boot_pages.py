@@ -8,7 +8,7 @@ from PySide6.QtCore import QSize, Qt, Signal
 from PySide6.QtWidgets import QListWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.vm_settings import StartDevice, start_order_of
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.settings.setting import Setting
@@ -78,6 +78,7 @@ class BootOrderPage(VmPage):
     """The boot order of one VM."""
 
     object_name = "vm start order"
+    facts = ("the boot order",)
 
     @staticmethod
     def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
@@ -110,6 +111,7 @@ class DvdPage(VmPage):
     """The image in the DVD drive of VMs. An empty path ejects the disc."""
 
     object_name = "vm dvd drive"
+    facts = (OptionalSetting.DVD_DRIVES,)
     topics = (Topic.NODE, Topic.DVD_DRIVES)
 
     @staticmethod
@@ -123,16 +125,17 @@ class DvdPage(VmPage):
             text("dvd image", tr("&Image file"), "", example=example, most=LONGEST_PATH, codes=("path",)),
             tr("DVD drive"),
             lambda vm: vm.dvd.path if vm.dvd is not None else "",
-            note=tr("Clear this field to eject the disc."),
         )
         self.path.field.control.setMinimumWidth(_PATH_WIDTH)
-        self.now(self.path)
+        self.now(self.path, Explanation(tr("Clear this field to eject the disc.")))
         if self.subject.is_one:
             self.card(tr("Effect on migration"), Explanation(self._where_it_can_run, name="dvd reach", role=""))
 
     def _where_it_can_run(self) -> str:
         vm = self.first
         path = self.path.of(self.first)
+        if not path and self.unread_facts():
+            return tr("If the real drive holds a file on a local disk, {vm} can't move to another node.", vm=vm.name)
         if not path:
             return tr("The drive is empty. {vm} can run on any node.", vm=vm.name)
         home = home_of(self.cluster, vm, path) if vm.dvd is None or self.path.is_changed else vm.dvd.node

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.snapshots import file_bytes, shown, taken_text
 from hvgui.cluster.records.vm_settings import CheckpointType
 from hvgui.cluster.records.vms import VirtualMachine
@@ -35,6 +35,7 @@ class SnapshotsPage(VmPage):
     """The checkpoint type, and the checkpoints of a single VM."""
 
     object_name = "vm snapshots"
+    facts = (OptionalSetting.CHECKPOINT_TYPE,)
     topics = (Topic.NODE, Topic.CHECKPOINTS)
 
     @staticmethod

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.vm_settings import DeviceKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.model.labels.releases import device_text
@@ -23,6 +23,7 @@ class DevicesPage(VmPage):
     """Adds and removes the host devices of VMs. A VM gets the kind of GPU that its node has."""
 
     object_name = "vm devices"
+    facts = (OptionalSetting.DEVICES,)
     topics = (Topic.NODE, Topic.VM_DEVICES)
 
     @staticmethod

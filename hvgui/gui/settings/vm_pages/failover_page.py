@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority, VirtualMachine
 from hvgui.cluster.values.ids import NodeId
@@ -29,6 +29,13 @@ class FailoverPage(VmPage):
     """The settings of the tabs General, Failover and Advanced Policies in Failover Cluster Manager."""
 
     object_name = "vm properties"
+    facts = (
+        OptionalSetting.PRIORITY,
+        OptionalSetting.PREFERRED_OWNERS,
+        OptionalSetting.MAXIMUM_FAILURES,
+        OptionalSetting.FAILBACK,
+        Topic.POSSIBLE_OWNERS,
+    )
     topics = (Topic.ROLES,)
 
     @staticmethod

@@ -171,6 +171,8 @@ class LoadPage(VmPage):
 
     object_name = "vm load"
 
+    facts = (Input.CPU_LOAD, Input.MEMORY_DEMAND, Input.DISK_LOAD, Input.NETWORK_LOAD, Input.MEMORY_WRITES)
+
     @staticmethod
     def summary(_cluster: Cluster, vm: VirtualMachine) -> str:
         """Describe the average load of the processors."""

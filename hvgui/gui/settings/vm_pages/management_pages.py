@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from PySide6.QtWidgets import QPlainTextEdit
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import Clients, IntegrationService, StartAction, StopAction, VideoStream
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.features.vms.processor_labels import integration_rows
@@ -127,6 +128,7 @@ class IntegrationPage(VmPage):
     """The integration services of VMs. Changes apply immediately."""
 
     object_name = "vm integration services"
+    facts = (OptionalSetting.INTEGRATION_SERVICES,)
     topics = (Topic.NODE, Topic.INTEGRATION_SERVICES)
 
     @staticmethod
@@ -184,6 +186,7 @@ class AutomaticPage(VmPage):
     """What happens to VMs when their node starts or shuts down."""
 
     object_name = "vm automatic actions"
+    facts = (OptionalSetting.AUTOMATIC_ACTIONS,)
     topics = (Topic.NODE,)
 
     @staticmethod
@@ -252,6 +255,7 @@ class ClientsPage(VmPage):
     """The settings of a VM's simulated clients. A real cluster doesn't have them."""
 
     object_name = "vm clients"
+    facts = (Input.CLIENTS,)
 
     @staticmethod
     def summary(_cluster: Cluster, vm: VirtualMachine) -> str:

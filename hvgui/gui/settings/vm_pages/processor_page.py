@@ -7,7 +7,8 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
+from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vm_settings import Scheduling
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.features.vms.processor_labels import hidden_features, processor_ratio
@@ -22,6 +23,7 @@ class ProcessorPage(VmPage):
     """The virtual processors of VMs. Only weight, reserve and limit can be changed while they run."""
 
     object_name = "vm processors"
+    facts = (Input.VM_PROCESSORS, OptionalSetting.RESOURCE_CONTROL, OptionalSetting.COMPATIBILITY)
     topics = (Topic.NODE, Topic.VM_PROCESSORS)
 
     @staticmethod

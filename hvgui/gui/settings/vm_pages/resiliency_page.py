@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.gaps import Topic
+from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.settings.vm_pages.vm_page import VmPage
@@ -26,6 +26,7 @@ class VmResiliencyPage(VmPage):
     """
 
     object_name = "vm resiliency"
+    facts = (OptionalSetting.ISOLATION_WAIT, OptionalSetting.STORAGE_WAIT)
     topics = (Topic.ROLES,)
 
     @staticmethod

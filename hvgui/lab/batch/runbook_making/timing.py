@@ -10,11 +10,12 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import MaintenancePlan, RepairWait
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.maintenance_plan import NightStep
-from hvgui.cluster.rules.time_ranges import time_range_of
+from hvgui.cluster.results.time_range import blackout_text
+from hvgui.cluster.rules.time_ranges import range_of_task, time_range_of
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.calendar import Calendar
 from hvgui.cluster.values.ids import NodeId
-from hvgui.cluster.values.units import format_seconds, nanoseconds
+from hvgui.cluster.values.units import nanoseconds
 from hvgui.exchange.runbook.maintenance_steps import DRAIN, TIMED_PARTS
 from hvgui.exchange.runbook.plan import RunbookStep, StepForecast
 from hvgui.requests.core.request import node_name, vm_name
@@ -34,14 +35,24 @@ def forecast_of_tasks(cluster: Cluster, tasks: Sequence[Task], seconds: float) -
         range_seconds=None if time_range is None else time_range.ends_seconds,
         doubt="" if time_range is None else time_range.doubt,
         is_real=is_imported(cluster),
+        slow_interruption_seconds=max((_slow_blackout_seconds(cluster, task) for task in tasks), default=0.0),
     )
+
+
+def _slow_blackout_seconds(cluster: Cluster, task: Task) -> float:
+    time_range = range_of_task(cluster, task)
+    if task.result is None or time_range is None:
+        return 0.0
+    _, high_seconds = time_range.stretched(task.result.blackout_seconds)
+    return high_seconds
 
 
 def _move_text(cluster: Cluster, task: Task) -> str:
     text = f"{vm_name(cluster, task.vm)} to {node_name(cluster, task.target)}"
     if task.result is None or task.result.blackout_seconds < 1.0:
         return text
-    return f"{text} (blackout of {format_seconds(task.result.blackout_seconds)})"
+    blackout = blackout_text(task.result.blackout_seconds, range_of_task(cluster, task), is_real=is_imported(cluster))
+    return f"{text} (blackout of {blackout})"
 
 
 def is_within(task: Task, began_ns: int, ended_ns: int) -> bool:

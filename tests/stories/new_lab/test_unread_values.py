@@ -1,0 +1,66 @@
+"""The pages and Settings of an imported cluster say which of their values weren't read."""
+
+from __future__ import annotations
+
+import pytest
+
+from barely_read import barely_read, barely_read_record
+from hvgui.cluster.records.gaps import OptionalSetting
+from hvgui.exchange.inventory.accounting.gap_search import OPTIONAL_PROPERTIES
+from hvgui.exchange.inventory.format.properties import properties as inventory_properties
+from hvgui.gui.details.properties import properties
+from hvgui.gui.details.unread_rows import FACTS_OF_ROWS
+from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from user_actions import answer_text, label_text, open_settings, run_command, select_object, visible_widget
+
+
+def _rows(app, ref):
+    sections = properties(app.window.context.cluster_view, ref)
+    return {caption: value for _, rows in sections for caption, value in rows}
+
+
+def test_every_optional_setting_has_properties_of_the_format():
+    assert OPTIONAL_PROPERTIES.keys() == set(OptionalSetting)
+    assert {path for paths in OPTIONAL_PROPERTIES.values() for path in paths} <= inventory_properties().keys()
+
+
+def test_properties_that_were_not_read_say_so(furnished, tmp_path):
+    inventory = barely_read()
+    inventory["groups"][0]["Priority"] = 3000
+    inventory["vms"][0]["DvdDrives"] = []
+    app = furnished(barely_read_record(tmp_path, inventory))
+    vms = {vm.name: vm_ref(vm.id) for vm in app.bridge.cluster.vms.values()}
+    for kind, facts in FACTS_OF_ROWS.items():
+        rows = _rows(app, vms["SQL01"] if kind is Kind.VM else Ref(kind))
+        assert [caption for caption in facts if not rows[caption].endswith("(not read)")] == []
+    assert _rows(app, vms["DC01"])["Priority"] == "High"
+    assert _rows(app, Ref(Kind.NODE))["SAN"] == "4.8 Gbit/s (assumed)"
+    assert not open_settings(app, "dvd", vms["DC01"]).unread_facts()
+    assert label_text(open_settings(app, "dvd", vms["SQL01"]), "not read").startswith("Not read: the DVD drives.")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize(
+    ("kind", "page", "name"),
+    [
+        (Kind.NODE, "paths", "the speed of the paths"),
+        (Kind.VOLUME, "access", "whether each node has direct access"),
+        (Kind.VM, "failover", "the failback"),
+        (Kind.CLUSTER, "balancing", "the automatic balancing"),
+    ],
+)
+def test_settings_name_what_was_not_read(furnished, tmp_path, kind, page, name):
+    app = furnished(barely_read_record(tmp_path))
+    assert name in label_text(open_settings(app, page, Ref(kind)), "not read")
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("command", ["vm.move-storage", "vm.export", "file.import-vm"])
+def test_copy_of_an_unread_file_has_a_range_of_size_and_time(qtbot, furnished, tmp_path, command):
+    app = furnished(barely_read_record(tmp_path))
+    select_object(app, next(vm_ref(vm.id) for vm in app.bridge.cluster.vms.values() if vm.name == "WEB02"))
+    run_command(app, command)
+    dialog = visible_widget(app, JobDialog)
+    qtbot.waitUntil(lambda: " to 90 min" in answer_text(dialog))
+    assert "up to 120 GB" in answer_text(dialog)
