@@ -22,7 +22,7 @@ from hvgui.cluster.rules.versions import platform_title, system_of
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
 from hvgui.gui.details.unread_rows import with_unread_marked
-from hvgui.gui.features.balancing.properties import is_of_interest, load_balancing_sections, power_rows
+from hvgui.gui.features.balancing.properties import load_balancing_sections, power_rows, uses_power_optimization
 from hvgui.gui.features.storage import properties as storage_properties
 from hvgui.gui.features.vms.processor_labels import integration_rows, logical_text, slat_text, vcpu_text
 from hvgui.gui.model.cluster_view import ClusterView
@@ -333,7 +333,7 @@ def _cluster(cluster_view: ClusterView) -> tuple[Section, ...]:
         sections.append((tr("Affinity rules"), rule_rows(cluster)))
     if cluster.group_sets.sets:
         sections.append((tr("Start order"), set_rows(cluster)))
-    if is_of_interest(cluster):
+    if uses_power_optimization(cluster):
         sections.append((tr("Power optimization"), power_rows(cluster, cluster_view.time_ns)))
     return tuple(sections)
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from PySide6.QtCore import QEvent, QPointF, QRectF, Qt
-from PySide6.QtGui import QKeyEvent, QMouseEvent, QPainter, QRegion, QResizeEvent
+from PySide6.QtCore import Qt
+from PySide6.QtGui import QKeyEvent, QMouseEvent, QPainter, QRegion
 from PySide6.QtWidgets import QToolTip, QWidget
 
 from hvgui.cluster.results.incident import IncidentAccount
@@ -14,17 +14,15 @@ from hvgui.exchange.reports.chart_marks import ChartBox, ChartSpot
 from hvgui.exchange.reports.incident_chart import INCIDENT_COLORS, ChartRoom, IncidentChart, incident_chart
 from hvgui.exchange.reports.incident_clock import IncidentClock
 from hvgui.exchange.reports.incident_rows import IncidentRow, incident_rows
-from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.mark_painter import MarkPainter, measure_in
+from hvgui.gui.graphs.spot_chart import SpotChart, SpotIndex
 from hvgui.gui.model.objects import Ref, node_ref, vm_ref
 from hvgui.gui.style.translate import tr
 
-_SpotIndex = tuple[int, int]
-"""The row of a spot, and its position in the row."""
 _MIN_WIDTH = 280
 
 
-class IncidentChartView(PaintedChart):
+class IncidentChartView(SpotChart):
     """The chart of an incident.
 
     Its height follows from its rows, and it's hidden without any. Opening a row emits its VM or node.
@@ -64,7 +62,7 @@ class IncidentChartView(PaintedChart):
         """Let the bars grow, if the present is on the axis."""
         before_ns, self._now_ns = self._now_ns, now_ns
         if self.chart is not None and now_ns != before_ns and min(before_ns, now_ns) < self.chart.scale.end_ns:
-            self._lay_out()
+            self.lay_out()
 
     def rows_of(self, account: IncidentAccount) -> list[IncidentRow]:
         """Return the rows from top to bottom."""
@@ -72,24 +70,16 @@ class IncidentChartView(PaintedChart):
 
     # Items
 
-    def items(self) -> list[_SpotIndex]:
-        return [(row, column) for row, spots in enumerate(self._spots()) for column in range(len(spots))]
-
-    def place_of(self, item: _SpotIndex) -> QRectF:
-        row, column = item
-        return QRectF(*self._spots()[row][column].box[:4])
-
-    def text_of(self, item: _SpotIndex) -> str:
-        row, column = item
-        text = self._spots()[row][column].text
-        fold = self.rows[row].fold
+    def text_of(self, item: SpotIndex) -> str:
+        text = super().text_of(item)
+        fold = self.rows[item[0]].fold
         if fold is None:
             return text
         if fold.shown:
             return tr("{row}\nClick or press Enter to show them.", row=text)
         return tr("{row}\nClick or press Enter to gather them.", row=text)
 
-    def subject_of(self, item: _SpotIndex) -> Ref | None:
+    def subject_of(self, item: SpotIndex) -> Ref | None:
         row = self.rows[item[0]]
         if row.vm is not None:
             return vm_ref(row.vm)
@@ -102,19 +92,7 @@ class IncidentChartView(PaintedChart):
             return ""
         return self.chart.summary
 
-    def item_at(self, place: QPointF) -> _SpotIndex | None:
-        """Return the narrowest spot at a position, so that short spans can be pointed at."""
-        hit = [item for item in self.items() if self.place_of(item).contains(place)]
-        return min(hit, key=lambda item: self.place_of(item).width(), default=None)
-
-    def next_item(self, across: int, down: int) -> _SpotIndex | None:
-        if self.current is None:
-            return next(iter(self.items()), None)
-        spots = self._spots()
-        row = min(len(spots) - 1, max(0, self.current[0] + down))
-        return row, min(len(spots[row]) - 1, max(0, self.current[1] + across))
-
-    def _spots(self) -> Sequence[Sequence[ChartSpot]]:
+    def spot_rows(self) -> Sequence[Sequence[ChartSpot]]:
         if self.chart is None:
             return ()
         return self.chart.spots
@@ -136,7 +114,7 @@ class IncidentChartView(PaintedChart):
             corner = self.place_of(self.current).bottomLeft().toPoint()
             QToolTip.showText(self.mapToGlobal(corner), self.text_of(self.current), self)
 
-    def _toggle(self, item: _SpotIndex | None) -> bool:
+    def _toggle(self, item: SpotIndex | None) -> bool:
         """Unfold or gather a row. Return False if it stands for one object."""
         if item is None or (fold := self.rows[item[0]].fold) is None:
             return False
@@ -145,15 +123,6 @@ class IncidentChartView(PaintedChart):
         return True
 
     # Layout and painting
-
-    def resizeEvent(self, event: QResizeEvent) -> None:
-        if event.size().width() != event.oldSize().width():
-            self._lay_out()
-
-    def changeEvent(self, event: QEvent) -> None:
-        if event.type() is QEvent.Type.FontChange:
-            self._lay_out()
-        super().changeEvent(event)
 
     def _select_rows(self) -> None:
         before = self.rows
@@ -166,10 +135,10 @@ class IncidentChartView(PaintedChart):
             # A row that has shown more of a list leaves the selection on the first of them.
             if before[number].key in keys and before[number].spans:
                 self.current = (keys.index(before[number].key), column)
-        self._lay_out()
+        self.lay_out()
         self.setVisible(bool(self.rows))
 
-    def _lay_out(self) -> None:
+    def lay_out(self) -> None:
         self.chart = None
         if self.rows and self._account is not None and self._clock is not None:
             room = ChartRoom(self.width(), measure_in(self.font()), self.fontMetrics().height(), can_unfold=True)

@@ -31,7 +31,7 @@ from hvgui.gui.style.translate import tr
 if TYPE_CHECKING:
     from hvgui.cluster.records.changes import Changes
     from hvgui.gui.details.status import StatusAction
-    from hvgui.gui.features.vms.checkpoints.tab import Asked
+    from hvgui.gui.features.vms.checkpoints.tab import ActionRequest
     from hvgui.gui.model.bridge import Bridge, Refusal, Submission
     from hvgui.gui.model.cluster_view import Refresh
     from hvgui.gui.shell.following.controls import FollowingControls
@@ -317,7 +317,7 @@ class LabControls(QObject):
 
     # Commands
 
-    def _ask_snapshot(self, asked: Asked) -> None:
+    def _ask_snapshot(self, asked: ActionRequest) -> None:
         from hvgui.gui.features.vms.checkpoints.dialogs import open_snapshot_dialog  # noqa: PLC0415  not before it is wanted
 
         open_snapshot_dialog(*asked, self.context)

@@ -234,6 +234,13 @@ class Label(QLabel):
         self.setObjectName(name)
 
 
+def heading_for(field: QWidget, text: str) -> Label:
+    """Return a heading whose access key moves the focus to a field."""
+    label = Label(text, role="section")
+    label.setBuddy(field)
+    return label
+
+
 class WrappedLabel(Label):
     """A label with wrapped text. It sets its own height once its width is known, which layouts get wrong."""
 

@@ -86,7 +86,7 @@ def test_rehearsal_does_what_the_forecast_said_and_nothing_changes_before(
     assert window.sheet.picture.isVisible(), "it isn't blank before the first forecast"
     window.form.moves_back.value, window.form.install.value = False, 300.0
     first = _forecast(qtbot, window)
-    window.take_way(WayOut("Use 4", replace(first.choices, simultaneous_migrations=4)))
+    window.apply_way_out(WayOut("Use 4", replace(first.choices, simultaneous_migrations=4)))
     assert _is_withheld(window)
     forecast = _forecast(qtbot, window)
     assert label_text(window, "verdict").startswith(f"Done at {forecast.clock(forecast.night.end_ns)}")
@@ -258,15 +258,15 @@ def test_ways_out_are_visible_and_reversible_and_choices_are_remembered(qtbot: Q
     assert (usual.protected_tags, usual.protected_vms) == (("a&b",), (0,))
     window.page.plan()
     way = WayOut("Try a&b", replace(usual, simultaneous_migrations=4, stays_down=(NodeId(1),), moves_back=False))
-    window.take_way(way)
+    window.apply_way_out(way)
     assert form.read() == way.choices
     assert window.sheet.back.text() == "Take back: Simulate the failure"
     press(qtbot, window, "take back")
     assert form.read() == usual and window.sheet.back.isHidden()
-    window.take_way(replace(way, choices=way.choices.without_failure))
+    window.apply_way_out(replace(way, choices=way.choices.without_failure))
     assert window.sheet.back.text() == "Take back: Try a&&b"
     press(qtbot, window, "take back")
-    window.take_way(way)
+    window.apply_way_out(way)
     assert label_text(window, "simultaneous_migrations") == "Simultaneous live migrations: 4"
     qtbot.mouseClick(window.findChildren(QToolButton, "remove simultaneous_migrations")[-1], Qt.MouseButton.LeftButton)
     assert form.read().simultaneous_migrations is None

@@ -46,7 +46,7 @@ def _shares_text(shares: tuple[float, ...]) -> str:
 
 
 class LoadRequester(LiveQuery):
-    """Keeps the newest answer."""
+    """Asks the lab for the loads of its nodes, and keeps the newest answer in `figures`."""
 
     arrived = Signal()
     """Emitted when `figures` has been updated."""
@@ -65,11 +65,6 @@ class LoadRequester(LiveQuery):
         """Request the values again if the loads have changed."""
         if refresh.metrics or refresh.things:
             self.request()
-
-    def forget(self) -> None:
-        """Ignore pending answers, because another state of the lab is shown."""
-        self.cancel()
-        self.figures = None
 
     def _keep(self, figures: BalancingMetrics) -> None:
         self.figures = figures

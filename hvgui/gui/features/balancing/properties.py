@@ -24,14 +24,8 @@ Rows = tuple[tuple[str, str], ...]
 
 def load_balancing_sections(cluster_view: ClusterView, node: NodeId) -> tuple[tuple[str, Rows], ...]:
     """Return a section with the node's recommendation, if it has one."""
-    if cluster_view.cluster.tips.of(node) is not None:
-        return ((tr("Load balancing"), _rows(cluster_view, node)),)
-    return ()
-
-
-def _rows(cluster_view: ClusterView, node: NodeId) -> Rows:
     cluster = cluster_view.cluster
-    tip = cluster_view.cluster.tips.of(node)
+    tip = cluster.tips.of(node)
     if tip is None:
         return ()
     states = {
@@ -48,16 +42,17 @@ def _rows(cluster_view: ClusterView, node: NodeId) -> Rows:
             seconds=format_seconds(tip.seconds),
         )
         rows.append((tr("Expected load"), after))
-    return (*rows, (tr("Recommendation status"), states[tip.state]))
+    rows.append((tr("Recommendation status"), states[tip.state]))
+    return ((tr("Load balancing"), tuple(rows)),)
 
 
-def is_of_interest(cluster: Cluster) -> bool:
+def uses_power_optimization(cluster: Cluster) -> bool:
     """Return whether power optimization is on, or has been."""
     nodes = cluster.nodes.values()
     return cluster.load_watch.saves_power or cluster.power.saved_ns > 0 or any(node.saves_power for node in nodes)
 
 
-def power_rows(cluster: Cluster, now_ns: int) -> tuple[tuple[str, str], ...]:
+def power_rows(cluster: Cluster, now_ns: int) -> Rows:
     """Return the power optimization rows for the cluster's page."""
     settings = cluster.load_watch.power
     return (
@@ -113,7 +108,7 @@ def hours_text(settings: PowerSaving) -> str:
     return f"{hour_text(settings.from_hour)}-{hour_text(settings.until_hour)}"
 
 
-def meaning(cluster: Cluster, watch: LoadWatch) -> str:
+def power_settings_text(cluster: Cluster, watch: LoadWatch) -> str:
     """Describe what the settings mean for a cluster of this size."""
     count = len(members(cluster))
     most = _max_off(cluster, watch)

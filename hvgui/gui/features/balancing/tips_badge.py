@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QToolButton, QWidget
+from PySide6.QtWidgets import QToolButton
 
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.balancing import OVERLOADED_ICON, badge_text, open_tips
@@ -15,10 +15,10 @@ _LARGE_TEXT_SCALE = 1.25
 
 
 class TipsBadge(QToolButton):
-    """Hidden while there are no recommendations."""
+    """A button with the number of recommendations. It's hidden while there are none."""
 
-    def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
+    def __init__(self, cluster_view: ClusterView) -> None:
+        super().__init__()
         self._cluster_view = cluster_view
         self.setObjectName("tips badge")
         self.setAutoRaise(True)

@@ -40,7 +40,7 @@ def failure_dialog(context: CommandContext) -> Steps:
     form = FailureForm(context, fault)
     yield form
     yield from form.build(subject)
-    return (yield from _around(form, FailureJob(context.required_bridge), context))
+    return (yield from _complete_dialog(form, FailureJob(context.required_bridge), context))
 
 
 def dialog_of_job(job: FailureJob, context: CommandContext) -> Steps:
@@ -50,10 +50,10 @@ def dialog_of_job(job: FailureJob, context: CommandContext) -> Steps:
     yield from form.build(())
     if job.draft.failures:
         form.show_draft(job.draft)
-    return (yield from _around(form, job, context))
+    return (yield from _complete_dialog(form, job, context))
 
 
-def _around(form: FailureForm, job: FailureJob, context: CommandContext) -> Steps:
+def _complete_dialog(form: FailureForm, job: FailureJob, context: CommandContext) -> Steps:
     yield None
     graphs = FailureGraphs(job, context.required_view)
     yield graphs
@@ -129,12 +129,9 @@ class FailureDialog(JobDialog[FailureJob]):
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Let Enter wait for the forecast, which may say that the failure is harmful."""
         is_enter = event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter)
-        if not (
-            is_enter
-            and self.job.phase is JobPhase.DRAFTING
-            and self.job.trial_query.is_busy
-            and not self.job.has_current_forecast
-        ):
+        job = self.job
+        awaits_forecast = job.phase is JobPhase.DRAFTING and job.trial_query.is_busy and not job.has_current_forecast
+        if not (is_enter and awaits_forecast):
             super().keyPressEvent(event)
 
     def _on_node_clicked(self, node: NodeId) -> None:

@@ -1,4 +1,4 @@
-"""What the form asks for."""
+"""The draft of a simulated failure: the contents of its form, as requests."""
 
 from __future__ import annotations
 
@@ -19,10 +19,10 @@ class FailureDraft(Draft):
     fault: Fault = POWER
     subject: Subject = ()
     name: str = ""
-    """Of the subject."""
+    """The name of the subject, such as `HOST1 and HOST2`."""
     failures: tuple[Request, ...] = ()
     sides: tuple[tuple[NodeId, ...], ...] = ()
-    """Of a partition. A side may be empty."""
+    """For a partition: the nodes on each side. A side may be empty."""
     back_after_seconds: float | None = None
     meaning: str = ""
     """A sentence on the odds of a fault that strikes at random."""

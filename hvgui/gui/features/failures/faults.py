@@ -44,11 +44,11 @@ class Fault:
     """One way in which something fails."""
 
     id: str
-    """That of its page of the command."""
+    """The ID of its page in `commands.FAULT_PAGES`."""
     group: FaultGroup
     title: str
     caption: str
-    """Of the field that selects its subject. Empty: it has only one."""
+    """The caption of the field that selects what fails. Empty: there is nothing to select."""
     kinds: tuple[Kind, ...]
     """The selected objects that it takes as its subject."""
     subjects: Callable[[Cluster], list[Subject]]

@@ -23,7 +23,7 @@ from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, exists, node_ref
 from hvgui.gui.style.icons import ICON_WITH_GAP, icon_with_gap
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, Label, vbox, with_name
+from hvgui.gui.widgets.controls import Explanation, Label, enable_unless, vbox, with_name
 from hvgui.gui.widgets.forms.fields import Field, choice, decimal, number, sentence
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.core.request import Request
@@ -89,7 +89,7 @@ class GroupButtons(QWidget):
 
 
 class FailureForm(FormPage):
-    """The picture passes its clicks to `choose_node`."""
+    """The form that selects a fault, what it strikes and when it ends. The picture's clicks go to `choose_node`."""
 
     def __init__(self, context: CommandContext, fault: Fault) -> None:
         """Call `build` next."""
@@ -231,10 +231,8 @@ class FailureForm(FormPage):
 
     def _enable_groups(self) -> None:
         for group, button in self.groups.buttons.items():
-            is_possible = bool(self._faults_in(group))
-            button.setEnabled(is_possible)
-            reasons = [tr(fault.why_missing) for fault in FAULTS if fault.group is group and not is_possible]
-            button.setToolTip(next(iter(reasons), ""))
+            first_fault = next(fault for fault in FAULTS if fault.group is group)
+            enable_unless(button, "" if self._faults_in(group) else tr(first_fault.why_missing))
 
     def _faults_in(self, group: FaultGroup) -> list[Fault]:
         return [fault for fault in FAULTS if fault.group is group and fault.subjects(self.cluster)]
@@ -361,8 +359,8 @@ def _odds_of_removal(cluster: Cluster, loss: float) -> str:
     threshold = cluster.heartbeat.same_subnet_threshold
     seconds = waiting_heartbeats(loss, threshold, _HALF) * cluster.heartbeat.delay_seconds()
     if seconds > _YEAR_SECONDS:
-        words = "A node is removed if it misses {threshold} heartbeats in a row, which practically never happens."
-        return tr(words, threshold=threshold)
+        template = "A node is removed if it misses {threshold} heartbeats in a row, which practically never happens."
+        return tr(template, threshold=threshold)
     return tr(
         "If nodes communicate only over this network, there is a 50 % chance that {threshold} heartbeats in a "
         "row are lost, and a node is removed, within {span}.",

@@ -29,7 +29,7 @@ from hvgui.exchange.reports.incident_rows import IncidentRow
 from hvgui.gui.cards.job_picture import JobPicture, NodeMark, Outlook
 from hvgui.gui.features.failures import faults
 from hvgui.gui.features.failures.draft import SIDE_LETTERS, FailureDraft
-from hvgui.gui.features.failures.job import FailureJob, as_one
+from hvgui.gui.features.failures.job import FailureJob, merged_outages
 from hvgui.gui.graphs.incident_chart import IncidentChartView
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.cluster_view import ClusterView
@@ -38,6 +38,8 @@ from hvgui.gui.widgets.controls import spring, vbox
 from hvgui.gui.widgets.graph_dialog import PictureArea
 
 _FADED_OPACITY = 0.25
+_TRIAL_SHOWN_NS = nanoseconds(5.0)
+"""How long after a failure its trial may stand in for the forecast of the recovery."""
 _MARKS = {
     faults.POWER: ("Fails", "bad", "server-off"),
     faults.PLACE: ("Fails", "bad", "server-off"),
@@ -83,10 +85,10 @@ class _OutageChart(IncidentChartView):
             self._is_faded = is_faded
             self.update()
 
-    def paint(self, painter: QPainter, sight: QRegion) -> None:
+    def paint(self, painter: QPainter, visible: QRegion) -> None:
         if self._is_faded:
             painter.setOpacity(_FADED_OPACITY)
-        super().paint(painter, sight)
+        super().paint(painter, visible)
 
     def rows_of(self, account: IncidentAccount) -> list[IncidentRow]:
         rows = super().rows_of(account)
@@ -111,10 +113,10 @@ class FailureGraphs(QWidget):
         chart_area = PictureArea(holder)
         chart_area.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self.setLayout(vbox((self.picture, 5), (chart_area, 6), margins=0, spacing=8))
-        self._foreseen: tuple[FailurePreview, IncidentAccount] | None = None
+        self._trial_account: tuple[FailurePreview, IncidentAccount] | None = None
 
     def minimumSizeHint(self) -> QSize:
-        """Give way to opened details. Or the dialog would grow, and its buttons would move."""
+        """Allow any size. Otherwise opening the details would enlarge the dialog, and move its buttons."""
         return QSize(0, 0)
 
     def draw(self) -> None:
@@ -156,18 +158,20 @@ class FailureGraphs(QWidget):
             return False
         if job.account is None or not job.account.vms:
             return any(outage.vms for outage in trial.outages)
-        return not job.recovery.has_answer and job.bridge.time_ns - (job.began_ns or 0) < nanoseconds(5.0)
+        return not job.recovery.has_answer and job.bridge.time_ns - (job.began_ns or 0) < _TRIAL_SHOWN_NS
 
     def _show_trial(self, trial: FailurePreview, elapsed_ns: int) -> None:
-        if self._foreseen is None or self._foreseen[0] is not trial:
-            account = as_one(trial.outages) or _without_outage(self._job.draft, trial.asked_ns, is_restored=False)
+        if self._trial_account is None or self._trial_account[0] is not trial:
+            account = merged_outages(trial.outages) or _without_outage(
+                self._job.draft, trial.asked_ns, is_restored=False
+            )
             if not trial.is_complete:
                 account = replace(account, has_all_vms=False)
-            self._foreseen = (trial, account)
+            self._trial_account = (trial, account)
         self.chart.is_forecast = True
         self.chart.set_faded(is_faded=False)
         self.chart.show_forecast(NO_RECOVERY_FORECAST)
-        self.chart.show_incident(self._foreseen[1], trial.asked_ns + elapsed_ns, _clock_since(trial.asked_ns))
+        self.chart.show_incident(self._trial_account[1], trial.asked_ns + elapsed_ns, _clock_since(trial.asked_ns))
 
     # The picture
 

@@ -1,4 +1,8 @@
-"""The job of a failure. It has no task: it runs for as long as the cluster reacts, and reads the lab's account."""
+"""The job of a simulated failure. It has no task, and runs for as long as the cluster reacts to the failure.
+
+Its trial is the forecast: the same failure on a copy of the lab. Its account lists what has really happened to each VM
+since, and comes from the lab's record of incidents.
+"""
 
 from __future__ import annotations
 
@@ -35,11 +39,11 @@ _DEBOUNCE_MS = 100
 _RENEW_MS = 3_000
 _STALE_NS = 10 * NANOSECONDS
 _MAX_OUTAGES = 5
-"""Of a night of random failures, only the latest are shown. What happened has them all."""
+"""Random failures cause many outages, of which only the latest are shown. The page What happened has them all."""
 
 
 class FailureJob(Job[FailureDraft]):
-    """Canceling it restores what has failed, which is also possible when it's over."""
+    """A simulated failure. Canceling it restores what has failed, which is also possible when the job is over."""
 
     empty_draft = FailureDraft()
     task_kinds = (TaskKind.FAILOVER,)
@@ -47,8 +51,8 @@ class FailureJob(Job[FailureDraft]):
     cancel_text = "Res&tore now"
     again_text = "&Another failure"
 
-    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
-        super().__init__(bridge, vms)
+    def __init__(self, bridge: Bridge) -> None:
+        super().__init__(bridge)
         self.trial: FailurePreview | None = None
         """The forecast of the draft. It stays while a newer one is calculated, and after the draft was sent."""
         self.trial_failure = ""
@@ -59,7 +63,7 @@ class FailureJob(Job[FailureDraft]):
         self.recovery = RecoveryQuery(bridge, self)
         self.recovery.changed.connect(self._on_recovery)
         self.account: IncidentAccount | None = None
-        """Its outages so far, as one."""
+        """The outages that the failure has caused so far, merged into one."""
         self._outages: Sequence[IncidentAccount] = ()
         self._outage_keys: set[str] = set()
         self._vms_of_account: set[VmId | None] = set()
@@ -105,7 +109,7 @@ class FailureJob(Job[FailureDraft]):
     # The forecast of the draft
 
     def question(self) -> None:
-        """A failure has no graphs of performance data. Its forecast is `trial`."""
+        """Return None: this job needs no preview, because its forecast is `trial`."""
 
     def set_draft(self, draft: FailureDraft) -> None:
         if self.phase is JobPhase.DRAFTING and draft.requests != self.draft.requests:
@@ -174,15 +178,15 @@ class FailureJob(Job[FailureDraft]):
         self._account_revision = revision
         outages = self.bridge.account.what_happened().outages
         if self.phase.is_active and not self.bridge.is_in_past:
-            self._outage_keys.update(outage.key for outage in outages if self._goes_on_in_job(outage))
+            self._outage_keys.update(outage.key for outage in outages if self._belongs_to_job(outage))
         own = [outage for outage in outages if outage.key in self._outage_keys][-_MAX_OUTAGES:]
         if list(map(id, own)) != list(map(id, self._outages)):
             self._outages = own
-            self.account = as_one(own)
+            self.account = merged_outages(own)
             self._vms_of_account = {vm.vm for outage in own for vm in outage.vms}
 
-    def _goes_on_in_job(self, outage: IncidentAccount) -> bool:
-        """A new failure is added to an outage that has begun before."""
+    def _belongs_to_job(self, outage: IncidentAccount) -> bool:
+        """Return whether a part of an outage has failed since the job began. The outage itself may be older."""
         began_ns = self.began_ns or 0
         is_of_lab = outage.is_simulated or self.bridge.following is not None
         return is_of_lab and any(part.spans and part.spans[0].began_ns >= began_ns for part in outage.parts)
@@ -201,12 +205,12 @@ class FailureJob(Job[FailureDraft]):
         if phase is not JobPhase.DONE:
             return phase
         if not self._is_over and self.phase is JobPhase.RUNNING and not self.bridge.is_in_past:
-            self._is_over = not self._goes_on()
+            self._is_over = not self._is_still_reacting()
         if self._is_over:
             return JobPhase.DONE
         return JobPhase.RUNNING
 
-    def _goes_on(self) -> bool:
+    def _is_still_reacting(self) -> bool:
         if self.draft.is_lasting:
             # The answer to a request can arrive one frame before the changes that it has made.
             return bool(self.repairs()) or self.bridge.time_ns <= (self.began_ns or 0)
@@ -225,7 +229,7 @@ class FailureJob(Job[FailureDraft]):
         return end_ns
 
     def _notice_undo(self) -> None:
-        """The backend only notices that for parts with a request or a task."""
+        """Detect that the failure was undone, for a job without a request or a task, which the backend can't check."""
         if self.began_ns is None or self.draft.requests or self.bridge.is_in_past:
             return
         self._read_account()
@@ -271,7 +275,7 @@ class FailureJob(Job[FailureDraft]):
         self.update()
 
 
-def as_one(outages: Sequence[IncidentAccount]) -> IncidentAccount | None:
+def merged_outages(outages: Sequence[IncidentAccount]) -> IncidentAccount | None:
     """Return the outages as one account, for one chart."""
     if len(outages) <= 1:
         return next(iter(outages), None)

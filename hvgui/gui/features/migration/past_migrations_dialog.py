@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Collection, Sequence
 from datetime import datetime
 from math import log
 
 from PySide6.QtCore import QPointF, QRectF, Qt
-from PySide6.QtGui import QColor, QPainter, QPen, QPolygonF, QRegion
+from PySide6.QtGui import QColor, QPainter, QPolygonF, QRegion
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -21,6 +21,7 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.model.labels.states import first_names
+from hvgui.gui.style.painting import draw_line, line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
@@ -30,7 +31,8 @@ from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 
 _TICK_SECONDS = (0.2, 0.5, 1, 2, 5, 10, 20, 30, 60, 120, 300, 600, 1200, 1800, 3600, 7200, 21600, 86400)
 _MAX_TICKS = 8
-_DOT, _MARKED_DOT = 2.8, 4.5
+_DOT = 2.8
+_MARKED_DOT = 4.5
 
 
 def open_past_migrations(
@@ -136,23 +138,21 @@ class AccuracyChart(PaintedChart):
         across, up = (log(seconds / self._min_seconds) / span for seconds in (forecast_seconds, real_seconds))
         return QPointF(plot.left() + across * plot.width(), plot.bottom() - up * plot.height())
 
-    def paint(self, painter: QPainter, sight: QRegion) -> None:
-        del sight
-        painter.fillRect(self._plot, QColor(colors().base))
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
+        painter.fillRect(self._plot, colors().base)
         self._paint_axes(painter)
         painter.save()
         painter.setClipRect(self._plot)
         self._paint_diagonal(painter)
         painter.restore()
-        dots: tuple[tuple[ColorRole, float, int, Callable[[int], bool]], ...] = (
-            (ColorRole.MAIN, _DOT, 150, lambda row: row not in self.marked),
-            (ColorRole.SECOND, _MARKED_DOT, 255, lambda row: row in self.marked),
-        )
         painter.setPen(Qt.PenStyle.NoPen)
-        for role, radius, opacity, belongs in dots:
-            painter.setBrush(_translucent(role, opacity))
-            for row in filter(belongs, self.items()):
-                painter.drawEllipse(self.place_of(row).center(), radius, radius)
+        painter.setBrush(_translucent(ColorRole.MAIN, 150))
+        for row in self.items():
+            if row not in self.marked:
+                painter.drawEllipse(self.place_of(row).center(), _DOT, _DOT)
+        painter.setBrush(line_color(ColorRole.SECOND))
+        for row in self.marked:
+            painter.drawEllipse(self.place_of(row))
         self._paint_legend(painter)
 
     def _paint_axes(self, painter: QPainter) -> None:
@@ -164,14 +164,14 @@ class AccuracyChart(PaintedChart):
         for seconds in ticks[::step]:
             point = self._point(seconds, seconds)
             label = format_seconds(seconds)
-            painter.setPen(QPen(QColor(scheme.border), 0.6))
-            painter.drawLine(QPointF(point.x(), plot.top()), QPointF(point.x(), plot.bottom()))
-            painter.drawLine(QPointF(plot.left(), point.y()), QPointF(plot.right(), point.y()))
+            pen = line_pen(scheme.border, 0.6)
+            draw_line(painter, pen, point.x(), plot.top(), point.x(), plot.bottom())
+            draw_line(painter, pen, plot.left(), point.y(), plot.right(), point.y())
             write(painter, QRectF(0, point.y() - line / 2, plot.left() - 6, line), label, scheme.muted, is_right=True)
             width = self.fontMetrics().horizontalAdvance(label) + 2
             left = min(point.x() - width / 2, self.width() - width)
             write(painter, QRectF(left, plot.bottom() + 3, width, line), label, scheme.muted)
-        painter.setPen(QColor(scheme.border))
+        painter.setPen(scheme.border)
         painter.setBrush(Qt.BrushStyle.NoBrush)
         painter.drawRect(plot)
         write(painter, QRectF(0, 0, plot.width() / 3, line), tr("Real time"), scheme.text)
@@ -187,7 +187,7 @@ class AccuracyChart(PaintedChart):
         painter.setPen(Qt.PenStyle.NoPen)
         painter.setBrush(_translucent(ColorRole.MAIN, 30))
         painter.drawPolygon(QPolygonF([self._point(seconds, seconds * factor) for seconds, factor in corners]))
-        painter.setPen(QPen(line_color(ColorRole.LIMIT), 1.0, Qt.PenStyle.DashLine))
+        painter.setPen(line_pen(line_color(ColorRole.LIMIT), is_dashed=True))
         painter.drawLine(self._point(least, least), self._point(most, most))
 
     def _paint_legend(self, painter: QPainter) -> None:
@@ -200,7 +200,7 @@ class AccuracyChart(PaintedChart):
             painter.drawEllipse(QPointF(plot.right() - width - 10, line / 2), _MARKED_DOT, _MARKED_DOT)
             write(painter, QRectF(plot.right() - width, 0, width, line), self._marked_names, scheme.text)
         if self.current is not None:
-            painter.setPen(QPen(QColor(scheme.text), 1.5))
+            painter.setPen(line_pen(scheme.text, 1.5))
             painter.setBrush(Qt.BrushStyle.NoBrush)
             painter.drawEllipse(self.place_of(self.current).adjusted(-2, -2, 2, 2))
             room = plot.right() - self.fontMetrics().horizontalAdvance(tr("Forecast")) - 12

@@ -37,7 +37,7 @@ _BARS = BarStyle(28, 16, label_width=170, min_width=480, min_height=7 * 28)
 
 
 class StorageComparison(AnswerPage):
-    """Requests the four forecasts in turn. The bars show the downtime, and the VM's own kind of storage is bold."""
+    """The page with four forecasts: live and quick, on both kinds of storage. The VM's own kind is bold."""
 
     def __init__(self, bridge: Bridge, vm: VmId) -> None:
         cluster = bridge.cluster
@@ -59,9 +59,9 @@ class StorageComparison(AnswerPage):
         side_by_side = hbox((self.with_csv, 1), (self.without_csv, 1), spacing=40)
         pictures.setLayout(vbox((side_by_side, 1), self.bars, margins=0, spacing=10))
         self._bridge = bridge
-        self.asker = LiveQuery("compare storage", bridge, self)
-        self.asker.answered.connect(self._on_forecast)
-        self.asker.failed.connect(self._on_failure)
+        self.query = LiveQuery("compare storage", bridge, self)
+        self.query.answered.connect(self._on_forecast)
+        self.query.failed.connect(self._on_failure)
         self.changed.connect(self.ask)
         if others:
             self.ask()
@@ -74,10 +74,10 @@ class StorageComparison(AnswerPage):
         target = self.target.value
         self.bars.show_bars(())
         self.answer.show_sentence(tr("Calculating the forecasts..."))
-        self.asker.cancel()
+        self.query.cancel()
         if target is not None:
             self._show_reach(self._node_names[target])
-            self.asker.ask_once(partial(self._send, target))
+            self.query.ask_once(partial(self._send, target))
 
     def _send(self, target: NodeId) -> Future[Forecast]:
         kind, variant = _WAYS[len(self.forecasts)]
@@ -97,7 +97,7 @@ class StorageComparison(AnswerPage):
     def _on_forecast(self, forecast: Forecast) -> None:
         self.forecasts.append(forecast)
         if len(self.forecasts) < len(_WAYS):
-            self.asker.ask_once(at_once=True)
+            self.query.ask_once(at_once=True)
             return
         downtimes = [answer.blackout_seconds.middle if answer.blackout_seconds else 0.0 for answer in self.forecasts]
         # Each kind has its own scale. Beside a quick migration, both live ones would be specks.
@@ -133,7 +133,7 @@ class StorageComparison(AnswerPage):
         self.answer.show_sentence(no_forecast(why), Rating.WARNING)
 
     def stop_work(self) -> None:
-        self.asker.cancel()
+        self.query.cancel()
 
 
 def _outcome(forecast: Forecast, downtime_seconds: float) -> str:

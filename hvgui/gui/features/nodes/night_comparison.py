@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from PySide6.QtWidgets import QProgressBar, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.cluster.results.rating import Rating
@@ -12,7 +12,7 @@ from hvgui.gui.features.nodes.maintenance.chart import MaintenanceChart
 from hvgui.gui.model.live_query import LiveQuery, no_answer
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import FittedArea
-from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox, with_name
+from hvgui.gui.widgets.controls import WrappedLabel, progress_bar, spring, vbox
 from hvgui.gui.widgets.form_dialog import AnswerPage
 from hvgui.lab.maintenance.last_night import without_night
 
@@ -35,9 +35,8 @@ class LastNightComparison(AnswerPage):
         self._query.failed.connect(self._show_failure)
         self.chart = MaintenanceChart(title=tr("The last patch night and its forecast"))
         self.given = WrappedLabel(role="muted", name="given")
-        self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
+        self.bar = progress_bar(self)
         self.bar.setRange(0, 0)
-        self.bar.setTextVisible(False)
         self.bar.setFixedHeight(8)
         self._area = FittedArea(self.chart, self, _CHART_LINES)
         self.chart.laid_out.connect(self._area.fit)

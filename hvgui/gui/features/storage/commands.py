@@ -55,10 +55,10 @@ def _one_to_extend(context: CommandContext) -> Ref | None:
 
 
 def _one_volume(context: CommandContext) -> VolumeId | None:
-    volumes = _numbers(VOLUME, context)
-    if len(volumes) != 1 or volumes[0] not in context.cluster.volumes:
+    refs = context.chosen(VOLUME)
+    if len(refs) != 1 or refs[0].number not in context.cluster.volumes:
         return None
-    return VolumeId(volumes[0])
+    return VolumeId(refs[0].number)
 
 
 def _nothing_to_move(context: CommandContext) -> str:
@@ -72,11 +72,7 @@ def _nothing_to_move(context: CommandContext) -> str:
     return ""
 
 
-def _numbers(kinds: frozenset[Kind], context: CommandContext) -> tuple[int, ...]:
-    return tuple(ref.number for ref in context.chosen(kinds))
-
-
-def _not_to_enable(context: CommandContext) -> str:
+def _why_not_enable(context: CommandContext) -> str:
     return first_refusal(EnableSharedVolumes(), context.cluster) if context.has_lab else ""
 
 
@@ -86,7 +82,7 @@ def _always_enabled(context: CommandContext) -> str:
     return tr("Cluster Shared Volumes only have to be enabled on Windows Server 2008 R2.")
 
 
-def _not_to_add(context: CommandContext) -> str:
+def _why_not_add(context: CommandContext) -> str:
     if not context.has_lab or context.cluster.has_shared_volumes:
         return ""
     return tr("Cluster Shared Volumes aren't enabled. Enable them first.")
@@ -114,7 +110,7 @@ COMMANDS = (
         CLUSTER_OR_STORAGE,
         "folders",
         run=opens("features.storage.dialogs:enable_shared_volumes"),
-        reason=_not_to_enable,
+        reason=_why_not_enable,
         not_applicable=_always_enabled,
         explanation="Lets all nodes read and write the same LUNs at the same time.",
     ),
@@ -125,7 +121,7 @@ COMMANDS = (
         CONTAINER | LUN,
         "stack-2",
         run=opens("features.storage.dialogs:add_storage"),
-        reason=_not_to_add,
+        reason=_why_not_add,
         explanation="Adds a Cluster Shared Volume, on available storage or on a new LUN.",
     ),
     Command(

@@ -111,7 +111,7 @@ def _volume_access(cluster: Cluster, volume: Volume) -> list[tuple[str, str]]:
         if node.id == volume.coordinator and not volume.share:
             route = tr("{access} (coordinator)", access=route)
         network = redirection_network(cluster, node.id, volume.coordinator)
-        if access.value == "redirected" and network is not None:
+        if access is Access.REDIRECTED and network is not None:
             route = tr("{access}, over {network}", access=route, network=cluster.networks[network].name)
         rows.append((node.name, route))
     return rows

@@ -1,30 +1,26 @@
-"""Dialogs that create, inspect, compact, convert, expand, merge and reconnect virtual hard disk files."""
+"""Dialogs that create, compact, convert, expand, merge and reconnect virtual hard disk files."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from PySide6.QtWidgets import QPlainTextEdit, QTreeWidgetItem, QWidget
-
 from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.files.atomic_write import with_extension
 from hvgui.exchange.vhd import edits
-from hvgui.exchange.vhd.checking import check_disk
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.image import DiskDescription, describe_disk
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import Watch, create_disk, is_vhdx_name, note_on_fixed
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import vbox, with_name
+from hvgui.gui.features.storage.disk_inspection import DiskInspection
+from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.file_page import FilePage, IncompleteError, WrittenFile
-from hvgui.gui.widgets.forms.fields import Field, choice, quantity
+from hvgui.gui.widgets.forms.fields import choice, quantity
 from hvgui.gui.widgets.forms.file_forms import PathKind, path_field
-from hvgui.gui.widgets.forms.lists import listing
 from hvgui.gui.widgets.forms.quantity_field import SIZE
 from hvgui.gui.widgets.graph_dialog import SIZE as SIZE_OF_A_JOB
-from hvgui.gui.widgets.worker_thread import FileJob, error_sentence
+from hvgui.gui.widgets.worker_thread import FileJob
 from hvgui.requests.checks.disk_plan import extension
 
 _EDITS = {
@@ -61,7 +57,7 @@ class NewDiskPage(FilePage):
     def __init__(self, ending: str = ".vhdx") -> None:
         self._ending = ending
         self.file = path_field("disk file", tr("&Disk"), asks=PathKind.NEW_FILE, kinds=_new_file_kinds(ending))
-        self.kind = choice("type", tr("&Type"), VhdType.DYNAMIC, {kind: tr(title) for kind, title in _KINDS.items()})
+        self.kind = choice("type", tr("&Type"), VhdType.DYNAMIC, translated(_KINDS))
         self.disk_size = quantity("size", tr("&Size"), None, SIZE, shown=lambda: not self._has_parent())
         self.parent_file = path_field("parent file", tr("&Parent"), kinds=disk_file_kinds(), shown=self._has_parent)
         rows = (self.file, self.kind, self.disk_size, self.parent_file)
@@ -109,7 +105,7 @@ class EditDiskPage(FilePage):
     def __init__(self, ending: str = ".vhdx") -> None:
         self._ending = ending
         self.file = path_field("disk file", tr("&Disk"), kinds=disk_file_kinds())
-        self.action = choice("doing", tr("&Action"), "compact", {key: tr(title) for key, title in _EDITS.items()})
+        self.action = choice("doing", tr("&Action"), "compact", translated(_EDITS))
         self.disk_size = quantity("size", tr("&Size"), None, SIZE, shown=lambda: self.action.value == "expand")
         kinds = _new_file_kinds(ending)
         self.target = path_field(
@@ -231,78 +227,3 @@ def edit_disk_page(context: CommandContext) -> EditDiskPage:
 def new_disk_page(context: CommandContext) -> NewDiskPage:
     """Return the page for creating a disk file."""
     return NewDiskPage(_usual_ending(context))
-
-
-class DiskInspection(QWidget):
-    """Shows the chain and the errors of the file whose path is entered."""
-
-    def __init__(self, file: Field[Path | None]) -> None:
-        super().__init__()
-        self.file = file
-        titles = (tr("File"), tr("Type"), tr("Size"), tr("File size"), tr("Folder"))
-        self.chain = listing("disk chain", tr("Disk chain"), titles)
-        self.findings = with_name(QPlainTextEdit(), "disk findings", tr("Findings"))
-        self.findings.setReadOnly(True)
-        self.findings.setPlaceholderText(tr("Select a virtual hard disk file to see its properties and errors."))
-        self.findings.setTabChangesFocus(True)
-        self.setLayout(vbox((self.chain, 1), (self.findings, 2), margins=0))
-        file.changed.connect(self.inspect)
-
-    def inspect(self) -> None:
-        """Read the file again."""
-        self.chain.clear()
-        path = self.file.value
-        if path is None or not path.is_file():
-            self.findings.setPlainText(tr("The file wasn't found.") if path is not None else "")
-            return
-        try:
-            disk = describe_disk(path)
-            self._show_chain(disk)
-            self.findings.setPlainText("\n".join(_lines(disk, path)))
-        except (VhdError, OSError) as error:
-            self.findings.setPlainText("\n".join((error_sentence(error), *_damages(path))))
-
-    def _show_chain(self, child: DiskDescription) -> None:
-        parents = [describe_disk(Path(parent)) for parent in child.parents]
-        for disk in (child, *parents):
-            sizes = (format_bytes(disk.size_bytes), format_bytes(disk.file_bytes))
-            path = Path(disk.path)
-            self.chain.addTopLevelItem(QTreeWidgetItem([path.name, tr(disk.kind), *sizes, str(path.parent)]))
-
-
-def _lines(disk: DiskDescription, path: Path) -> list[str]:
-    if disk.format == "VHD":
-        lines = [
-            tr("VHD, unique ID {id}, created {moment} UTC.", id=disk.unique_id, moment=disk.created),
-            tr(
-                "Geometry: {cylinders} cylinders, {heads} heads, {sectors} sectors per track.",
-                cylinders=f"{disk.cylinders:,}",
-                heads=disk.heads,
-                sectors=disk.sectors,
-            ),
-        ]
-    else:
-        sector = f"{disk.sector_bytes:,}"
-        lines = [tr("VHDX, unique ID {id}, {bytes} bytes per sector.", id=disk.unique_id, bytes=sector)]
-    if disk.is_open:
-        lines.append(tr("The disk is in use, or its host lost power. Its log was read but not changed."))
-    if disk.blocks is not None:
-        lines.append(
-            tr(
-                "{used} of {all} blocks are allocated, with {size} each.",
-                used=f"{disk.allocated:,}",
-                all=f"{disk.blocks:,}",
-                size=format_bytes(disk.block_bytes or 0),
-            )
-        )
-    if disk.parents:
-        # Merging into the parent frees the whole file, and blocks that overlap take no extra space there.
-        lines.append(tr("Merging the disk into its parent frees up to {size}.", size=format_bytes(disk.file_bytes)))
-    return [*lines, *(_damages(path) or [tr("No errors were found.")])]
-
-
-def _damages(path: Path) -> list[str]:
-    try:
-        return [tr("Error in the {what}.", what=str(damage)) for damage in check_disk(path)]
-    except VhdError as error:
-        return [error_sentence(error)]

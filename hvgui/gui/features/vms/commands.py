@@ -44,7 +44,7 @@ DYNAMIC_MEMORY_COMMANDS = (
 )
 
 
-def _life(kind: type[VmRequest], cluster: Cluster, ref: Ref) -> Request | None:
+def _vm_request(kind: type[VmRequest], cluster: Cluster, ref: Ref) -> Request | None:
     return kind(vm=ref.vm) if ref.kind is Kind.VM else None
 
 
@@ -68,7 +68,7 @@ def _delete(with_files: bool, cluster: Cluster, ref: Ref) -> Request:
 
 
 COMMANDS = (
-    with_real_step(Command("vm.start", "Start", VM_MENU, VM, "player-play", "Ctrl+B", partial(_life, StartVm))),
+    with_real_step(Command("vm.start", "Start", VM_MENU, VM, "player-play", "Ctrl+B", partial(_vm_request, StartVm))),
     Command(
         "vm.start-on",
         "Start on",
@@ -79,20 +79,22 @@ COMMANDS = (
         reason=_no_start,
         explanation="Starts the virtual machine on a node that you select. Nodes are rated by suitability.",
     ),
-    with_real_step(Command("vm.shut-down", "Shut down", VM_MENU, VM, "power", "Ctrl+E", partial(_life, ShutDownVm))),
-    Command("vm.save", "Save", VM_MENU, VM, "device-floppy", request=partial(_life, SaveVm)),
-    Command("vm.pause", "Pause", VM_MENU, VM, "player-pause", request=partial(_life, PauseVm)),
-    Command("vm.resume", "Resume", VM_MENU, VM, "player-play", request=partial(_life, ResumeVm)),
+    with_real_step(
+        Command("vm.shut-down", "Shut down", VM_MENU, VM, "power", "Ctrl+E", partial(_vm_request, ShutDownVm))
+    ),
+    Command("vm.save", "Save", VM_MENU, VM, "device-floppy", request=partial(_vm_request, SaveVm)),
+    Command("vm.pause", "Pause", VM_MENU, VM, "player-pause", request=partial(_vm_request, PauseVm)),
+    Command("vm.resume", "Resume", VM_MENU, VM, "player-play", request=partial(_vm_request, ResumeVm)),
     Command(
         "vm.turn-off",
         "Turn off",
         VM_MENU,
         VM,
         "player-stop",
-        request=partial(_life, TurnOffVm),
+        request=partial(_vm_request, TurnOffVm),
         asks=True,
     ),
-    Command("vm.reset", "Reset", VM_MENU, VM, "rotate", request=partial(_life, ResetVm), asks=True),
+    Command("vm.reset", "Reset", VM_MENU, VM, "rotate", request=partial(_vm_request, ResetVm), asks=True),
 )
 
 
@@ -108,7 +110,7 @@ NAME_COMMANDS = (
         explanation="Renames the virtual machine and its role in the cluster.",
     ),
 )
-"""After clones and templates."""
+"""In the VM menu, these follow the commands for clones and templates."""
 
 DELETE_COMMANDS = (
     Command(
@@ -128,11 +130,11 @@ DELETE_COMMANDS = (
         VM_MENU,
         VM,
         "trash",
-        request=partial(_life, DeleteSavedState),
+        request=partial(_vm_request, DeleteSavedState),
         asks=True,
     ),
 )
-"""After the commands for its name."""
+"""In the VM menu, these follow `NAME_COMMANDS`."""
 
 
 RELEASE_COMMANDS = (

@@ -172,7 +172,7 @@ def _question(
 
 
 class TreeEditPage(AnswerPage):
-    """For a folder or a search with two values. Its picture lists the virtual machines that it has."""
+    """The page that edits a folder or a saved search. Its picture lists the virtual machines in it."""
 
     opening_size = SMALL_SIZE
 

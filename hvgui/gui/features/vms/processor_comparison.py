@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import Future
-from dataclasses import dataclass
+from typing import NamedTuple
+
+from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.brief import Detail, Remark, brief_of, sentences_of
@@ -24,10 +26,11 @@ _BARS = BarStyle(19, 14, label_width=170, text_width=110, min_width=460, min_hei
 
 
 class ProcessorComparison(AnswerPage):
-    """Requests both forecasts again whenever a different load is selected."""
+    """The page with two forecasts side by side: with and without SLAT, or with and without VMBus drivers."""
 
     def __init__(self, bridge: Bridge, question: SideQuestion) -> None:
-        self._bridge, self.question = bridge, question
+        self._bridge = bridge
+        self.question = question
         self._names, about = _texts(bridge.cluster, question)
         self.busy = check_box("busy guests", _load_text(question.subject), question.is_busy)
         self.bars = BarChart("pairs", tr("Side by side"), _BARS, None)
@@ -35,40 +38,37 @@ class ProcessorComparison(AnswerPage):
         self.answer.show_sentence(tr("Calculating forecast..."))
         self.verdict = self.answer.banner.words
         self._about = Detail("What is compared", sentences_of(about))
-        self.asker = LiveQuery("side by side", bridge, self, self._ask)
-        self.asker.answered.connect(self._answered)
-        self.asker.failed.connect(self._failed)
+        self.query = LiveQuery("side by side", bridge, self, self._ask)
+        self.query.answered.connect(self._on_answer)
+        self.query.failed.connect(self._on_failure)
         self.busy.changed.connect(self.ask)
         self.ask()
 
     def ask(self) -> None:
         """Request both forecasts again."""
-        question = self.question
-        self.question = SideQuestion(question.subject, question.node, question.vm, self.busy.value)
-        self.asker.ask_once()
+        self.question = replace(self.question, is_busy=self.busy.value)
+        self.query.ask_once()
 
     def _ask(self) -> Future[SideBySide]:
         return self._bridge.session.side_by_side(self.question)
 
-    def _answered(self, answer: SideBySide) -> None:
-        question = self.question
-        is_slat = question.subject is SideSubject.SLAT
-        if is_slat:
+    def _on_answer(self, answer: SideBySide) -> None:
+        if self.question.subject is SideSubject.SLAT:
             pairs = _of_host(answer)
             verdict = _slat_verdict(answer)
         else:
             pairs = _of_guest(answer)
-            verdict = _driver_verdict(self._bridge.cluster, question, answer)
+            verdict = _driver_verdict(self._bridge.cluster, self.question, answer)
         self.bars.show_bars(list(_bars(pairs, self._names)))
         first, *others = sentences_of(verdict) or ("",)
         notes = (Remark(Rating.IN_PROGRESS, sentence) for sentence in others)
         self.answer.show_brief(brief_of(first, Rating.IN_PROGRESS, notes, (self._about,)))
 
-    def _failed(self, why: str) -> None:
+    def _on_failure(self, why: str) -> None:
         self.answer.show_sentence(no_answer(why), Rating.WARNING)
 
     def stop_work(self) -> None:
-        self.asker.cancel()
+        self.query.cancel()
 
 
 def _texts(cluster: Cluster, question: SideQuestion) -> tuple[tuple[str, str], str]:
@@ -80,8 +80,8 @@ def _texts(cluster: Cluster, question: SideQuestion) -> tuple[tuple[str, str], s
             " AMD calls it Nested Page Tables (NPT). Without it, the hypervisor does the work and keeps shadow page"
             " tables."
         )
-        has = tr("{node} supports SLAT.") if node.processor.slat else tr("{node} doesn't support SLAT.")
-        about = f"{about} {has.format(node=node.name)}"
+        template = "{node} supports SLAT." if node.processor.slat else "{node} doesn't support SLAT."
+        about = f"{about} {tr(template, node=node.name)}"
         return (tr("With SLAT"), tr("Without SLAT")), about
     about = tr(
         "The drivers of an enlightened guest (integration services) use the VMBus. For other guests, the host "
@@ -96,48 +96,36 @@ def _load_text(subject: SideSubject) -> str:
     return tr("&Run the disks and the network of the VM at full load")
 
 
-def _of_host(answer: SideBySide) -> tuple[Pair, ...]:
+def _of_host(answer: SideBySide) -> tuple[_Pair, ...]:
     has, lacks = answer.has, answer.lacks
     return (
-        _shares(tr("Processor time for address translation"), has.overhead_share, lacks.overhead_share),
-        _shares(tr("Requested processor time that guests receive"), has.guest_share, lacks.guest_share),
-        _shares(tr("Host processor usage"), has.host_share, lacks.host_share),
-        Pair(
-            tr("Memory for shadow page tables"),
-            has.shadow_bytes,
-            lacks.shadow_bytes,
-            *map(format_bytes, (has.shadow_bytes, lacks.shadow_bytes)),
-        ),
+        _Pair(tr("Processor time for address translation"), has.overhead_share, lacks.overhead_share),
+        _Pair(tr("Requested processor time that guests receive"), has.guest_share, lacks.guest_share),
+        _Pair(tr("Host processor usage"), has.host_share, lacks.host_share),
+        _Pair(tr("Memory for shadow page tables"), has.shadow_bytes, lacks.shadow_bytes, format_bytes),
     )
 
 
-def _shares(title: str, has: float, lacks: float) -> Pair:
-    return Pair(title, has, lacks, f"{100 * has:.1f} %", f"{100 * lacks:.1f} %")
-
-
-def _of_guest(answer: SideBySide) -> tuple[Pair, ...]:
+def _of_guest(answer: SideBySide) -> tuple[_Pair, ...]:
     has, lacks = answer.has, answer.lacks
-    rates = format_rate(has.vm_network_bytes_per_second), format_rate(lacks.vm_network_bytes_per_second)
     return (
-        Pair(
-            tr("Disk operations per second"),
-            has.vm_iops,
-            lacks.vm_iops,
-            f"{has.vm_iops:,.0f}",
-            f"{lacks.vm_iops:,.0f}",
-        ),
-        Pair(tr("Network"), has.vm_network_bytes_per_second, lacks.vm_network_bytes_per_second, *rates),
-        _shares(tr("Host processor usage"), has.host_share, lacks.host_share),
-        _shares(tr("For translation and emulation"), has.overhead_share, lacks.overhead_share),
+        _Pair(tr("Disk operations per second"), has.vm_iops, lacks.vm_iops, "{:,.0f}".format),
+        _Pair(tr("Network"), has.vm_network_bytes_per_second, lacks.vm_network_bytes_per_second, format_rate),
+        _Pair(tr("Host processor usage"), has.host_share, lacks.host_share),
+        _Pair(tr("For translation and emulation"), has.overhead_share, lacks.overhead_share),
     )
+
+
+def _share_text(share: float) -> str:
+    return f"{100 * share:.1f} %"
 
 
 def _slat_verdict(answer: SideBySide) -> str:
-    spared = 100 * (answer.lacks.overhead_share - answer.has.overhead_share)
+    spared = answer.lacks.overhead_share - answer.has.overhead_share
     memory = answer.lacks.shadow_bytes - answer.has.shadow_bytes
     return tr(
         "SLAT saves {share} of the host's processor time and {memory} of its memory.",
-        share=f"{spared:.1f} %",
+        share=_share_text(spared),
         memory=format_bytes(memory),
     )
 
@@ -169,19 +157,17 @@ def _factor(has: SideFigures, lacks: SideFigures) -> float:
     return max((enlightened / emulated for enlightened, emulated in pairs if emulated > 0.0), default=1.0)
 
 
-@dataclass(frozen=True)
-class Pair:
-    """One value for both sides."""
+class _Pair(NamedTuple):
+    """One quantity, with and without the feature."""
 
     title: str
     has: float
     lacks: float
-    has_text: str
-    lacks_text: str
+    text_of: Callable[[float], str] = _share_text
 
 
-def _bars(pairs: tuple[Pair, ...], names: tuple[str, str]) -> Iterator[ChartBar]:
-    for pair in pairs:
-        full = max(pair.has, pair.lacks)
-        yield ChartBar(names[0], pair.has, pair.has_text, full, heading=pair.title)
-        yield ChartBar(names[1], pair.lacks, pair.lacks_text, full, ColorRole.SECOND)
+def _bars(pairs: tuple[_Pair, ...], names: tuple[str, str]) -> Iterator[ChartBar]:
+    for title, has, lacks, text_of in pairs:
+        full = max(has, lacks)
+        yield ChartBar(names[0], has, text_of(has), full, heading=title)
+        yield ChartBar(names[1], lacks, text_of(lacks), full, ColorRole.SECOND)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 
 from PySide6.QtCore import QPointF, QRectF, Qt
-from PySide6.QtGui import QColor, QPainter, QPen, QPolygonF, QRegion
+from PySide6.QtGui import QPainter, QPen, QPolygonF, QRegion
 
 from hvgui.cluster.records.vm_settings import WEEK_HOURS, CurveKind, LoadCurve
 from hvgui.cluster.values.calendar import DAY_NS, Calendar
@@ -15,8 +15,10 @@ from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.style.translate import tr
 from hvgui.requests.failover_rules.usual_peak import hourly
 
-_DAYS, _DAY_WIDTH, _HEIGHT = 7, 30, 44
-_AIR = 1.1
+_DAYS = 7
+_DAY_WIDTH = 30
+_HEIGHT = 44
+_HEADROOM = 1.1
 _FILL_OPACITY = 60
 
 
@@ -38,7 +40,8 @@ class WeekPicture(PaintedChart):
 
     def show_curve(self, curve: LoadCurve) -> None:
         """Show a curve that has a recorded week, whether it uses it or not."""
-        self.recorded, self.used = curve.recorded, hourly(curve).tolist()
+        self.recorded = curve.recorded
+        self.used = hourly(curve).tolist()
         self._is_recorded = curve.kind is CurveKind.RECORDED
         peak = max(self.recorded)
         when = self._calendar.weekday_and_time(self.recorded.index(peak) * DAY_NS // 24)
@@ -47,16 +50,16 @@ class WeekPicture(PaintedChart):
         self.setAccessibleName(self.toolTip())
         self.update()
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         inks = self.inks
         bottom = self.height() - inks.line + 2
         for day in range(_DAYS):
             place = QRectF(day * _DAY_WIDTH, 0, _DAY_WIDTH - 1, bottom)
-            painter.fillRect(place, QColor(inks.scheme.base))
+            painter.fillRect(place, inks.scheme.base)
             name = tr(self._calendar.weekday((self._monday + day) * DAY_NS))[:2]
             below = place.adjusted(0, bottom, 0, self.height() - bottom)
             write(painter, below, name, inks.tiny, inks.muted, CENTER)
-        top = _AIR * max((*self.recorded, *self.used), default=0.0) or 1.0
+        top = _HEADROOM * max((*self.recorded, *self.used), default=0.0) or 1.0
         fill = line_color(ColorRole.MAIN if self._is_recorded else ColorRole.LIMIT)
         fill.setAlpha(_FILL_OPACITY)
         painter.setPen(Qt.PenStyle.NoPen)

@@ -22,7 +22,7 @@ from hvgui.cluster.records.gaps import OptionalSetting
 from hvgui.cluster.results.metrics import BalancingMetrics
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.features.balancing.node_loads import LoadRequester
-from hvgui.gui.features.balancing.properties import meaning
+from hvgui.gui.features.balancing.properties import power_settings_text
 from hvgui.gui.model.labels.balancing import (
     BALANCER_LEVELS,
     BALANCER_MODES,
@@ -309,7 +309,7 @@ class LoadBalancingFields:
 
     def _power_meaning(self) -> str:
         if self.saves_power.value:
-            return meaning(self._cluster, self.watch)
+            return power_settings_text(self._cluster, self.watch)
         return self._why_not_automatic()
 
 

@@ -9,7 +9,7 @@ from hvgui.cluster.records.balancing import WatchedResource, WatchMode
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_rate
-from hvgui.gui.features.balancing.commands import RAISED, guests_of, max_share, raised
+from hvgui.gui.features.balancing.overload import RAISED, guests_of, max_share, raised
 from hvgui.gui.model.labels.balancing import RESOURCES, share_text, span_text
 from hvgui.gui.settings.page import SettingsPage, why_unchecked
 from hvgui.gui.style.translate import counted, tr

@@ -58,6 +58,7 @@ TOPIC_OF_CODE = {
     "features.nodes.maintenance": _MAINTENANCE,
     "features.overview": "overview",
     "features.storage": _STORAGE,
+    "features.storage.disk_inspection": "disk-files",
     "features.storage.disks": "disks",
     "features.storage.disks.expand_disk": "disks#Expand a disk",
     "features.storage.extend_dialog": f"{_STORAGE}#Extend a volume or a pool",

@@ -19,7 +19,7 @@ from hvgui.engine.procedures.balancing.node_loads import balancing_metrics
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.features.balancing.commands import RAISED, guests_of, max_share, raised
+from hvgui.gui.features.balancing.overload import RAISED, guests_of, max_share, raised
 from small_cluster import small_record, small_vm
 
 NODE = NodeId(0)

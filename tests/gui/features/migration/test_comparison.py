@@ -16,12 +16,8 @@ from hvgui.cluster.records.tasks import MigrationResult, Phase, TaskKind, TaskSt
 from hvgui.cluster.results.metrics import StreamProgress
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
-from hvgui.gui.features.migration.comparison import (
-    MigrationComparison,
-    forecast_stream,
-    migration_values_text,
-    recorded_stream,
-)
+from hvgui.gui.features.migration.comparison import MigrationComparison
+from hvgui.gui.features.migration.comparison_side import forecast_stream, migration_values_text, recorded_stream
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.migration_series import series_of_ended
 from hvgui.gui.graphs.plot import value_at

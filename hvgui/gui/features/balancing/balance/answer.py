@@ -72,8 +72,8 @@ def tip_brief(cluster: Cluster, tip: Tip, now_ns: int) -> Brief:
 def _during(job: BalanceJob, moves: Sequence[VmMove]) -> Brief:
     progress = progress_text(moves)
     if job.change:
-        words = tr("The cluster has changed, so the plan waits. {what}", what=job.change)
-        return Brief(words, Rating.WARNING, outcome=progress)
+        sentence = tr("The cluster has changed, so the plan waits. {what}", what=job.change)
+        return Brief(sentence, Rating.WARNING, outcome=progress)
     end_ns = job.expected_end_ns()
     if end_ns is None:
         return Brief(f"{tr('Round {round} was completed.', round=job.round)} {progress}", Rating.IN_PROGRESS)
@@ -88,8 +88,8 @@ def _after(job: BalanceJob, moves: Sequence[VmMove]) -> Brief:
     if job.hindrance:
         remarks.append(Remark(Rating.BAD, job.hindrance))
     if balanced := sorted(job.balanced & job.cluster.vms.keys()):
-        words = "Load balancing moved {vms} meanwhile, so the result differs from the plan."
-        remarks.append(Remark(Rating.WARNING, tr(words, vms=vm_names(job.cluster, balanced))))
+        template = "Load balancing moved {vms} meanwhile, so the result differs from the plan."
+        remarks.append(Remark(Rating.WARNING, tr(template, vms=vm_names(job.cluster, balanced))))
     if job.phase is not JobPhase.DONE:
         return brief_of(f"{tr('The plan was stopped.')} {count}", Rating.WARNING, remarks)
     forecast = duration_text(job.forecast_seconds, job.forecast_range)

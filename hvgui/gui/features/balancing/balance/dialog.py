@@ -34,7 +34,7 @@ from hvgui.gui.model.objects import Kind, Ref, exists, vm_ref
 from hvgui.gui.moves.dialog import MovesDialog
 from hvgui.gui.moves.view import MovesView
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import push_button, with_name
+from hvgui.gui.widgets.controls import enable_unless, popup_menu, push_button, with_name
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 from hvgui.requests.balancing.load_balancing import DismissTip
 
@@ -180,10 +180,7 @@ class BalanceDialog(MovesDialog[BalanceJob]):
 
     def menu_of(self, ref: Ref) -> QMenu:
         """Return the menu for a VM or a node."""
-        menu = QMenu(self)
-        menu.setObjectName("plan menu")
-        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        menu.setToolTipsVisible(True)
+        menu = popup_menu(self, "plan menu")
         if ref.kind is Kind.VM:
             change = menu.addAction(tr("Keep this virtual machine on its node"))
             change.triggered.connect(lambda: self.form.keep_vm(ref.vm))
@@ -193,8 +190,7 @@ class BalanceDialog(MovesDialog[BalanceJob]):
             change.setChecked(ref.node in self.form.emptied.value)
             change.triggered.connect(lambda: self.form.toggle_emptied(ref.node))
         if self.job.phase is not JobPhase.DRAFTING or self.job.draft.tip is not None:
-            change.setEnabled(False)
-            change.setToolTip(tr("Only a plan that hasn't been started can be changed."))
+            enable_unless(change, tr("Only a plan that hasn't been started can be changed."))
         menu.addAction(tr("Show in main window")).triggered.connect(lambda: self._reveal(ref))
         return menu
 

@@ -23,7 +23,7 @@ class BalanceDraft(Draft):
 
     moves: tuple[PlannedMove, ...] = ()
     plan: BalancePlan | None = None
-    """While `is_checking`, it's the one for the earlier options."""
+    """While `is_checking`, this is still the plan for the previous options."""
     tip: Tip | None = None
     failure: str = ""
     """Why there is no plan."""

@@ -1,4 +1,4 @@
-"""What a plan takes for granted, and what has become of that."""
+"""Finds the changes to the cluster that a balancing plan didn't expect."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ _MAX_LISTED = 4
 
 
 class ExpectedCluster:
-    """The nodes that work, and where the running VMs are."""
+    """The state that a plan assumes: which nodes work, and where the running VMs are."""
 
     def __init__(self, cluster: Cluster) -> None:
         running = [vm for vm in cluster.vms.values() if vm.state.holds_memory]

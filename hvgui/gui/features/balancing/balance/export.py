@@ -44,10 +44,7 @@ def save_moves(job: BalanceJob, path: Path) -> None:
 def save_nodes(job: BalanceJob, path: Path) -> None:
     """Write the loads of the nodes before and after the plan as CSV. Raises OSError."""
     plan = job.draft.plan
-    if plan is None:
-        _write_rows([], path)
-        return
-    _write_rows([_node_row(job, plan, node) for node in plan.nodes], path)
+    _write_rows([] if plan is None else [_node_row(job, plan, node) for node in plan.nodes], path)
 
 
 def _node_row(job: BalanceJob, plan: BalancePlan, node: NodeBalance) -> dict[str, str]:

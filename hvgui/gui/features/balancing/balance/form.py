@@ -39,7 +39,7 @@ _VM_ROLE = int(Qt.ItemDataRole.UserRole)
 
 
 class BalanceForm(FormPage):
-    """Plans again whenever an option, the lab or the places of its VMs have changed."""
+    """The form of Balance. It plans again whenever an option, the lab or the places of its VMs change."""
 
     settings_wanted = Signal()
 
@@ -115,7 +115,7 @@ class BalanceForm(FormPage):
         self.add_rows((self.goal, self.loads, self.more, self.summary))
 
     def _goals(self) -> dict[Policy | int, str]:
-        """A recommendation is offered by its ID."""
+        """Return the titles of the two policies, and of each recommendation by its ID."""
         cluster = self._job.cluster
         goals: dict[Policy | int, str] = {Policy.SPREAD: tr("Even load"), Policy.PACK: tr("Fewest nodes")}
         for tip in cluster.tips.all:

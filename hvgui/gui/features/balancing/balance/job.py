@@ -49,8 +49,8 @@ class BalanceJob(Job[BalanceDraft]):
     halted = Signal()
     """Emitted when it has ended, or has begun to wait for the user."""
 
-    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
-        super().__init__(bridge, vms)
+    def __init__(self, bridge: Bridge) -> None:
+        super().__init__(bridge)
         self.pauses_after_round = False
         self._clear()
         self._skipper = RoundSkipper(self)

@@ -37,10 +37,10 @@ def _as_planned(job: BalanceJob, move: PlannedMove, start_ns: int) -> VmMove:
     if move.task is not None:
         course = MoveCourse.of_task(move.task)
         expected = course.delayed(start_ns - course.start_ns)
-    words = "Round {round}, from {node}."
+    template = "Round {round}, from {node}."
     if move.on_the_way:
-        words = "Round {round}, from {node}. This only makes room, and it moves on in a later round."
-    note = tr(words, round=move.round, node=node_name(job.cluster, move.source))
+        template = "Round {round}, from {node}. This only makes room, and it moves on in a later round."
+    note = tr(template, round=move.round, node=node_name(job.cluster, move.source))
     return VmMove(move.vm, vm_name(job.cluster, move.vm), move.memory_bytes, move.target, expected, note=note)
 
 

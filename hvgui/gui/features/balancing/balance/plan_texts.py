@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from operator import itemgetter
+from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
@@ -13,6 +13,7 @@ from hvgui.cluster.results.brief import Brief, Detail, Remark, extended, forecas
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.rules.time_ranges import range_of_moves
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.tree import name_key
@@ -22,14 +23,21 @@ from hvgui.requests.core.request import vm_name
 _MAX_LEFT_OUT = 100
 
 
-def score_explained() -> str:
-    """Explain the score."""
-    return tr(
-        "The score measures how unevenly the nodes are loaded. It adds the standard deviations of memory in use, "
-        "virtual processors, and the load on processors, memory, disks and network. Each node without N-1 "
-        "capacity adds 1, and each virtual machine on a node that should be empty adds 20. A score of 0 means "
-        "perfect balance. The score is compatible with hbal from Ganeti."
-    )
+_SCORE_EXPLANATION = (
+    "The score measures how unevenly the nodes are loaded. It adds the standard deviations of memory in use, "
+    "virtual processors, and the load on processors, memory, disks and network. Each node without N-1 "
+    "capacity adds 1, and each virtual machine on a node that should be empty adds 20. A score of 0 means "
+    "perfect balance. The score is compatible with hbal from Ganeti."
+)
+
+
+class _LoadChange(NamedTuple):
+    """The share of a node's memory or processors that is in use before and after the plan."""
+
+    before: float
+    after: float
+    resource: str
+    node: NodeId
 
 
 def plan_brief(cluster: Cluster, plan: BalancePlan) -> Brief:
@@ -44,7 +52,7 @@ def plan_brief(cluster: Cluster, plan: BalancePlan) -> Brief:
     details = (
         Detail("Before and after", tuple(_node_line(cluster, node, plan.doubt) for node in plan.nodes)),
         Detail("Not moved", tuple(left_out_text(cluster, vm) for vm in plan.left_out[:_MAX_LEFT_OUT])),
-        Detail("Score", (*sentences_of(score_explained()), scores)),
+        Detail("Score", (*sentences_of(tr(_SCORE_EXPLANATION)), scores)),
         rests_on(plan.assessment),
     )
     return extended(brief, remarks, details)
@@ -59,8 +67,8 @@ def _remaining_problems(plan: BalancePlan) -> list[Remark]:
         return forecast_remarks(plan.assessment)
     remarks = forecast_remarks(plan.assessment.without(Aspect.N_MINUS_1))
     for statement in plan.assessment.about(Aspect.N_MINUS_1):
-        words = tr("{why} It has none without the plan either.", why=statement.sentence)
-        remarks.append(Remark(Rating.IN_PROGRESS, words))
+        text = tr("{why} It has none without the plan either.", why=statement.sentence)
+        remarks.append(Remark(Rating.IN_PROGRESS, text))
     return remarks
 
 
@@ -112,14 +120,13 @@ def _gain_text(cluster: Cluster, plan: BalancePlan) -> str:
 
 def _relief_text(cluster: Cluster, plan: BalancePlan) -> str:
     """Name the most loaded node that the plan relieves, and a node that ends up with more than that one had."""
-    memory = tr("memory")
-    processors = tr("processors")
-    loads = [(row.memory_before, row.memory_after, memory, row.node) for row in plan.nodes]
-    loads += [(row.processor_before, row.processor_after, processors, row.node) for row in plan.nodes]
-    relieved = max((load for load in loads if round(100 * load[1]) < round(100 * load[0])), default=None)
+    loads = [_LoadChange(row.memory_before, row.memory_after, tr("memory"), row.node) for row in plan.nodes]
+    loads += [_LoadChange(row.processor_before, row.processor_after, tr("processors"), row.node) for row in plan.nodes]
+    relieved = max((load for load in loads if round(100 * load.after) < round(100 * load.before)), default=None)
     if relieved is None:
         return tr("The load of no node's memory or processors falls by a whole percent.")
-    burdened = max((load for load in loads if load[1] > max(load[0], relieved[0])), key=itemgetter(1), default=None)
+    rising = [load for load in loads if load.after > max(load.before, relieved.before)]
+    burdened = max(rising, key=lambda load: load.after, default=None)
     return " ".join(
         tr(
             "{node} {goes} from {before} to {after} of its {resource}.",
@@ -152,16 +159,8 @@ def nothing_to_move(cluster: Cluster) -> str:
 
 def left_out_text(cluster: Cluster, stay: LeftOut) -> str:
     """Describe a VM that can't be moved, with the reason."""
-    if stay.target == stay.source:
-        vm = vm_name(cluster, stay.vm)
-        node = node_name(cluster, stay.source)
-        return tr("{vm} stays on {node}: {reason}.", vm=vm, node=node, reason=stay.reason)
-    return tr(
-        "{vm} to {node}: {reason}.",
-        vm=vm_name(cluster, stay.vm),
-        node=node_name(cluster, stay.target),
-        reason=stay.reason,
-    )
+    template = "{vm} stays on {node}: {reason}." if stay.target == stay.source else "{vm} to {node}: {reason}."
+    return tr(template, vm=vm_name(cluster, stay.vm), node=node_name(cluster, stay.target), reason=stay.reason)
 
 
 def emptied_text(cluster: Cluster, plan: BalancePlan) -> str:

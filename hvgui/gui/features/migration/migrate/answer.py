@@ -110,13 +110,13 @@ def _forecast_of_several(job: MigrateJob) -> Brief:
             is_real=is_imported(job.cluster),
             time_range=job.time_range,
         )
-    words = tr(
+    sentence = tr(
         "{count} of {whole} VMs can start, but how long they take isn't known.", count=count, whole=job.due_count
     )
     if job.preview is not None and job.preview.refusals:
-        return brief_of(words, Rating.UNKNOWN, remarks_of(blockers(job.preview.refusals), Assessment()))
+        return brief_of(sentence, Rating.UNKNOWN, remarks_of(blockers(job.preview.refusals), Assessment()))
     why = job.forecast.failure or tr("There are too many migrations to forecast them together.")
-    return Brief(words, outcome=why)
+    return Brief(sentence, outcome=why)
 
 
 def _consequences(job: MigrateJob) -> Assessment:
@@ -154,8 +154,8 @@ def _with_effect_of_remedy(job: MigrateJob, brief: Brief) -> Brief:
         return brief
     remedy = job.remedies.best
     if remedy is not None:
-        words = "{circumstance}, the blackout would be {blackout}."
-        effect = tr(words, circumstance=remedy.circumstance, blackout=format_seconds(remedy.blackout_seconds))
+        template = "{circumstance}, the blackout would be {blackout}."
+        effect = tr(template, circumstance=remedy.circumstance, blackout=format_seconds(remedy.blackout_seconds))
     elif job.remedies.has_found_nothing and job.kind is TaskKind.LIVE_MIGRATION:
         effect = tr("No better network, transport or hour was found.")
     else:

@@ -18,6 +18,7 @@ from hvgui.gui.cards.painted_chart import PaintedChart, write
 from hvgui.gui.graphs.client_video import SIZE, PlayedVideo, paint_landscape, played_video
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.model.migration import SWITCHING_OVER
+from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox
@@ -34,6 +35,9 @@ _LOWEST_SHOWN = 470.0
 """A low picture shows the part of the video above this line, where the train runs."""
 _MAX_DOTS = 300
 _MAX_PITCH = 26.0
+_MAX_COLUMNS = 60
+_CAPTION_ON_VIDEO = "#ffffff"
+_BAND_ON_VIDEO = "#0f141c"
 
 
 @dataclass(frozen=True)
@@ -42,14 +46,14 @@ class ClientState:
 
     connections: int
     rating: Rating
-    words: str
+    description: str
     video: PlayedVideo | None = None
 
     @property
     def caption(self) -> str:
         """The line in the picture."""
         if self.video is None:
-            return self.words
+            return self.description
         if self.video.is_stalled:
             return tr("Stalled: the buffer is empty")
         return tr("Playing, {length} buffered", length=format_seconds(self.video.buffer_seconds))
@@ -78,7 +82,7 @@ def _is_in_blackout(task: Task | None) -> bool:
 
 
 class ClientPicture(PaintedChart):
-    """Takes the height that is left, up to a limit. The video is cropped to fill it."""
+    """The video of a client, or a dot for each connection. It takes the height that is left, and crops the video."""
 
     takes_input = False
 
@@ -110,7 +114,7 @@ class ClientPicture(PaintedChart):
             self.setAccessibleName(tr("What a client sees: {caption}", caption=state.caption))
             self.update()
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         scheme = colors()
         frame = QPainterPath()
         video = self.state.video
@@ -128,10 +132,10 @@ class ClientPicture(PaintedChart):
             painter.scale(scale, scale)
             paint_landscape(painter, video)
             painter.resetTransform()
-            painter.fillRect(caption, QColor("#0f141c"))
+            painter.fillRect(caption, _BAND_ON_VIDEO)
             painter.restore()
-        painter.strokePath(frame, QPen(QColor(scheme.border), 1.0))
-        ink = scheme.text if video is None else "#ffffff"
+        painter.strokePath(frame, line_pen(scheme.border))
+        ink = scheme.text if video is None else _CAPTION_ON_VIDEO
         write(painter, caption.adjusted(_PADDING + 2, 0, -_PADDING, -1), self.state.caption, ink)
 
     def _paint_connections(self, painter: QPainter, area: QRectF) -> None:
@@ -140,9 +144,10 @@ class ClientPicture(PaintedChart):
         color = QColor(getattr(colors(), self.state.rating.value))
         if not count:
             return
+        # The number of columns that leaves the most room between the dots.
         pitch, columns = max(
             (min(_MAX_PITCH, area.width() / columns, area.height() / math.ceil(count / columns)), columns)
-            for columns in range(1, min(count, 60) + 1)
+            for columns in range(1, min(count, _MAX_COLUMNS) + 1)
         )
         corner = area.center() - QPointF(columns - 1, math.ceil(count / columns) - 1) * pitch / 2
         painter.setPen(QPen(color, 1.2))
@@ -189,5 +194,5 @@ class ClientView(QWidget):
             video = played_video(self._bridge, vm.id)
         state = client_state(vm, task, video)
         self.picture.show_state(state)
-        self.connections.setText(state.words)
+        self.connections.setText(state.description)
         self.connections.setVisible(video is not None and task is not None and state.connections > 0)

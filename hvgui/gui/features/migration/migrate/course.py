@@ -57,7 +57,7 @@ class _PreviewedRun:
 
 
 class CourseBuilder:
-    """Remembers the last preview, which fills in what the window misses when the lab skips ahead."""
+    """Builds the course of a migration. Its last preview fills in what the window misses when the lab skips ahead."""
 
     def __init__(self, bridge: Bridge) -> None:
         self._bridge = bridge

@@ -11,7 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.features.migration.comparison import forecast_stream
+from hvgui.gui.features.migration.comparison_side import forecast_stream
 from hvgui.gui.features.migration.migrate.course import MigrationCourse, merged
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import GraphHistory

@@ -168,7 +168,7 @@ class MigrateDialog(JobDialog[MigrateJob]):
 
     def fill_form(self, request: Request) -> None:
         if isinstance(request, Migration):
-            self.page.form.take_choices_of(request)
+            self.page.form.fill_from(request)
 
     # The answer
 
@@ -273,7 +273,7 @@ class MigrateDialog(JobDialog[MigrateJob]):
         return tr("The passes appear here when the migration can start.")
 
     def _record_shown_vm(self) -> None:
-        """Of very many migrations, only those in view are recorded."""
+        """Have the VM in view recorded. Of very many migrations, the history only records those that are watched."""
         vm = self.job.shown_vm
         if vm != self._recorded_vm:
             self._recordings.unwatch(self._recorded_vm)
@@ -282,9 +282,9 @@ class MigrateDialog(JobDialog[MigrateJob]):
             self._slow_motion.watch(vm)
 
     def _show_accuracy(self) -> None:
-        words = accuracy_line(self.job.cluster, self.job.transport)
-        self.accuracy.setText(words)
-        self.accuracy.setVisible(bool(words) and self.job.kind is TaskKind.LIVE_MIGRATION)
+        text = accuracy_line(self.job.cluster, self.job.transport)
+        self.accuracy.setText(text)
+        self.accuracy.setVisible(bool(text) and self.job.kind is TaskKind.LIVE_MIGRATION)
 
     def _open_past_migrations(self) -> None:
         job = self.job

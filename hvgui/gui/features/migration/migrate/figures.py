@@ -34,8 +34,10 @@ def whole_number(value: float) -> str:
 
 
 def centered_on(forecast: Forecast | None, task: Task, connections: int) -> Forecast:
-    """Return the forecast with the values of the run that the graphs show, so that words and graphs agree. The ranges
-    and losses of the other runs stay."""
+    """Return the forecast with the values of the run that the graphs show, so that the text agrees with them.
+
+    The ranges and losses of the other runs stay.
+    """
     known = forecast or Forecast("", "")
     result = task.result
     if task.state is not TaskState.SUCCEEDED or result is None:
@@ -91,10 +93,10 @@ class ForecastComparison:
             return f"{self.name}: {self.forecast}"
         if self.inside is None:
             return f"{self.name}: {self.happened}"
-        words = "{name}: {happened} (forecast: {forecast})"
+        template = "{name}: {happened} (forecast: {forecast})"
         if not self.inside:
-            words = "{name}: {happened} (≠ forecast: {forecast})"
-        return tr(words, name=self.name, happened=self.happened, forecast=self.forecast)
+            template = "{name}: {happened} (≠ forecast: {forecast})"
+        return tr(template, name=self.name, happened=self.happened, forecast=self.forecast)
 
 
 def compare(

@@ -32,7 +32,7 @@ from hvgui.gui.model.migration import (
 )
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel
+from hvgui.gui.widgets.controls import Label, WrappedLabel, heading_for
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, options
 from hvgui.gui.widgets.forms.form_page import FormPage
@@ -91,7 +91,7 @@ def _kinds() -> tuple[Choice[TaskKind], ...]:
 
 
 class MigrateForm(FormPage):
-    """`changed` is emitted when the user changes a choice, or when a selected one disappears."""
+    """The form of Migrate. `changed` is emitted when the user changes a choice, or when a selected one disappears."""
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None) -> None:
         self._bridge = bridge
@@ -171,7 +171,7 @@ class MigrateForm(FormPage):
             self.kind.value, self._vms, self._target, self.network.value, self.queue.value, self.ignores_rules.value
         )
 
-    def take_choices_of(self, request: Migration) -> None:
+    def fill_from(self, request: Migration) -> None:
         """Set the fields as a request has them. Several VMs keep their targets."""
         with self.filling():
             self.kind.value = next(kind for kind, request_type in KINDS.items() if isinstance(request, request_type))
@@ -308,8 +308,7 @@ def _with_counts(row: TargetRow, fit_count: int, there_count: int, count: int) -
 
 
 def _heading(text: str, field: QWidget) -> Label:
-    label = Label(text, role="section")
-    label.setBuddy(field)
+    label = heading_for(field, text)
     label.setContentsMargins(0, 4, 0, 0)
     return label
 

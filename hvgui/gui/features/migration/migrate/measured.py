@@ -48,11 +48,11 @@ class MeasuredMigration:
         self.start_seconds = in_seconds(self.task.asked_ns)
         self.seconds = max(0.0, now_seconds - self.start_seconds)
         """How long it took, or has taken so far."""
-        self.is_unheard = not self.is_over and self._is_silent(cluster)
+        self.is_source_silent = not self.is_over and self._has_silent_source(cluster)
         self.expected_seconds: float | None = None
         if self.is_over:
             self.seconds = self.outcome.seconds
-        elif not self.is_unheard:
+        elif not self.is_source_silent:
             self.expected_seconds = expected_seconds(self.outcome)
         self._left = memory_left(self.outcome.points)
         self._names = {
@@ -61,7 +61,7 @@ class MeasuredMigration:
             "target": self.outcome.target or tr("another node"),
         }
 
-    def _is_silent(self, cluster: Cluster) -> bool:
+    def _has_silent_source(self, cluster: Cluster) -> bool:
         source = cluster.nodes.get(self.task.source)
         return source is not None and source.unanswered_since_ns is not None
 
@@ -107,7 +107,7 @@ class MeasuredMigration:
         return extended(self._verdict(), notes)
 
     def _verdict(self) -> Brief:
-        if self.is_unheard:
+        if self.is_source_silent:
             return Brief(tr("{source} doesn't answer, so it isn't known how far the migration has got.", **self._names))
         if not self.is_over:
             return Brief(self._progress_text(), Rating.IN_PROGRESS)
@@ -124,14 +124,14 @@ class MeasuredMigration:
         blackout_seconds = self.outcome.blackout_seconds
         rating = Rating.GOOD
         if blackout_seconds is None:
-            words = "{vm} moved in {span}."
+            template = "{vm} moved in {span}."
         elif is_long_blackout(blackout_seconds):
-            words = "{vm} moved in {span}, with a long blackout of {blackout}."
+            template = "{vm} moved in {span}, with a long blackout of {blackout}."
             rating = Rating.WARNING
         else:
-            words = "{vm} moved in {span}, with a blackout of {blackout}."
+            template = "{vm} moved in {span}, with a blackout of {blackout}."
         blackout = format_seconds(blackout_seconds or 0.0)
-        sentence = tr(words, span=format_seconds(self.seconds), blackout=blackout, **self._names)
+        sentence = tr(template, span=format_seconds(self.seconds), blackout=blackout, **self._names)
         compared = compared_with_forecast(self.seconds, self.forecast, is_over=True)
         return Brief(f"{sentence} {compared}".rstrip(), rating)
 
@@ -182,8 +182,10 @@ class MeasuredMigration:
         if not self.has_passes:
             done_share = self.job.done_share or 0.0
         return tuple(
-            ListedStep(title, tr(words, **self._names), measured, self._state_of(place, current), done_share, forecast)
-            for place, (title, words, measured, forecast) in enumerate(rows)
+            ListedStep(
+                title, tr(explanation, **self._names), measured, self._state_of(place, current), done_share, forecast
+            )
+            for place, (title, explanation, measured, forecast) in enumerate(rows)
         )
 
     def _explanations(self) -> Iterator[str]:
@@ -216,7 +218,7 @@ class MeasuredMigration:
     def _state_of(self, place: int, current: int) -> StepState:
         if place < current:
             return StepState.DONE
-        if place > current or self.is_unheard or self.task.state is TaskState.UNKNOWN:
+        if place > current or self.is_source_silent or self.task.state is TaskState.UNKNOWN:
             return StepState.PENDING
         if self.is_over:
             return StepState.STOPPED
@@ -236,10 +238,10 @@ class MeasuredMigration:
         times = [self.outcome.setup_seconds, None, None, self.outcome.blackout_seconds, None]
         if self.outcome.setup_seconds is not None:
             times[_COPY_MEMORY] = self.outcome.passes[0].seconds or None
-        is_heard_running = not self.is_over and not self.is_unheard
+        is_known_to_run = not self.is_over and not self.is_source_silent
         if self.has_moved and times[_COPY_MEMORY] is not None:
             times[_COPY_CHANGES] = self._seconds_beside(times)
-        elif is_heard_running and current < _SWITCH_OVER and None not in times[:current]:
+        elif is_known_to_run and current < _SWITCH_OVER and None not in times[:current]:
             times[current] = self._seconds_beside(times[:current])
         return times
 

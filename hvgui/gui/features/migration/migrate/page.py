@@ -33,14 +33,14 @@ from hvgui.requests.core.request import vm_name
 _RECHECK_MS = 300
 _RECHECK_MS_PER_VM = 5
 """Checking one VM takes a quarter of a millisecond, and checks may use a twentieth of the window's time."""
-_ALL_THE_ROOM = 100
+_MAIN_STRETCH = 100
 _MEMORY_BAR_PIXELS = 80
 _VIDEO_STRIP_PIXELS = 120
 _WHOLE_VIDEO_PIXELS = 200
 
 
 class MigratePage(Page):
-    """While the job is a draft, it has the form checked again whenever the cluster has changed."""
+    """The left side of Migrate. While the job is a draft, it checks the form again whenever the cluster changes."""
 
     def __init__(self, job: MigrateJob, form: MigrateForm) -> None:
         super().__init__(title_of(job), "migrate")
@@ -68,7 +68,7 @@ class MigratePage(Page):
             self._names = {vm: names.get(vm) or vm_name(job.cluster, vm) for vm in job.vms}
             self.list = MoveList(job.bridge, self)
             self.list.vm_chosen.connect(job.focus_on)
-            self.column.addWidget(self.list, _ALL_THE_ROOM)
+            self.column.addWidget(self.list, _MAIN_STRETCH)
         self.subject = WrappedLabel(parent=self, role="strong", name="about")
         self.speed = WrappedLabel(parent=self, role="muted", name="current speed")
         self.room = CapacityBar("target memory")
@@ -76,7 +76,7 @@ class MigratePage(Page):
         self.steps = StepList(self)
         for widget in (self.subject, self.speed, self.form, self.room):
             self.column.addWidget(widget)
-        self.column.addWidget(self.clients, _ALL_THE_ROOM)
+        self.column.addWidget(self.clients, _MAIN_STRETCH)
         self.column.addWidget(self.steps)
         self.column.addStretch(1)
         for shown_later in (self.speed, self.clients, self.steps):

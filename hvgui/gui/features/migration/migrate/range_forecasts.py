@@ -38,7 +38,7 @@ class RangeForecasts(QObject):
         self._wanted: Request | None = None
         self._known: dict[Request, Forecast] = {}
         self._fresh: set[Request] = set()
-        """The others are still shown while they are refreshed, but not after a change."""
+        """The requests whose forecasts are up to date. The others are still shown while they are refreshed."""
         self.question = LiveQuery("forecast again", bridge, self, self._send, debounce_ms=DEBOUNCE_MS)
         self.question.outdated.connect(self._forget)
         self.question.answered.connect(self._keep)

@@ -29,7 +29,7 @@ _SIGN_SIZE = 48
 
 
 class RefusalView(QFrame):
-    """The verdict above it says why the migration is refused."""
+    """A card that says on which node the VM stays, with buttons for fixes. The answer above it gives the reason."""
 
     def __init__(self, bridge: Bridge, parent: QWidget) -> None:
         super().__init__(parent)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from PySide6.QtCore import QPointF, QRectF, Qt
-from PySide6.QtGui import QColor, QPainter, QPen, QRegion
+from PySide6.QtGui import QPainter, QRegion
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -16,6 +16,7 @@ from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.migration_scene import MigrationScene
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.painting import draw_line, line_pen
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep
 
@@ -90,11 +91,11 @@ def _leg(action: str, step: ListedStep) -> Leg:
 
 
 class RoutePicture(PaintedChart):
-    """Arrows are dashed until the VM has passed them, like the forecasts of the graphs."""
+    """Three cards joined by arrows, which are dashed until the VM has passed them."""
 
     takes_input = False
 
-    def __init__(self, parent: QWidget | None = None) -> None:
+    def __init__(self, parent: QWidget) -> None:
         super().__init__("route", tr("Migration path"), parent)
         self.stations: tuple[Station, ...] = ()
         self.legs: tuple[Leg, ...] = ()
@@ -110,7 +111,7 @@ class RoutePicture(PaintedChart):
             self.setAccessibleDescription(self.toolTip())
             self.update()
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         if not self.legs:
             return
         width = (self.width() - 2) * _CARD_SHARE
@@ -124,7 +125,7 @@ class RoutePicture(PaintedChart):
     def _paint_station(self, painter: QPainter, card: QRectF, station: Station) -> None:
         inks = self.inks
         inner = card.adjusted(_PADDING, _PADDING, -_PADDING, -_PADDING)
-        box(painter, card, 6, QColor(inks.scheme.alternate), inks.accent if station.share > 0 else inks.border)
+        box(painter, card, 6, inks.scheme.alternate, inks.accent if station.share > 0 else inks.border)
         painter.drawPixmap(inner.topLeft(), pixmap(station.icon, "accent" if station.share > 0 else "muted", _ICON))
         name = QRectF(inner.left() + _ICON + 6, inner.top(), inner.width() - _ICON - 2, _ICON)
         write(painter, name, station.name, inks.bold, inks.text, LEFT)
@@ -140,8 +141,7 @@ class RoutePicture(PaintedChart):
         middle = area.center().y()
         start = area.left()
         end = area.right() - _HEAD
-        painter.setPen(QPen(accent, 1.4, Qt.PenStyle.DashLine))
-        painter.drawLine(QPointF(start, middle), QPointF(end, middle))
+        draw_line(painter, line_pen(accent, 1.4, is_dashed=True), start, middle, end, middle)
         painter.fillRect(QRectF(start, middle - 1.5, (end - start) * leg.done, 3), accent)
         painter.setPen(Qt.PenStyle.NoPen)
         painter.setBrush(accent)

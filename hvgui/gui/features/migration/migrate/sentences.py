@@ -56,8 +56,8 @@ def verdict_before(
     if forecast.result in ("failed", "refused"):
         return Brief(will_fail(forecast.message), Rating.BAD)
     if forecast.result == "unfinished":
-        words = tr("The migration won't finish within the forecast period: {why}", why=forecast.message)
-        return Brief(words, Rating.WARNING)
+        sentence = tr("The migration won't finish within the forecast period: {why}", why=forecast.message)
+        return Brief(sentence, Rating.WARNING)
     blackout_seconds = middle_of(forecast.blackout_seconds)
     span = format_seconds(middle_of(forecast.duration_seconds))
     if forecast.time_range is not None:
@@ -67,22 +67,22 @@ def verdict_before(
     outcome = tr("It will be on {node} after {span}.", **values)
     verb = notice_verb(blackout_seconds, forecast.time_range, kind, is_noticed=_will_be_noticed(forecast))
     if _will_be_noticed(forecast):
-        words = "Clients will notice: {vm} will have a blackout of {blackout}."
+        template = "Clients will notice: {vm} will have a blackout of {blackout}."
         if verb == "may":
-            words = "Clients may notice: {vm} will have a blackout of {blackout}."
+            template = "Clients may notice: {vm} will have a blackout of {blackout}."
         elif not knows_clients:
-            words = "{vm} will have a long blackout of {blackout}."
+            template = "{vm} will have a long blackout of {blackout}."
         losses = _coming_losses(forecast, kind)
-        return Brief(tr(words, **values), Rating.WARNING, losses, outcome=outcome, code=CLIENTS_NOTICE)
+        return Brief(tr(template, **values), Rating.WARNING, losses, outcome=outcome, code=CLIENTS_NOTICE)
     if not blackout_seconds:
         return Brief(tr("{vm} will be on {node} after {span}.", **values), Rating.GOOD)
     if verb:
-        words = "Clients may notice: {vm} will have a blackout of {blackout}."
-        return Brief(tr(words, **values), Rating.WARNING, outcome=outcome)
-    words = "Clients won't notice: {vm} will have a blackout of {blackout}."
+        template = "Clients may notice: {vm} will have a blackout of {blackout}."
+        return Brief(tr(template, **values), Rating.WARNING, outcome=outcome)
+    template = "Clients won't notice: {vm} will have a blackout of {blackout}."
     if not knows_clients:
-        words = "{vm} will have a blackout of {blackout}."
-    return Brief(tr(words, **values), Rating.GOOD, outcome=outcome)
+        template = "{vm} will have a blackout of {blackout}."
+    return Brief(tr(template, **values), Rating.GOOD, outcome=outcome)
 
 
 def _will_be_noticed(forecast: Forecast) -> bool:
@@ -138,19 +138,19 @@ def verdict_after(task: Task, vm: str, node: str) -> Brief:
     if task.state is not TaskState.SUCCEEDED or result is None:
         return Brief(_how_it_ended(task), rating_of(task))
     if is_noticed(task):
-        words = "Clients noticed: {vm} moved to {node} in {span}, with a blackout of {blackout}."
+        template = "Clients noticed: {vm} moved to {node} in {span}, with a blackout of {blackout}."
     elif result.blackout_seconds:
-        words = "Clients didn't notice: {vm} moved to {node} in {span}, with a blackout of {blackout}."
+        template = "Clients didn't notice: {vm} moved to {node} in {span}, with a blackout of {blackout}."
     else:
-        words = "{vm} moved to {node} in {span}."
+        template = "{vm} moved to {node} in {span}."
     span = format_seconds(whole_seconds(task))
-    sentence = tr(words, vm=vm, node=node, span=span, blackout=format_seconds(result.blackout_seconds))
+    sentence = tr(template, vm=vm, node=node, span=span, blackout=format_seconds(result.blackout_seconds))
     return brief_of(sentence, rating_of(task), _past_losses(result, task.kind))
 
 
 def _how_it_ended(task: Task) -> str:
-    words = task.message.removesuffix(".") or tr(TASK_STATES[task.state])
-    return f"{words}."
+    ending = task.message.removesuffix(".") or tr(TASK_STATES[task.state])
+    return f"{ending}."
 
 
 def _past_losses(result: MigrationResult, kind: TaskKind) -> list[Remark]:
@@ -221,16 +221,16 @@ def several_before(
     if noticed:
         verb = _notice_verb(noticed[0], time_range)
         tally.values["vms"] = first_names([name_of(task.vm) for task in noticed])
-        words = "Clients of {vms} {verb} notice: the longest blackout is {blackout}."
+        template = "Clients of {vms} {verb} notice: the longest blackout is {blackout}."
         if verb == "will" and not knows_clients:
-            words = "{vms} will have a long blackout. The longest is {blackout}."
+            template = "{vms} will have a long blackout. The longest is {blackout}."
         code = CLIENTS_NOTICE if tally.noticed else ""
-        brief = Brief(tr(words, verb=verb, **tally.values), Rating.WARNING, outcome=outcome, code=code)
+        brief = Brief(tr(template, verb=verb, **tally.values), Rating.WARNING, outcome=outcome, code=code)
     else:
-        words = "Clients won't notice: the longest blackout is {blackout}."
+        template = "Clients won't notice: the longest blackout is {blackout}."
         if not knows_clients:
-            words = "The longest blackout is {blackout}."
-        brief = Brief(tr(words, **tally.values), Rating.GOOD, outcome=outcome)
+            template = "The longest blackout is {blackout}."
+        brief = Brief(tr(template, **tally.values), Rating.GOOD, outcome=outcome)
     return with_remarks(brief, failures)
 
 
@@ -239,8 +239,8 @@ def troubles_so_far(tasks: Sequence[Task], name_of: Callable[[VmId], str]) -> li
     tally = _Tally(tasks, len(tasks), name_of)
     troubles = [Remark(rating_of(task), _how_it_ended(task)) for task in tally.stayed]
     if tally.noticed:
-        words = tr("Clients of {vms} noticed: the longest blackout was {blackout}.", **tally.values)
-        troubles.insert(0, Remark(Rating.WARNING, words))
+        sentence = tr("Clients of {vms} noticed: the longest blackout was {blackout}.", **tally.values)
+        troubles.insert(0, Remark(Rating.WARNING, sentence))
     return troubles
 
 
@@ -249,12 +249,12 @@ def several_after(tasks: Sequence[Task], count: int, name_of: Callable[[VmId], s
     tally = _Tally(tasks, count, name_of)
     troubles = troubles_so_far(tasks, name_of)
     if unstarted := count - len(tasks):
-        words = counted(unstarted, "{count} VM couldn't be migrated.", "{count} VMs couldn't be migrated.")
-        troubles.append(Remark(Rating.WARNING, words))
+        sentence = counted(unstarted, "{count} VM couldn't be migrated.", "{count} VMs couldn't be migrated.")
+        troubles.append(Remark(Rating.WARNING, sentence))
     if not tally.moved:
         return brief_of(tr("No VM was migrated."), Rating.UNKNOWN, troubles)
     outcome = tr("{moved} of {count} VMs moved in {span}.", **tally.values)
     if troubles:
         return brief_of(outcome, Rating.GOOD, troubles)
-    words = tr("Clients didn't notice: the longest blackout was {blackout}.", **tally.values)
-    return Brief(words, Rating.GOOD, outcome=outcome)
+    sentence = tr("Clients didn't notice: the longest blackout was {blackout}.", **tally.values)
+    return Brief(sentence, Rating.GOOD, outcome=outcome)

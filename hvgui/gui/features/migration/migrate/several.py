@@ -63,8 +63,8 @@ def _add_part(move: VmMove, part: JobPart) -> None:
         move.status = Remark(Rating.BAD, tr("Refused"))
         move.note = part.refusal
     elif part.phase.is_over and (part.task is None or phase_of_task(part.task) is not part.phase):
-        words, rating = _ENDS_OF_STEPS[part.phase]
-        move.status = Remark(rating, tr(words))
+        text, rating = _ENDS_OF_STEPS[part.phase]
+        move.status = Remark(rating, tr(text))
 
 
 def vm_worth_showing(job: MigrateJob) -> VmId:

@@ -31,7 +31,7 @@ _MIN_DIFFERENCE = 0.02
 
 
 def steady_order(ranked: tuple[Target, ...], shown: list[NodeId]) -> Sequence[Target]:
-    """Keep the order that is `shown` among nodes that are rated alike.
+    """Return the ranked nodes, but keep the order that is `shown` among those that are rated alike.
 
     Similar nodes would otherwise swap places as their load varies, and the proposed one would no longer be first.
     """
@@ -61,10 +61,10 @@ def notes_of(cluster: Cluster, targets: Sequence[Target], chosen: NodeId | None)
     return notes
 
 
-def _trouble(target: Target, told: set[Problem], *, is_chosen: bool) -> str:
-    """The problems of the chosen node are `told` by the answer, and aren't repeated."""
-    untold = [problem for problem in target.problems if problem not in told]
-    problems = blockers(target.problems) or untold
+def _trouble(target: Target, reported: set[Problem], *, is_chosen: bool) -> str:
+    """Return what speaks against a node. The `reported` problems are already in the answer, and aren't repeated."""
+    unreported = [problem for problem in target.problems if problem not in reported]
+    problems = blockers(target.problems) or unreported
     if problems and not is_chosen:
         return problems[0].message
     if not target.is_suitable or not target.lefts:
@@ -98,14 +98,14 @@ def _what_differs(cluster: Cluster, tied: Sequence[Target]) -> dict[NodeId, str]
         own = max(comparable, key=lambda left: abs(_lead(left, of_first[left.resource])))
         lead = _lead(own, of_first[own.resource])
         if lead >= _MIN_DIFFERENCE:
-            words = "More {what}: {amount} instead of {other}"
+            template = "More {what}: {amount} instead of {other}"
         elif lead <= -_MIN_DIFFERENCE:
-            words = "Less {what}: {amount} instead of {other}"
+            template = "Less {what}: {amount} instead of {other}"
         else:
-            words = "As much room as {node}"
+            template = "As much room as {node}"
         other = _amount_text(of_first[own.resource])
-        what = tr(_NAMES[own.resource])
-        notes[target.node] = tr(words, what=what, amount=_amount_text(own), other=other, node=first_name)
+        resource = tr(_NAMES[own.resource])
+        notes[target.node] = tr(template, what=resource, amount=_amount_text(own), other=other, node=first_name)
     return notes
 
 

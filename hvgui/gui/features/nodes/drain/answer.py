@@ -87,14 +87,14 @@ def _outcome(job: DrainJob, preview: Preview, moves: Sequence[VmMove]) -> Brief:
     if job.goal is Goal.FAIL_BACK and not job.backend.is_simulated:
         return Brief(tr("The cluster knows which VMs were drained from {nodes}, but no poll does.", nodes=nodes))
     if job.goal is Goal.FAIL_BACK and moving < len(moves):
-        words = "{moving} of {count} VMs will move back to {nodes}."
-        return Brief(tr(words, moving=moving, count=len(moves), nodes=nodes), Rating.WARNING)
+        template = "{moving} of {count} VMs will move back to {nodes}."
+        return Brief(tr(template, moving=moving, count=len(moves), nodes=nodes), Rating.WARNING)
     span = duration_text(preview.duration_seconds, preview.time_range)
     when = tr(_WILL_BE_DONE[job.goal], nodes=nodes, span=span)
-    what = tr("No VM has to move.")
+    count = tr("No VM has to move.")
     if moves:
-        what = counted(moving, "{count} VM will move.", "{count} VMs will move.")
-    return Brief(f"{when} {what}", Rating.GOOD)
+        count = counted(moving, "{count} VM will move.", "{count} VMs will move.")
+    return Brief(f"{when} {count}", Rating.GOOD)
 
 
 def _doubts(job: DrainJob) -> list[Remark]:
@@ -118,11 +118,14 @@ def _during(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
         return Brief(progress_text(moves), Rating.IN_PROGRESS)
     span = tr("about {left}", left=format_time_left(in_seconds(end_ns - job.bridge.time_ns)))
     when = tr(_WILL_BE_DONE[job.goal], nodes=names_of_nodes(job), span=span)
-    staying = sum(move.status is not None and move.status.rating.is_trouble for move in moves)
-    remarks = []
-    if staying:
-        remarks.append(Remark(Rating.WARNING, counted(staying, "{count} VM can't move.", "{count} VMs can't move.")))
+    remarks = _staying(moves, "{count} VM can't move.", "{count} VMs can't move.")
     return brief_of(f"{when} {progress_text(moves)}", Rating.IN_PROGRESS, remarks)
+
+
+def _staying(moves: Sequence[VmMove], singular: str, plural: str) -> list[Remark]:
+    """Return a warning that counts the VMs that stay on their node, if there are any."""
+    count = sum(move.status is not None and move.status.rating.is_trouble for move in moves)
+    return [Remark(Rating.WARNING, counted(count, singular, plural))] if count else []
 
 
 def _measured_progress(job: DrainJob, drain: MeasuredDrain, moves: Sequence[VmMove]) -> Brief:
@@ -151,19 +154,13 @@ def _after(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
     if worst is not None:
         sentence, *reasons = sentences_of(worst.message) or (tr("How it has ended isn't known."),)
         rating = _RATINGS_OF_ENDS.get(worst.state, Rating.UNKNOWN)
-        return Brief(sentence, rating, outcome=progress_text(moves), remarks=_notes(reasons))
+        remarks = tuple(Remark(Rating.IN_PROGRESS, reason) for reason in reasons)
+        return Brief(sentence, rating, outcome=progress_text(moves), remarks=remarks)
     seconds = in_seconds(max(work.ended_ns or 0 for work in operations) - min(work.asked_ns for work in operations))
     sentences = [tr(_WAS_DONE[job.goal], nodes=names_of_nodes(job), span=format_seconds(seconds))]
     if job.measured_drain is not None:
         sentences.append(compared_with_forecast(seconds, job.measured_drain.forecast, is_over=True))
-    staying = sum(move.status is not None and move.status.rating.is_trouble for move in moves)
-    remarks = []
-    if staying:
-        remarks.append(Remark(Rating.WARNING, counted(staying, "{count} VM didn't move.", "{count} VMs didn't move.")))
+    remarks = _staying(moves, "{count} VM didn't move.", "{count} VMs didn't move.")
     report = Detail("Report", tuple(line for work in operations for line in sentences_of(work.message)))
     sentences.append(progress_text(moves))
     return brief_of(" ".join(filter(None, sentences)), Rating.GOOD, remarks, (report,))
-
-
-def _notes(sentences: Sequence[str]) -> tuple[Remark, ...]:
-    return tuple(Remark(Rating.IN_PROGRESS, sentence) for sentence in sentences)

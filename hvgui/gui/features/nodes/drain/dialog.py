@@ -98,14 +98,14 @@ class DrainDialog(MovesDialog[DrainJob]):
         self.view.draw_memory(moves, job.forecast_ns, title)
 
     def _marks(self) -> dict[NodeId, NodeMark]:
-        """Once the job runs, the cards tell the nodes' states themselves."""
+        """Return the labels for the nodes' cards in a draft. Later, the cards show the nodes' real states."""
         if self.job.phase is not JobPhase.DRAFTING or self.job.draft.obstacle:
             return {}
         mark = _MARKS[self.job.goal]
         return dict.fromkeys(self.job.nodes, NodeMark(tr(mark.state), mark.tone, mark.icon))
 
     def _draw_measured(self, drain: MeasuredDrain, moves: list[VmMove]) -> None:
-        """A real drain's forecast counts VMs, and stays as it was made."""
+        """Graph the VMs that a real drain still has to move, beside the forecast from before its start."""
         job = self.job
         start_seconds = in_seconds(drain.operation.asked_ns)
         expected_ms = () if drain.forecast is None else drain.forecast.move_ends_ms

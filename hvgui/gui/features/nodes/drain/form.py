@@ -17,7 +17,7 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.moves.move_list import MoveList
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.controls import WrappedLabel
 from hvgui.gui.widgets.forms.fields import choice
 from hvgui.gui.widgets.forms.form_page import FormPage
@@ -68,9 +68,8 @@ class DrainForm(FormPage):
         self._is_failback = goal is Goal.FAIL_BACK
         self._recheck_timer = DeferredCall("check drain again", self, self.recheck, _RECHECK_MS)
         self.nodes = choice("nodes", tr("&Node"), nodes, self._node_choices(), shown=self._is_drafting)
-        goals = {goal: tr(words) for goal, words in _AFTERWARD.items()}
         first_goal = Goal.PAUSE if self._is_failback else goal
-        self.goal = choice("afterward", tr("T&hen"), first_goal, goals, shown=self._offers_goals)
+        self.goal = choice("afterward", tr("T&hen"), first_goal, translated(_AFTERWARD), shown=self._offers_goals)
         self.heading = WrappedLabel(parent=self, role="strong", name="about")
         self.column.insertWidget(0, self.heading)
         self.add_rows((self.nodes, self.goal))
@@ -154,6 +153,6 @@ def _how(job: DrainJob) -> str:
     limit = min((live_migration_limit(cluster, node) for node in job.nodes if node in cluster.nodes), default=1)
     text = tr("In order of priority, {count} at a time.", count=limit)
     if job.goal is Goal.PAUSE and not cluster.profile.features.drain:
-        words = "Windows Server {profile} doesn't support draining. hvgui adds this feature."
-        text += " " + tr(words, profile=cluster.profile.title)
+        template = "Windows Server {profile} doesn't support draining. hvgui adds this feature."
+        text += " " + tr(template, profile=cluster.profile.title)
     return text

@@ -87,13 +87,13 @@ class DrainJob(Job[DrainDraft]):
     again_text = "Drain an&other"
     keeps_sent_forecast = False
 
-    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
-        super().__init__(bridge, vms)
+    def __init__(self, bridge: Bridge) -> None:
+        super().__init__(bridge)
         self.forecast_ns = bridge.time_ns
         """The moment from which the expected courses count."""
         self._expected: dict[VmId, tuple[NodeId, MoveCourse]] = {}
         self._expected_for: object = None
-        """What they rest on: the requests of the draft, or what the user had changed while it ran."""
+        """What `_expected` was forecast for: the requests of the draft, or the user's changes while the job runs."""
         self._is_forecast_complete = False
         self._vms_at_start: tuple[VmId, ...] = ()
         self._labels = namesakes_in(bridge.cluster)
@@ -105,7 +105,7 @@ class DrainJob(Job[DrainDraft]):
 
     @property
     def operations(self) -> list[Operation]:
-        """One for each node, once the cluster has begun."""
+        """The cluster's operation for each node, once it has begun."""
         return [part.operation for part in self.parts if part.operation is not None]
 
     @property
@@ -115,7 +115,7 @@ class DrainJob(Job[DrainDraft]):
 
     @property
     def goal(self) -> Goal:
-        """What becomes of them."""
+        """What becomes of the nodes."""
         if self.operations:
             return Goal(self.operations[0].request)
         return self.draft.goal
@@ -188,7 +188,7 @@ class DrainJob(Job[DrainDraft]):
         late_ns = self.bridge.time_ns - _OVERDUE_NS
         for task in self.cluster.tasks.values():
             if task.kind.is_migration and task.vm in self._expected and self.is_own_migration(task):
-                course = self._expected[task.vm][1]
+                _, course = self._expected[task.vm]
                 if course.end_ns < late_ns and self.forecast_ns < course.end_ns:
                     return True
         return False
@@ -318,7 +318,7 @@ class DrainJob(Job[DrainDraft]):
 
 
 def _as_measured(job: MeasuredJob) -> Task:
-    """A real migration that is over remains a task until the event log has told its blackout."""
+    """Return the task of a real migration with its measured end. The task only ends once its blackout is read."""
     if job.outcome.state is None or job.task.state.has_ended:
         return job.task
     return replace(job.task, state=job.outcome.state, ended_ns=job.task.asked_ns + nanoseconds(job.outcome.seconds))

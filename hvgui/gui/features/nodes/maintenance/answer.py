@@ -48,15 +48,17 @@ def plan_answer(planner: NightPlanner) -> Brief:
         return Brief(tr("Simulating the night on a copy of the lab..."))
     if planner.planning is None or planner.planning.estimate is None:
         return Brief(tr("The chart is unfinished. The verdict follows when the whole night has been simulated."))
-    words = "With the present loads, it would end at about {end}. Whether it works that night is still being checked."
-    return Brief(tr(words, end=unfinished.clock(unfinished.night.end_ns)))
+    template = (
+        "With the present loads, it would end at about {end}. Whether it works that night is still being checked."
+    )
+    return Brief(tr(template, end=unfinished.clock(unfinished.night.end_ns)))
 
 
 def rehearsal_answer(job: MaintenanceJob, migrations: Sequence[Task]) -> Brief:
     """Return how far the maintenance is or how it has ended, against its forecast if there is one."""
     forecast = job.draft.forecast
     if job.is_in_cluster:
-        return _of_maintenance(job, migrations)
+        return _state_of_maintenance(job, migrations)
     if job.operation is not None and job.phase.is_over and not job.bridge.is_in_past:
         return Brief(job.operation.message, outcome=tr("The lab only keeps the details of its last maintenance."))
     if job.phase is JobPhase.SENT and forecast is not None:
@@ -67,16 +69,16 @@ def rehearsal_answer(job: MaintenanceJob, migrations: Sequence[Task]) -> Brief:
     return Brief(tr("This maintenance hasn't begun at the moment that is shown."))
 
 
-def _of_maintenance(job: MaintenanceJob, migrations: Sequence[Task]) -> Brief:
+def _state_of_maintenance(job: MaintenanceJob, migrations: Sequence[Task]) -> Brief:
     cluster = job.cluster
     plan = cluster.maintenance
     forecast = job.draft.forecast
     end_ns = job.bridge.time_ns
     if plan.state is not PlanState.RUNNING:
         end_ns = plan.ended_ns or plan.step_since_ns
-    words, rating = _STATES[plan.state]
+    template, rating = _STATES[plan.state]
     sentence = tr(
-        words,
+        template,
         span=format_seconds(math.ceil(round(in_seconds(end_ns - plan.began_ns), 3))),  # rounded as in the status line
         end=cluster.calendar.night_time(end_ns, plan.began_ns),
         done=len(plan.done),
@@ -109,7 +111,7 @@ def _troubles_as_forecast(job: MaintenanceJob, forecast: MaintenanceForecast, en
     if job.cluster.maintenance.state is not PlanState.COMPLETED or end_ns != forecast.night.end_ns:
         return []
     troubles = {finding.kind: finding for finding in forecast.findings if finding.rating.is_trouble}
-    texts = [tr(words) for kind, words in _AS_FORECAST.items() if kind in troubles]
+    texts = [tr(text) for kind, text in _AS_FORECAST.items() if kind in troubles]
     if FindingKind.DOWNTIME in troubles:
         texts += _downtime_texts(forecast.night.vms)
     return [Remark(Rating.WARNING, text) for text in texts]
@@ -134,7 +136,7 @@ def _against_forecast(job: MaintenanceJob, forecast: MaintenanceForecast, end_ns
     duration = tr("The forecast ends at {end}.", end=forecast.clock(forecast.night.end_ns))
     if has_ended and end_ns == forecast.night.end_ns:
         duration = tr("It took as long as its forecast.")
-    count = job.elsewhere_count
+    count = job.misplaced_vm_count
     if not has_ended or count is None:
         return duration
     if not count:

@@ -5,22 +5,19 @@ from __future__ import annotations
 import textwrap
 from collections.abc import Iterator, Sequence
 
-from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QFontMetricsF, QPainter, QRegion, QResizeEvent
-from PySide6.QtWidgets import QSizePolicy, QWidget
+from PySide6.QtCore import QRectF, QSize, Qt, Signal
+from PySide6.QtGui import QFontMetricsF, QPainter, QRegion
+from PySide6.QtWidgets import QSizePolicy
 
 from hvgui.cluster.results.maintenance_plan import MaintenanceForecast, NodeNight
 from hvgui.cluster.results.night_comparison import NightComparison
 from hvgui.exchange.reports.chart_marks import ChartBox, ChartCaption, ChartPath, ChartSpot
 from hvgui.exchange.reports.last_night_chart import last_night_chart
 from hvgui.exchange.reports.maintenance_chart import CHART_COLORS, NightChart, night_chart_in_steps
-from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.mark_painter import MarkPainter, measure_in
+from hvgui.gui.graphs.spot_chart import SpotChart, SpotIndex
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.translate import tr
-
-SpotIndex = tuple[int, int]
-"""The row of a spot, and its position in the row."""
 
 _MIN_WIDTH = 420
 _WIDTH = 760
@@ -30,14 +27,14 @@ _STALE_OPACITY = 0.4
 _TOOLTIP_COLUMNS = 80
 
 
-class MaintenanceChart(PaintedChart):
+class MaintenanceChart(SpotChart):
     """Shows the steps of each node over time. Its height follows from the rows, and its signals name a node."""
 
     laid_out = Signal()
     """Emitted when its height may have changed."""
 
-    def __init__(self, parent: QWidget | None = None, title: str = "") -> None:
-        super().__init__("maintenance_chart", title or tr("Maintenance schedule"), parent)
+    def __init__(self, title: str = "") -> None:
+        super().__init__("maintenance_chart", title or tr("Maintenance schedule"))
         self._slices = Slices("lay out the night", self, steps=_NODES_IN_A_TURN)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self.setFixedHeight(_EMPTY_HEIGHT)
@@ -53,7 +50,7 @@ class MaintenanceChart(PaintedChart):
         if forecast is not self._forecast or tuple(actual) != self._actual:
             self._forecast = forecast
             self._actual = tuple(actual)
-            self._lay_out()
+            self.lay_out()
 
     @property
     def has_forecast(self) -> bool:
@@ -63,14 +60,13 @@ class MaintenanceChart(PaintedChart):
     def show_comparison(self, comparison: NightComparison) -> None:
         """Show a past night beside its forecast instead."""
         self._comparison = comparison
-        self._lay_out()
+        self.lay_out()
 
     def set_stale(self, is_stale: bool) -> None:
         """Dim the chart while it shows earlier choices."""
         if is_stale != self._is_stale:
             self._is_stale = is_stale
-            self.describe()
-            self.update()
+            self.show_change()
 
     def show_now(self, time_ns: int | None) -> None:
         """Mark the present during a rehearsal."""
@@ -85,20 +81,14 @@ class MaintenanceChart(PaintedChart):
 
     # Items
 
-    def items(self) -> list[SpotIndex]:
-        return [(row, column) for row, spots in enumerate(self._rows()) for column in range(len(spots))]
-
-    def place_of(self, item: SpotIndex) -> QRectF:
-        return QRectF(*self._spot(item).box[:4])
-
-    def text_of(self, item: SpotIndex) -> str:
-        return self._spot(item).text
+    def spot_rows(self) -> Sequence[Sequence[ChartSpot]]:
+        return () if self.chart is None else self.chart.spots
 
     def tooltip_of(self, item: SpotIndex) -> str:
         return "\n".join(textwrap.fill(line, _TOOLTIP_COLUMNS) for line in self.text_of(item).splitlines())
 
     def subject_of(self, item: SpotIndex) -> str | None:
-        return self._spot(item).node
+        return self.spot(item).node
 
     def summary(self) -> str:
         if self.chart is None:
@@ -106,24 +96,6 @@ class MaintenanceChart(PaintedChart):
         if self._is_stale:
             return tr("Out of date: {summary}", summary=self.chart.summary)
         return self.chart.summary
-
-    def item_at(self, place: QPointF) -> SpotIndex | None:
-        """Return the narrowest spot at a position, so that short steps can be pointed at."""
-        hits = [item for item in self.items() if self.place_of(item).adjusted(-1, 0, 1, 0).contains(place)]
-        return min(hits, key=lambda item: self._spot(item).box.width, default=None)
-
-    def next_item(self, across: int, down: int) -> SpotIndex | None:
-        rows = self._rows()
-        if self.current is None:
-            return (0, 0) if rows else None
-        row = min(len(rows) - 1, max(0, self.current[0] + down))
-        return row, min(len(rows[row]) - 1, max(0, self.current[1] + across))
-
-    def _rows(self) -> Sequence[Sequence[ChartSpot]]:
-        return () if self.chart is None else self.chart.spots
-
-    def _spot(self, item: SpotIndex) -> ChartSpot:
-        return self._rows()[item[0]][item[1]]
 
     # Size
 
@@ -133,21 +105,12 @@ class MaintenanceChart(PaintedChart):
     def minimumSizeHint(self) -> QSize:
         return QSize(_MIN_WIDTH, self.height())
 
-    def resizeEvent(self, event: QResizeEvent) -> None:
-        if event.size().width() != event.oldSize().width():
-            self._lay_out()
-
-    def changeEvent(self, event: QEvent) -> None:
-        if event.type() is QEvent.Type.FontChange:
-            self._lay_out()
-        super().changeEvent(event)
-
-    def _lay_out(self) -> None:
-        self._slices.begin(self._laying_out())
+    def lay_out(self) -> None:
+        self._slices.begin(self._lay_out_in_steps())
         if self._forecast is None or len(self._forecast.night.nodes) < _NODES_IN_A_TURN:
             self._slices.finish()
 
-    def _laying_out(self) -> Iterator[None]:
+    def _lay_out_in_steps(self) -> Iterator[None]:
         """The chart of a large cluster takes several turns. The one before is shown meanwhile."""
         chart = None
         measure = measure_in(self.font())
@@ -166,17 +129,16 @@ class MaintenanceChart(PaintedChart):
             self.laid_out.emit()
         if self.current not in self.items() or self.subject_of(self.current) != node:
             self.current = next((item for item in self.items() if node and self.subject_of(item) == node), None)
-        self.describe()
-        self.update()
+        self.show_change()
 
     # Painting
 
-    def paint(self, painter: QPainter, sight: QRegion) -> None:
+    def paint(self, painter: QPainter, visible: QRegion) -> None:
         if self.chart is None:
             return
         painter.setOpacity(_STALE_OPACITY if self._is_stale else 1.0)
         marks = MarkPainter(painter, CHART_COLORS)
-        marks.paint_visible(self.chart.marks, sight)
+        marks.paint_visible(self.chart.marks, visible)
         self._paint_now(marks, self.chart)
         item = self.current or ((0, 0) if self.hasFocus() else None)
         if item is not None:

@@ -152,13 +152,13 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
         window = self.context.window
         self.planner.progressed.connect(self.sheet.show_progress)
         self.planner.changed.connect(self._on_plan_changed)
-        self.page.fixes.refused.connect(partial(self.files.say, has_failed=True))
+        self.page.fixes.refused.connect(partial(self.files.show_message, has_failed=True))
         self.form.last_night_asked.connect(partial(window.run_command, "cluster.compare", "patch-night"))
         self.form.transcript_asked.connect(self.files.ask_for_transcript)
         window.theme.changed.connect(self.form.redraw)
-        self.sheet.findings.way_chosen.connect(self.take_way)
-        self.sheet.shortcuts.way_chosen.connect(self.take_way)
-        self.sheet.back.clicked.connect(self.page.take_back)
+        self.sheet.findings.way_chosen.connect(self.apply_way_out)
+        self.sheet.shortcuts.way_chosen.connect(self.apply_way_out)
+        self.sheet.back.clicked.connect(self.page.revert_way_out)
         self.sheet.again.clicked.connect(lambda: self.page.plan())  # noqa: PLW0108  `clicked` has an argument
         self.sheet.accuracy.clicked.connect(self._open_past_migrations)
         self.files.changed.connect(self._on_files_changed)
@@ -175,18 +175,18 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
         self.page.show_phase()
         self.redraw()
 
-    def take_way(self, way: WayOut | LabFix) -> None:
+    def apply_way_out(self, way: WayOut | LabFix) -> None:
         """Plan with other choices, or fix the lab."""
-        self.page.take_way(way)
+        self.page.apply_way_out(way)
         self.redraw()
         self.sheet.back.setFocus()
 
     def _on_plan_changed(self) -> None:
-        """What was saved or read belongs to the plan before, and its ways out must not be taken any more."""
+        """Drop the transcript and the message about files, which belong to the previous plan."""
         if self.planner.forecast is None and self.planner.unfinished is None:
             self.files.real_night = None
             self._shown_night = None
-            self.files.say("")
+            self.files.show_message("")
         self.redraw()
 
     def _open_past_migrations(self) -> None:
@@ -218,7 +218,7 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
             choices = self.planner.choices
             accuracy = accuracy_line(self.job.cluster, None if choices is None else choices.transport)
             self._views.setCurrentWidget(self.sheet)
-            self.sheet.draw(self.page.fixes.health, self.page.way_taken, accuracy)
+            self.sheet.draw(self.page.fixes.health, self.page.last_way_out, accuracy)
         else:
             if self.progress is None:
                 self.progress = MaintenanceProgress(self.job, self._cluster_view, self._views)
@@ -253,7 +253,7 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
 
     def cancel_job(self) -> None:
         if self.job.phase is JobPhase.SENT:
-            self.job.call_off()
+            self.job.cancel_before_start()
         else:
             ask_cancel(self.context, self)
 
@@ -275,7 +275,7 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
             self.transcript.use.clicked.connect(self._use_measured_times)
             self.transcript.back.clicked.connect(self._close_transcript)
         self.files.real_night = night if is_from_cluster(night, self.job.cluster.name) else None
-        self.files.say("")
+        self.files.show_message("")
         self._shown_night = night
         self.transcript.show_night(night, is_upgrade=self.form.mode.value)
         self.redraw()
@@ -295,12 +295,12 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
             choices = replace(choices, install_seconds=night.install_seconds)
         if night.restart_seconds is not None:
             choices = replace(choices, restart_seconds=max(MIN_RESTART_SECONDS, night.restart_seconds))
-        self.take_way(WayOut(tr("Use measured times"), choices))
+        self.apply_way_out(WayOut(tr("Use measured times"), choices))
 
     # Closing
 
     def reject(self) -> None:
-        """The user has asked for a report, so the dialog stays until it's saved."""
+        """Close the dialog, or wait with that until a report that the user has asked for is saved."""
         if self.files.is_saving:
             self._closes_when_saved = True
         else:

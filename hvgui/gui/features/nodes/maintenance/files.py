@@ -17,6 +17,7 @@ from hvgui.exchange.reports.maintenance_report import maintenance_report
 from hvgui.exchange.runbook.transcript import RealNight, TranscriptError, read_night
 from hvgui.gui.features.nodes.maintenance.planner import NightPlanner
 from hvgui.gui.model.labels.validation import view_report
+from hvgui.gui.model.scheduling import result_if_ready
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.file_dialogs import ask_files, ask_new_file, last_folder, save_at
 from hvgui.gui.widgets.form_dialog import FormDialog
@@ -45,12 +46,12 @@ class PlanFiles(QObject):
         self._planner = planner
         self._dialog = dialog
         self.message = ""
-        """What has become of the last file."""
+        """The result of the last save or read, for the dialog's hint line."""
         self.has_failed = False
         self.report: Path | None = None
         """The report, while the message says that it was saved."""
         self.real_night: RealNight | None = None
-        """It goes into the report."""
+        """The night from the transcript that was read. The report includes it."""
         self._waiting_report: tuple[str, Future[NightComparison]] | None = None
         self.reading = BackgroundWork(self, "read transcript")
         self.reading.succeeded.connect(self.night_read)
@@ -61,7 +62,7 @@ class PlanFiles(QObject):
         """Whether a report waits for the rehearsal of the last patch night."""
         return self._waiting_report is not None
 
-    def say(self, message: str, *, has_failed: bool = False, report: Path | None = None) -> None:
+    def show_message(self, message: str, *, has_failed: bool = False, report: Path | None = None) -> None:
         """Replace the message."""
         self.message = message
         self.has_failed = has_failed
@@ -104,14 +105,13 @@ class PlanFiles(QObject):
         answer = self._bridge.session.compare_last_night()
         self._waiting_report = path, answer
         self._bridge.follow(answer, self._on_last_night)
-        self.say(tr("Rehearsing the last patch night for the report..."))
+        self.show_message(tr("Rehearsing the last patch night for the report..."))
 
     def _on_last_night(self, answer: Future[NightComparison]) -> None:
         if self._waiting_report is None or answer is not self._waiting_report[1]:
             return
         path = self._waiting_report[0]
-        has_night = not answer.cancelled() and answer.exception() is None
-        self._write_report(path, answer.result() if has_night else None)
+        self._write_report(path, result_if_ready(answer))
         self._waiting_report = None
         self.changed.emit()
 
@@ -120,7 +120,7 @@ class PlanFiles(QObject):
         forecast = self._planner.forecast
         planning = self._planner.planning
         if forecast is None or planning is None or planning.cluster is None:
-            self.say(tr("The report wasn't saved because the plan has changed."), has_failed=True)
+            self.show_message(tr("The report wasn't saved because the plan has changed."), has_failed=True)
             return
         page = maintenance_report(
             forecast,
@@ -134,14 +134,14 @@ class PlanFiles(QObject):
 
     def _on_saved(self, path: Path, sentence: str, tone: str) -> None:
         if tone == "bad":
-            self.say(sentence, has_failed=True)
+            self.show_message(sentence, has_failed=True)
         else:
-            self.say(tr("Saved as {file}.", file=path.name), report=path)
+            self.show_message(tr("Saved as {file}.", file=path.name), report=path)
 
     def view_report(self) -> None:
         """Open the report in the browser."""
         if self.report is not None and (why_not := view_report(self.report)):
-            self.say(why_not, has_failed=True)
+            self.show_message(why_not, has_failed=True)
 
     def ask_for_transcript(self) -> None:
         """Ask for the transcripts of one night, and read them."""
@@ -151,7 +151,7 @@ class PlanFiles(QObject):
     def read_transcript(self, paths: list[str]) -> None:
         """Read the transcripts of one night in the background."""
         self.reading.begin_work(lambda _: read_night(*map(Path, paths)))
-        self.say(tr("Reading the transcript..."))
+        self.show_message(tr("Reading the transcript..."))
 
     def _on_unreadable(self, error: BaseException) -> None:
-        self.say(str(error) if isinstance(error, TranscriptError) else error_sentence(error), has_failed=True)
+        self.show_message(str(error) if isinstance(error, TranscriptError) else error_sentence(error), has_failed=True)

@@ -22,7 +22,7 @@ from hvgui.gui.model.live_query import LiveQuery
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.fix_question import fix_question
 from hvgui.lab.health.plan_fixes import fixes_and_ways, may_have_fixes
-from hvgui.lab.messages.frames import Receipt
+from hvgui.lab.messages.frames import CommandMark, Receipt
 from hvgui.requests.health.report import HealthFinding, HealthFix, HealthReport
 from hvgui.requests.nodes.maintenance import PatchNodes, UpgradeNodes
 
@@ -49,14 +49,15 @@ class LabFix:
 class FixesInPlan(QObject):
     """Asks Health for its fixes, makes them, and knows which of them are in effect."""
 
-    found = Signal()
+    health_changed = Signal()
     """Emitted when `health` has changed."""
     refused = Signal(str)
 
     def __init__(self, bridge: Bridge, window: QWidget) -> None:
         super().__init__(window)
         self.health: tuple[HealthFinding, ...] = ()
-        self._bridge, self._window = bridge, window
+        self._bridge = bridge
+        self._window = window
         self._is_asked = False
         self._making: HealthFix | None = None
         self._fix_labels: dict[int, str] = {}
@@ -73,7 +74,8 @@ class FixesInPlan(QObject):
     def forget(self) -> None:
         """Drop the fixes for an earlier state of the lab."""
         self._health_query.cancel()
-        self.health, self._is_asked = (), False
+        self.health = ()
+        self._is_asked = False
 
     def make(self, fix: HealthFix) -> None:
         """Make all requests of a fix as one step of undo, after its question if it has one."""
@@ -87,7 +89,8 @@ class FixesInPlan(QObject):
     @property
     def undoable(self) -> str:
         """The label of the fix that Undo would take back. Empty: the last command was something else."""
-        return self._fix_labels.get(max(self._command_numbers(), default=-1), "")
+        last = max((mark.number for mark in self._commands_in_effect()), default=-1)
+        return self._fix_labels.get(last, "")
 
     def undo(self) -> None:
         """Take back the last fix."""
@@ -97,31 +100,28 @@ class FixesInPlan(QObject):
     @property
     def reminder(self) -> str:
         """What to do in the real cluster before the night, since the plan's runbook only has the night."""
-        timeline = self._bridge.timeline
-        if timeline is not None and self._bridge.cluster.collected:
+        commands = self._commands_in_effect()
+        if self._bridge.cluster.collected:
             # Fixes from Health and all other changes count too. What belongs to a rehearsed night doesn't.
-            marks = [mark for mark in timeline.commands if mark.on_line and not mark.undone]
-            nights = {mark.time_ns for mark in marks if mark.do in _NIGHTS}
-            count = sum(mark.do not in NO_STEPS and mark.time_ns not in nights for mark in marks)
+            nights = {mark.time_ns for mark in commands if mark.do in _NIGHTS}
+            count = sum(mark.do not in NO_STEPS and mark.time_ns not in nights for mark in commands)
             singular = "The plan needs the lab's change. Make it in the real cluster first."
             plural = "The plan needs the lab's {count} changes. Make them in the real cluster first."
             return counted(count, singular, plural) if count else ""
-        labels = dict.fromkeys(
-            self._fix_labels[number] for number in self._command_numbers() if number in self._fix_labels
-        )
+        labels = dict.fromkeys(self._fix_labels[mark.number] for mark in commands if mark.number in self._fix_labels)
         if labels:
             return tr("Before the night, run the lab's own runbook for: {fixes}.", fixes=", ".join(labels))
         return ""
 
-    def _command_numbers(self) -> list[int]:
+    def _commands_in_effect(self) -> list[CommandMark]:
         timeline = self._bridge.timeline
         if timeline is None:
             return []
-        return [mark.number for mark in timeline.commands if mark.on_line and not mark.undone]
+        return [mark for mark in timeline.commands if mark.on_line and not mark.undone]
 
     def _on_health(self, report: HealthReport) -> None:
         self.health = report.findings
-        self.found.emit()
+        self.health_changed.emit()
 
     def _send(self, fix: HealthFix) -> None:
         if self._making is None and not self._bridge.hand_to_lab(WantedRehearsal(fix.requests)):

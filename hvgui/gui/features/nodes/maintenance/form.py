@@ -25,7 +25,7 @@ from hvgui.gui.features.nodes.maintenance.protection import Protection, Protecti
 from hvgui.gui.features.nodes.maintenance.remembered import no_upgrade
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Gap, Label, WrappedLabel, hbox, link_button, spring, vbox
+from hvgui.gui.widgets.controls import Gap, Label, WrappedLabel, discard, hbox, heading_for, link_button, spring, vbox
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import ExactNumber, Field, check_box, choice, number
 from hvgui.gui.widgets.forms.form_page import add_row, rows_layout
@@ -35,10 +35,12 @@ from hvgui.lab.maintenance.basis import usual_times
 from hvgui.lab.maintenance.choices import filled_in, mistake_in_start, tags_of, usual_order
 
 _USUAL = MaintenanceChoices()
-_MINUTE, _MAX_MINUTES = 60.0, 24 * 60.0
+_MINUTE = 60.0
+_MAX_MINUTES = 24 * 60.0
 _MAX_WINDOW_NS = 6 * DAY_NS
 """Weekdays repeat, so a longer window is one whose end was entered before its start."""
-_FIELD_WIDTH, _NODE_LIST_HEIGHT = 104, 96
+_FIELD_WIDTH = 104
+_NODE_LIST_HEIGHT = 96
 _MAX_TAGS = 30
 """Further tags are only in the list of VMs."""
 _TRANSPORTS = {Transport.TCP_IP: "TCP/IP", Transport.COMPRESSION: "compression", Transport.SMB: "SMB"}
@@ -70,7 +72,7 @@ OTHER_CHOICES: dict[str, Callable[[Cluster, Any], str]] = {
 
 
 class MaintenanceForm(QWidget):
-    """Call `build` first."""
+    """The fields for the window, the times per node, the VMs and the nodes. It's empty until `build` has run."""
 
     changed = Signal()
     """Emitted when the user changes something. `read` tells whether it's valid."""
@@ -79,19 +81,20 @@ class MaintenanceForm(QWidget):
 
     def __init__(self, cluster: Cluster, now_ns: Callable[[], int]) -> None:
         super().__init__()
-        self._cluster, self._now_ns = cluster, now_ns
-        self._shown = _USUAL
+        self._cluster = cluster
+        self._now_ns = now_ns
+        self._choices = _USUAL
         """The choices that were last shown or read. It has the exact window, and the choices without a field."""
         self._protection: Protection = ((), ())
         self._texts = ("", "")
-        """The texts for the window of `_shown`."""
+        """The texts for the start and the end of `_choices`."""
         self._tags: list[str] = []
         self._usual_seconds: tuple[float | None, ...] = (None, None)
         """The default times to install and to restart, when they were last shown."""
         self._is_filling = False
         self._other_rows: list[QWidget] = []
         self.protection_list: ProtectionList | None = None
-        self._listed: list[tuple[str, str]] = []
+        self._other_choices: list[tuple[str, str]] = []
 
     def build(self) -> Iterator[None]:
         """Create the fields in steps."""
@@ -127,18 +130,8 @@ class MaintenanceForm(QWidget):
         if calendar.first_day is not None:
             tip = tr("A day or a date, and a time in the cluster's time zone, such as Sat 22:00 or 28 Nov 22:00.")
             widest = "Wed 28 May, 00:00"
-        self.start, self.end = (
-            Field(name, caption, _narrow(line, widest), (line.text, line.setText), (line.textChanged,), tip=tip)
-            for name, caption, line in (
-                ("window starts", tr("Window &starts"), QLineEdit()),
-                ("window ends", tr("Window &ends"), QLineEdit()),
-            )
-        )
-        for field in (self.start, self.end):
-            line = field.control
-            if isinstance(line, QLineEdit):
-                line.setMaxLength(24)
-                line.editingFinished.connect(self._complete_window)
+        self.start = self._moment_field("window starts", tr("Window &starts"), widest, tip)
+        self.end = self._moment_field("window ends", tr("Window &ends"), widest, tip)
         tip = tr("How long the installation takes per node.")
         self.install = _minutes("install", tr("&Install"), 0.0, tip)
         tip = tr("From the shutdown of a node until it has joined the cluster again.")
@@ -155,6 +148,11 @@ class MaintenanceForm(QWidget):
         )
         self.transcript = link_button(tr("&Compare with transcript..."), "compare", self.transcript_asked.emit)
         self.transcript.setToolTip(tr("Sets the real night against its forecast, from a runbook's transcript."))
+
+    def _moment_field(self, name: str, caption: str, widest: str, tip: str) -> Field[str]:
+        line = QLineEdit(maxLength=24)
+        line.editingFinished.connect(self._complete_window)
+        return Field(name, caption, _narrow(line, widest), (line.text, line.setText), (line.textChanged,), tip=tip)
 
     def _make_vm_fields(self) -> None:
         self.moves_back = check_box(
@@ -201,10 +199,10 @@ class MaintenanceForm(QWidget):
         self.setLayout(
             vbox(
                 *(self.title, Gap(2), self.mode, times, Gap(4), self.moves_back, self.waits, Gap(6)),
-                *(_heading(tr("Must not be interru&pted"), self.protected), self.protected, self._lists, Gap(4)),
-                *(_heading(tr("&VMs that can't move"), self.unmovable), self.unmovable),
+                *(heading_for(self.protected, tr("Must not be interru&pted")), self.protected, self._lists, Gap(4)),
+                *(heading_for(self.unmovable, tr("&VMs that can't move")), self.unmovable),
                 *(self._others_heading, self._others, Gap(2)),
-                hbox(_heading(tr("&Nodes, in this order"), self._owners.list), spring(), every, none, spacing=10),
+                hbox(heading_for(self._owners.list, tr("&Nodes, in this order")), spring(), every, none, spacing=10),
                 (self.nodes, 1),
                 margins=0,
                 spacing=6,
@@ -261,7 +259,7 @@ class MaintenanceForm(QWidget):
         self._is_filling = False
         self._close_protection_list()
         self._show_protection((choices.protected_tags, choices.protected_vms))
-        self._shown = choices
+        self._choices = choices
         self._show_window(*self._ahead(choices.start_ns or 0, choices.end_ns or 0))
         self._refresh()
 
@@ -281,7 +279,7 @@ class MaintenanceForm(QWidget):
         return self._cluster.calendar.present_ns(self._now_ns())
 
     def _show_window(self, start_ns: int, end_ns: int, *, while_typing: bool = False) -> None:
-        self._shown = replace(self._shown, start_ns=start_ns, end_ns=end_ns)
+        self._choices = replace(self._choices, start_ns=start_ns, end_ns=end_ns)
         self._is_filling = True
         for field, time_ns in ((self.start, start_ns), (self.end, end_ns)):
             text = self._cluster.calendar.date_and_time(time_ns)
@@ -313,16 +311,14 @@ class MaintenanceForm(QWidget):
         self._show_sources()
         listed = []
         for name, describe in OTHER_CHOICES.items():
-            value = getattr(self._shown, name)
+            value = getattr(self._choices, name)
             if value != getattr(_USUAL, name):
                 listed.append((name, describe(self._cluster, value)))
         self._others_heading.setVisible(bool(listed))
-        if listed == self._listed:
+        if listed == self._other_choices:
             return
-        self._listed = listed
-        for row in self._other_rows:
-            row.hide()
-            row.deleteLater()
+        self._other_choices = listed
+        discard(*self._other_rows)
         self._other_rows = [self._other_row(name, text) for name, text in listed]
 
     def _show_sources(self) -> None:
@@ -394,8 +390,7 @@ class MaintenanceForm(QWidget):
 
     def _close_protection_list(self) -> None:
         if self.protection_list is not None:
-            self.protection_list.hide()
-            self.protection_list.deleteLater()
+            discard(self.protection_list)
             self.protection_list = None
 
     def _protect(self, protection: Protection) -> None:
@@ -406,14 +401,14 @@ class MaintenanceForm(QWidget):
         self._owners.show_ticks(tuple(node.id for node in self._cluster.nodes.values() if node.is_member))
 
     def _remove(self, name: str) -> None:
-        self._shown = replace(self._shown, **{name: getattr(_USUAL, name)})
+        self._choices = replace(self._choices, **{name: getattr(_USUAL, name)})
         self.unmovable.control.setFocus()
         self._on_change()
 
     def _complete_window(self) -> None:
         """Write out what was typed: `22` becomes `Sat 22:00`."""
         if not self._read_window():
-            self._show_window(self._shown.start_ns or 0, self._shown.end_ns or 0)
+            self._show_window(self._choices.start_ns or 0, self._choices.end_ns or 0)
 
     # Reading
 
@@ -427,8 +422,8 @@ class MaintenanceForm(QWidget):
         self.at_once.show_message(too_many)
         if wrong := self._read_window() or no_nodes or too_many:
             raise ValueError(wrong)
-        self._shown = replace(
-            self._shown,
+        self._choices = replace(
+            self._choices,
             is_upgrade=self.mode.value,
             nodes=nodes,
             install_seconds=self.install.value,
@@ -440,11 +435,11 @@ class MaintenanceForm(QWidget):
             protected_vms=self._protection[1],
             unmovable=self.unmovable.value,
         )
-        return self._shown
+        return self._choices
 
     def _read_window(self) -> str:
         """Take the start and the end from their fields. Return what is wrong with them."""
-        start_ns, end_ns = self._ahead(self._shown.start_ns or 0, self._shown.end_ns or 0)
+        start_ns, end_ns = self._ahead(self._choices.start_ns or 0, self._choices.end_ns or 0)
         field = self.start
         calendar = self._cluster.calendar
         self.start.show_message("")
@@ -473,8 +468,8 @@ class MaintenanceForm(QWidget):
 
     def for_next_time(self, selected: tuple[NodeId, ...]) -> MaintenanceChoices:
         """Return the last valid choices, without nodes that are only the default or were `selected` in the tree."""
-        is_usual = self._shown.nodes in (selected, self._usual(self._shown.is_upgrade).nodes)
-        return replace(self._shown, nodes=()) if is_usual else self._shown
+        is_usual = self._choices.nodes in (selected, self._usual(self._choices.is_upgrade).nodes)
+        return replace(self._choices, nodes=()) if is_usual else self._choices
 
 
 class _Minutes(ExactNumber):
@@ -508,9 +503,3 @@ def _narrow(control: QWidget, widest: str = "Wed 00:00") -> QWidget:
     control.setFixedWidth(max(_FIELD_WIDTH, control.fontMetrics().horizontalAdvance(widest) + 28))
     control.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
     return control
-
-
-def _heading(text: str, buddy: QWidget) -> Label:
-    label = Label(text, role="section")
-    label.setBuddy(buddy)
-    return label

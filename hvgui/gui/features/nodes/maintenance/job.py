@@ -1,11 +1,15 @@
-"""The rehearsal of a night as a job: the lab runs to the start of the window, and then plays the plan."""
+"""The job that rehearses a maintenance plan, which means carrying it out in the lab while the user watches.
+
+When it's sent, the lab runs at full speed to the start of the maintenance window (phase `SENT`). There the maintenance
+begins (`RUNNING`), at a speed that fits the night into about a minute. At its end, the lab pauses.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 from concurrent.futures import Future
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import PlanState
@@ -13,7 +17,6 @@ from hvgui.cluster.records.tasks import Operation
 from hvgui.cluster.results.brief import Detail
 from hvgui.cluster.results.maintenance_plan import MaintenanceForecast
 from hvgui.cluster.results.time_range import TimeRange
-from hvgui.cluster.values.ids import VmId
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.part import JobPart
@@ -31,6 +34,13 @@ if TYPE_CHECKING:
 
 _PLAYING_SECONDS = 60.0
 """About how long a rehearsal takes to watch."""
+
+
+class _SpeedChange(NamedTuple):
+    """The speeds of the lab's clock before and during a rehearsal."""
+
+    before: float
+    during: float
 
 
 @dataclass(frozen=True, kw_only=True, eq=False)
@@ -71,7 +81,7 @@ def playing_speed(forecast: MaintenanceForecast) -> float:
 
 
 class MaintenanceJob(Job[MaintenanceDraft]):
-    """Rehearses a night. It is in the phase `SENT` while the lab runs to the start of the window."""
+    """A rehearsal of a maintenance plan. It also sets the speed of the lab's clock, and restores it afterward."""
 
     empty_draft = MaintenanceDraft(is_checking=True)
     operation_requests = PLAN_REQUESTS
@@ -80,13 +90,13 @@ class MaintenanceJob(Job[MaintenanceDraft]):
     again_text = "Plan an&other night"
     starts_clock = False
 
-    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
-        super().__init__(bridge, vms)
-        self.elsewhere_count: int | None = None
-        """How many VMs weren't on the node of the forecast at the end."""
-        self._was_called_off = False
-        self._speeds: tuple[float, float] | None = None
-        """While it plays the plan: its own speed, and the one before."""
+    def __init__(self, bridge: Bridge) -> None:
+        super().__init__(bridge)
+        self.misplaced_vm_count: int | None = None
+        """How many VMs have ended on another node than forecast. None until a rehearsal has ended."""
+        self._is_canceled_before_start = False
+        self._speed_change: _SpeedChange | None = None
+        """None unless a rehearsal is playing."""
         self.phase_changed.connect(self._on_phase_changed)
 
     @property
@@ -96,7 +106,7 @@ class MaintenanceJob(Job[MaintenanceDraft]):
 
     @property
     def is_in_cluster(self) -> bool:
-        """Whether it's the present or last maintenance at the moment that is shown. The cluster only keeps that one."""
+        """Whether `cluster.maintenance`, which only holds the running or latest maintenance, describes this job."""
         plan = self.cluster.maintenance
         operation = self.operation
         return operation is not None and plan.state is not PlanState.NONE and plan.began_ns == operation.asked_ns
@@ -106,7 +116,7 @@ class MaintenanceJob(Job[MaintenanceDraft]):
         return not self.draft.is_checking
 
     def question(self) -> None:
-        """The night has its own forecast, which the form asks for."""
+        """Return None: this job needs no preview, because its draft contains the forecast of the night."""
 
     @property
     def time_range(self) -> TimeRange | None:
@@ -135,13 +145,16 @@ class MaintenanceJob(Job[MaintenanceDraft]):
             self.bridge.hand_to_lab(WantedRehearsal(requests, forecast.start_ns, speed=playing_speed(forecast)))
 
     def submit(self, request: Request, undo_step: object) -> Future[Receipt]:
-        """The settings and the maintenance are made together when the window starts, as one step of undo."""
+        """Schedule the settings and the maintenance for the start of the window. The lab makes them one undo step."""
         del undo_step
         start_ns = None if self.draft.forecast is None else self.draft.forecast.start_ns
         return self.bridge.session.rehearse(start_ns, (*self.draft.settings, request))
 
     def update(self) -> None:
-        """While a maintenance runs, such as after a redo, the form could only say that no other can begin."""
+        """Update the phase. A draft first adopts a maintenance that is already running, such as after a redo.
+
+        Otherwise the dialog could only say that no second maintenance can begin.
+        """
         if self.phase is JobPhase.DRAFTING and self.is_watched and self.backend.is_simulated:
             running = [work for work in self.cluster.operations.running if work.request in PLAN_REQUESTS]
             if running and not self.parts and not self.bridge.is_in_past:
@@ -155,25 +168,26 @@ class MaintenanceJob(Job[MaintenanceDraft]):
         forecast = self.draft.forecast
         if self.phase is JobPhase.RUNNING and forecast is not None and self.operation is not None:
             self.began_ns = self.operation.asked_ns
-            self._speeds = playing_speed(forecast), self.bridge.pace.wanted_speed
-            self.bridge.session.set_speed(self._speeds[0])
-            self.bridge.session.play()
-        elif not self.phase.is_active:
-            self._end_playing()
-
-    def _end_playing(self) -> None:
-        speeds, self._speeds = self._speeds, None
-        if speeds is not None and self.bridge.pace.wanted_speed == speeds[0]:
-            self.bridge.session.set_speed(speeds[1])
-        forecast = self.draft.forecast
-        if self.phase is JobPhase.DRAFTING:
-            self.elsewhere_count = None
-            self._was_called_off = False
-        elif speeds is not None and forecast is not None:
+            self._start_playing(forecast)
+        elif self.phase is JobPhase.DRAFTING:
+            self._restore_speed()
+            self.misplaced_vm_count = None
+            self._is_canceled_before_start = False
+        elif self.phase.is_over and self._speed_change is not None and forecast is not None:
+            self._restore_speed()
             self.bridge.pause(tr("after the maintenance"))
-            vms = self.cluster.vms
-            planned = forecast.night.vms
-            self.elsewhere_count = sum(vm.vm not in vms or vms[vm.vm].owner != vm.last_node for vm in planned)
+            self.misplaced_vm_count = _count_misplaced_vms(self.cluster, forecast)
+
+    def _start_playing(self, forecast: MaintenanceForecast) -> None:
+        self._speed_change = _SpeedChange(before=self.bridge.pace.wanted_speed, during=playing_speed(forecast))
+        self.bridge.session.set_speed(self._speed_change.during)
+        self.bridge.session.play()
+
+    def _restore_speed(self) -> None:
+        """Go back to the speed from before the rehearsal, unless the user has chosen another one meanwhile."""
+        if self._speed_change is not None and self.bridge.pace.wanted_speed == self._speed_change.during:
+            self.bridge.session.set_speed(self._speed_change.before)
+        self._speed_change = None
 
     def skip_ahead(self) -> None:
         if self.phase is JobPhase.RUNNING:  # Before that, the lab already runs as fast as it can.
@@ -187,16 +201,21 @@ class MaintenanceJob(Job[MaintenanceDraft]):
     def why_not_cancel(self, parts: Iterable[JobPart]) -> str:
         return "" if self.phase is JobPhase.SENT else super().why_not_cancel(parts)
 
-    def call_off(self) -> None:
-        """Stop the lab on its way to the window."""
-        self._was_called_off = True
+    def cancel_before_start(self) -> None:
+        """Cancel a rehearsal whose window hasn't started yet, by pausing the lab."""
+        self._is_canceled_before_start = True
         self.bridge.pause(tr("by Cancel"))
 
     def phase_of_parts(self) -> JobPhase:
         phase = super().phase_of_parts()
-        if self._was_called_off and self.operation is None and phase.is_over:
+        if self._is_canceled_before_start and self.operation is None and phase.is_over:
             return JobPhase.CANCELED
         return phase
 
     def status(self) -> Brief | None:
         return None if self.phase is JobPhase.CANCELED else super().status()
+
+
+def _count_misplaced_vms(cluster: Cluster, forecast: MaintenanceForecast) -> int:
+    vms = cluster.vms
+    return sum(planned.vm not in vms or vms[planned.vm].owner != planned.last_node for planned in forecast.night.vms)

@@ -1,4 +1,4 @@
-"""The left side: the choices of the plan, which make way for the nodes once it is rehearsed."""
+"""The left side of the dialog: the form of the plan, or the progress of each node during a rehearsal."""
 
 from __future__ import annotations
 
@@ -24,11 +24,11 @@ from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.step_list import StepList
 from hvgui.lab.maintenance.choices import plan_title, requests_of
 
-_ALL_THE_ROOM = 100
+_FORM_STRETCH = 100
 
 
 class MaintenancePage(Page):
-    """Has the night planned whenever its choices or the lab have changed. Call `build` first."""
+    """Holds the form, and has the night planned again whenever the form or the lab changes. Call `build` first."""
 
     def __init__(self, job: MaintenanceJob) -> None:
         super().__init__(tr("Plan maintenance: {cluster}", cluster=job.cluster.name), "maintenance")
@@ -44,7 +44,7 @@ class MaintenancePage(Page):
         self.form = MaintenanceForm(job.cluster, lambda: job.bridge.time_ns)
         self.heading = WrappedLabel(parent=self, role="strong", name="about")
         self.steps = StepList(self)
-        self.column.addWidget(self.form, _ALL_THE_ROOM)
+        self.column.addWidget(self.form, _FORM_STRETCH)
         self.column.addWidget(self.heading)
         self.column.addWidget(self.steps)
         self.column.addStretch(1)
@@ -55,14 +55,13 @@ class MaintenancePage(Page):
         self.form.show_cluster(self._bridge.cluster)
         yield
         self._selected = nodes
-        choices = (
-            self._job.draft.forecast.choices if self._job.draft.forecast else remembered_choices(self._job.cluster)
-        )
+        forecast = self._job.draft.forecast
+        choices = forecast.choices if forecast else remembered_choices(self._job.cluster)
         self.form.show_choices(replace(choices, nodes=nodes) if nodes else choices)
         self.form.changed.connect(self._on_edit)
         self.planner.lab_changed.connect(self._on_lab_changed)
         self.planner.changed.connect(self._on_forecast)
-        self.fixes.found.connect(self.changed)
+        self.fixes.health_changed.connect(self.changed)
 
     def first_field(self) -> QWidget:
         return self.form.mode.control
@@ -95,7 +94,7 @@ class MaintenancePage(Page):
         if before is not None and self.planner.choices is not None:
             # A way out can't be taken back after the user has changed one of its values.
             edited = _replaced_values(before, self.planner.choices).keys()
-            self._ways_taken = [way for way in self._ways_taken if edited.isdisjoint(way[1])]
+            self._ways_taken = [(label, values) for label, values in self._ways_taken if edited.isdisjoint(values)]
 
     def _on_lab_changed(self) -> None:
         self.fixes.forget()
@@ -127,11 +126,14 @@ class MaintenancePage(Page):
     # Ways out
 
     @property
-    def way_taken(self) -> str:
-        """The label of the way out that `take_back` would revert."""
-        return self._ways_taken[-1][0] if self._ways_taken else self.fixes.undoable
+    def last_way_out(self) -> str:
+        """The label of what `revert_way_out` would revert, or an empty string."""
+        if not self._ways_taken:
+            return self.fixes.undoable
+        label, _ = self._ways_taken[-1]
+        return label
 
-    def take_way(self, way: WayOut | LabFix) -> None:
+    def apply_way_out(self, way: WayOut | LabFix) -> None:
         """Plan with other choices, or fix the lab. Both can be taken back."""
         if isinstance(way, LabFix):
             self.fixes.make(way.fix)
@@ -142,7 +144,7 @@ class MaintenancePage(Page):
         self.form.show_choices(way.choices)
         self.plan()
 
-    def take_back(self) -> None:
+    def revert_way_out(self) -> None:
         """Revert the last way out."""
         if not self._ways_taken:
             self.fixes.undo()

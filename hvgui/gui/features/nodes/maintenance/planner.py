@@ -5,10 +5,11 @@ from __future__ import annotations
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QObject, QTimer, Signal
+from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.results.maintenance_plan import MaintenanceChoices, MaintenanceForecast
 from hvgui.gui.model.live_query import LiveQuery
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.worker_thread import error_sentence
 from hvgui.lab.messages.errors import LabError
@@ -24,9 +25,10 @@ _POLLS_BEFORE_GROWING = 20
 
 
 class NightPlanner(QObject):
-    """A forecast arrives in stages. It stays valid while time passes, because it has simulated that time too.
+    """Asks the lab for the forecast of a maintenance plan, and holds its stages as they arrive.
 
-    A request, another moment of the lab, or the clock passing the start of the window makes it out of date.
+    A forecast stays valid while time passes, because it has simulated that time too. A request, another moment of the
+    lab, or the clock passing the start of the window makes it out of date.
     """
 
     changed = Signal()
@@ -39,13 +41,13 @@ class NightPlanner(QObject):
         super().__init__(parent)
         self._bridge = bridge
         self.choices: MaintenanceChoices | None = None
-        """The last valid ones."""
+        """The last valid choices of the form."""
         self.planning: PlanInProgress | None = None
-        """The work for the present choices and the present lab, also after it has ended."""
+        """The background work for the present choices and the present lab, also after it has ended."""
         self.forecast: MaintenanceForecast | None = None
-        """It's for the present choices and the present lab."""
+        """Its result so far."""
         self.unfinished: MaintenanceForecast | None = None
-        """An estimate, or the nodes that a first run has done so far. It only serves to be drawn."""
+        """What the chart shows until there is a forecast: an estimate, or the nodes that were simulated so far."""
         self.obstacle = ""
         """Why there is no forecast, and none is coming."""
         self.late_error = ""
@@ -57,9 +59,7 @@ class NightPlanner(QObject):
         self._query.outdated.connect(self.lab_changed)
         self._query.answered.connect(self._poll)
         self._query.failed.connect(self._poll)
-        self._poll_timer = QTimer(self, interval=_POLL_MS)
-        self._poll_timer.setObjectName("maintenance plan progress")
-        self._poll_timer.timeout.connect(self._poll)
+        self._poll_timer = timer("maintenance plan progress", self, self._poll, _POLL_MS, repeats=True)
         bridge.frame_arrived.connect(self._on_frame)
 
     def plan(self, choices: MaintenanceChoices, *, at_once: bool = False) -> None:

@@ -29,7 +29,10 @@ _CHART_STRETCH = 3
 
 
 class MaintenanceProgress(QWidget):
-    """What happens is drawn over the plan. A maintenance that wasn't planned here has a plain graph instead."""
+    """The cluster, above the planned night with the actual steps drawn over it.
+
+    A maintenance that has no forecast, such as one from a script, gets a graph of the nodes still to do instead.
+    """
 
     def __init__(self, job: MaintenanceJob, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)

@@ -33,10 +33,10 @@ class _Remembered(msgspec.Struct, frozen=True):
 
     def without_defaults(self) -> _Remembered:
         """Return the choices with only the times that the user has entered."""
-        old = {"install_seconds": USUAL_INSTALL_SECONDS, "restart_seconds": USUAL_RESTART_SECONDS}
-        usual = {name: None for name, seconds in old.items() if getattr(self.choices, name) == seconds}
         if self.has_only_own_times:
             return self
+        old = {"install_seconds": USUAL_INSTALL_SECONDS, "restart_seconds": USUAL_RESTART_SECONDS}
+        usual = {name: None for name, seconds in old.items() if getattr(self.choices, name) == seconds}
         return replace(self, choices=replace(self.choices, **usual))
 
     def on(self, calendar: Calendar) -> _Remembered:

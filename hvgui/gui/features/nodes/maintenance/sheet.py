@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QProgressBar, QPushButton, QWidget
+from PySide6.QtWidgets import QPushButton, QWidget
 
 from hvgui.cluster.results.maintenance_plan import MaintenanceForecast, format_minutes
 from hvgui.gui.cards.job_picture import JobPicture, Outlook
@@ -15,7 +15,7 @@ from hvgui.gui.features.nodes.maintenance.planner import NightPlanner
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import ElidedLabel, hbox, link_button, spring, vbox, with_name
+from hvgui.gui.widgets.controls import ElidedLabel, hbox, link_button, progress_bar, spring, vbox
 from hvgui.gui.widgets.finding_list import FindingList
 from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.requests.health.report import HealthFinding
@@ -28,7 +28,10 @@ _BAR_SIZE = (140, 8)
 
 
 class NightSheet(QWidget):
-    """The results of earlier choices stay, dimmed, until there are new ones. Before the first, it shows the cluster."""
+    """The forecast of the night: its chart, findings and shortcuts, below a row with the progress of planning.
+
+    The results of earlier choices stay, dimmed, until there are new ones. Before the first, it shows the cluster.
+    """
 
     def __init__(self, planner: NightPlanner, cluster_view: ClusterView) -> None:
         super().__init__()
@@ -52,11 +55,10 @@ class NightSheet(QWidget):
         self.to_findings = link_button(tr("What to know ↓"), "to findings", lambda: self._scroll_to(self.findings))
         self.to_shortcuts = link_button("", "to shortcuts", lambda: self._scroll_to(self.shortcuts))
         self.back = _link("take back")
-        self.activity = with_name(ElidedLabel(self), "plan activity")
+        self.activity = ElidedLabel(self, name="plan activity")
         self.activity.setAlignment(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
-        self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
+        self.bar = progress_bar(self)
         self.bar.setRange(0, _PER_MILLE)
-        self.bar.setTextVisible(False)
         self.bar.setFixedSize(*_BAR_SIZE)
         self.stop = link_button(tr("Cancel"), "cancel planning", self._planner.cancel)
         self.again = _link("plan again", tr("Plan &again"))
@@ -72,8 +74,8 @@ class NightSheet(QWidget):
         if buttons:
             buttons[0].setFocus()
 
-    def draw(self, health: Sequence[HealthFinding], way_taken: str, accuracy: str) -> None:
-        """`health`: findings whose fixes are offered. `way_taken`: the last way out, if it can be taken back."""
+    def draw(self, health: Sequence[HealthFinding], last_way_out: str, accuracy: str) -> None:
+        """Show the planner's state. `health`: findings whose fixes are offered. `last_way_out`: what can be undone."""
         planner = self._planner
         forecast = planner.forecast
         if forecast is not None:
@@ -91,17 +93,17 @@ class NightSheet(QWidget):
         for part in (self.findings, self.shortcuts):
             part.setEnabled(forecast is not None)
             part.setToolTip(tr("This belongs to an earlier plan.") if forecast is None else "")
-        self._show_links(forecast, way_taken)
+        self._show_links(forecast, last_way_out)
         self.accuracy.setText(accuracy)
         self._set_visible(self.accuracy, forecast is not None and bool(accuracy))
         self.show_progress()
 
     def _show_forecast(self, forecast: MaintenanceForecast, health: Sequence[HealthFinding]) -> None:
         is_busy = self._planner.is_busy
-        shown = (forecast, health, is_busy)
-        if self._shown and all(new is old for new, old in zip(shown, self._shown, strict=True)):
+        inputs = (forecast, health, is_busy)
+        if self._shown and all(new is old for new, old in zip(inputs, self._shown, strict=True)):
             return
-        self._shown = shown
+        self._shown = inputs
         is_new = self._planner.planning is not self._shown_planning
         self._shown_planning = self._planner.planning
         self.chart.show_forecast(forecast)
@@ -110,33 +112,33 @@ class NightSheet(QWidget):
         self.findings.show()
         self.shortcuts.show()
 
-    def _show_links(self, forecast: MaintenanceForecast | None, way_taken: str) -> None:
+    def _show_links(self, forecast: MaintenanceForecast | None, last_way_out: str) -> None:
         """Point to the lists that are usually out of sight."""
-        words = tr("Make it shorter ↓")
+        text = tr("Make it shorter ↓")
         if forecast is not None and forecast.shortcuts:
-            words = tr("Make it shorter by up to {span} ↓", span=format_minutes(forecast.shortcuts[0].saved_seconds))
-        self.to_shortcuts.setText(words)
+            text = tr("Make it shorter by up to {span} ↓", span=format_minutes(forecast.shortcuts[0].saved_seconds))
+        self.to_shortcuts.setText(text)
         self._set_visible(self.to_shortcuts, forecast is not None and forecast.night.is_completed)
         is_tall = forecast is not None and len(forecast.night.nodes) > _MAX_NODES_ABOVE_FINDINGS
         self._set_visible(self.to_findings, is_tall)
-        way = self.fontMetrics().elidedText(way_taken, Qt.TextElideMode.ElideRight, _MAX_WAY_PIXELS)
+        way = self.fontMetrics().elidedText(last_way_out, Qt.TextElideMode.ElideRight, _MAX_WAY_PIXELS)
         self.back.setText(tr("Take back: {way}", way=escape_mnemonic(way)))
-        self._set_visible(self.back, bool(way_taken))
+        self._set_visible(self.back, bool(last_way_out))
 
     def show_progress(self) -> None:
         """Say what is being calculated, or what is missing."""
         planner = self._planner
         forecast = planner.forecast
-        words = ""
+        text = ""
         share = 0.0
         if planner.is_busy and planner.planning is not None:
             activity, share = planner.planning.activity()
-            words = f"{activity}..."
+            text = f"{activity}..."
         elif forecast is not None:
-            words = planner.late_error or forecast.not_known
+            text = planner.late_error or forecast.not_known
         elif self.chart.has_forecast:
-            words = tr("The results below are out of date.")
-        self.activity.show_message(words)
+            text = tr("The results below are out of date.")
+        self.activity.show_message(text)
         self.bar.setValue(round(_PER_MILLE * min(1.0, share)))
         self.bar.setVisible(planner.is_busy)
         self._set_visible(self.stop, planner.is_busy)

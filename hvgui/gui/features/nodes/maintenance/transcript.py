@@ -9,7 +9,7 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.runbook.transcript import NIGHT_COLUMNS, RealNight
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, hbox, push_button, spring, vbox
+from hvgui.gui.widgets.controls import Label, enable_unless, hbox, push_button, spring, vbox
 from hvgui.gui.widgets.forms.lists import listing
 
 
@@ -22,13 +22,13 @@ def transcript_answer(night: RealNight, cluster_name: str) -> Brief:
     """Return how the real night went."""
     notes = tuple(Remark(Rating.IN_PROGRESS, note) for note in night.notes)
     if not is_from_cluster(night, cluster_name):
-        words = tr("This transcript is from {one}, not from {other}.", one=night.cluster, other=cluster_name)
-        return Brief(words, Rating.WARNING, notes, outcome=night.summary)
+        sentence = tr("This transcript is from {one}, not from {other}.", one=night.cluster, other=cluster_name)
+        return Brief(sentence, Rating.WARNING, notes, outcome=night.summary)
     return Brief(night.summary, Rating.IN_PROGRESS if night.is_complete else Rating.WARNING, notes)
 
 
 class TranscriptView(QWidget):
-    """Takes the place of the plan's chart until the user goes back."""
+    """A table of the forecast and actual time of each step. It replaces the plan's chart until the user goes back."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
@@ -42,19 +42,18 @@ class TranscriptView(QWidget):
         self.setLayout(vbox(self._title, (self.list, 1), row, margins=0, spacing=8))
 
     def show_night(self, night: RealNight, *, is_upgrade: bool) -> None:
-        """`is_upgrade`: whether the plan is one."""
+        """List the steps of a night. Its times are only offered if it's of the same kind as the plan."""
         self._title.setText(tr("Forecast and reality: {began}", began=night.began))
         self.list.clear()
         self.list.addTopLevelItems([QTreeWidgetItem(list(row)) for row in night.rows()])
         for column in range(len(NIGHT_COLUMNS)):
             self.list.resizeColumnToContents(column)
         times = (("Install: {span}.", night.install_seconds), ("Restart: {span}.", night.restart_seconds))
-        known = [tr(words, span=format_seconds(seconds)) for words, seconds in times if seconds is not None]
+        known = [tr(template, span=format_seconds(seconds)) for template, seconds in times if seconds is not None]
         reason = ""
         if not known:
             reason = tr("This transcript has no installation or restart times.")
         elif night.is_upgrade != is_upgrade:
             reason = tr("These times are from another kind of maintenance than the plan.")
-        self.use.setEnabled(not reason)
-        self.use.setToolTip(reason)
+        enable_unless(self.use, reason)
         self._times.setText(reason or " ".join(known))

@@ -49,8 +49,8 @@ def node_status(plan: MaintenancePlan, turn: NodeTurn) -> tuple[str, StepState]:
         return tr(_STEPS[step]), StepState.CURRENT
     if turn.outcome is NodeOutcome.PENDING and plan.state is PlanState.RUNNING:
         return tr("Pending"), StepState.PENDING
-    words, state = _OUTCOMES[turn.outcome]
-    return tr(words), state
+    text, state = _OUTCOMES[turn.outcome]
+    return tr(text), state
 
 
 def _by_node(
@@ -74,7 +74,7 @@ def listed_turns(cluster: Cluster, now_ns: int, forecast: MaintenanceForecast | 
 
 
 def planned_turns(forecast: MaintenanceForecast) -> tuple[ListedStep, ...]:
-    """Return the same before the window has started."""
+    """Return the nodes as steps that are all pending, for the time before the window starts."""
     nights = forecast.night.nodes
     return tuple(ListedStep(night.name, tr("Pending"), night.seconds or None) for night in nights)
 
@@ -85,9 +85,9 @@ def turns_detail(cluster: Cluster, now_ns: int, forecast: MaintenanceForecast | 
     for turn, actual, expected in _by_node(cluster, now_ns, forecast):
         status, _ = node_status(cluster.maintenance, turn)
         sentences = [f"{node_name(cluster, turn.node)}: {status}.", turn.message, _times_text(actual, expected)]
-        for words, vms in (("Moved", turn.moved), ("Stopped", turn.stopped), ("Back", turn.returned)):
+        for text, vms in (("Moved", turn.moved), ("Stopped", turn.stopped), ("Back", turn.returned)):
             if names := [cluster.vms[vm].name for vm in vms if vm in cluster.vms]:
-                sentences.append(f"{tr(words)}: {list_names(names, _MAX_NAMES)}.")
+                sentences.append(f"{tr(text)}: {list_names(names, _MAX_NAMES)}.")
         lines.append(" ".join(filter(None, sentences)))
     return Detail("Steps and VMs of each node", tuple(lines))
 

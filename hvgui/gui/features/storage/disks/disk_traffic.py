@@ -47,7 +47,7 @@ class DiskGroup:
 
 
 class DiskTraffic:
-    """Collects the measurements itself, because a large disk takes longer than the history covers."""
+    """The measured traffic of a VM's disks. It keeps its own, because a large disk outlasts the window's history."""
 
     def __init__(self, *, is_simulated: bool = False) -> None:
         # A lab spreads a guest's load evenly, so the lines of its old disks would hide each other.
@@ -82,7 +82,7 @@ class DiskTraffic:
         latest = DiskGroup(self._next_role, new, math.inf if began_seconds is None else began_seconds)
         return [*first, *earlier, latest.with_disks(vm, disks)]
 
-    def take_points(self, history: GraphHistory, vm: VmId) -> None:
+    def collect(self, history: GraphHistory, vm: VmId) -> None:
         """Add the measurements since the last call."""
         since_seconds = self._points[-1][0] if self._points else -math.inf
         self._points += history.disk_activity(vm, since_seconds)

@@ -51,7 +51,7 @@ class _Box(NamedTuple):
 
 
 class DiskBars(PaintedChart):
-    """Its items are `DiskSelection`s. Only the visible rows are painted, because a VM may have 256 disks."""
+    """A bar for each disk. Only the visible ones are painted, because a VM may have 256 disks."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__("disk bars", tr("Disks"), parent)
@@ -149,8 +149,8 @@ class DiskBars(PaintedChart):
 
     # Painting
 
-    def paint(self, painter: QPainter, sight: QRegion) -> None:
-        for disk in self._disks_between(sight.boundingRect().top(), sight.boundingRect().bottom()):
+    def paint(self, painter: QPainter, visible: QRegion) -> None:
+        for disk in self._disks_between(visible.boundingRect().top(), visible.boundingRect().bottom()):
             for part in self._boxes(disk):
                 self._paint_box(painter, disk, part)
 

@@ -190,7 +190,7 @@ class SlotCards(PaintedChart):
     def spots(self) -> list[PictureSpot]:
         return [PictureSpot(rect, card.tooltip) for card, rect in self._boxes()]
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         areas: dict[str, QRectF] = {}
         for card, rect in self._boxes():
             self._paint_card(painter, card, rect)

@@ -29,7 +29,7 @@ def _curves(
     job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup], new_slots: frozenset[Slot]
 ) -> list[Curve]:
     (vm,) = job.vms
-    traffic.take_points(history_of(job.bridge), vm)
+    traffic.collect(history_of(job.bridge), vm)
     curves: list[Curve] = []
     for group in groups:
         measured = traffic.line_of(group)

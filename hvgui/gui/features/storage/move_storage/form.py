@@ -25,7 +25,7 @@ _VMS_PER_STEP = 100
 
 
 class MoveStorageForm(JobForm):
-    """A volume among the selected objects is the target."""
+    """The form of Move storage. If a volume is among the selected objects, it's proposed as the target."""
 
     def __init__(self, context: CommandContext, vms: tuple[VmId, ...]) -> None:
         cluster = context.cluster

@@ -53,7 +53,7 @@ def propose(cluster: Cluster, volume: Volume) -> MoveOffProposal:
 
 
 class MoveOffForm(JobForm):
-    """The proposed VMs are selected."""
+    """A list of the volume's VMs in which the proposed ones are selected, and a field for their target."""
 
     def __init__(self, context: CommandContext, proposal: MoveOffProposal) -> None:
         """Call `build` next."""
@@ -122,8 +122,8 @@ def _why_nothing_moves(cluster: Cluster, volume: Volume, rows: dict[VmId, Listed
     smallest = movable[-1]
     for option in volume_options(cluster, stored_bytes(cluster, smallest), smallest.owner):
         if option.place.volume != volume.id and option.concern and not option.obstacle:
-            words = "the files of {vm} fit elsewhere, but {concern} Add storage, or extend {volume}"
-            return tr(words, vm=smallest.name, concern=option.concern, volume=volume.name)
+            template = "the files of {vm} fit elsewhere, but {concern} Add storage, or extend {volume}"
+            return tr(template, vm=smallest.name, concern=option.concern, volume=volume.name)
     return tr("no other volume is known to have space to spare. Add storage, or extend {volume}", volume=volume.name)
 
 

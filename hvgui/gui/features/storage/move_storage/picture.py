@@ -29,7 +29,7 @@ class _PlaceRow(NamedTuple):
 
 
 class MovePicture(QWidget):
-    """The first bar is the place that is relieved most. The second is the one that gets most."""
+    """Two space bars: for the place that is relieved most, and for the one that gets most."""
 
     def __init__(self, job: MoveStorageJob) -> None:
         super().__init__()

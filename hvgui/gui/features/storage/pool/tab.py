@@ -233,7 +233,7 @@ class PoolCapacityBar(PaintedChart):
     def summary(self) -> str:
         return ", ".join(part.labels[0] for part in self.parts)
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         scheme = colors()
         reserve = QColor(scheme.warning)
         reserve.setAlpha(70)

@@ -23,12 +23,12 @@ _BAR_HEIGHT, _MIN_BAR_WIDTH = 6, 24
 class _FigureColumn(NamedTuple):
     title: str
     value: Callable[[BusyRow], float]
-    words: Callable[[float], str]
+    format_value: Callable[[float], str]
 
     def text(self, row: BusyRow) -> str:
         if math.isnan(self.value(row)):
             return ""
-        return self.words(self.value(row))
+        return self.format_value(self.value(row))
 
 
 _LATENCY = _FigureColumn("Latency", lambda row: row.latency_seconds, format_seconds)
@@ -40,7 +40,7 @@ _COLUMNS = (
 
 
 class BusyList(PaintedChart):
-    """A column without any measurement is left out."""
+    """A table of the busiest VMs. A column without any measurement is left out."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__("busy list", tr("Who keeps it busy"), parent)
@@ -74,7 +74,7 @@ class BusyList(PaintedChart):
             spots.append(spot)
         return spots
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         inks = self.inks
         if not self.rows:
             write(painter, QRectF(self.rect()), self.when_empty, inks.body, inks.muted, CENTER)

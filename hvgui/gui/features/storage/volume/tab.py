@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import QPoint, QTimer, Signal
+from PySide6.QtCore import QPoint, Signal
 from PySide6.QtGui import QHideEvent, QShowEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
@@ -18,6 +18,7 @@ from hvgui.gui.graphs.history import history_of
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.objects import Kind, Ref, exists
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.space.reach import lun_reach, volume_reach
 from hvgui.gui.space.reach_picture import ReachPicture
 from hvgui.gui.space.space_bar import SpaceBar
@@ -33,7 +34,7 @@ _MIN_GRAPH_HEIGHT = 64
 
 
 class VolumeTab(QScrollArea):
-    """A LUN that has a volume on it shows that volume."""
+    """The Summary tab of a volume or a LUN. For a LUN that has a volume on it, it shows that volume."""
 
     chosen = Signal(object)
     """Emitted with the objects that the next menu is about."""
@@ -50,16 +51,13 @@ class VolumeTab(QScrollArea):
         self._ref = Ref(Kind.CLUSTER)
         self._place = StoragePlace()
         self._meter = TrafficMeter(self._place, LunId(0))
-        self._dots = QTimer(self)
-        self._dots.setObjectName("move dots")
-        self._dots.setInterval(_DOT_MS)
         self._lay_out()
+        self._dots = timer("move dots", self, self.reach_picture.move_dots, _DOT_MS, repeats=True)
         for picture in (self.space_bar, self.reach_picture, self.busy_list):
             picture.setMouseTracking(True)
             picture.opened.connect(self.opened)
             picture.menu_wanted.connect(self._open_menu)
             picture.item_left.connect(self._choose_volume_again)
-        self._dots.timeout.connect(self.reach_picture.move_dots)
         cluster_view.refreshed.connect(self.refresh)
         cluster_view.bridge.pace_changed.connect(self._animate)
         history_of(cluster_view.bridge).past_came.connect(self.refresh)

@@ -100,7 +100,7 @@ class ChainPicture(PaintedChart):
             PictureSpot(self._box_of(place), f"{step.title}: {step.note}.") for place, step in enumerate(self.steps)
         ]
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         inks = self.inks
         for place, step in enumerate(self.steps):
             rect = self._box_of(place)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from PySide6.QtCore import Qt
-from PySide6.QtGui import QBrush, QColor, QFont
+from PySide6.QtGui import QColor, QFont
 from PySide6.QtWidgets import QHeaderView, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -14,6 +14,7 @@ from hvgui.cluster.records.snapshots import Snapshot, by_id, children, deleted, 
 from hvgui.cluster.records.storage import VirtualDisk, base_disk
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.card_style import RIGHT
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
@@ -21,17 +22,14 @@ from hvgui.gui.widgets.controls import WrappedLabel, vbox
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.requests.vms.merging import merging_of, next_merging, why_pending
 
-_RIGHT = Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter
-
 NOW = 0
 """The number that stands for "Now" instead of a checkpoint."""
 
 
 class ChainView(QWidget):
-    """Lists the files of each disk from the oldest parent to "Now", and highlights the chain of the selected
-    checkpoint."""
+    """Lists the files of each disk, from the oldest parent to "Now". Those of the selected checkpoint are bold."""
 
-    def __init__(self, parent: QWidget | None = None) -> None:
+    def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         titles = (tr("File"), tr("Snapshot"), tr("Type"), tr("File size"), tr("Virtual size"), tr("Freed by merging"))
         self.files = listing("snapshot chain", tr("Disk files"), titles, self, widths=None)
@@ -53,10 +51,7 @@ class ChainView(QWidget):
         self._rows = []
         names = {checkpoint.id: checkpoint.name for checkpoint in vm.snapshots}
         for name, rows in chains(vm).items():
-            head = QTreeWidgetItem([name, "", "", format_bytes(sum(row.disk.file_bytes for row in rows))])
-            head.setIcon(0, icon("device-sd-card"))
-            head.setTextAlignment(3, _RIGHT)
-            self.files.addTopLevelItem(head)
+            head = self._add_head(name, "device-sd-card", sum(row.disk.file_bytes for row in rows))
             for row in rows:
                 item = _item(row, names)
                 head.addChild(item)
@@ -69,15 +64,18 @@ class ChainView(QWidget):
         self.total.setText(total_text(cluster, vm))
         self.files.verticalScrollBar().setValue(place)
 
+    def _add_head(self, name: str, icon_name: str, size_bytes: int) -> QTreeWidgetItem:
+        head = QTreeWidgetItem(self.files, [name, "", "", format_bytes(size_bytes)])
+        head.setIcon(0, icon(icon_name))
+        _align(head)
+        return head
+
     def _add_memory(self, vm: VirtualMachine) -> None:
         with_memory = [checkpoint for checkpoint in vm.snapshots if checkpoint.memory_bytes]
         if not with_memory:
             return
         total_bytes = sum(checkpoint.memory_bytes for checkpoint in with_memory)
-        head = QTreeWidgetItem([tr("Saved memory"), "", "", format_bytes(total_bytes)])
-        head.setIcon(0, icon("device-floppy"))
-        head.setTextAlignment(3, _RIGHT)
-        self.files.addTopLevelItem(head)
+        head = self._add_head(tr("Saved memory"), "device-floppy", total_bytes)
         for checkpoint in with_memory:
             size = format_bytes(checkpoint.memory_bytes)
             item = QTreeWidgetItem([tr("Memory"), checkpoint.name, "", size, "", size])
@@ -90,8 +88,8 @@ class ChainView(QWidget):
         chain = {NOW}
         if chosen == NOW or chosen in by_id(vm.snapshots):
             chain = set(ancestry(vm, chosen))
-        strong = QBrush(QColor(colors().text))
-        pale = QBrush(QColor(colors().muted))
+        strong = QColor(colors().text)
+        pale = QColor(colors().muted)
         for item, snapshot in self._rows:
             font = QFont(self.files.font())
             font.setBold(snapshot in chain)
@@ -125,7 +123,7 @@ def _item(row: FileRow, names: dict[int, str]) -> QTreeWidgetItem:
 
 def _align(item: QTreeWidgetItem) -> None:
     for column in (3, 4, 5):
-        item.setTextAlignment(column, _RIGHT)
+        item.setTextAlignment(column, RIGHT)
 
 
 def frees_text(row: FileRow) -> str:

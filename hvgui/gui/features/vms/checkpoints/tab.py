@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from PySide6.QtCore import QPoint, QSize, Qt, Signal
 from PySide6.QtGui import QKeyEvent, QResizeEvent
-from PySide6.QtWidgets import QMenu, QSplitter, QToolButton, QWidget
+from PySide6.QtWidgets import QSplitter, QToolButton, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import by_id
@@ -20,24 +20,24 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, hbox, spring, vbox, with_name
+from hvgui.gui.widgets.controls import Label, enable_unless, hbox, popup_menu, spring, vbox, with_name
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
 
+ActionRequest = tuple[str, VmId, int]
+"""The ID of a `CheckpointAction`, its VM and its checkpoint."""
 _MIN_PART = 48
 """Minimum height of tree and files on a small screen: the header and one row."""
-Asked = tuple[str, VmId, int]
-"""A command, its VM and its checkpoint. Selecting a checkpoint is the command `choose`."""
 
 ICONS = Qt.ToolButtonStyle.ToolButtonIconOnly
 ICONS_AND_TEXT = Qt.ToolButtonStyle.ToolButtonTextBesideIcon
 
 
 class SnapshotsTab(QWidget):
-    """Emits the requested command. The receiver has the context to run it."""
+    """The tree of a VM's checkpoints above its disk files. It emits `wanted` for a command, and its owner runs that."""
 
     wanted = Signal(object)
-    """Emitted with an `Asked`."""
+    """Emitted with an `ActionRequest`."""
 
     def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -69,12 +69,10 @@ class SnapshotsTab(QWidget):
             self.buttons[command.id] = button
             row.add(button)
         self.parts.setChildrenCollapsible(False)
-        for part in (self.tree, self.chain):
+        for index, part in enumerate((self.tree, self.chain)):
             part.setMinimumHeight(_MIN_PART)
-        self.parts.addWidget(self.tree)
-        self.parts.addWidget(self.chain)
-        self.parts.setStretchFactor(0, 1)
-        self.parts.setStretchFactor(1, 1)
+            self.parts.addWidget(part)
+            self.parts.setStretchFactor(index, 1)
         self.setLayout(vbox(row, self.empty, (self.parts, 1), spring(0), margins=(8, 6, 8, 6), spacing=4))
 
     def _slot_for(self, action_id: str) -> Callable[[], None]:
@@ -125,20 +123,16 @@ class SnapshotsTab(QWidget):
         self.parts.setVisible(bool(vm.snapshots))
         chosen = self.tree.chosen if vm.snapshots else NOW
         for command in CHECKPOINT_ACTIONS:
-            why = reason(self._cluster_view.cluster, vm, command.id, chosen)
+            why = why_unavailable(self._cluster_view.cluster, vm, command.id, chosen)
             key = f" ({command.key_name})" if command.key_name else ""
-            self.buttons[command.id].setEnabled(not why)
-            self.buttons[command.id].setToolTip(why or f"{tr(command.explanation)}{key}")
+            enable_unless(self.buttons[command.id], why, f"{tr(command.explanation)}{key}")
 
     def _request_action(self, action_id: str) -> None:
         if self._ref is not None and self.buttons[action_id].isEnabled():
             self.wanted.emit((action_id, self._ref.vm, self.tree.chosen))
 
     def _show_menu(self, place: QPoint) -> None:
-        menu = QMenu(self)
-        menu.setObjectName("snapshot menu")
-        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        menu.setToolTipsVisible(True)
+        menu = popup_menu(self, "snapshot menu")
         for command in CHECKPOINT_ACTIONS:
             button = self.buttons[command.id]
             title = f"{tr(command.title)}\t{command.key_name}" if command.key_name else tr(command.title)
@@ -240,7 +234,7 @@ CHECKPOINT_ACTIONS = (
 )
 
 
-def reason(cluster: Cluster, vm: VirtualMachine, action_id: str, chosen: int) -> str:
+def why_unavailable(cluster: Cluster, vm: VirtualMachine, action_id: str, chosen: int) -> str:
     """Return why the command is unavailable, or an empty string."""
     checkpoint = by_id(vm.snapshots).get(chosen)
     if action_id not in ("take", "revert"):

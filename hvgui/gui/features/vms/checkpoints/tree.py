@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRect, Qt
-from PySide6.QtGui import QBrush, QColor, QFont, QPainter, QPen
+from PySide6.QtGui import QColor, QFont, QPainter
 from PySide6.QtWidgets import QHeaderView, QTreeWidget, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -11,32 +11,33 @@ from hvgui.cluster.records.snapshots import HeldSettings, Snapshot, TakenOf, fil
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.card_style import RIGHT
 from hvgui.gui.features.vms.checkpoints.disk_chain import NOW
 from hvgui.gui.model.labels.network import connection_text
 from hvgui.gui.model.labels.vms import guest_system
 from hvgui.gui.style.icons import icon
+from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.forms.lists import set_up_listing
 
 ID_ROLE = Qt.ItemDataRole.UserRole
 _INDENTATION = 18
-_DEEPEST = 180
+_MAX_BRANCH_PIXELS = 180
 """Maximum width of the branches. Long chains are drawn with less indentation."""
 _KIND_ICONS = {
     TakenOf.RUNNING: ("filled-player-play", "good"),
     TakenOf.SAVED: ("device-floppy", "accent"),
     TakenOf.OFF: ("player-stop", "muted"),
 }
-_RIGHT = Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter
 
 _KINDS = {TakenOf.RUNNING: "Running", TakenOf.SAVED: "Saved", TakenOf.OFF: "Off"}
 
 
 class SnapshotTree(QTreeWidget):
-    """Rebuilds its rows when the tree changes and keeps the selection."""
+    """The tree of a VM's checkpoints, with a row for "Now". It keeps the selection when its rows are rebuilt."""
 
-    def __init__(self, parent: QWidget | None = None) -> None:
+    def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         titles = (tr("Snapshot"), tr("Taken"), tr("Size"), tr("State"))
         set_up_listing(self, "snapshot tree", tr("Snapshot tree"), titles, widths=None)
@@ -66,7 +67,7 @@ class SnapshotTree(QTreeWidget):
         if vm.snapshots:
             rows[NOW] = _row_of_now(vm)
             self._add_row(rows.get(vm.current_snapshot), rows[NOW])
-        self.setIndentation(max(6, min(_INDENTATION, _DEEPEST // max(1, _depth(vm)))))
+        self.setIndentation(max(6, min(_INDENTATION, _MAX_BRANCH_PIXELS // max(1, _depth(vm)))))
         self.expandAll()
         for column in range(1, 4):
             self.resizeColumnToContents(column)
@@ -97,7 +98,7 @@ class SnapshotTree(QTreeWidget):
         """Draw lines between checkpoints in a color that is visible in every scheme."""
         painter.save()
         painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
-        painter.setPen(QPen(QColor(colors().muted), 1))
+        painter.setPen(line_pen(colors().muted))
         step = self.indentation()
         middle = rect.center().y()
         level = self._level(index)
@@ -134,11 +135,11 @@ def _row(checkpoint: Snapshot) -> QTreeWidgetItem:
             size = ""
     row = QTreeWidgetItem([name, taken_text(checkpoint), size, kind])
     row.setData(0, ID_ROLE, checkpoint.id)
-    row.setTextAlignment(2, _RIGHT)
+    row.setTextAlignment(2, RIGHT)
     if checkpoint.is_deleted:
         row.setIcon(0, icon("hourglass", "muted"))
         for column in range(4):
-            row.setForeground(column, QBrush(QColor(colors().muted)))
+            row.setForeground(column, QColor(colors().muted))
         why = tr(
             "This snapshot has been deleted. Its files are waiting to be merged, or several snapshots depend on them."
         )
@@ -155,9 +156,9 @@ def _row_of_now(vm: VirtualMachine) -> QTreeWidgetItem:
     font = QFont(row.font(0))
     font.setBold(True)
     row.setFont(0, font)
-    row.setForeground(0, QBrush(QColor(colors().accent)))
+    row.setForeground(0, QColor(colors().accent))
     row.setData(0, ID_ROLE, NOW)
-    row.setTextAlignment(2, _RIGHT)
+    row.setTextAlignment(2, RIGHT)
     return row
 
 

@@ -7,7 +7,6 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from PySide6.QtCore import QTimer
 from PySide6.QtWidgets import QAbstractButton, QWidget
 
 from hvgui.cluster.records.vms import VirtualMachine, VmState, first_memory_file_bytes
@@ -35,7 +34,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import cpu_shares
-from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.model.scheduling import Slices, timer
 from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
@@ -57,7 +56,7 @@ _NAMES_SHOWN = 6
 
 
 class ImportForm(FormPage):
-    """Run `building`, and then choose a `source`."""
+    """The form of Import. It's empty until `building` has run, and plans once its `source` has been chosen."""
 
     def __init__(self, context: CommandContext, bridge: Bridge) -> None:
         super().__init__(tr("Import with new ID"), "import form")
@@ -76,10 +75,7 @@ class ImportForm(FormPage):
         is_practice = bridge.following is not None and bridge.following.is_practice
         self.source = SourceField(bridge, self, has_example=is_practice)
         self._planning = Slices("plan imports", self, delay_ms=0)
-        self._plan_timer = QTimer(self)
-        self._plan_timer.setObjectName("plan imports soon")
-        self._plan_timer.setSingleShot(True)
-        self._plan_timer.timeout.connect(self.plan_now)
+        self._plan_timer = timer("plan imports soon", self, self.plan_now)
 
     # The rows
 

@@ -26,7 +26,7 @@ from hvgui.gui.jobs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.views import storage_views, work_views
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import tr, vm_count_text
 from hvgui.gui.widgets.controls import vbox, with_name
 from hvgui.requests.checks.new_vm_checks import growth_of, needs_of
 
@@ -40,7 +40,7 @@ class Tab(enum.IntEnum):
 
 
 class ImportGraphs(QWidget):
-    """The tabs only appear for several VMs, or for an export that is worth a look."""
+    """The table of IDs above a graph. For several VMs, or an export with problems, tabs offer lists in its place."""
 
     def __init__(self, job: ImportJob, source: SourceField, parent: QWidget) -> None:
         super().__init__(parent)
@@ -88,14 +88,14 @@ class ImportGraphs(QWidget):
     def _offer_tabs(self) -> None:
         count = len(self._job.draft.plan.copies)
         has_export = self._source.scan is not None and self._job.phase is JobPhase.DRAFTING
-        wants_contents = self._source.needs_a_look or self.tabs.currentIndex() == Tab.CONTENTS
+        wants_contents = self._source.has_notable_contents or self.tabs.currentIndex() == Tab.CONTENTS
         offered = {Tab.VMS: count > 1, Tab.CONTENTS: has_export and wants_contents}
         for tab, is_offered in offered.items():
             if self.tabs.currentIndex() == tab and not is_offered:
                 self._show_identity()
             if self.tabs.isTabVisible(tab) != is_offered:
                 self.tabs.setTabVisible(tab, is_offered)
-        self.tabs.setTabText(Tab.VMS, counted(count, "{count} virtual machine", "{count} virtual machines"))
+        self.tabs.setTabText(Tab.VMS, vm_count_text(count))
         self.tabs.setVisible(any(offered.values()))
         self._pages.setCurrentIndex(self.tabs.currentIndex())
 

@@ -5,13 +5,13 @@ from __future__ import annotations
 from pathlib import PureWindowsPath
 from typing import NamedTuple
 
-from PySide6.QtCore import QPoint, QRectF, QSize, Qt
+from PySide6.QtCore import QPoint, QRectF, QSize
 from PySide6.QtGui import (
     QGuiApplication,
     QPainter,
     QRegion,
 )
-from PySide6.QtWidgets import QMenu, QSizePolicy, QWidget
+from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import ImportOrigin
@@ -19,6 +19,7 @@ from hvgui.cluster.records.vms import VirtualMachine, has_sid, sid_of
 from hvgui.gui.cards.card_style import LEFT, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import popup_menu
 
 _NONE = "–"
 _PADDING, _GAP = 5, 12
@@ -88,7 +89,7 @@ def _in_words(old: str, new: str) -> str:
 
 
 class IdentityTable(PaintedChart):
-    """Highlights new values. The tooltip has a whole value, and a right-click copies it."""
+    """The IDs before and after, with new ones highlighted. A tooltip has the whole value, which a menu copies."""
 
     columns = 2
 
@@ -140,7 +141,7 @@ class IdentityTable(PaintedChart):
         value = self.text_of(item)
         return None if value == _NONE else value
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         inks = self.inks
         write(painter, self._cell(0, _OLD), tr("Original"), inks.body, inks.muted, LEFT)
         write(painter, self._cell(0, _NEW), tr("After the import"), inks.body, inks.muted, LEFT)
@@ -154,7 +155,6 @@ class IdentityTable(PaintedChart):
                 write(painter, self._cell(row, _NEW), new, inks.bold, inks.accent, LEFT)
 
     def _offer_to_copy(self, place: QPoint, value: str) -> None:
-        menu = QMenu(self)
-        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        menu = popup_menu(self)
         menu.addAction(tr("&Copy"), lambda: QGuiApplication.clipboard().setText(value))
         menu.popup(place)

@@ -7,7 +7,7 @@ import os
 from collections.abc import Iterator
 from pathlib import Path
 
-from PySide6.QtCore import QSignalBlocker, Qt, QTimer, Signal
+from PySide6.QtCore import QSignalBlocker, Qt, Signal
 from PySide6.QtGui import QKeyEvent, QWheelEvent
 from PySide6.QtWidgets import QComboBox, QListView, QWidget
 
@@ -22,10 +22,11 @@ from hvgui.gui.features.vms.import_vm.contents import ExportReader, checked_vms,
 from hvgui.gui.features.vms.import_vm.example_export import example_vm
 from hvgui.gui.features.vms.import_vm.plan import Source, file_problems, files_bytes, vm_of
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, vbox, with_name
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, heading_for, push_button, vbox, with_name
 from hvgui.gui.widgets.file_dialogs import ask_file, ask_folder
 from hvgui.gui.widgets.forms.lists import listing
 from hvgui.requests.core.problems import blockers
@@ -133,8 +134,7 @@ class SourceField(QWidget):
         self.is_example = False
 
         self.box = with_name(SourceBox(bridge, self, has_example=has_example), "import path", tr("VM or export"))
-        caption = Label(tr("VM or e&xport"), self, role="section")
-        caption.setBuddy(self.box)
+        caption = heading_for(self.box, tr("VM or e&xport"))
         self._summary = WrappedLabel(parent=self, role="muted", name="source summary")
         self._reader = ExportReader(self)
         self._stop = push_button(tr("Stop reading"), "stop reading", self._reader.stop, self)
@@ -145,10 +145,7 @@ class SourceField(QWidget):
         """The dialog shows it beside the form, where there is room."""
         self.contents.setRootIsDecorated(True)
 
-        self._typing = QTimer(self)
-        self._typing.setObjectName("read typed path")
-        self._typing.setSingleShot(True)
-        self._typing.timeout.connect(self._on_typing_paused)
+        self._typing = timer("read typed path", self, self._on_typing_paused, _TYPING_MS)
         line = self.box.lineEdit()
         if line is not None:
             line.setPlaceholderText(tr("A VM's name, a folder or a file"))
@@ -219,7 +216,7 @@ class SourceField(QWidget):
 
     def _wait_for_typing(self, text: str) -> None:
         self._begin_anew(text)
-        self._typing.start(_TYPING_MS)
+        self._typing.start()
         self._announce()
 
     def _on_typing_paused(self) -> None:
@@ -295,7 +292,7 @@ class SourceField(QWidget):
         return ()
 
     @property
-    def needs_a_look(self) -> bool:
+    def has_notable_contents(self) -> bool:
         """Whether the contents have more than one VM, or something that was wrong or had to be assumed."""
         if self.scan is None or self.is_example:
             return False

@@ -27,7 +27,7 @@ class _Status(NamedTuple):
 
 
 class ImportList(QWidget):
-    """Rows keep their selection while their texts change."""
+    """A list of the new VMs. Its rows are updated in place, so that they keep their selection."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)

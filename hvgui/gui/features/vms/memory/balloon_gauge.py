@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from PySide6.QtCore import QPoint, QRectF, QSize
-from PySide6.QtGui import QColor, QPainter, QPainterPath, QPen, QRegion
+from PySide6.QtGui import QColor, QPainter, QPainterPath, QRegion
 from PySide6.QtWidgets import QSizePolicy
 
 from hvgui.cluster.values.units import format_bytes
@@ -13,6 +13,7 @@ from hvgui.gui.cards.card_style import CENTER, box, write
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.colors import ColorRole, line_color
+from hvgui.gui.style.painting import Color, line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 
@@ -62,7 +63,7 @@ class GuestShares:
 
 
 class BalloonGauge(PaintedChart):
-    """Has the scale of the chart beside it, so that each line ends at the edge of its part."""
+    """A stacked column with the scale of the chart beside it, so that each line ends at the edge of its part."""
 
     takes_input = False
 
@@ -97,7 +98,7 @@ class BalloonGauge(PaintedChart):
         top, bottom = (offset + max(0.5, self._chart.pixel_of(size)) for size in (high_bytes, low_bytes))
         return QRectF(0.5, top, self.width() - 1.0, bottom - top)
 
-    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+    def paint(self, painter: QPainter, _visible: QRegion) -> None:
         shares = self.shares
         seen_bytes = shares.assigned_bytes + shares.balloon_bytes
         track = self.span(0.0, max(shares.maximum_bytes, seen_bytes, shares.demand_bytes))
@@ -116,10 +117,10 @@ class BalloonGauge(PaintedChart):
         painter.fillRect(spare, _pale(line_color(ColorRole.MAIN), 0.3))
         painter.fillRect(missing, _pale(QColor(scheme.bad), 0.16))
         painter.setClipping(False)
-        painter.strokePath(outline, QPen(QColor(scheme.border)))
-        self._label(painter, used, tr("In use"), QColor(scheme.on_accent))
-        self._label(painter, spare, shares.spare_name, QColor(scheme.text))
-        self._label(painter, missing, tr("Missing"), QColor(scheme.bad))
+        painter.strokePath(outline, line_pen(scheme.border))
+        self._label(painter, used, tr("In use"), scheme.on_accent)
+        self._label(painter, spare, shares.spare_name, scheme.text)
+        self._label(painter, missing, tr("Missing"), scheme.bad)
         if shares.balloon_bytes > 0:
             self._paint_balloon(painter, self.span(shares.assigned_bytes, seen_bytes))
 
@@ -131,7 +132,7 @@ class BalloonGauge(PaintedChart):
         box(painter, body, radius, _pale(color, 0.13), color, 1.3)
         self._label(painter, body, tr("Balloon"), color)
 
-    def _label(self, painter: QPainter, area: QRectF, name: str, color: QColor) -> None:
+    def _label(self, painter: QPainter, area: QRectF, name: str, color: Color) -> None:
         """Name a part if there is room. The sizes are in the graph's legend and in the tooltip."""
         if area.height() + 1 >= self.fontMetrics().height():
             write(painter, area, name, self.inks.bold, color, CENTER)

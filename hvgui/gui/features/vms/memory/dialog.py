@@ -24,7 +24,7 @@ from hvgui.requests.vms.memory_and_processors import SetMemory
 
 
 class DynamicMemoryDialog(JobDialog[MemoryJob]):
-    """For one VM or several."""
+    """Changes the memory settings of one VM or several, and shows their effect in real time."""
 
     def __init__(self, context: CommandContext, job: MemoryJob, form: MemoryForm) -> None:
         self.form = form
@@ -60,7 +60,7 @@ class DynamicMemoryDialog(JobDialog[MemoryJob]):
 
     def fill_form(self, request: Request) -> None:
         if isinstance(request, SetMemory):
-            self.form.take_remedy(request)
+            self.form.fill_from(request)
 
     def reject(self) -> None:
         """Close the dialog, and remind the user of a simulated demand that continues."""

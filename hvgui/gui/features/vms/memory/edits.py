@@ -22,7 +22,7 @@ _LOWEST_PROPOSED_BYTES = 512 * MIB
 
 @dataclass(frozen=True)
 class MemoryEdits:
-    """A value, so that a job can keep it after its form is gone."""
+    """The values that were entered in the form. It's immutable, so that a job can keep it after its form is gone."""
 
     for_all: Values = field(default_factory=dict)
     exceptions: Mapping[VmId, Values] = field(default_factory=dict)

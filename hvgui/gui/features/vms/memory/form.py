@@ -23,7 +23,7 @@ from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, push_button
+from hvgui.gui.widgets.controls import Explanation, enable_unless, push_button
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, memory_size, number
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.requests.checks.memory_checks import BUFFER_PERCENT, WEIGHT
@@ -35,7 +35,7 @@ _MAX_CHECKED_AT_ONCE = 20
 
 
 class MemoryForm(FormPage):
-    """Every value can be entered at any time. If one needs the VM off, the draft restarts it."""
+    """The fields for memory settings. They work while the VM runs: a change that needs it off restarts it."""
 
     edited = Signal()
     """Emitted when the user has changed a setting, before it is checked."""
@@ -188,7 +188,7 @@ class MemoryForm(FormPage):
         for name in self._setting_names.values():
             self._forget_if_idle(name)
 
-    def take_remedy(self, request: SetMemory) -> None:
+    def fill_from(self, request: SetMemory) -> None:
         """Enter the settings that a remedy proposes, and show their VM."""
         self._edits = self._edits.with_remedy(self._job.cluster, request.vm, request.settings)
         self._job.focus_on(request.vm)
@@ -277,8 +277,7 @@ class MemoryForm(FormPage):
         if not why_not and (self.draft.requests or self.draft.obstacle):
             why_not = tr("Apply the settings first.")
         self.start.setText(tr("S&tart {vm}", vm=escape_mnemonic(vm.name[:24])))
-        self.start.setEnabled(not why_not)
-        self.start.setToolTip(why_not or tr("Starts the VM, so that you can watch its memory."))
+        enable_unless(self.start, why_not, tr("Starts the VM, so that you can watch its memory."))
 
     def _start_vm(self) -> None:
         self._context.submit((StartVm(self._outlook.shown_vm.id),))
@@ -296,6 +295,7 @@ def _title_of(job: MemoryJob) -> str:
 
 
 def _is_readable(field: Field[Any]) -> bool:
+    """Unlike `why_unread`, this also reads a field that is disabled."""
     try:
         _ = field.value
     except ValueError:

@@ -25,7 +25,7 @@ RESTART_TEXT = "&Restart and apply"
 
 
 class MemoryJob(Job[MemoryDraft]):
-    """Memory keeps moving after the change, so this job goes on forecasting when it's over."""
+    """A change of memory settings. Memory keeps moving afterward, so the job goes on forecasting when it's over."""
 
     empty_draft = MemoryDraft()
     task_kinds = (TaskKind.MEMORY_RESTART,)
@@ -51,7 +51,7 @@ class MemoryJob(Job[MemoryDraft]):
         return job
 
     def _notice_undo(self) -> None:
-        """The backend only notices that for parts with a request or a task."""
+        """Detect that the change was undone, for a job without a request or a task, which the backend can't check."""
         if self.began_ns is None or self.bridge.is_in_past:
             return
         if any(part.request is not None or part.task is not None for part in self.parts):
@@ -67,7 +67,7 @@ class MemoryJob(Job[MemoryDraft]):
         return super().verb
 
     def adopt(self, task: Task) -> None:
-        """The form shows the settings that the VM is about to get."""
+        """Follow a running restart, and let the form show the settings that the VM is about to get."""
         super().adopt(task)
         if task.new_memory is not None and not task.state.has_ended:
             self.draft = MemoryDraft(edits=self.draft.edits.with_remedy(self.cluster, task.vm, task.new_memory))

@@ -10,12 +10,12 @@ import numpy as np
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.rules.corrections import resized
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.features.vms.memory.demand_patterns import steady_demand
 from hvgui.gui.features.vms.memory.draft import MemoryDraft
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
 from hvgui.gui.model.job_forecast import JobForecast
@@ -192,8 +192,7 @@ class MemoryOutlook:
         if abs(demand_bytes - assumed_bytes) > _SAME_DEMAND_SHARE * demand_bytes:
             assumed_bytes = demand_bytes
         self._assumed_demand_bytes[vm.id] = assumed_bytes
-        curve = LoadCurve(CurveKind.CONSTANT, assumed_bytes / vm.memory.settings.startup_bytes)
-        return SetLoad(vm.id, replace(vm.load, memory=curve))
+        return SetLoad(vm.id, replace(vm.load, memory=steady_demand(vm, assumed_bytes)))
 
     # The forecast
 

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import QEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import TEST_LAB
-from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, spring, vbox
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.checks.memory_checks import resizes_while_running
 
 
@@ -19,25 +18,16 @@ class RestartRule(QWidget):
 
     def __init__(self) -> None:
         super().__init__()
-        self._lock = Label()
-        self._words = WrappedLabel(role="muted", name="needs the VM off")
-        self.setLayout(hbox(vbox(self._lock, spring()), (vbox(self._words, spring()), 1), margins=0, spacing=6))
+        lock = ToneIcon(self, "lock", pixels=16)
+        self._rule = WrappedLabel(role="muted", name="needs the VM off")
+        self.setLayout(hbox(vbox(lock, spring()), (vbox(self._rule, spring()), 1), margins=0, spacing=6))
         self.setSizePolicy(QSizePolicy.Policy.Preferred, QSizePolicy.Policy.Maximum)
-        self._draw_lock()
 
     def show_rule(self, cluster: Cluster, vm: VirtualMachine) -> None:
         """Show the rule for a VM. One that is off has none."""
         rule = _restart_rule(cluster, vm)
-        self._words.setText(rule)
+        self._rule.setText(rule)
         self.setVisible(bool(rule))
-
-    def _draw_lock(self) -> None:
-        self._lock.setPixmap(pixmap("lock", "muted", 16))
-
-    def changeEvent(self, event: QEvent) -> None:
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.PaletteChange:
-            self._draw_lock()
 
 
 def _restart_rule(cluster: Cluster, vm: VirtualMachine) -> str:

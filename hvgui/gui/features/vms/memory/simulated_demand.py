@@ -6,7 +6,7 @@ from math import ceil, log2
 from typing import NamedTuple
 
 from msgspec.structs import replace
-from PySide6.QtCore import QSignalBlocker, Qt, QTimer, Signal
+from PySide6.QtCore import QSignalBlocker, Qt, Signal
 from PySide6.QtGui import QKeyEvent
 from PySide6.QtWidgets import QSlider, QWidget
 
@@ -19,10 +19,11 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.vms.memory.demand_patterns import PRESETS, PRESETS_BY_ID, steady_demand, usual_loads
 from hvgui.gui.features.vms.memory.outlook import BALLOON, DEMAND, MemoryOutlook
 from hvgui.gui.features.vms.memory.squeeze import Squeeze, is_peak, is_squeezed, plan_squeeze, rivals_of
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import set_role, set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, spring, vbox, with_name
+from hvgui.gui.widgets.controls import Label, WrappedLabel, enable_unless, hbox, push_button, spring, vbox, with_name
 from hvgui.gui.widgets.forms.fields import choice, sentence
 from hvgui.gui.widgets.forms.form_page import form_of
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, QuantityField
@@ -42,7 +43,7 @@ class _SentDemand(NamedTuple):
 
 
 class SimulatedDemand(QWidget):
-    """A demand applies at once, without the main button, and starts a paused clock."""
+    """The controls that set a guest's memory demand. A demand applies at once, and starts a paused clock."""
 
     dragged = Signal()
     """Emitted when the demand under the held slider has changed, and when it is let go."""
@@ -62,22 +63,18 @@ class SimulatedDemand(QWidget):
         """What the field shows, unless the user has typed in it."""
         self._mistake = ""
         self._is_typed = False
-        spoken = tr("Memory demand of the guest")
-        self.slider = with_name(QSlider(Qt.Orientation.Horizontal), "demand slider", spoken)
+        accessible_name = tr("Memory demand of the guest")
+        self.slider = with_name(QSlider(Qt.Orientation.Horizontal), "demand slider", accessible_name)
         self.slider.setPageStep(_NOTCHES // 12)
-        self.amount = with_name(QuantityField(MEMORY, None), "demand", spoken)
+        self.amount = with_name(QuantityField(MEMORY, None), "demand", accessible_name)
         self.amount.setFixedWidth(26 * self.fontMetrics().averageCharWidth() + 28)
         patterns = {"": tr("None")} | {preset.id: tr(preset.title) for preset in PRESETS}
         self.pattern = choice("demand pattern", tr("Patt&ern"), "", patterns)
         self.usual = push_button(tr("&Usual load"), "usual load", self._restore)
         self.squeeze = push_button("", "squeeze", self._squeeze)
         self.note = WrappedLabel(role="muted", name="trial note")
-        self._pause = QTimer(self)
-        self._pause.setObjectName("demand slider rests")
-        self._pause.setSingleShot(True)
-        self._pause.setInterval(_PAUSE_MS)
+        self._pause = timer("demand slider rests", self, self._on_slider_changed, _PAUSE_MS)
         self._lay_out()
-        self._pause.timeout.connect(self._on_slider_changed)
         self.slider.valueChanged.connect(self._follow_slider)
         self.slider.sliderReleased.connect(self._on_slider_changed)
         self.amount.textEdited.connect(self._note_typing)
@@ -106,8 +103,7 @@ class SimulatedDemand(QWidget):
         vm = self._outlook.shown_vm
         why_not = self._context.past_reason
         for control in (self.slider, self.amount, self.pattern):
-            control.setEnabled(not why_not)
-            control.setToolTip(why_not)
+            enable_unless(control, why_not)
         is_being_changed = self.slider.isSliderDown() or self._pause.isActive() or self._is_typed
         if not is_being_changed:
             self._show_demand(vm)
@@ -125,8 +121,7 @@ class SimulatedDemand(QWidget):
     def _offer_usual_load(self, why_not: str) -> None:
         if not why_not and not self._usual.restoring(self._bridge.cluster):
             why_not = tr("All guests have their usual load.")
-        self.usual.setEnabled(not why_not)
-        self.usual.setToolTip(why_not or tr("Restores the original memory demand of all guests."))
+        enable_unless(self.usual, why_not, tr("Restores the original memory demand of all guests."))
 
     def _offer_squeeze(self, squeeze: Squeeze, why_not: str) -> None:
         if squeeze.by_rivals:
@@ -136,7 +131,7 @@ class SimulatedDemand(QWidget):
         else:
             self.squeeze.setText(tr("&Inflate balloon"))
         self.squeeze.setEnabled(not why_not and bool(squeeze.demands))
-        self.squeeze.setToolTip(why_not or squeeze.words)
+        self.squeeze.setToolTip(why_not or squeeze.explanation)
 
     def _show_demand(self, vm: VirtualMachine) -> None:
         sent = self._sent
@@ -184,8 +179,8 @@ class SimulatedDemand(QWidget):
         is_tried = any(self._usual.is_tried(rival) for rival in rivals_of(cluster, vm))
         if is_tried and takes_part(cluster, vm) and is_squeezed(cluster, vm):
             # The button keeps its name, and a second click doesn't spoil the squeeze.
-            words = tr("The other VMs demand their maximum until you click 'Usual load'. Memory is shared by weight.")
-            return Squeeze(words, by_rivals=True)
+            text = tr("The other VMs demand their maximum until you click 'Usual load'. Memory is shared by weight.")
+            return Squeeze(text, by_rivals=True)
         begin_seconds = self._outlook.now_seconds
         if self._bridge.pace.playing:
             # A running clock is ahead of what the window knows, and keeps running until the requests arrive.
@@ -199,7 +194,7 @@ class SimulatedDemand(QWidget):
             return tr(PRESETS_BY_ID[self.pattern.value].explanation)
         if takes_part(cluster, vm) and is_peak(vm.load.memory):
             return tr("After a peak, the guest keeps the memory that was added. The balloon gives it back to the node.")
-        return squeeze.words
+        return squeeze.explanation
 
     # Trying
 

@@ -29,7 +29,7 @@ _CHANGE_SECONDS = 2.0
 class Squeeze:
     """What one click does. Without `demands`, the balloon can't be inflated."""
 
-    words: str
+    explanation: str
     """What will happen, or why nothing can."""
     demands: dict[VmId, LoadCurve] = field(default_factory=dict)
     by_rivals: bool = False

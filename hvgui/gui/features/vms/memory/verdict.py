@@ -64,18 +64,20 @@ class MemoryJudge:
         migration = tr("Then it will migrate to {node}.", node=self.path.moves_to)
         return Remark(verdict.rating, f"{verdict.text} {migration}")
 
-    def _say(self, rating: Rating, text: str, code: str = "", **values: str) -> Remark:
+    def _remark(self, rating: Rating, text: str, **values: str) -> Remark:
         node = self.cluster.nodes[self.vm.owner]
-        return Remark(rating, tr(text, vm=self.vm.name, node=node.name, **values), code)
+        return Remark(rating, tr(text, vm=self.vm.name, node=node.name, **values))
 
     def _without_memory(self) -> Remark:
         vm = self.vm
         if shows_unmonitored(self.cluster, vm):
-            return self._say(Rating.WARNING, "{vm} is unmonitored, because {node} is isolated. Its memory isn't known.")
+            return self._remark(
+                Rating.WARNING, "{vm} is unmonitored, because {node} is isolated. Its memory isn't known."
+            )
         text = "{vm} is {state}, so it has no memory."
         if not vm.state.holds_memory and vm.memory_bytes == vm.memory.settings.startup_bytes:
             text = "{vm} is {state}, so it has no memory. It will start with {size}."
-        return self._say(Rating.IN_PROGRESS, text, state=vm_state(vm).lower(), size=size_text(vm.memory_bytes))
+        return self._remark(Rating.IN_PROGRESS, text, state=vm_state(vm).lower(), size=size_text(vm.memory_bytes))
 
     def _static(self) -> Remark:
         size_bytes = self.vm.memory.settings.startup_bytes
@@ -84,13 +86,13 @@ class MemoryJudge:
         if needed_bytes > size_bytes + MIB:
             size, demand = _compared(size_bytes, needed_bytes)
             text = "{vm} needs {demand}, and can't get more than its {size} of static memory."
-            return self._say(Rating.WARNING, text, size=size, demand=demand)
+            return self._remark(Rating.WARNING, text, size=size, demand=demand)
         size = size_text(size_bytes)
         if size_bytes != self.vm.assigned_bytes:
             text = "{vm} will have {size} of static memory, and {node} will have {free} available."
-            return self._say(Rating.GOOD, text, size=size, free=size_text(self.path.node_free_bytes[-1]))
+            return self._remark(Rating.GOOD, text, size=size, free=size_text(self.path.node_free_bytes[-1]))
         text = "{vm} has static memory: it holds {size}, and its guest uses {demand}."
-        return self._say(Rating.IN_PROGRESS, text, size=size, demand=size_text(self.path.demand_bytes[0]))
+        return self._remark(Rating.IN_PROGRESS, text, size=size, demand=size_text(self.path.demand_bytes[0]))
 
     # Too little
 
@@ -105,7 +107,7 @@ class MemoryJudge:
             return None
         text = "{vm} can't get more than {size}, because {place} has no room for its memory file. Free some space."
         rating = _rating_of_shortage(reachable_bytes, demand_bytes)
-        return self._say(rating, text, size=size_text(reachable_bytes), place=place)
+        return self._remark(rating, text, size=size_text(reachable_bytes), place=place)
 
     def _short(self) -> Remark | None:
         shortage = self._worst_shortage()
@@ -113,7 +115,7 @@ class MemoryJudge:
             return None
         rating = _rating_of_shortage(shortage.assigned_bytes, shortage.demand_bytes)
         size, demand = _compared(shortage.assigned_bytes, shortage.demand_bytes)
-        cause = self._say(rating, self._cause_of(shortage), size=size, demand=demand)
+        cause = self._remark(rating, self._cause_of(shortage), size=size, demand=demand)
         text = f"{cause.text} {_effect_of_shortage(rating, is_now=self._is_now(shortage))}"
         if not shortage.is_node_full:
             return Remark(rating, text, AT_MAXIMUM)
@@ -175,9 +177,9 @@ class MemoryJudge:
         grows_at_the_end = len(assigned) > 1 and assigned[-1] > assigned[-2]
         if grows_at_the_end and _is_clearly_less(assigned[-1], wanted_bytes):
             text = "{vm} will still be growing in a minute: by then it will have {size} of the {target} that it needs."
-            return self._say(Rating.IN_PROGRESS, text, size=size_text(assigned[-1]), target=size_text(wanted_bytes))
+            return self._remark(Rating.IN_PROGRESS, text, size=size_text(assigned[-1]), target=size_text(wanted_bytes))
         if demand_bytes > assigned[-1] + MIB:
-            return self._say(Rating.IN_PROGRESS, "{vm} is receiving memory, and doesn't have enough yet.")
+            return self._remark(Rating.IN_PROGRESS, "{vm} is receiving memory, and doesn't have enough yet.")
         return None
 
     def _enough(self) -> Remark:
@@ -194,16 +196,16 @@ class MemoryJudge:
                 "{vm} will get what it needs. At its peak it will take {size}, and {node} will have {free} available."
             )
             free = size_text(self.path.node_free_bytes.min())
-            return self._say(Rating.GOOD, text, size=size_text(assigned.max()), free=free)
+            return self._remark(Rating.GOOD, text, size=size_text(assigned.max()), free=free)
         if _is_clearly_less(assigned[-1], assigned[0]):
             text = "{vm} will keep what it needs and give back {size}."
             if self.sees_balloon:
                 text = "{vm} will keep what it needs. The balloon will take back {size}."
-            return self._say(Rating.GOOD, text, size=size_text(assigned[0] - assigned[-1]))
+            return self._remark(Rating.GOOD, text, size=size_text(assigned[0] - assigned[-1]))
         if self.is_hypothetical:
-            return self._say(Rating.GOOD, "{vm} will have what it needs, with about as much memory as now.")
+            return self._remark(Rating.GOOD, "{vm} will have what it needs, with about as much memory as now.")
         text = "{vm} has what it needs: {size} for a demand of {demand}."
-        return self._say(Rating.GOOD, text, size=size_text(assigned[0]), demand=size_text(self.path.demand_bytes[0]))
+        return self._remark(Rating.GOOD, text, size=size_text(assigned[0]), demand=size_text(self.path.demand_bytes[0]))
 
 
 def _rating_of_shortage(assigned_bytes: float, demand_bytes: float) -> Rating:

@@ -25,7 +25,7 @@ from hvgui.gui.features.storage.disks.add_disk.job import AddDiskDraft, draft_of
 from hvgui.gui.features.storage.disks.job_form import DiskJobForm
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
-from hvgui.gui.style.translate import tr
+from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.controls import Explanation, Label, hbox, spring, vbox
 from hvgui.gui.widgets.forms.fields import check_box, choice, number, quantity, sentence, text
 from hvgui.gui.widgets.forms.form_page import form_of
@@ -50,7 +50,7 @@ _CODES_OF_MORE_OPTIONS = frozenset({"name", "file-exists", "twice", "place-taken
 
 
 class AddDiskForm(DiskJobForm):
-    """Asks for all disks and controllers in one request, so that either all are attached, or none."""
+    """The form of Add disk. It makes one request of all disks and controllers, so that all or none are attached."""
 
     def __init__(self, context: CommandContext, vm: VmId, *, reaches_guest: bool) -> None:
         """`reaches_guest`: whether the guest can be told to format a disk. A real one can't."""
@@ -80,7 +80,7 @@ class AddDiskForm(DiskJobForm):
     def _disk_rows(self) -> tuple[QWidget, ...]:
         entry = self.entry
         sources = {source: tr(source.value) for source in DiskSource}
-        kinds = {kind: tr(title) for kind, title in _KINDS.items()}
+        kinds = translated(_KINDS)
         return (
             choice("disk source", tr("&Disk"), entry.source, sources, sets="source"),
             quantity("disk size", tr("&Size"), entry.size_bytes, SIZE, sets="size_bytes", shown=self._has_size),

@@ -18,7 +18,7 @@ from hvgui.gui.widgets.controls import vbox
 
 
 class AddDiskGraphs(QWidget):
-    """A fixed disk shows in what is left to write, and any other in the activity of the VM's disks."""
+    """The VM's slots above one graph: what is left to write for a fixed disk, or else the activity of its disks."""
 
     def __init__(self, job: AddDiskJob) -> None:
         super().__init__()

@@ -18,7 +18,7 @@ from hvgui.gui.widgets.controls import vbox
 
 
 class ExpandDiskGraphs(QWidget):
-    """What the disk gains is dashed until it's written."""
+    """The disk's bar, on which the new space is dashed until it's written, above one graph."""
 
     def __init__(self, job: ExpandDiskJob) -> None:
         super().__init__()

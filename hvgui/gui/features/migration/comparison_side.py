@@ -1,0 +1,300 @@
+"""One side of the comparison of two migrations: its graphs of memory and video, its values and its verdict."""
+
+from __future__ import annotations
+
+import dataclasses
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+import numpy as np
+from PySide6.QtCore import QSignalBlocker, Signal
+from PySide6.QtWidgets import QComboBox, QFrame, QGridLayout, QWidget
+
+from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind, TaskState
+from hvgui.cluster.rules.blackout import is_long_blackout
+from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.cluster.values.units import format_bytes, format_seconds
+from hvgui.gui.graphs.axes import Clock, Quantity, Ticks, time_ticks
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.graphs.live_chart import Curve, LiveChart
+from hvgui.gui.graphs.migration_drawing import (
+    forecast_series,
+    pause_bands,
+    stall_bands,
+)
+from hvgui.gui.graphs.migration_series import MigrationSeries, series_of_ended
+from hvgui.gui.graphs.plot import EMPTY_LINE, Drawing, Line, ShadedBand
+from hvgui.gui.graphs.recordings import StallSpan, StreamTrack
+from hvgui.gui.model.labels.states import TASK_KINDS
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.terms import clock_text
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Label, hbox, vbox
+from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.gui.widgets.progress import Spinner
+from hvgui.lab.messages.frames import Forecast
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+
+ROOM_BEHIND = 1.08
+"""The time scale extends this far beyond the longer of the two migrations."""
+
+
+@dataclass(frozen=True)
+class ShownMigration:
+    """What one side shows: a migration's progress from time 0, the video stream below it, and its values."""
+
+    series: MigrationSeries
+    buffer: Line = EMPTY_LINE
+    stalls: tuple[StallSpan, ...] = ()
+
+    @property
+    def end_seconds(self) -> float:
+        """When the migration and the last stall are over."""
+        return max(self.series.end_seconds, *(stall.end_seconds for stall in self.stalls), 0.0)
+
+
+def forecast_stream(series: MigrationSeries, buffer_seconds: float) -> tuple[Line, tuple[StallSpan, ...]]:
+    """Return the video player's buffer level as implied by the migration's result.
+
+    The buffer is full until the blackout, then drains by one second per second. Once it is empty, the player stalls for
+    as long as the result says. It refills at link speed, which is instant on this scale.
+    """
+    full = np.array([0.0, series.end_seconds]), np.array([buffer_seconds, buffer_seconds])
+    if series.blackout is None or series.result is None:
+        return full, ()
+    begin, end = series.blackout
+    stall = series.result.stall_seconds
+    lowest = max(0.0, buffer_seconds - (end - begin)) if not stall else 0.0
+    bottom = begin + buffer_seconds - lowest
+    back = bottom + stall if stall else end
+    times = np.array([0.0, begin, bottom, back, back, max(series.end_seconds, back)])
+    left = np.array([buffer_seconds, buffer_seconds, lowest, lowest, buffer_seconds, buffer_seconds])
+    return (times, left), ((StallSpan(bottom, back),) if stall else ())
+
+
+def recorded_stream(
+    track: StreamTrack, series: MigrationSeries, until_seconds: float
+) -> tuple[Line, tuple[StallSpan, ...]]:
+    """Return the stream as recorded during a migration, with times relative to its start."""
+    begin = series.start_seconds
+    times, left = track.line()
+    within = (times >= begin - 1.0) & (times <= begin + until_seconds)
+    stalls = tuple(
+        StallSpan(stall.start_seconds - begin, stall.end_seconds - begin)
+        for stall in track.stalls()
+        if begin <= stall.end_seconds and stall.start_seconds <= begin + until_seconds
+    )
+    return (times[within] - begin, left[within]), stalls
+
+
+class CourseChart(LiveChart):
+    """One quantity over a whole migration, with the time since its start."""
+
+    def __init__(self, title: str, quantity: Quantity, role: ColorRole, parent: QWidget) -> None:
+        super().__init__(title, quantity, parent, min_plot_height=0)
+        self.restyle(dataclasses.replace(self.style_of_chart, clock=Clock.SINCE))
+        self._role = role
+
+    def show_course(self, line: Line, until_seconds: float, bands: Sequence[ShadedBand] = ()) -> None:
+        """Draw a line. All of it is in the past, so "now" lies beyond the edge."""
+        curve = Curve("", self._role, line, filled=True)
+        self.show_curves((curve,), 2 * until_seconds + 1, bands=bands, span=(0.0, until_seconds))
+
+    def _time_ticks(self, drawing: Drawing, most: int) -> Ticks:
+        return time_ticks(Clock.SINCE, drawing.start_seconds, drawing.end_seconds, most)
+
+    def _figures(self, drawing: Drawing, moment: float | None) -> list[str | None]:
+        """Show a value only under the pointer, because the last one says nothing."""
+        if moment is None:
+            return [None] * len(drawing.lines)
+        return super()._figures(drawing, moment)
+
+
+class MigrationFigures(QWidget):
+    """The four values that the two sides are compared by, in large type."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        grid = QGridLayout(self)
+        grid.setContentsMargins(2, 4, 0, 4)
+        grid.setVerticalSpacing(0)
+        grid.setHorizontalSpacing(14)
+        self._values: list[Label] = []
+        for column, name in enumerate((tr("Blackout"), tr("Duration"), tr("Data copied"), tr("Connections lost"))):
+            self._values.append(Label("–", self, role="figure"))
+            grid.addWidget(Label(name, self, role="muted"), 0, column)
+            grid.addWidget(self._values[-1], 1, column)
+
+    def text(self) -> str:
+        """Return the values in words."""
+        return self.accessibleName()
+
+    def show_result(self, result: MigrationResult | None, summary: str) -> None:
+        """Show the values of a migration, or none."""
+        texts = ("–",) * len(self._values)
+        if result is not None:
+            times = map(format_seconds, (result.blackout_seconds, result.duration_seconds))
+            texts = (*times, format_bytes(result.sent_bytes), f"{result.connections_lost:,}")
+        for label, text in zip(self._values, texts, strict=True):
+            label.setText(text)
+        set_tone(self._values[-1], "warning" if result is not None and result.connections_lost else "")
+        self.setAccessibleName(summary)
+
+
+class ComparisonSide(QFrame):
+    """One side of the comparison: a choice of migration, its progress, the client's buffer, and its values."""
+
+    source_chosen = Signal()
+
+    def __init__(self, bridge: Bridge, vm: VmId, kind: TaskKind, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setProperty("role", "card")
+        self._bridge = bridge
+        self._vm = vm
+        self.kind = kind
+        self.forecast: Forecast | None = None
+        self.source = QComboBox(self)
+        self.source.setAccessibleName(tr("Migration"))
+        self.spinner = Spinner(self)
+        self.title = Label(tr(TASK_KINDS[kind]), self, role="heading")
+        self._banner = MessageBanner(self, "object band", "side verdict")
+        # Room for two lines, so that the charts of both sides stay level.
+        self._banner.setMinimumHeight(2 * self.fontMetrics().lineSpacing() + 16)
+        self.verdict = self._banner.words
+        record = bridge.cluster.vms.get(vm)
+        has_video = record is not None and record.clients.video is not None
+        self.memory = CourseChart(tr("Memory left"), Quantity.BYTES, ColorRole.MAIN, self)
+        self.stream = CourseChart(tr("Client's buffer"), Quantity.SECONDS, ColorRole.THIRD, self)
+        self.figures = MigrationFigures(self)
+        head = hbox((self.title, 1), (self.source, 1), self.spinner)
+        parts = (head, self._banner, self.figures, (self.memory, 3), (self.stream, 2))
+        self.setLayout(vbox(*parts, margins=(16, 12, 16, 12), spacing=10))
+        self.stream.setVisible(has_video)
+        self.list_sources()
+        self.source.currentIndexChanged.connect(self.source_chosen)
+
+    def list_sources(self) -> None:
+        """List the forecast and every finished migration of the VM, and keep the selection."""
+        ended = history_of(self._bridge).migrations.ended_of(self._vm)
+        choices = [(tr("{kind}, forecast", kind=tr(TASK_KINDS[self.kind])), -1)]
+        choices += [
+            (self._recorded_text(task), int(task.id)) for task in reversed(ended) if task.state is TaskState.SUCCEEDED
+        ]
+        chosen = self.source.currentData()
+        with QSignalBlocker(self.source):
+            self.source.clear()
+            for label, data in choices:
+                self.source.addItem(label, data)
+            self.source.setCurrentIndex(max(0, self.source.findData(chosen)))
+        self.source.setVisible(len(choices) > 1)
+        self.title.setVisible(len(choices) == 1)
+
+    def choose(self, task: TaskId) -> None:
+        """Show a finished migration."""
+        self.source.setCurrentIndex(max(0, self.source.findData(int(task))))
+
+    def _recorded_text(self, task: Task) -> str:
+        return tr(
+            "{kind} to {node}, recorded at {moment}",
+            kind=tr(TASK_KINDS[task.kind]),
+            node=node_name(self._bridge.cluster, task.target),
+            moment=clock_text(task.started_ns or task.asked_ns),
+        )
+
+    def selected_migration(self) -> ShownMigration | None:
+        """The selected migration, if there is any data for it yet."""
+        chosen = self.source.currentData()
+        if chosen not in (None, -1):
+            return self._recorded(TaskId(int(chosen)))
+        return self._forecast()
+
+    def _forecast(self) -> ShownMigration | None:
+        series = forecast_series(self.forecast, self._vm, self._bridge.cluster.profile.timings)
+        if series is None or self.forecast is None or self.forecast.result != "succeeded":
+            return None
+        series = series.shifted(-series.start_seconds)
+        vm = self._bridge.cluster.vms.get(self._vm)
+        if vm is None or vm.clients.video is None:
+            return ShownMigration(series)
+        return ShownMigration(series, *forecast_stream(series, vm.clients.video.buffer_seconds))
+
+    def _recorded(self, task_id: TaskId) -> ShownMigration | None:
+        history = history_of(self._bridge)
+        task = history.migrations.ended_task(task_id)
+        track = history.streams.track(self._vm)
+        if task is None:
+            return None
+        marks = history.migrations.marks_of(task_id)
+        recording = history.migrations.of_task(task_id)
+        series = series_of_ended(task, recording, marks, self._bridge.cluster.profile.timings)
+        length = (series.end_seconds - series.start_seconds) * ROOM_BEHIND + series.stall_seconds
+        stream = recorded_stream(track, series, length) if track is not None else (EMPTY_LINE, ())
+        return ShownMigration(series.shifted(-series.start_seconds), *stream)
+
+    def draw(self, migration: ShownMigration | None, until_seconds: float) -> None:
+        """Draw a migration on the scale that both sides share."""
+        if migration is None:
+            for chart in (self.memory, self.stream):
+                chart.show_course(EMPTY_LINE, until_seconds)
+            self.figures.show_result(None, "")
+            return
+        vm = self._bridge.cluster.vms.get(self._vm)
+        series = migration.series
+        bands = pause_bands(series)
+        self.memory.show_course(series.rest, until_seconds, bands)
+        plain = tuple(dataclasses.replace(band, label="") for band in bands)
+        self.stream.show_course(migration.buffer, until_seconds, stall_bands(migration.stalls) or plain)
+        has_video = vm is not None and vm.clients.video is not None
+        self.figures.show_result(series.result, migration_values_text(series, has_video=has_video))
+        self.show_message(*_verdict(series.result, has_video=has_video))
+
+    def show_message(self, sentence: str, tone: str = "muted") -> None:
+        """Set the line above the charts."""
+        self._banner.show_message(sentence, tone)
+
+
+def _verdict(result: MigrationResult | None, *, has_video: bool) -> tuple[str, str]:
+    """Describe what clients notice, and return the tone."""
+    if result is None:
+        return tr("The migration didn't finish."), "bad"
+    clients = _clients_text(result, has_video=has_video)
+    if result.streams_stalled or result.connections_lost:
+        return tr("Clients notice: {clients}.", clients=clients), "warning"
+    # The two kinds stand side by side, so the same pause gets the same answer in both.
+    if is_long_blackout(result.blackout_seconds):
+        pause = format_seconds(result.blackout_seconds)
+        return tr("Clients notice a blackout of {pause}: {clients}.", pause=pause, clients=clients), "warning"
+    return tr("Clients don't notice: {clients}.", clients=clients), "good"
+
+
+def _clients_text(result: MigrationResult, *, has_video: bool) -> str:
+    stall = format_seconds(result.stall_seconds)
+    lost = result.connections_lost
+    video = tr("the video keeps playing") if has_video else ""
+    parts = (
+        tr("the video stalls for {length}", length=stall) if result.streams_stalled else video,
+        counted(lost, "{count} connection lost", "{count} connections lost") if lost else tr("no connections lost"),
+    )
+    return ", ".join(filter(None, parts))
+
+
+def migration_values_text(series: MigrationSeries, *, has_video: bool = True) -> str:
+    """Summarize a migration: `21 s, blackout 182 ms, 1.99 GB sent, video plays on, no connection broken`.
+
+    The video is left out if there is none or it wasn't watched.
+    """
+    result = series.result
+    if result is None:
+        return tr("The migration didn't finish.")
+    parts = (
+        tr("duration {length}", length=format_seconds(result.duration_seconds)),
+        tr("blackout {length}", length=format_seconds(result.blackout_seconds)),
+        tr("{size} sent", size=format_bytes(result.sent_bytes)),
+        _clients_text(result, has_video=has_video),
+    )
+    return ", ".join(parts)
