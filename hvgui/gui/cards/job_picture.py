@@ -74,7 +74,7 @@ class JobPicture(PictureArea):
         self.cards = _JobCards(self._maker, self)
         self.cards.setObjectName(name)
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        self.show_picture(self.cards)
+        self.set_content(self.cards)
         self.cards.node_clicked.connect(self.node_clicked)
         self.cards.opened.connect(self._on_opened)
         cluster_view.refreshed.connect(self._on_refresh)

@@ -40,7 +40,7 @@ class RequestDialog(JobDialog[RequestJob]):
         picture.setParent(right_side)
         self.graph = JobGraph(job, right_side)
         right_side.setLayout(vbox(picture, (self.graph, 1), margins=0, spacing=8))
-        area.show_picture(right_side)
+        area.set_content(right_side)
         self.graph.view_selected.connect(self.redraw)
         for bar in right_side.findChildren(SpaceBar):
             bar.menu_wanted.connect(form.context.window.open_menu_of)

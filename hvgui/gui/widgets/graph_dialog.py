@@ -5,16 +5,16 @@ from __future__ import annotations
 import math
 from collections.abc import Iterator
 
-from PySide6.QtCore import QEvent, QRect, QSize, Qt
+from PySide6.QtCore import QEvent, QRect, QSize
 from PySide6.QtGui import QShowEvent
-from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
+from PySide6.QtWidgets import QFrame, QWidget
 from shiboken6 import isValid
 
 from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.controls import hbox, vbox
+from hvgui.gui.widgets.controls import ScrollArea, hbox, vbox
 from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
 from hvgui.gui.widgets.forms.form_page import scrolled
 
@@ -27,22 +27,13 @@ _LINE_HEIGHT = 14
 _LINES_IN_A_FORM = 16
 
 
-class PictureArea(QScrollArea):
+class PictureArea(ScrollArea):
     """Scrolls a picture that findings or details leave too little room. Or the dialog would grow, and buttons move."""
 
     def __init__(self, picture: QWidget | None = None) -> None:
         super().__init__()
-        self.setWidgetResizable(True)
-        self.setFrameShape(QFrame.Shape.NoFrame)
-        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
         if picture is not None:
-            self.show_picture(picture)
-
-    def show_picture(self, picture: QWidget) -> None:
-        """Show it on the background of the answer."""
-        self.setWidget(picture)
-        self.viewport().setAutoFillBackground(False)
-        picture.setAutoFillBackground(False)
+            self.set_content(picture)
 
 
 class GraphDialog(SecondaryWindow):

@@ -24,7 +24,9 @@ from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import verdict
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.features.overview.verdicts import assess
-from hvgui.gui.features.storage.pool.tab import PoolTab, capacity_parts, outlook_rows, room_text
+from hvgui.gui.features.storage.pool.capacity_bar import capacity_parts, room_text
+from hvgui.gui.features.storage.pool.outlook_table import outlook_rows
+from hvgui.gui.features.storage.pool.tab import PoolTab
 from hvgui.gui.model.labels.pool_states import node_drives_text
 from hvgui.gui.model.objects import Kind, Ref, drive_ref, node_ref
 from hvgui.gui.model.tree_text import state_text

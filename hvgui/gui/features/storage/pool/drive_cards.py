@@ -13,11 +13,10 @@ from PySide6.QtGui import (
     QFocusEvent,
     QKeyEvent,
     QPainter,
-    QPen,
     QRegion,
     QResizeEvent,
 )
-from PySide6.QtWidgets import QSizePolicy, QWidget
+from PySide6.QtWidgets import QSizePolicy
 
 from hvgui.cluster.records.storage_pool import Drive, DriveState
 from hvgui.cluster.rules.pool_capacity import capacity, data_shares
@@ -32,11 +31,15 @@ from hvgui.gui.model.labels.pool_states import MEDIA_TITLES, drive_title, drives
 from hvgui.gui.model.objects import Ref, drive_ref, node_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
+from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.problems import capitalized
 
-_GAP, _PAD, _APART, _ICON = 10, 10, 4, 16
+_GAP = 10
+_PAD = 10
+_DRIVE_GAP = 4
+_ICON = 16
 _FEW_NODES = 8
 _CARD_LETTERS, _NARROW_CARD_LETTERS = 32, 24
 _MIN_DRIVE_WIDTH = 9
@@ -111,10 +114,10 @@ def cards_of(view: ClusterView) -> tuple[NodeDrives, ...]:
 
 
 class DriveCards(PaintedChart):
-    """The cards wrap into rows, and the widget is as high as they need. Its items are references."""
+    """A card for each node. They wrap into rows, and the widget is as high as they need. Its items are `Ref`s."""
 
-    def __init__(self, parent: QWidget | None = None) -> None:
-        super().__init__("drive cards", tr("Nodes and their drives"), parent)
+    def __init__(self) -> None:
+        super().__init__("drive cards", tr("Nodes and their drives"))
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
         self.cards: tuple[NodeDrives, ...] = ()
         self.places: dict[Ref, QRectF] = {}
@@ -122,7 +125,7 @@ class DriveCards(PaintedChart):
         self.menu_wanted.connect(self._choose_for_menu)
 
     def _choose_for_menu(self, _place: QPoint, ref: Ref) -> None:
-        """The window's menus are about its selection."""
+        """Select the object first, because the window's menus act on its selection."""
         self.choose(ref)
 
     def show_cards(self, cards: tuple[NodeDrives, ...]) -> None:
@@ -188,19 +191,19 @@ class DriveCards(PaintedChart):
             slots = [slot for slot in card.slots if slot.is_cache is is_cache]
             if not slots:
                 continue
-            rows = math.ceil(len(slots) / max(1, (width + _APART) // (_MIN_DRIVE_WIDTH + _APART)))
+            rows = math.ceil(len(slots) / max(1, (width + _DRIVE_GAP) // (_MIN_DRIVE_WIDTH + _DRIVE_GAP)))
             columns = math.ceil(len(slots) / rows)
-            slot_width = (width - _APART * (columns - 1)) / columns
-            height = max(14.0, (drive_height + _APART) / rows - _APART)
+            slot_width = (width - _DRIVE_GAP * (columns - 1)) / columns
+            height = max(14.0, (drive_height + _DRIVE_GAP) / rows - _DRIVE_GAP)
             if is_cache:
                 height = _THIN_CACHE if drive_height == _DRIVE_HEIGHTS[-1] else self.fontMetrics().height() + 4
             for number, slot in enumerate(slots):
                 row, column = divmod(number, columns)
                 yield (
                     slot.ref,
-                    QRectF(column * (slot_width + _APART), top + row * (height + _APART), slot_width, height),
+                    QRectF(column * (slot_width + _DRIVE_GAP), top + row * (height + _DRIVE_GAP), slot_width, height),
                 )
-            top += rows * (height + _APART) + 2
+            top += rows * (height + _DRIVE_GAP) + 2
 
     def item_at(self, place: QPointF) -> Ref | None:
         """A drive comes before the node around it."""
@@ -236,9 +239,9 @@ class DriveCards(PaintedChart):
 
     # Painting
 
-    def paint(self, painter: QPainter, sight: QRegion) -> None:
+    def paint(self, painter: QPainter, visible: QRegion) -> None:
         for card in self.cards:
-            if sight.intersects(self.places[card.ref].toRect()):
+            if visible.intersects(self.places[card.ref].toRect()):
                 self._paint_card(painter, card)
         if self.current is not None:
             box(painter, self.places[self.current], 4, None, self.inks.tone("accent" if self.hasFocus() else ""), 2)
@@ -251,7 +254,7 @@ class DriveCards(PaintedChart):
         text_area = title.adjusted(_ICON + 6, 0, 0, 0)
         fits = text_width(inks.bold, card.name) + text_width(inks.body, note) + 6 <= text_area.width()
         # A card without room for its note has the note's color as its border.
-        box(painter, area, 6, QColor(inks.scheme.base), inks.border if fits or tone == "muted" else inks.tone(tone))
+        box(painter, area, 6, inks.scheme.base, inks.border if fits or tone == "muted" else inks.tone(tone))
         look = ("refresh", tone) if tone == "accent" and not fits else card.look
         icon(*look).paint(painter, round(title.left()), round(title.center().y()) - _ICON // 2, _ICON, _ICON)
         write(painter, text_area, card.name, inks.bold, inks.text, LEFT)
@@ -271,7 +274,7 @@ class DriveCards(PaintedChart):
             edge = scheme.muted
         elif slot.is_weak:
             edge = scheme.warning
-        painter.setPen(QPen(QColor(edge), 1, Qt.PenStyle.DashLine if is_away else Qt.PenStyle.SolidLine))
+        painter.setPen(line_pen(edge, is_dashed=is_away))
         painter.setBrush(QColor(scheme.red_band if is_lost else scheme.window))
         painter.drawRoundedRect(area, 3, 3)
         if is_lost or slot.is_weak:

@@ -71,7 +71,7 @@ class ImportDialog(JobDialog[ImportJob]):
         picture = PictureArea()
         super().__init__(context, job, page, picture)
         graphs = ImportGraphs(job, page.form.source, picture.viewport())
-        picture.show_picture(graphs)
+        picture.set_content(graphs)
         graphs.graph.space.menu_wanted.connect(context.window.open_menu_of)
         self._left_side = page
         self.form = page.form
