@@ -134,7 +134,7 @@ def text_width(font: QFont, text: str) -> int:
     return font.widths[text]
 
 
-def write(painter: QPainter, rect: QRectF, text: str, font: QFont, color: QColor, align: Qt.AlignmentFlag) -> None:
+def write(painter: QPainter, rect: QRectF, text: str, font: QFont, color: Color, align: Qt.AlignmentFlag) -> None:
     """Write one line, shortened in the middle if it doesn't fit."""
     painter.setFont(font)
     painter.setPen(color)

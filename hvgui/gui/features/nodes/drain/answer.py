@@ -154,8 +154,8 @@ def _after(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
     if worst is not None:
         sentence, *reasons = sentences_of(worst.message) or (tr("How it has ended isn't known."),)
         rating = _RATINGS_OF_ENDS.get(worst.state, Rating.UNKNOWN)
-        remarks = tuple(Remark(Rating.IN_PROGRESS, reason) for reason in reasons)
-        return Brief(sentence, rating, outcome=progress_text(moves), remarks=remarks)
+        notes = tuple(Remark(Rating.IN_PROGRESS, reason) for reason in reasons)
+        return Brief(sentence, rating, outcome=progress_text(moves), remarks=notes)
     seconds = in_seconds(max(work.ended_ns or 0 for work in operations) - min(work.asked_ns for work in operations))
     sentences = [tr(_WAS_DONE[job.goal], nodes=names_of_nodes(job), span=format_seconds(seconds))]
     if job.measured_drain is not None:
