@@ -285,12 +285,13 @@ def _shutdown_forecast(world: World, seconds: float, ended: Sequence[Task]) -> C
     if operation.state is not TaskState.SUCCEEDED:
         return ClusterForecast("failed", operation.message, seconds)
     moved = {task.vm for task in ended if task.kind.is_migration and task.state is TaskState.SUCCEEDED}
-    sentences = [f"Will take about {format_seconds(seconds)}."]
+    time_range = time_range_of(world.cluster, ended, seconds)
+    sentences = [f"Will take {duration_text(seconds, time_range)}."]
     if moved:
         sentences.append(f"{_vm_count_text(len(moved))} will be moved.")
     if world.failed_vms:
         sentences.append(f"{_vm_count_text(len(world.failed_vms))} will be offline.")
-    return ClusterForecast("succeeded", " ".join(sentences), seconds, len(world.failed_vms))
+    return ClusterForecast("succeeded", " ".join(sentences), seconds, len(world.failed_vms), time_range=time_range)
 
 
 def _restarts_of(

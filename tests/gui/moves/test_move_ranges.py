@@ -2,15 +2,22 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+
 import pytest
 from msgspec.structs import replace
 
+from barely_read import barely_read_record
 from disk_cases import Grove
 from hvgui.cluster.rules.blackout import LONG_BLACKOUT_SECONDS
 from hvgui.cluster.rules.time_ranges import MIGRATION_FACTOR
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.engine.new_world import new_world
+from hvgui.gui.model.labels.nodes import what_was_interrupted
 from hvgui.gui.moves.move import MoveCourse, VmMove
 from hvgui.gui.moves.sentences import troubles_of
 from hvgui.lab.forecasts.forecast import forecast
+from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.verdicts.vm_statements import lost_clients
 
@@ -34,3 +41,9 @@ def test_a_guessed_blackout_is_told_up_to_its_slow_end(tmp_path):
     assert int(in_dialog.split()[-2]) >= 11.9 * MIGRATION_FACTOR
     assert "may notice" in answers(0.9 * LONG_BLACKOUT_SECONDS)[0]
     assert not answers(0.1)
+
+
+def test_result_of_a_night_names_whose_clients_noticed_and_for_how_long(tmp_path: Path) -> None:
+    world = new_world(barely_read_record(tmp_path))
+    tasks = forecast(world, LiveMigrate(VmId(1), NodeId(2)), runs=1).tasks
+    assert list(what_was_interrupted(world.cluster, tasks)) == ["Clients of SQL01 noticed a blackout of up to 12 s."]

@@ -21,6 +21,7 @@ from hvgui.lab.forecasts.balancing import Wish, plan_balance, request_for_move
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.maintenance.planning import plan_maintenance
 from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.nodes.shutdown import ShutDownNode
 
 FIRST_NODE = NodeId(0)
 EMPTY_IT = Wish(emptied=frozenset({FIRST_NODE}))
@@ -65,6 +66,14 @@ def test_runbook_promises_no_shorter_blackout_than_migrate(world: World) -> None
     alone = forecast(world, request_for_move(move), runs=1)
     assert "a blackout of 1 to 19 s" in alone.message
     assert forecast_of_tasks(world.cluster, alone.tasks, move.seconds).interruption == "19 s"
+
+
+def test_shutdown_of_a_node_has_a_range_like_its_drain(world: World) -> None:
+    drain = forecast(world, DrainNode(FIRST_NODE)).time_range
+    shutdown = forecast(world, ShutDownNode(FIRST_NODE)).time_range
+    assert drain is not None
+    assert shutdown is not None
+    assert shutdown.high_seconds >= drain.high_seconds
 
 
 def test_plan_that_is_too_long_to_try_says_so(world: World, monkeypatch: pytest.MonkeyPatch) -> None:

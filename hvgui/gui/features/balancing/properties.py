@@ -11,7 +11,9 @@ from hvgui.cluster.records.balancing import (
     saved_kilowatt_hours,
     saved_node_seconds,
 )
+from hvgui.cluster.results.time_range import duration_text
 from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.rules.time_ranges import planned_range
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.model.cluster_view import ClusterView
@@ -36,10 +38,10 @@ def load_balancing_sections(cluster_view: ClusterView, node: NodeId) -> tuple[tu
     rows = [(tr("Recommendation"), tip.reason), (tr("Recommended migration"), move_text(cluster, tip))]
     if tip.vm is not None:
         after = tr(
-            "{source} on this node and {target} on the target node, after about {seconds}",
+            "{source} on this node and {target} on the target node, after {time}",
             source=share_text(tip.source_after),
             target=share_text(tip.target_after),
-            seconds=format_seconds(tip.seconds),
+            time=duration_text(tip.seconds, planned_range(cluster, tip.seconds)),
         )
         rows.append((tr("Expected load"), after))
     rows.append((tr("Recommendation status"), states[tip.state]))
