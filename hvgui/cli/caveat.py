@@ -1,4 +1,4 @@
-"""The reminder below an answer about a lab whose real cluster has findings that the lab doesn't."""
+"""The reminder that the real cluster still has health findings that were fixed only in the lab."""
 
 from __future__ import annotations
 

@@ -70,7 +70,7 @@ def write_lab(record: ClusterRecord, path: Path, *, seed: int, name: str) -> Non
 
 
 def print_recording_notes(path: Path, cluster: Cluster) -> None:
-    """If a cluster has come from a recording, say on standard error of which moment it is, and about any damage."""
+    """If the file is a recording, print on standard error which moment the cluster is from, and any damage."""
     reading = cluster.readings.own
     if reading is None or not is_recording(path):
         return
@@ -88,7 +88,10 @@ def record_of(path: Path) -> ClusterRecord:
 
 
 def record_with_readings(path: Path) -> ClusterRecord:
-    """Return `record_of` a lab. If that has no readings, it gets one of the lab's first state. Raises BadInputError."""
+    """Return the cluster at the end of a lab, with its readings. Raises BadInputError.
+
+    A lab without readings gets one that is made from its first state.
+    """
     record = record_of(path)
     try:
         return replace(record, readings=readings_of_lab(record.readings, path))

@@ -76,6 +76,7 @@ def _write(text: str) -> None:
 
 @contextmanager
 def _output() -> Iterator[None]:
+    """Convert an error while writing to standard output into BrokenPipeError or OutputError."""
     try:
         yield
     except BrokenPipeError:
@@ -104,7 +105,7 @@ def print_json_line(value: object) -> None:
 
 
 def _escaped(text: str, encoding: str) -> str:
-    """Return JSON without control characters, and with ASCII characters only if the encoding lacks another."""
+    """Return JSON with control characters escaped. If the encoding lacks a character, all non-ASCII is escaped."""
     text = re.sub(_CONTROLS_IN_JSON, lambda control: f"\\u{ord(control[0]):04x}", text)
     try:
         text.encode(encoding)

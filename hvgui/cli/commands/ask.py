@@ -109,6 +109,7 @@ def _parse_values(pairs: Sequence[str]) -> dict[str, str]:
 
 
 def _run_requests(lab: UnattendedLab, requests: Sequence[Request]) -> list[AskedOutcome]:
+    """Send all requests, wait until the work that they started has ended, and return an outcome for each."""
     outcomes = []
     tasks = dict[int, AskedOutcome]()
     operations = dict[TaskId, AskedOutcome]()
@@ -139,6 +140,7 @@ def _refusal_message(request: Request, problems: tuple[Problem, ...]) -> str:
 
 
 def _wait(lab: UnattendedLab, tasks: dict[int, AskedOutcome], operations: dict[TaskId, AskedOutcome]) -> None:
+    """Run the lab until the tasks and operations have ended, and write their results into the outcomes."""
     total = len(tasks) + len(operations)
 
     def ended() -> int:

@@ -236,7 +236,7 @@ def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
     scores = f"score {plan.score_before:.4f}, {plan.score_after:.4f} after the plan"
     yield f"{cluster.name}: {scores} ({label(plan.policy)})."
     yield ""
-    heads = ("Node", "VMs", "after", "Memory", "after", "Processors", "after", "N-1", "after")
+    headings = ("Node", "VMs", "after", "Memory", "after", "Processors", "after", "N-1", "after")
     node_rows = [
         (
             names[load.node],
@@ -251,7 +251,7 @@ def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         )
         for load in plan.nodes
     ]
-    yield from format_table(heads, node_rows)
+    yield from format_table(headings, node_rows)
     yield ""
     if not plan.moves and plan.left_out:
         yield "The migrations that would help aren't possible."

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 RECORDING_SUFFIX = ".hvrec"
 _POLL_SECONDS = 0.25
 _MAX_WAITING_READINGS = 200
-"""While nobody takes the output, so many readings wait. Further ones aren't printed, so that recording goes on."""
+"""How many readings are queued while the output is blocked. Further ones aren't printed, so recording continues."""
 
 
 def add_follow_arguments(parser: argparse.ArgumentParser) -> None:
@@ -95,7 +95,7 @@ def run_follow(options: argparse.Namespace) -> int:
         raise BadInputError(f"--seconds {options.seconds:g} isn't a length of time. Enter 0 or more.")
     if options.record is not None:
         _check_recording(options.record)
-    with _noted_signals() as signals:
+    with _deferred_signals() as signals:
         with closing(_Following(_source(options.cluster), options.record, as_json=options.json)) as following:
             following.run(math.inf if options.seconds is None else options.seconds, signals)
         return INTERRUPTED if signal.SIGINT in signals else following.exit_code()
@@ -134,8 +134,11 @@ def _source(cluster: str | None) -> ReadingSource:
 
 
 @contextmanager
-def _noted_signals() -> Iterator[list[int]]:
-    """Only note the signals that end the command, so that they interrupt neither a line nor the recording."""
+def _deferred_signals() -> Iterator[list[int]]:
+    """Collect the signals that end the command in a list, so that they interrupt neither a line nor the recording.
+
+    A second signal ends the process at once.
+    """
     noted: list[int] = []
     names = ("SIGINT", "SIGTERM", "SIGBREAK") if threading.current_thread() is threading.main_thread() else ()
     numbers = [getattr(signal, name) for name in names if hasattr(signal, name)]
@@ -155,7 +158,11 @@ def _noted_signals() -> Iterator[list[int]]:
 
 
 class _Following:
-    """The session's thread words each reading, and the main thread prints it."""
+    """Follows a cluster and prints what happens.
+
+    The session's thread formats each reading and queues it. The main thread prints it, so that blocked output can't
+    hold up the recording.
+    """
 
     def __init__(self, source: ReadingSource, recording: Path | None, *, as_json: bool) -> None:
         from hvgui.real_cluster.following.session import FollowedSession
@@ -172,18 +179,18 @@ class _Following:
         self._session.on_trouble = self._troubles.put
 
     def run(self, seconds: float, signals: list[int]) -> None:
-        """Print until so long after the first reading, or until a signal has come."""
+        """Connect, and print until `seconds` after the first reading, or until `signals` has an entry."""
         self._connect(signals)
         end = time.monotonic() + seconds
         while not signals and (left_seconds := end - time.monotonic()) > 0:
             self._print_next(min(_POLL_SECONDS, left_seconds))
-        while not signals and self._records_first_settings():
+        while not signals and self._awaits_first_settings():
             self._print_next(_POLL_SECONDS)
         self.close()
         while self._print_next(0.0):
             pass
 
-    def _records_first_settings(self) -> bool:
+    def _awaits_first_settings(self) -> bool:
         # A recording without the settings would be of little use, so it's never cut short of them.
         status = self._session.following
         return status.recording is not None and status.is_connected and bool(status.progress_text)
@@ -204,7 +211,7 @@ class _Following:
         self._session.close()
 
     def exit_code(self) -> int:
-        """Return whether the cluster was answering and being recorded at the end."""
+        """Return SUCCESS if the cluster was answering at the end and the recording, if any, is usable. Else FAILURE."""
         status = self._session.following
         if status.recording is not None and self._is_partial and status.why_settings_unread:
             return FAILURE
@@ -213,6 +220,7 @@ class _Following:
         return FAILURE
 
     def _on_update(self, update: Update) -> None:
+        """Format a reading and queue it for printing. Called in the session's thread."""
         from hvgui.real_cluster.following.printed import event_lines, first_lines, reading_for_programs
 
         follower = self._session.follower
@@ -232,6 +240,7 @@ class _Following:
             self._left_out += 1
 
     def _print_next(self, wait_seconds: float) -> bool:
+        """Print any trouble and the next queued reading. Return False if none arrived within `wait_seconds`."""
         while not self._troubles.empty():
             print_error(self._troubles.get())
         try:

@@ -47,7 +47,7 @@ from hvgui.requests.vms.import_and_clone import CancelImport
 _LOCAL = "local"
 
 
-class _Imported(msgspec.Struct):
+class _ImportOutcome(msgspec.Struct):
     """The result for one VM."""
 
     name: str
@@ -200,7 +200,7 @@ def _text_lines(found_vm: FoundVm) -> Iterator[str]:
     yield f"  id         {vm.guid}"
     components = "with" if vm.guest.integration_components else "without"
     yield f"  guest      {vm.guest.system}, {components} integration components, generation {vm.generation}"
-    places = {file_key(disk): _controller_text(disk) for disk in vm.disks}
+    controller_texts = {file_key(disk): _controller_text(disk) for disk in vm.disks}
     for disk in found_vm.disks:
         size = format_bytes(disk.size_bytes)
         if disk.kind is not None:
@@ -208,7 +208,7 @@ def _text_lines(found_vm: FoundVm) -> Iterator[str]:
         elif not disk.file:
             size = f"{size}, the file is missing" if disk.size_bytes else "the file is missing"
         parents = f", based on {', '.join(disk.parents)}" if disk.parents else ""
-        yield f"  disk       {disk.name}: {size}{parents}{places.get(disk.key, '')}"
+        yield f"  disk       {disk.name}: {size}{parents}{controller_texts.get(disk.key, '')}"
     for name in dict.fromkeys(found_vm.networks):
         yield f"  network    {name or 'none'}"
     for snapshot in shown(vm.snapshots):
@@ -243,18 +243,18 @@ def _import(options: argparse.Namespace, path: Path) -> int:
     with open_unattended(path) as lab:
         plans = _plan_imports(options, scan, lab.cluster)
         imported = _run_imports(lab, plans)
-        moment = lab.now_ns
+        now_ns = lab.now_ns
     if options.json:
         print_json({"path": scan.path, "problems": scan.all_problems, "imported": imported})
     else:
         print_lines(line for outcome in imported for line in _result_lines(outcome))
         print_lines(_problem_lines(scan.all_problems, ""))
-        print_line(f"The lab {path} was saved. Its clock is at {format_clock(moment)}.")
+        print_line(f"The lab {path} was saved. Its clock is at {format_clock(now_ns)}.")
     succeeded = all(outcome.result == TaskState.SUCCEEDED.value for outcome in imported)
     return SUCCESS if succeeded else FAILURE
 
 
-def _result_lines(outcome: _Imported) -> Iterator[str]:
+def _result_lines(outcome: _ImportOutcome) -> Iterator[str]:
     yield f"{outcome.name} on {outcome.node} ({outcome.guid}): {outcome.message}."
     yield from (f"  {text}" for text in outcome.changed)
 
@@ -296,14 +296,14 @@ def _choices(options: argparse.Namespace, cluster: Cluster) -> tuple[ImportChoic
         networks=networks,
         generalised=options.generalised,
         without_memory=options.without_memory,
-        connect_anyway=_connects_twin(options, networks),
+        connect_anyway=_connect_anyway(options, networks),
         processors=options.processors,
     )
     return choices, nodes
 
 
-def _connects_twin(options: argparse.Namespace, networks: dict[str, NetworkId | None]) -> bool | None:
-    """Return the choice for `ImportVm.connect_anyway`."""
+def _connect_anyway(options: argparse.Namespace, networks: dict[str, NetworkId | None]) -> bool | None:
+    """Return whether a copy that isn't generalized is connected to a network. None: the options don't say."""
     has_chosen_network = any(network is not None for network in networks.values())
     if options.disconnected and has_chosen_network:
         raise BadInputError("--disconnected can't be used with a network in --network. Leave out one of them.")
@@ -344,7 +344,7 @@ def _parse_networks(pairs: Sequence[str], cluster: Cluster) -> dict[str, Network
     return mapped
 
 
-def _run_imports(lab: UnattendedLab, plans: Sequence[ImportPlan]) -> list[_Imported]:
+def _run_imports(lab: UnattendedLab, plans: Sequence[ImportPlan]) -> list[_ImportOutcome]:
     """Start all imports and run the lab until they have finished. If the command is interrupted, they are canceled."""
     waiting: dict[TaskId, ImportPlan] = {}
     refused: list[tuple[ImportPlan, str]] = []
@@ -366,7 +366,7 @@ def _run_imports(lab: UnattendedLab, plans: Sequence[ImportPlan]) -> list[_Impor
 
 
 def _with_warnings(plan: ImportPlan, problems: Sequence[Problem]) -> ImportPlan:
-    """Return the plan with the warnings of its request among its changes, which already name missing switches."""
+    """Return the plan with the request's warnings added to `changed`, except for missing switches, which it has."""
     warnings = [str(problem) for problem in problems if problem.code != "missing-switch"]
     return msgspec.structs.replace(plan, changed=(*plan.changed, *warnings))
 
@@ -381,7 +381,7 @@ def _ended_count(lab: UnattendedLab, waiting: dict[TaskId, ImportPlan]) -> int:
     return sum(task in lab.ended for task in waiting)
 
 
-def _outcome(plan: ImportPlan, cluster: Cluster, task: Task | None) -> _Imported:
+def _outcome(plan: ImportPlan, cluster: Cluster, task: Task | None) -> _ImportOutcome:
     outcome = _refused(plan, cluster, "the import hasn't finished; it continues when the lab is opened")
     if task is None:
         return msgspec.structs.replace(outcome, result="unfinished")
@@ -389,10 +389,13 @@ def _outcome(plan: ImportPlan, cluster: Cluster, task: Task | None) -> _Imported
     return msgspec.structs.replace(outcome, result=task.state.value, message=message)
 
 
-def _refused(plan: ImportPlan, cluster: Cluster, why: str) -> _Imported:
+def _refused(plan: ImportPlan, cluster: Cluster, why: str) -> _ImportOutcome:
     vm = plan.request.machine
     node = cluster.nodes[vm.owner].name
-    return _Imported(vm.name, vm.guid, node, vm.state.value, "refused", why.rstrip("."), plan.changed)
+    return _ImportOutcome(vm.name, vm.guid, node, vm.state.value, "refused", why.rstrip("."), plan.changed)
+
+
+# Exporting
 
 
 def add_export_arguments(parser: argparse.ArgumentParser) -> None:

@@ -124,7 +124,10 @@ def _print_incidents(options: argparse.Namespace) -> int:
 
 @contextmanager
 def _without_garbage_collection() -> Iterator[None]:
-    """A flood of events makes millions of objects without cycles. Searching them would take a third of the time."""
+    """Turn off garbage collection for a while.
+
+    A flood of events makes millions of objects without cycles. Searching them would take a third of the time.
+    """
     was_enabled = gc.isenabled()
     gc.disable()
     try:
@@ -144,6 +147,7 @@ def _read(named: str) -> DatedIncidents:
 
 
 def _since(history: DatedIncidents, time_ns: int) -> WhatHappened:
+    """Return the part of the history from this time on, for `--since`."""
     happened = history.happened
     if time_ns > happened.ended_ns:
         return WhatHappened(began_ns=time_ns, ended_ns=time_ns)  # The file knows nothing of that time.
@@ -189,12 +193,12 @@ def _entry_lines(history: DatedIncidents, entry: IncidentSeries) -> Iterator[str
     incident = entry.latest
     sentence = entry.sentence(history.clock.dated)
     yield sentence
-    for about_vm in map(incident_text.vm_sentence, incident.vms):
-        if len(incident.vms) > 1 or about_vm not in sentence:
-            yield f"  {about_vm}"
-    for about_role in map(incident_text.role_sentence, incident.roles):
-        if about_role not in sentence:
-            yield f"  {about_role}"
+    for vm_sentence in map(incident_text.vm_sentence, incident.vms):
+        if len(incident.vms) > 1 or vm_sentence not in sentence:
+            yield f"  {vm_sentence}"
+    for role_sentence in map(incident_text.role_sentence, incident.roles):
+        if role_sentence not in sentence:
+            yield f"  {role_sentence}"
     time_text = history.clock.exact
     if entry.spans_days:
         time_text = history.clock.dated

@@ -159,6 +159,11 @@ def _print_result(
     compared: ReadingComparison | None = None,
     amended: Callable[[Assessment], Assessment] = lambda assessment: assessment,
 ) -> None:
+    """Print what was imported, as text or JSON.
+
+    `plan` (JSON keys), `verdict` (lines) and `amended` (which adjusts the assessment) come from the sizing of a table.
+    `compared` is the result of `--since`.
+    """
     if not options.json:
         print_lines((*report_lines(record, findings), *source_lines(record), *verdict))
         if compared is not None:
@@ -288,12 +293,14 @@ def run_collect(options: argparse.Namespace) -> int:
         raise BadInputError("--sample and --no-history are for reading a cluster. Don't use them with --file.")
     if options.collected is not None and is_recording(options.collected):
         return _anonymize_recording(options)
-    measured = CollectorOptions(_sample_seconds(options.sample), not options.no_history)
+    collector_options = CollectorOptions(_sample_seconds(options.sample), not options.no_history)
     path = options.output or Path(f"{options.cluster or (options.collected and options.collected.stem)}-inventory.json")
     check_output(path, overwrite=options.force)
     try:
         with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
-            collected = options.collected or _read_cluster(options.cluster, Path(folder) / "inventory.json", measured)
+            collected = options.collected or _read_cluster(
+                options.cluster, Path(folder) / "inventory.json", collector_options
+            )
             content = _anonymize(collected, path, options.key) if options.anonymize else collected.read_bytes()
             with atomic_write(path) as temporary:
                 temporary.write_bytes(content)

@@ -123,7 +123,7 @@ def _parse_number(text: str) -> float:
 _NODES: dict[str, Any] = {"type": _parse_nodes, "action": "extend", "metavar": "A,B"}
 
 
-def _words(option: str) -> list[str]:
+def _choice_names(option: str) -> list[str]:
     return [word_of(value) for value in NAMED_VALUES[option]]
 
 
@@ -162,16 +162,20 @@ def _add_choices(parser: argparse.ArgumentParser) -> None:
         metavar="TAG",
         help="VMs with this tag must not be interrupted; can be repeated",
     )
-    add("--unmovable", choices=_words("unmovable"), help="what to do about VMs that can't move (default: shut-down)")
+    add(
+        "--unmovable",
+        choices=_choice_names("unmovable"),
+        help="what to do about VMs that can't move (default: shut-down)",
+    )
 
 
 def _add_settings(parser: argparse.ArgumentParser) -> None:
     """Declare the settings of the cluster that a plan changes when its window starts."""
     add = parser.add_argument
     add("--simultaneous-migrations", type=int, metavar="N", help="first set the simultaneous live migrations per node")
-    add("--transport", choices=_words("transport"), help="first set the performance option of live migrations")
+    add("--transport", choices=_choice_names("transport"), help="first set the performance option of live migrations")
     add("--smb-limit-percent", type=_parse_number, metavar="N", help="first set their bandwidth limit with SMB")
-    add("--repair-speed", choices=_words("repair_speed"), help="first set the speed of storage repairs")
+    add("--repair-speed", choices=_choice_names("repair_speed"), help="first set the speed of storage repairs")
     add("--live-migrate-all", action="store_true", help="first set drains to live-migrate VMs that they would save")
     add("--turn-off-balancing", action="store_true", help="first turn off the cluster's VM load balancing")
     add("--eject-isos", action="store_true", help="first eject ISO files on local disks, which keep VMs from moving")
@@ -196,7 +200,7 @@ def arguments_of(options: MaintenanceOptions) -> list[str]:
 def run_maintenance(options: argparse.Namespace) -> int:
     """Plan, and write the files. Returns 1 unless the plan is known to work and to fit. Raises BadInputError."""
     if options.last_night:
-        return _compare_only(options)
+        return _run_last_night(options)
     script: Path | None = options.runbook
     outputs = [path for path in (options.html, script) if path is not None]
     steps = None if script is None or not script.name else script.with_suffix(".html")
@@ -226,13 +230,14 @@ def run_maintenance(options: argparse.Namespace) -> int:
         print_json(_json_value(plan) | {"caveat": plan.caveat, "files": [str(path) for path in files]})
     else:
         print_lines([*_text_lines(plan), *caveat_lines(plan.caveat)])
-        print_lines(f"The {_kind(path, options)} was saved as {path}." for path in files)
+        print_lines(f"The {_file_description(path, options)} was saved as {path}." for path in files)
     if refusal:
         print_error(refusal)
     return SUCCESS if plan.answer == "yes" and not refusal else FAILURE
 
 
-def _compare_only(options: argparse.Namespace) -> int:
+def _run_last_night(options: argparse.Namespace) -> int:
+    """Compare the last patch night with its forecast, for `--last-night`."""
     defaults = argparse.ArgumentParser()
     add_maintenance_arguments(defaults)
     plan_options = (*MaintenanceOptions.__annotations__, "transcript", "html", "runbook")
@@ -278,7 +283,7 @@ def _last_night_value(comparison: NightComparison) -> dict[str, object]:
     }
 
 
-def _kind(path: Path, options: argparse.Namespace) -> str:
+def _file_description(path: Path, options: argparse.Namespace) -> str:
     if path == options.html:
         return "report"
     if path == options.runbook:
@@ -348,7 +353,7 @@ def _text_lines(plan: LabMaintenancePlan) -> Iterator[str]:
 
 
 def _can_lose_lines(plan: LabMaintenancePlan) -> Iterator[str]:
-    """Say for how long of the maintenance the cluster can lose what."""
+    """Yield a line that says which failures the cluster can sustain during the maintenance, and for how long."""
     seconds_by_label: dict[str, float] = {}
     for span in plan.forecast.can_lose:
         if (span_ns := min(span.end_ns, plan.forecast.night.end_ns) - span.start_ns) > 0:
@@ -359,6 +364,7 @@ def _can_lose_lines(plan: LabMaintenancePlan) -> Iterator[str]:
 
 
 def _way_lines(way: LabWayOut, indent: str) -> Iterator[str]:
+    """Yield a suggested change to the plan, with the arguments to type for it."""
     arguments = arguments_of(way.options)
     typed = subprocess.list2cmdline(arguments) if sys.platform == "win32" else shlex.join(arguments)
     yield f"{indent}{way.label}: {typed or 'use no options'}"

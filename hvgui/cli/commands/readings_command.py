@@ -56,8 +56,8 @@ def run_readings(options: argparse.Namespace) -> int:
         readings = readings.plus(new_readings.request.readings)
     try:
         if options.json:
-            about = {"cluster": readings.cluster, "added": new_readings.added, "notes": new_readings.repeated}
-            print_json({**about, "readings": [_for_programs(readings, row) for row in range(len(readings.by_date))]})
+            summary = {"cluster": readings.cluster, "added": new_readings.added, "notes": new_readings.repeated}
+            print_json({**summary, "readings": [_for_programs(readings, row) for row in range(len(readings.by_date))]})
         else:
             print_lines(new_readings.repeated)
             _print_readings(readings, with_changes=options.changes)

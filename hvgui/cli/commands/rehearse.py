@@ -224,19 +224,20 @@ def _text_lines(rehearsal: Rehearsal) -> list[str]:
     else:
         lines += ["The scenario contains no requests.", ""]
     remarks = _remarks(rehearsal.requests)
+    # An incident isn't listed if the message of a request already says the same.
     reported = {outcome.message for outcome in rehearsal.requests}
-    longer = [outcome.message for outcome in rehearsal.requests if outcome.vms]
+    messages_with_vms = [outcome.message for outcome in rehearsal.requests if outcome.vms]
     incidents = _collapse_similar(
         event
         for event in rehearsal.incidents
-        if event.message not in reported and not any(message.startswith(event.message) for message in longer)
+        if event.message not in reported and not any(message.startswith(event.message) for message in messages_with_vms)
     )
     if len(incidents) > _MAX_INCIDENTS:
         more = len(incidents) - _MAX_INCIDENTS
         incidents = [*incidents[:_MAX_INCIDENTS], f"... and {more} more. Use --json for all of them."]
-    for head, sentences in (("Notes", remarks), ("Incidents", incidents)):
+    for heading, sentences in (("Notes", remarks), ("Incidents", incidents)):
         if sentences:
-            lines += [f"{head}:", *(f"  {sentence}" for sentence in sentences), ""]
+            lines += [f"{heading}:", *(f"  {sentence}" for sentence in sentences), ""]
     lines += _interruption_lines(rehearsal)
     seconds, energy = _power_savings(rehearsal)
     if seconds:
@@ -320,15 +321,15 @@ def _format_optional(value: T | None, form: Callable[[T], str]) -> str:
 
 def _remarks(outcomes: Sequence[RequestOutcome]) -> list[str]:
     """Return why a request failed, or where its VMs are, and its warnings. Shared remarks appear only once."""
-    shared: dict[str, list[RequestOutcome]] = {}
+    outcomes_by_sentence: dict[str, list[RequestOutcome]] = {}
     for outcome in outcomes:
         for sentence in outcome.warnings:
-            shared.setdefault(sentence, []).append(outcome)
+            outcomes_by_sentence.setdefault(sentence, []).append(outcome)
         if outcome.message and outcome.result != DONE:
-            shared.setdefault(outcome.message, []).append(outcome)
+            outcomes_by_sentence.setdefault(outcome.message, []).append(outcome)
         elif outcome.vms:
-            shared.setdefault(" ".join(vm_locations_text(outcome.vms)), []).append(outcome)
-    return [f"{_remark_subject(about)}: {sentence}" for sentence, about in shared.items()]
+            outcomes_by_sentence.setdefault(" ".join(vm_locations_text(outcome.vms)), []).append(outcome)
+    return [f"{_remark_subject(concerned)}: {sentence}" for sentence, concerned in outcomes_by_sentence.items()]
 
 
 def _remark_subject(outcomes: Sequence[RequestOutcome]) -> str:
@@ -370,7 +371,7 @@ def platforms_lines(runs: list[Run], title_of: Callable[[RequestOutcome], str]) 
     ]
     if not first.requests:
         return lines + _differences(runs, title_of)
-    heads = ("Request", *(profile.title for profile, _ in runs))
+    headings = ("Request", *(profile.title for profile, _ in runs))
     rows = [
         (
             title_of(_representative_outcome(runs, number)),
@@ -378,14 +379,14 @@ def platforms_lines(runs: list[Run], title_of: Callable[[RequestOutcome], str]) 
         )
         for number in range(len(first.requests[:_MAX_REQUESTS]))
     ]
-    lines += ["", *format_table(heads, rows)]
+    lines += ["", *format_table(headings, rows)]
     if len(first.requests) > _MAX_REQUESTS:
         lines.append(f"... and {len(first.requests) - _MAX_REQUESTS} more. Use --json for all of them.")
     return lines + _differences(runs, title_of)
 
 
 def _representative_outcome(runs: list[Run], number: int) -> RequestOutcome:
-    """Return the outcome that names a request's objects: that of the newest release that accepted it."""
+    """Return the outcome to take a request's title from: that of the newest release that accepted the request."""
     outcomes = [rehearsal.requests[number] for _, rehearsal in reversed(runs)]
     return next((outcome for outcome in outcomes if outcome.result != REFUSED), outcomes[0])
 

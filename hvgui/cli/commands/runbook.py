@@ -132,14 +132,14 @@ def run_runbook(options: argparse.Namespace) -> int:
         raise BadInputError(str(error)) from None
     runbook = full_runbook.only(options.steps) if full_runbook is not None and options.steps else full_runbook
     rows = tuple(row for row in rows if not options.steps or row.number in options.steps or row.title == FINAL_TITLE)
-    is_needed = script is not None or not transcript
-    listed = runbook.steps if runbook is not None and is_needed else rows
+    uses_runbook = script is not None or not transcript
+    listed = runbook.steps if runbook is not None and uses_runbook else rows
     if options.steps and options.steps.isdisjoint(step.number for step in listed):
-        named = options.file if is_needed else options.compare[0]
-        raise BadInputError(f"{named} doesn't contain this step. To list all steps, leave out --steps.")
+        source_file = options.file if uses_runbook else options.compare[0]
+        raise BadInputError(f"{source_file} doesn't contain this step. To list all steps, leave out --steps.")
     if script is not None and runbook is not None:
         write_outputs(runbook_files(runbook, script))
-    if runbook is not None and is_needed:
+    if runbook is not None and uses_runbook:
         for warning in runbook.missing_steps:
             print_error(warning)
     if options.json:

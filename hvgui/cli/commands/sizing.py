@@ -179,7 +179,7 @@ def planned_lab(options: argparse.Namespace) -> TablePlan:
 
 def _read_table(options: argparse.Namespace) -> ListedInventory:
     with progress("Reading") as bar:
-        opened = open_table(Path(options.file), lambda sheet: bar.reached(0, 1, sheet), _limit(options))
+        opened = open_table(Path(options.file), lambda sheet: bar.reached(0, 1, sheet), _vm_limit(options))
     columns, disk_headings = _chosen_columns(opened, options.columns or ())
     answers = {}
     for text in options.answers or ():
@@ -249,7 +249,7 @@ def _headings_in(table: SourceTable | None, names: Sequence[str]) -> list[str]:
     return spellings
 
 
-def _limit(options: argparse.Namespace) -> VmLimit | None:
+def _vm_limit(options: argparse.Namespace) -> VmLimit | None:
     """Return the limit on the VMs that the options select. None: the release is unknown, which the plan reports."""
     profile = PROFILES.get(options.profile or SizingPlan().profile)
     patterns = options.clusters
@@ -348,7 +348,7 @@ def _parse_integer(option: str, text: str | None, default: int) -> int:
 
 
 def summary_lines(plan: TablePlan) -> Iterator[str]:
-    """Return the totals and the largest VMs. They come first, because a misread table shows in them."""
+    """Yield the totals and the largest VMs. They are printed first, because they reveal a misread table."""
     summary = summarize(plan.listed.vms)
     yield f"{plan.listed.source} lists {summary.totals}. The largest:"
     yield from (f"  {describe_vm(vm)}" for vm in summary.largest)
@@ -359,7 +359,7 @@ def summary_lines(plan: TablePlan) -> Iterator[str]:
 
 def sizing_lines(plan: TablePlan) -> Iterator[str]:
     """Return how the table was read, the verdict and the proposal."""
-    yield from _columns(plan.listed.columns)
+    yield from _column_lines(plan.listed.columns)
     for question in plan.listed.questions:
         how = _how_to_answer(question)
         if question in plan.sizing.questions:
@@ -368,17 +368,17 @@ def sizing_lines(plan: TablePlan) -> Iterator[str]:
             yield f"Assumed for '{question.subject}': {question.answer}. To change that, use {how}."
     if plan.left_out_off:
         yield f"VMs that are off aren't counted: {_name_list(plan.left_out_off)}. To count them, add --include-off."
-    yield from _verdict(plan.sizing, are_nodes_assumed=plan.are_nodes_assumed)
+    yield from _verdict_lines(plan.sizing, are_nodes_assumed=plan.are_nodes_assumed)
     if plan.sizing.overloads:
         yield plan.sizing.overloads[0].forecast
     if plan.sizing.processor_load is None:
         yield "Not checked: the load of processors, disks and networks."
     else:
         yield f"{plan.sizing.processor_load.sentence} Not checked: the load of disks and networks."
-    yield _proposal(plan)
+    yield _proposal_sentence(plan)
 
 
-def _columns(columns: Sequence[ColumnUse]) -> Iterator[str]:
+def _column_lines(columns: Sequence[ColumnUse]) -> Iterator[str]:
     sheets = list(dict.fromkeys(column.sheet for column in columns if column.heading))
     for sheet in sheets:
         sheet_columns = [column for column in columns if column.sheet == sheet]
@@ -406,7 +406,7 @@ def _hardware(proposal: Proposal) -> str:
     return f"{node.cores} cores ({processors}) and {format_bytes(node.memory_bytes)} of memory each"
 
 
-def _proposal(plan: TablePlan) -> str:
+def _proposal_sentence(plan: TablePlan) -> str:
     proposal = plan.proposal
     if proposal.too_large:
         return (
@@ -431,7 +431,7 @@ def _proposal(plan: TablePlan) -> str:
     return f"Proposal: {nodes} are the fewest with N-1 capacity.{caveats}"
 
 
-def _verdict(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
+def _verdict_lines(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
     if sizing.homeless:
         yield f"The VMs don't fit. No node has room for {_vm_names(sizing, sizing.homeless)}."
         if sizing.lacks_memory:
@@ -449,10 +449,10 @@ def _verdict(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
     else:
         sizes = f"The storage has {available}, and the disks may grow to {needed}."
         yield f"Enough storage: {sizing.enough_storage}. {sizes}"
-    yield from _n_minus_1(sizing, are_nodes_assumed=are_nodes_assumed)
+    yield from _n_minus_1_lines(sizing, are_nodes_assumed=are_nodes_assumed)
 
 
-def _n_minus_1(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
+def _n_minus_1_lines(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
     if len(sizing.nodes) < 2:
         yield "N-1 capacity: no. There is no other node that could host the VMs."
     elif sizing.losses:

@@ -231,6 +231,7 @@ def _pair_table(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
 
 
 def _mark_of(outcome: WhatIfOutcome | None) -> str:
+    """Return the mark in a cell of the pair table: ! for no quorum, * for offline volumes."""
     if outcome is None:
         return ""
     if not outcome.has_quorum:
