@@ -1,14 +1,15 @@
 """Findings: what an import couldn't match, didn't find or had to assume, and where its values come from.
 
-Wherever the import of an inventory mends something, it has to decide what that was:
+Whenever the import of an inventory works around something, it reports that with the method of `Findings` that has the
+right effect on Health:
 
-    note, assumed   harmless: no warning, and nothing in Health
-    fault           a fault of the cluster, which Health tells of in a finding of its own
-    unsure          a doubt on the questions of a topic
-    missing         something that the file lacks, where the table of properties decides
-    ignored         the same for a value that can't be used
+- `note` and `assumed`: harmless. There is no warning, and nothing in Health.
+- `fault`: a fault of the cluster, for which Health has a finding of its own.
+- `unsure`: Health's answers on a topic become unknown.
+- `missing`: the file lacks something. The table of properties says which topic that affects.
+- `ignored`: the same for a value that can't be used.
 
-`doubt` and `loss` decide nothing. They are for tables of VMs, which ask the user instead.
+`doubt` and `loss` have no effect on Health. They are for tables of VMs, which ask the user instead.
 """
 
 from __future__ import annotations
@@ -26,7 +27,7 @@ _NAMED = 5
 """How many objects a finding lists by name."""
 MEMORY_ASSUMED = "memory-assumed"
 PROCESSORS_ASSUMED = "processors-assumed"
-"""The codes of the findings on the VMs of a table that lack a size."""
+"""The codes of the findings about VMs in a table whose memory or processors aren't given."""
 
 
 class Finding(msgspec.Struct, frozen=True):
@@ -36,7 +37,7 @@ class Finding(msgspec.Struct, frozen=True):
     where: str
     sentence: str
     code: str = ""
-    """Set if something decides on this kind of finding."""
+    """Identifies the kind of finding, if other code needs to recognize it."""
 
     def __str__(self) -> str:
         return f"{self.where}: {self.sentence}" if self.where else self.sentence
@@ -75,7 +76,7 @@ class Findings:
         self._add(Level.WARNING, where, sentence)
 
     def unsure(self, topic: Topic, where: str, sentence: str, severity: Level = Level.WARNING) -> None:
-        """Leave the questions of a topic unknown: for the node or VM that `where` names, or else for all."""
+        """Add a warning that makes a topic unknown: for the node or VM that `where` names, or else for all."""
         self._add(severity, where, sentence)
         self.uncertainties.append(Uncertainty(topic, GapCause.UNCLEAR, Finding(severity, where, sentence)))
 

@@ -142,7 +142,7 @@ def _assign_owners(sizes: list[tuple[int, int]], nodes: int) -> list[NodeId]:
 
 
 class VmGenerator:
-    """Adds VMs of typical kinds to a cluster. They are numbered, and share their loads, memory and guests."""
+    """Adds VMs of typical kinds to a cluster. VMs of one kind get numbered names, and share their immutable records."""
 
     def __init__(self, cluster: ClusterBuilder, random: Random, volumes: int, load_factor: float) -> None:
         self._cluster = cluster
@@ -167,7 +167,7 @@ class VmGenerator:
 
     @property
     def used_bytes(self) -> list[int]:
-        """Return the sizes of their files."""
+        """Return the sizes of the disk files on each volume."""
         _, files = self._cluster.disk_bytes()
         return [files[volume] for volume in range(self._volumes)]
 

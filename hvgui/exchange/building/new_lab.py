@@ -147,7 +147,7 @@ def _add_volumes(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> N
 
 
 def _volume_bytes(plan: LabPlan, layout: LabLayout) -> int:
-    """Return the size of each volume. Unless the plan gives it, the disks and memory files of the fullest fit."""
+    """Return the size of each volume: as planned, or else enough for the disks and memory files on the fullest."""
     if plan.volume_bytes:
         return plan.volume_bytes
     needed = clustered_disk_bytes(plan, layout)

@@ -39,7 +39,7 @@ Change = Callable[[ClusterRecord, Random], ClusterRecord]
 
 
 class SampleEdition(NamedTuple):
-    """A released sample whose VMs have unique IDs that no other sample has."""
+    """A later version of a released sample: the changes to apply to it. Its VMs also get new unique IDs."""
 
     released: str
     changes: tuple[Change, ...] = ()
@@ -78,7 +78,7 @@ def _with_history(record: ClusterRecord, random: Random) -> ClusterRecord:
 
 
 def _at_rest(record: ClusterRecord, _random: Random) -> ClusterRecord:
-    """Keep APP01 at its first load, and turn load balancing off. The tour's topic on it changes both."""
+    """Give APP01 a constant load, and turn load balancing off. The tour's topic on load balancing changes both."""
 
     def calm(vm: VirtualMachine) -> VirtualMachine:
         return replace(vm, load=replace(vm.load, cpu=LoadCurve(level=vm.load.cpu.level)))
@@ -115,7 +115,7 @@ def _with_calmer_guests(record: ClusterRecord, _random: Random) -> ClusterRecord
 
 
 def _unevenly_filled(record: ClusterRecord, _random: Random) -> ClusterRecord:
-    """Make it matter which node gets a VM. Either site still has just enough memory for all of them."""
+    """Fill the nodes unevenly, so that placement matters. Either site still has just enough memory for all VMs."""
     owners = {}
     for node in record.nodes:
         for vm_name in _UNEVEN_PLACES.get(node.name, ()):
@@ -126,7 +126,7 @@ def _unevenly_filled(record: ClusterRecord, _random: Random) -> ClusterRecord:
 
 
 def _with_uneven_volumes(record: ClusterRecord, _random: Random) -> ClusterRecord:
-    """Make it matter which volume gets a disk."""
+    """Give the volumes different sizes, so that it matters which one gets a disk."""
     lun_bytes = {volume.lun: _VOLUME_TIB[volume.name] * TIB for volume in record.volumes}
     volumes = tuple(replace(volume, size_bytes=lun_bytes[volume.lun]) for volume in record.volumes)
     luns = tuple(replace(lun, size_bytes=lun_bytes.get(lun.id, lun.size_bytes)) for lun in record.luns)

@@ -331,7 +331,7 @@ def build_sample(definition: SampleDefinition, seed: int) -> ClusterRecord:
 
 
 def _single_vms(definition: SampleDefinition) -> Iterator[VmTable]:
-    """Return a table for each VM, also for those that are only counted."""
+    """Yield a table for each VM. One with a `count` is expanded into that many."""
     nodes = [node.name for node in definition.node]
     volumes = [volume.name for volume in definition.volume]
     for table in definition.vm:

@@ -50,10 +50,10 @@ class KnownGuest(msgspec.Struct, frozen=True):
 def assumed_regions(guest: KnownGuest) -> tuple[MemoryRegion, ...]:
     """Return a hot working set and a warm heap, in whole pages. The remaining memory is cold."""
     demand = guest.memory_bytes * guest.demand_share
-    pace = guest.usual_cpu / USUAL_CPU
+    write_factor = guest.usual_cpu / USUAL_CPU
     return (
-        _region("hot working set", demand * _HOT_SHARE_OF_DEMAND, _HOT_REWRITES_PER_SECOND * pace),
-        _region("warm heap", demand * _WARM_SHARE_OF_DEMAND, _WARM_REWRITES_PER_SECOND * pace),
+        _region("hot working set", demand * _HOT_SHARE_OF_DEMAND, _HOT_REWRITES_PER_SECOND * write_factor),
+        _region("warm heap", demand * _WARM_SHARE_OF_DEMAND, _WARM_REWRITES_PER_SECOND * write_factor),
     )
 
 

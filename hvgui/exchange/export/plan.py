@@ -208,6 +208,7 @@ def _is_vhdx(disk: VirtualDisk, disks: dict[str, VirtualDisk]) -> bool:
 
 
 def _unused_place(disk: VirtualDisk, taken: set[str], extension_suffix: str) -> str:
+    """Return a path inside the export for a disk's file that isn't among `taken`."""
     folder = SNAPSHOTS if disk.path.lower().endswith((".avhd", ".avhdx")) else DISKS
     stem = safe_file_name(PureWindowsPath(disk.path or disk.name).stem)
     ending = ("avhd" if folder == SNAPSHOTS else "vhd") + extension_suffix
@@ -261,7 +262,7 @@ def used_blocks(disk: VirtualDisk) -> int:
 
 
 def block_contents(disk: VirtualDisk, identity: uuid.UUID) -> Iterator[tuple[int, bytes]]:
-    """Yield the offset and bytes of each block's piece.
+    """Yield the offset and bytes of the data in each used block: its first `PIECE_BYTES`.
 
     They come in the order of allocation, so existing pieces stay the same as a file grows.
     """

@@ -111,7 +111,7 @@ def _smaller_export(plan: ExportPlan) -> str:
 
 
 def note_on_space(plan: ExportPlan, into: Path) -> str:
-    """Return what to know before an export takes its full size on a drive, or an empty text."""
+    """Return a warning if the export will take its full size because the drive has no sparse files. Else empty."""
     if not plan.shown_bytes or keeps_holes(into):
         return ""
     needed = format_bytes(plan.needed_bytes(has_holes=False))

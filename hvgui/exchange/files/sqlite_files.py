@@ -1,4 +1,4 @@
-"""What labs and recordings need to open their SQLite files."""
+"""Helpers with which labs and recordings open their SQLite files safely."""
 
 from __future__ import annotations
 

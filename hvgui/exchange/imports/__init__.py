@@ -6,6 +6,6 @@ turns that result and the user's choices into import requests. The readers are `
 the files don't say.
 
 All input is untrusted: `source_files` refuses oversized files and paths that leave the folder, and `found_vms` rejects
-impossible values. hvgui takes only the size, type and chain of a foreign disk, not the guest's data. A simulated disk
-contains marks, and a foreign disk's mark is derived from its ID.
+impossible values. hvgui takes only the size, type and chain of a foreign disk, not the guest's data. In place of data,
+a simulated disk has a mark, a text that identifies its content. A foreign disk's mark is derived from its ID.
 """

@@ -94,7 +94,7 @@ class _DiskSet(msgspec.Struct, frozen=True):
 
     @property
     def depth(self) -> int:
-        """Return the number of parents of a disk file."""
+        """Return the length of the longest chain of parent disks."""
         return max((len(disk.parents) for disk in self.real.values()), default=0)
 
 

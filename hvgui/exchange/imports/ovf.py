@@ -421,7 +421,7 @@ class Envelope:
         return not wanted or not self.option or self.option in wanted
 
     def text(self, told: str) -> str:
-        """Return a text with the values of the properties in it. Properties without a value stay as they are."""
+        """Return a text with each `${key}` replaced by that property's value. Unknown ones stay as they are."""
         if "$" in told:
             return _PROPERTY.sub(lambda match: self._values.get(match[1].strip(), match[0]), told)
         return told

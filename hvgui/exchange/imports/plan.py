@@ -81,7 +81,7 @@ class ImportPlan(msgspec.Struct, frozen=True):
     request: ImportVm
     changed: tuple[str, ...]
     repeated: tuple[str, ...] = ()
-    """Those of `changed` that only repeat a choice, or a warning of the request's check."""
+    """The sentences of `changed` that only repeat a choice of the user, or a warning of the request's check."""
 
 
 def plan_import(found: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
@@ -181,9 +181,9 @@ class _ImportPlanner:
         is_generalized = choices.generalised and not choices.restores
         if (choices.without_memory or is_generalized) and vm.state is VmState.SAVED:
             vm = without_saved_memory(vm)
-            self._repeat(f"The saved memory of {original.name} isn't imported. The VM will be off.")
+            self._add_repeated_change(f"The saved memory of {original.name} isn't imported. The VM will be off.")
         vm = replace(vm, guest=self._guest(original), adapters=self._adapters(original.adapters))
-        vm = self._placed_machine(self._with_owners(vm))
+        vm = self._with_placed_files(self._with_owners(vm))
         vm = self._without_unreachable_discs(vm)
         if not choices.restores:
             vm = replace(vm, role="", is_replica=False)
@@ -196,7 +196,8 @@ class _ImportPlanner:
         )
         return ImportPlan(request, tuple(self._changed), tuple(self._repeated))
 
-    def _repeat(self, sentence: str) -> None:
+    def _add_repeated_change(self, sentence: str) -> None:
+        """Add a change that the user already knows of; see `ImportPlan.repeated`."""
         self._changed.append(sentence)
         self._repeated.append(sentence)
 
@@ -256,7 +257,7 @@ class _ImportPlanner:
             is_missing = switch and chosen is None and switch not in self._choices.networks
             if names is None and is_missing:
                 text = f"{adapter.name} was connected to {switch}, which doesn't exist in this cluster"
-                self._repeat(f"{text}. It is imported without a network.")
+                self._add_repeated_change(f"{text}. It is imported without a network.")
                 self._export = replace(self._export, missing_switches=(*self._export.missing_switches, switch))
             arrived = joined_to_switch(self._cluster, adapter, chosen, self._choices.node)
             if names is None and adapter.switch and arrived.switch is None:
@@ -271,7 +272,7 @@ class _ImportPlanner:
     def _snapshot(self, snapshot: Snapshot, names: tuple[str, ...], vm: VirtualMachine) -> Snapshot:
         """Return a snapshot with its files relocated.
 
-        Its guest wasn't generalized, so in a copy it is the original's.
+        Generalizing a copy doesn't affect its snapshots, so their guest keeps the identity of the original.
         """
         held = snapshot.held
         if held is not None:
@@ -310,7 +311,8 @@ class _ImportPlanner:
 
     # Storage
 
-    def _placed_machine(self, vm: VirtualMachine) -> VirtualMachine:
+    def _with_placed_files(self, vm: VirtualMachine) -> VirtualMachine:
+        """Return the VM with the files of its disks and snapshots at their new locations."""
         original = self._found_vm.machine
         all_disks = [disk for snapshot in original.snapshots for disk in snapshot.disks] + list(original.disks)
         for disk in all_disks:
@@ -508,6 +510,7 @@ class _NodeRanking:
 
 
 def _first_that_fits(found_vm: FoundVm, choices: ImportChoices, cluster: Cluster, ranking: _NodeRanking) -> ImportPlan:
+    """Return the plan for the best-ranked node that accepts the VM. Raises ImportRefusedError if none does."""
     first_problems: tuple[Problem, ...] = ()
     name = choices.name or found_vm.machine.name
     for node in ranking.order(found_vm.machine):

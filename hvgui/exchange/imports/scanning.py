@@ -92,7 +92,10 @@ def _scan_file(path: Path) -> ScanResult:
 
 
 def _described_by(path: Path, folder: Path, *, alone: bool) -> ScanResult:
-    """Return the VMs that a file describes. Raises ImportRefusedError."""
+    """Return the VMs that a file describes. Raises ImportRefusedError.
+
+    `alone`: the user selected this file, instead of a folder that contains it.
+    """
     if path.suffix.lower() == BINARY:
         return _scan_vmcx(path, folder, alone=alone)
     head, tail = _head_and_tail(path)
@@ -203,7 +206,10 @@ def _read_configuration(path: Path) -> Element:
 
 
 def _read_foreign_vm(path: Path, root: Element, folder: Path, *, alone: bool, damaged: bool) -> FoundVm:
-    """Read a Hyper-V configuration. In an export folder, its disks and snapshots are read too."""
+    """Read a Hyper-V configuration. In an export folder, its disks and snapshots are read too.
+
+    `damaged`: the file has a section written by hvgui that can't be read, which is reported as a warning.
+    """
     in_export = _is_in_export(path)
     snapshots = _snapshots(folder) if in_export else ()
     has_files = any(folder_entries(folder / DISKS)) or any(folder_entries(folder / SNAPSHOTS))

@@ -1,4 +1,8 @@
-"""A runbook as data: its steps, its parameters, and commands that can run unattended."""
+"""A runbook as data: its steps and parameters. Also the functions that rewrite commands so they can run unattended.
+
+Those functions work on the text of a command. `_change_code` first replaces its string literals and comments with
+numbered placeholders (`\\0N\\0`), so that the patterns here can only match code, never a name.
+"""
 
 from __future__ import annotations
 
@@ -81,9 +85,9 @@ class StepForecast(msgspec.Struct, frozen=True):
     range_seconds: tuple[float, float] | None = None
     """The fast and the slow end of the duration, where a real cluster's speed is a guess."""
     doubt: str = ""
-    """The sentence on that guess."""
+    """The sentence that tells the user about that guess."""
     is_real: bool = False
-    """Whether it's of a real cluster, whose blackouts aren't known to the millisecond."""
+    """Whether the forecast is for a real cluster, whose blackouts aren't known to the millisecond."""
     slow_interruption_seconds: float = 0.0
     """The longest blackout at the slow end of its migration's range."""
 
@@ -152,7 +156,7 @@ class Dependency(msgspec.Struct, frozen=True):
 
 
 class RunbookStep(msgspec.Struct, frozen=True):
-    """One step. What it checks and does is PowerShell, line by line."""
+    """One step of a runbook. Its checks and commands are lines of PowerShell."""
 
     title: str
     run: tuple[str, ...]
@@ -177,17 +181,17 @@ class RunbookStep(msgspec.Struct, frozen=True):
     phase: NightStep | None = None
     """The bar in the chart of a maintenance plan that it belongs to."""
     nodes: tuple[str, ...] = ()
-    """The nodes whose bar that is."""
+    """The nodes in whose rows of the chart that bar is drawn."""
     begin_by: str = ""
-    """For a drain of a plan: the last clock time that leaves its nodes enough of the window."""
+    """For a drain in a maintenance plan: the latest clock time to begin, so that its nodes finish within the window."""
     takes_node_out: bool = False
-    """Whether the cluster has to do without a node. Only then does a difference from the lab fail the preflight."""
+    """Whether it takes a node out of service. Only then does a difference from the lab fail the preflight."""
     warnings: tuple[str, ...] = ()
     """The remarks that the preflight repeats, because the step may not be allowed on this cluster."""
     drains: tuple[str, ...] = ()
     """The nodes that its VMs have to leave. The preflight looks for VMs that can't."""
     left_behind: tuple[str, ...] = ()
-    """The lines that name what it has left behind when it fails."""
+    """PowerShell lines that report what the step leaves behind if it fails."""
     stops_vms: bool = False
     """Whether those lines also apply when a later step fails."""
     early: tuple[str, ...] = ()
@@ -215,7 +219,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
 
     @property
     def has_untimed_work(self) -> bool:
-        """Return whether work by hand comes on top of its forecast. The time of an installation includes that."""
+        """Return whether it includes manual work that the forecast doesn't cover. An installation's forecast does."""
         return bool(self.instructions) and not self.is_by_hand and self.phase is not NightStep.INSTALL
 
     @property
@@ -272,14 +276,14 @@ class Runbook(msgspec.Struct, frozen=True):
     """Conditions that must hold at the end, as PowerShell."""
     final_nodes: tuple[FinalNode, ...]
     window: str = ""
-    """That of the maintenance plan that it's from: `Sat 22:00 to Sun 03:00`. Empty: it's from a rehearsal."""
+    """The window of the maintenance plan: `Sat 22:00 to Sun 03:00`. Empty: the runbook comes from a rehearsal."""
     protected: tuple[str, ...] = ()
     """The VMs that the plan must not interrupt."""
     window_minutes: int = 0
     start_by: str = ""
     """The last clock time at which all steps still fit into the window. Empty: they don't fit."""
     weak_drives: tuple[str, ...] = ()
-    """Clauses on the drives whose warning stops the preflight."""
+    """A clause for each drive with a health warning, which stops the preflight."""
     preflight: tuple[str, ...] = ()
     """The checks before the first step, as PowerShell."""
     unfinished: tuple[str, ...] = ()
@@ -287,7 +291,7 @@ class Runbook(msgspec.Struct, frozen=True):
 
     @property
     def origin(self) -> str:
-        """Return what it's made from, as a heading."""
+        """Return `Plan` or `Rehearsal`, depending on what the runbook was made from."""
         return "Plan" if self.window else "Rehearsal"
 
     @property
@@ -374,6 +378,9 @@ class Runbook(msgspec.Struct, frozen=True):
         return format_time_range(*self.range_seconds)
 
 
+# Rewriting commands
+
+
 def _change_code(command: str, change: Callable[[str, list[str]], str]) -> str:
     """Apply `change` to the code of a command only. It gets the code with numbered placeholders, and their texts."""
     texts: list[str] = []
@@ -435,6 +442,7 @@ def literals_and_comments(commands: Iterable[str]) -> set[str]:
 
 
 def _question(command: str) -> Parameter | None:
+    """Return the parameter that a `Read-Host` command asks for, or None for any other command."""
     match = _QUESTION.fullmatch(_TEXT.sub("\x000\0", command))
     if match is None:
         return None
@@ -442,7 +450,7 @@ def _question(command: str) -> Parameter | None:
 
 
 def prompts_of(text: str) -> tuple[Parameter, ...]:
-    """Return what the commands of a request ask for."""
+    """Return a parameter for each question (`Read-Host`) in the commands of a request."""
     return tuple(dict.fromkeys(filter(None, map(_question, commands_of(text)))))
 
 
@@ -574,4 +582,5 @@ def with_unique_parameters(steps: Sequence[RunbookStep]) -> Iterator[RunbookStep
 
 
 def _renamed(step: RunbookStep, old: str, new: str) -> RunbookStep:
+    """Return the step with the variable `$old` renamed to `$new`."""
     return _change_step_code(step, lambda code, _: re.sub(rf"\${old}\b", f"${new}", code))

@@ -1,4 +1,4 @@
-"""What the plan of a runbook says of interruptions and of work by hand, for its list, its script and the window."""
+"""Sentences about a runbook's interruptions, manual work and dependencies, for its list, its script and the window."""
 
 from __future__ import annotations
 
@@ -33,10 +33,12 @@ def interruption_sentences(runbook: Runbook, step: RunbookStep) -> list[str]:
 
 
 def _lasting(step: RunbookStep) -> Iterator[Interruption]:
+    """Return the interruptions that continue after the step, which is all except restarts."""
     return (interruption for interruption in step.interruptions if interruption.kind is not InterruptionKind.RESTARTED)
 
 
 def _restoring_step(runbook: Runbook, step: RunbookStep, interruption: Interruption) -> int | None:
+    """Return the number of the step that ends an interruption, or None if no step does."""
     for later in runbook.steps:
         if later.number >= step.number and interruption.vm in later.restores:
             return later.number
@@ -44,6 +46,7 @@ def _restoring_step(runbook: Runbook, step: RunbookStep, interruption: Interrupt
 
 
 def _fate(runbook: Runbook, step: RunbookStep, interruption: Interruption) -> str:
+    """Return what happens to an interrupted VM, as the end of a sentence: `down until step 4`."""
     if interruption.kind is InterruptionKind.RESTARTED:
         return f"down for a restart of about {step.forecast.interruption}"
     state = "down"

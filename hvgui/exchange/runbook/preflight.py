@@ -43,7 +43,7 @@ def preflight_checks(cluster: Cluster, at_end: Cluster) -> Iterator[str]:
         yield from _pool(cluster)
     if is_2012(cluster):
         yield _check("Updater", "", "Test-Updater")
-        known = quoted_list(dict.fromkeys((*_staying(cluster, cluster), *_staying(at_end, cluster))))
+        known = quoted_list(dict.fromkeys((*_unmovable_vms(cluster, cluster), *_unmovable_vms(at_end, cluster))))
         yield _check("Drains", "", f"Test-Drains {known}".rstrip())
     megabytes = 0
     if is_2012(cluster):
@@ -51,18 +51,18 @@ def preflight_checks(cluster: Cluster, at_end: Cluster) -> Iterator[str]:
     yield from _with_list("VMs", "-Advice", f"Test-Roles -Megabytes {megabytes}", list(_roles(cluster)))
 
 
-def _head(subject: str, switch: str) -> str:
+def _call_start(subject: str, switch: str) -> str:
     return f"Test-Ready {quoted(subject)} {switch}".rstrip()
 
 
 def _check(subject: str, switch: str, command: str) -> str:
-    return f"{_head(subject, switch)} {{ {command} }}"
+    return f"{_call_start(subject, switch)} {{ {command} }}"
 
 
 def _with_list(subject: str, switch: str, command: str, rows: list[str]) -> tuple[str, ...]:
     if not rows:
         return (_check(subject, switch, command),)
-    return (f"{_head(subject, switch)} {{", *indented(f"{command} -Planned @(", *indented(*rows), ")"), "}")
+    return (f"{_call_start(subject, switch)} {{", *indented(f"{command} -Planned @(", *indented(*rows), ")"), "}")
 
 
 def _nodes(cluster: Cluster) -> Iterator[str]:
@@ -113,8 +113,12 @@ def _pool(cluster: Cluster) -> Iterator[str]:
         yield _check("Faults", switch, "Test-HealthFaults")
 
 
-def _staying(cluster: Cluster, first: Cluster) -> Iterator[str]:
-    """Yield the VMs that the lab knows not to leave their nodes: their IDs, or their names if the lab made those up."""
+def _unmovable_vms(cluster: Cluster, first: Cluster) -> Iterator[str]:
+    """Yield the VMs that the lab knows can't leave their nodes, so that the preflight doesn't report them.
+
+    A VM is given by its ID if it comes from the inventory of `first`, and otherwise by its name, because the lab made
+    up the ID.
+    """
 
     def known(vm: VmId) -> str:
         if first.collected and vm in first.vms:

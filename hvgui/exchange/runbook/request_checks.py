@@ -93,7 +93,7 @@ def preconditions(request: Request, cluster: Cluster) -> Iterator[str]:
 
 
 @NEEDS.register(switches.SetSwitch)
-def _note_adapters(request: switches.SetSwitch, cluster: Cluster) -> Iterator[str]:
+def _save_adapters(request: switches.SetSwitch, cluster: Cluster) -> Iterator[str]:
     if _is_rebound(request, cluster):
         yield f"Save-Value {_bound_adapters(cluster, request.switch)}"
 
@@ -338,6 +338,7 @@ def _switch_checks(cluster: Cluster, name: str, node: NodeId) -> Iterator[str]:
 
 
 def _is_rebound(request: switches.SetSwitch, cluster: Cluster) -> bool:
+    """Return whether the request binds an external switch to other physical adapters."""
     old = switch_named(cluster, request.switch)
     if old is None:
         return False
@@ -348,6 +349,7 @@ def _is_rebound(request: switches.SetSwitch, cluster: Cluster) -> bool:
 
 
 def _bound_adapters(cluster: Cluster, name: str) -> str:
+    """Return the PowerShell expression for the physical adapters of a switch on all its nodes."""
     switch = switch_named(cluster, name)
     hosts = ", ".join(quoted(member.name) for member in cluster.nodes.values() if switch and switch.is_on(member.id))
     return each_of(

@@ -91,6 +91,7 @@ def assignments(step: RunbookStep, values: Mapping[str, str]) -> tuple[str, ...]
 
 
 def _library(file: str) -> str:
+    """Return the text of a file of PowerShell functions in `resources/runbook`."""
     return (shipped_folder() / "runbook" / file).read_text(encoding="utf-8").rstrip()
 
 
@@ -116,7 +117,7 @@ def _forecast_text(step: RunbookStep) -> str:
 
 
 def _header(runbook: Runbook, name: str) -> Iterator[str]:
-    """Write the text for Get-Help. Names are untrusted, so none of them may end the comment."""
+    """Yield the comment for Get-Help. Names are untrusted, so none of them may end the comment."""
     yield "<#"
     yield ".SYNOPSIS"
     how = "planned" if runbook.window else "rehearsed"
@@ -246,7 +247,7 @@ def _imports(*, needs_old_module: bool) -> Iterator[str]:
 
 
 def _steps(runbook: Runbook) -> Iterator[str]:
-    """Write the steps inside a function, so that readers see them before the helpers that they use."""
+    """Yield the steps inside a function, so that readers see them before the helpers that they use."""
     yield "function Invoke-Runbook {"
     for step in runbook.steps:
         yield from (f"    {line}" for line in _step(step, runbook.seconds_from(step.number)))
@@ -258,6 +259,7 @@ def _steps(runbook: Runbook) -> Iterator[str]:
 
 
 def _step(step: RunbookStep, seconds_to_end: float) -> Iterator[str]:
+    """Yield the `Invoke-Step` call of a step. `seconds_to_end` is the slow forecast for it and all later steps."""
     for remark in step.remarks:
         yield f"# {one_line(remark)}"
     forecast = quoted(_forecast_text(step) + _begin_by(step))
@@ -295,7 +297,7 @@ def _step(step: RunbookStep, seconds_to_end: float) -> Iterator[str]:
 
 
 def _call(head: str, blocks: Iterable[tuple[str, tuple[str, ...]]], end: str = "") -> Iterator[str]:
-    """Write the call of a step with its non-empty blocks."""
+    """Yield the call of a step with its non-empty blocks."""
     for name, lines in blocks:
         if lines:
             yield f"{head} -{name} {{"

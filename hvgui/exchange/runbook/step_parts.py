@@ -1,4 +1,4 @@
-"""What steps of every kind need to know about their cluster: servers, roles by ID, and the limits of Azure Arc."""
+"""Helpers for steps of every kind: the servers that a step names, the IDs of roles, and Azure Arc's restrictions."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def role_ids(cluster: Cluster, vms: Iterable[VmId | None]) -> dict[str, str]:
 
 
 def arc_warnings(cluster: Cluster, requests: Iterable[Request]) -> tuple[str, ...]:
-    """Return what Azure Local says against these requests for VMs that Azure Arc manages."""
+    """Return Azure Local's warnings about making these requests for VMs that Azure Arc manages."""
     warnings: list[str] = []
     for request in requests:
         vm = cluster.vms.get(getattr(request, "vm", VmId(-1)))

@@ -152,7 +152,7 @@ LEAVES_NO_TRACE: tuple[type[Request], ...] = (
 )
 """Requests that only concern the lab, or happen automatically on a real cluster. They aren't steps."""
 NO_STEPS = frozenset(kind.__struct_config__.tag for kind in (*ONLY_SIMULATED, *LEAVES_NO_TRACE))
-"""The names of both kinds."""
+"""The request names (msgspec tags) of `ONLY_SIMULATED` and `LEAVES_NO_TRACE`."""
 
 _ENDS_ONLINE = (StartVm, ResetVm, PauseVm, ResumeVm, ResizeVm, RestartWithMemory)
 _ENDS_OFFLINE = (ShutDownVm, TurnOffVm, SaveVm, DeleteSavedState)
@@ -173,7 +173,7 @@ CHOSEN_BY_CLUSTER: tuple[type[Request], ...] = (
 _STATES_BEFORE = ByRequest[[Cluster, bool], str]()
 """The states of nodes, roles and volumes that a request needs. The flag is `is_placed` of `step_of`."""
 _STATES_AFTER = ByRequest[[Cluster], str]()
-"""The states that it leads to. Both get the cluster before it."""
+"""The states that a request leads to. The functions of both tables get the cluster as it is before the request."""
 
 
 def why_no_step(request: Request) -> str:
@@ -303,7 +303,10 @@ def with_result_checks(
 
 
 def with_forecast(step: RunbookStep, forecast: StepForecast) -> RunbookStep:
-    """Return the step with its forecast. VMs move back while it waits, so it waits three times as long as that."""
+    """Return the step with its forecast.
+
+    A step that moves VMs back only waits for them, so its timeout is raised to three times the forecast.
+    """
     forecast = replace(forecast, seconds=max(forecast.seconds, step.forecast.seconds))
     patience_minutes = step.patience_minutes
     if step.phase is NightStep.MOVE_BACK:
@@ -313,7 +316,7 @@ def with_forecast(step: RunbookStep, forecast: StepForecast) -> RunbookStep:
 
 
 def _on_chosen_cluster(cluster: Cluster, text: str) -> str:
-    """Return commands of the Storage module for the cluster that the script runs against, which may be a test one."""
+    """Return Storage module commands with the lab's cluster replaced by `$Cluster`, which may be a test cluster."""
     return text.replace(cim_session(cluster), "-CimSession $Cluster")
 
 

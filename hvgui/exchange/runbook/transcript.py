@@ -1,7 +1,7 @@
-"""Reads the transcript of a runbook, and sets its forecast against what happened: by step, and by node.
+"""Reads the transcript of a runbook, and compares its forecast with what happened: by step, and by node.
 
-A transcript carries its own forecast, so neither the lab nor the plan is needed. Those of earlier releases of hvgui
-only have it in words, for the steps that began.
+A transcript contains its own forecast, so neither the lab nor the plan is needed. Transcripts of earlier releases of
+hvgui have the forecast only as text, and only for the steps that began.
 """
 
 from __future__ import annotations
@@ -74,7 +74,7 @@ class RealPhase(msgspec.Struct, frozen=True):
 
 
 class RealNight(msgspec.Struct, frozen=True):
-    """A maintenance of the real cluster, beside its forecast."""
+    """The actual times of a maintenance of the real cluster, with its forecast."""
 
     cluster: str
     """Empty if the transcript doesn't name it."""
@@ -182,6 +182,7 @@ class _Transcript:
             self.refusal = one_line(entry.removeprefix("Nothing was run: "))
 
     def _apply_entry(self, step: _LoggedStep, moment: datetime | None, verb: str, seconds: float, text: str) -> None:
+        """Update a step and the elapsed time from one `Step N <verb>` entry."""
         if verb.startswith("worked"):
             step.work_seconds = seconds
         elif verb.startswith("done"):
@@ -214,6 +215,7 @@ class _Transcript:
 
 
 def _begin(step: _LoggedStep, text: str, start_seconds: float) -> None:
+    """Start a new attempt of a step. Without a list of forecasts, parse title, forecast and phase from the entry."""
     step.result = "not finished"
     step.message = ""
     step.start_seconds = start_seconds
@@ -320,8 +322,8 @@ def night_of(transcript: str) -> RealNight | None:
     phases: list[RealPhase] = []
     for node, by_phase in by_node.items():
         phases += (_phase(node, phase, phase_steps) for phase, phase_steps in by_phase.items())
-    install = _usual_seconds(by_node.values(), NightStep.INSTALL)
-    restart = _usual_seconds(by_node.values(), NightStep.RESTART)
+    install = _median_seconds(by_node.values(), NightStep.INSTALL)
+    restart = _median_seconds(by_node.values(), NightStep.RESTART)
     are_all_done = all(step.result in ("done", "done earlier") for step in steps)
     is_complete = are_all_done and steps[-1].title == FINAL_TITLE and (parsed.has_forecasts or steps[0].number == 1)
     return RealNight(
@@ -340,7 +342,7 @@ def night_of(transcript: str) -> RealNight | None:
 def _steps_by_node_and_phase(steps: Sequence[_LoggedStep]) -> dict[str, dict[NightStep, list[_LoggedStep]]]:
     by_node: dict[str, dict[NightStep, list[_LoggedStep]]] = {}
     for step in steps:
-        for part in _with_work_apart(step):
+        for part in _split_install_and_restart(step):
             if part.phase is None:
                 continue
             for node in part.nodes:
@@ -348,8 +350,8 @@ def _steps_by_node_and_phase(steps: Sequence[_LoggedStep]) -> dict[str, dict[Nig
     return by_node
 
 
-def _with_work_apart(step: _LoggedStep) -> Iterator[_LoggedStep]:
-    """Yield a step, or two for one that both installed and restarted."""
+def _split_install_and_restart(step: _LoggedStep) -> Iterator[_LoggedStep]:
+    """Yield the step, or separate steps for installing and restarting if it did both."""
     work = step.work_seconds
     if step.phase is not NightStep.RESTART or work is None:
         yield step
@@ -371,7 +373,7 @@ def _phase(node: str, phase: NightStep, steps: Sequence[_LoggedStep]) -> RealPha
     return RealPhase(node, phase.value, forecast_seconds, seconds, result, start)
 
 
-def _usual_seconds(nodes: Iterable[dict[NightStep, list[_LoggedStep]]], phase: NightStep) -> float | None:
+def _median_seconds(nodes: Iterable[dict[NightStep, list[_LoggedStep]]], phase: NightStep) -> float | None:
     """Return the median time of a phase. A repeated step doesn't count, since it may have found its work half done."""
     times = []
     for by_phase in nodes:
@@ -398,7 +400,7 @@ def _summary(parsed: _Transcript, *, is_complete: bool) -> str:
 
 
 def _irregularities(parsed: _Transcript) -> Iterator[str]:
-    """Yield a sentence for each step that didn't simply run."""
+    """Yield a sentence for each step that failed, was skipped or was repeated, and for a missing start or end."""
     steps = parsed.in_order()
     first = next(step for step in steps if step.result != "not run")
     if first is not steps[0] or (first.number > 1 and not parsed.has_forecasts):

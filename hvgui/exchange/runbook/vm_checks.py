@@ -172,7 +172,7 @@ def _has_same_base(_request: RevertVm, _cluster: Cluster, vm: VirtualMachine) ->
 
 
 @VM_STATE_NEEDS.register(ApplySnapshot, RevertVm)
-def _note_disk_files(_request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
+def _save_disk_files(_request: Request, _cluster: Cluster, _vm: VirtualMachine) -> Iterator[str]:
     yield f"Save-Value {_DISK_FILES}"
 
 
@@ -198,7 +198,7 @@ def vm_result_checks(
             lines += _changed_setting_checks(request, before, old, after, new)
     elif is_2012(after):
         role_lines = list(_role_checks(after, new, (new,)))
-        lines += _as_created(request, after, new)
+        lines += _new_vm_checks(request, after, new)
     lines += VM_RESULTS.of(request, before, new)
     if lines:
         lines.insert(0, vm_into_variable(after, new))
@@ -296,6 +296,7 @@ def state_is(cluster: Cluster, vm_name: str, state: VmState) -> Iterator[str]:
 
 
 def _is_gone(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    """Yield the checks that a deleted VM, its role and, if requested, its files no longer exist."""
     if vm.highly_available:
         yield count_is(f"roles named {vm.role_name}", f"Get-ClusterGroup | {where_name_is(vm.role_name)}", 0)
     if is_2012(cluster):
@@ -306,7 +307,7 @@ def _is_gone(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator
             yield from file_is_gone(cluster, disk.local_node, disk.path)
 
 
-def _as_created(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+def _new_vm_checks(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
     """Yield the checks of a new VM. Settings that came from an export aren't checked."""
     yield value_is(f"The node of {vm.name}", "$vm.ComputerName", node_name(cluster, vm.owner))
     if isinstance(request, NewVm):
@@ -424,7 +425,7 @@ def _disk_checks(vm: VirtualMachine) -> Iterator[str]:
 
 
 def _disc_checks(vm: VirtualMachine, versions: Sequence[VirtualMachine]) -> Iterator[str]:
-    """Check whether a VM has each disc that it has in one of its `versions`: before or after the step."""
+    """Yield a check for each disc in any of `versions` (the VM before and after the step): is it inserted or not?"""
     paths = each_of("$vm | Get-VMDvdDrive", "$_.Path")
     for path in dict.fromkeys(disc.path for state in versions for disc in state.discs):
         yield is_listed(f"The disc {path}", paths, path, any(disc.path == path for disc in vm.discs))
@@ -446,7 +447,8 @@ def _parent_checkpoint_check(vm: VirtualMachine) -> str:
 def _role_checks(cluster: Cluster, vm: VirtualMachine, versions: Sequence[VirtualMachine]) -> Iterator[str]:
     """Yield the checks of a VM's role that `cluster_property_checks` can't make.
 
-    Of its lists, only the entries count that the VM has in one of its `versions`, because real ones may have more.
+    `versions` is the VM before and after the step. In lists such as the preferred owners, only the entries of these
+    versions are checked, because the real lists may have more.
     """
     if not vm.highly_available:
         return

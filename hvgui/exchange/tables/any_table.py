@@ -86,6 +86,7 @@ def read_rows(title: str, table: SourceTable, columns: Mapped, questions: TableQ
 
 
 def _places(title: str, table: SourceTable, columns: Mapped) -> Places:
+    """Return the index of the column for each meaning. Raises TableError if one is missing."""
     places: dict[ColumnMeaning, int] = {}
     for field, heading in columns.items():
         place = table.headings.index(heading) if heading in table.headings else table.place(heading)
@@ -211,7 +212,10 @@ class _VmListReader:
         return []
 
     def _without_titles(self, rows: Sequence[VmRow]) -> Sequence[VmRow]:
-        """Ask about rows with nothing but a name, which are often titles of sections. A sentence is a remark."""
+        """Return the rows without section titles.
+
+        A row with only a name is often a title, so the user is asked. A name as long as a sentence is always left out.
+        """
         bare = [row for row in rows if not row.memory_bytes and not row.vcpus and not row.disks]
         bare = [row for row in bare if sum(bool(cell_text(cell)) for cell in self._rows[row.number]) == 1]
         if len(bare) == len(rows):
@@ -229,6 +233,7 @@ class _VmListReader:
         return [row for row in rows if row.number not in numbers]
 
     def _add_unnamed(self, row: VmRow, vms: Sequence[VmRow], doubtful: list[VmRow]) -> None:
+        """Handle a row without a name: add it to `doubtful`, add its disks to the previous VM, or leave it out."""
         if row.memory_bytes or row.vcpus or (row.disks and not vms):
             doubtful.append(row)
         elif row.disks:

@@ -242,7 +242,7 @@ class Cells:
         return tuple(sizes)
 
     def _unit(self, place: int, numbers: Sequence[float], kind: SizeKind) -> tuple[int, bool]:
-        """Return the unit of a column's plain numbers, and whether no verdict waits for a question about it."""
+        """Return the unit of a column's plain numbers, and whether it's certain or can't affect a verdict."""
         stated_unit = self.table.unit(place)
         usual = statistics.median(numbers)
         label = self.label(place)
@@ -270,7 +270,7 @@ class Cells:
         return _UNITS[question.answer], not question.is_answered and not may_be_larger
 
     def _in_larger_unit(self, place: int, unit: int, kind: SizeKind) -> dict[object, Sizes]:
-        """Ask about numbers such as 64 among 4096 and 8192. Return the cells that were answered to be larger."""
+        """Ask whether outliers, such as 64 among 4096 and 8192, are in a larger unit. If so, return their sizes."""
         is_stated = self.table.unit(place) is not None
         if unit != MIB and (unit != GIB or is_stated):
             return {}

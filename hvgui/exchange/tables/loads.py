@@ -55,14 +55,14 @@ def load_columns(headings: Sequence[str]) -> dict[int, tuple[str, str]]:
     """Return the columns with loads, each with the field of `RowLoads` and with `average` or `peak`."""
     columns = {}
     for place, heading in enumerate(headings):
-        words = words_of(heading)
-        if _DISK_OPERATIONS.match(words):
+        heading_words = words_of(heading)
+        if _DISK_OPERATIONS.match(heading_words):
             columns[place] = "iops", "average"
             continue
-        measure = _measure_in(words)
-        if not measure or re.search(r"host|read|write|limit|reserv|stop", words):
+        measure = _measure_in(heading_words)
+        if not measure or re.search(r"host|read|write|limit|reserv|stop", heading_words):
             continue
-        if field := _field_in(words, has_unit=unit_of(heading)[1] is not None):
+        if field := _field_in(heading_words, has_unit=unit_of(heading)[1] is not None):
             columns[place] = field, measure
     return columns
 

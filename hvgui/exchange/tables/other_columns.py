@@ -93,7 +93,7 @@ _MAX_COUNT_OF_LISTED = 500
 
 
 class ReadSoFar(msgspec.Struct, frozen=True):
-    """What the columns that are used give for each row. 0: nothing."""
+    """The values of each row according to the columns that are already used. 0: not given."""
 
     vcpus: Sequence[int]
     memory_bytes: Sequence[int]
@@ -106,7 +106,7 @@ class ReadSoFar(msgspec.Struct, frozen=True):
     are_rows_single: bool
     """Whether something like an ID or a state suggests that each row is one VM."""
     has_ids: bool
-    """Whether IDs prove it."""
+    """Whether the rows have IDs, which proves that each is one VM."""
 
 
 class OtherColumns:
@@ -217,13 +217,14 @@ class OtherColumns:
             self._ask(place, "the growth that the VMs need room for", ("growth",), decides, rows)
 
     def _examine_single_disks(self, places: Sequence[int]) -> None:
-        """Single disks that are more than their supposed sum are further disks."""
+        """Ask whether columns such as `Disk 1` are further disks, if they add up to more than the supposed total."""
         sums = map(sum, zip(*(self._cells.likely_bytes(place, DISK) for place in places), strict=True))
         if any(size > 1.025 * total for size, total in zip(sums, self._so_far.disk_bytes, strict=False)):
             for place in places:
                 self._ask(place, "the size of another disk", ("disk",), STORAGE, ())
 
     def _examine(self, place: int, heading_words: str) -> None:
+        """Decide from its heading what an unused column may hold, and examine it as that."""
         if self._questions.given(self._cells.label(place)) == "disk":
             self._ask(place, "the size of another disk", ("disk",), STORAGE, ())
         elif _DISK_COUNT.fullmatch(heading_words) and not self._cells.has_unit(place):
@@ -250,6 +251,7 @@ class OtherColumns:
     def _ask(
         self, place: int, meaning: str, uses: Sequence[str], decides: tuple[Verdict, ...], rows: Sequence[int]
     ) -> None:
+        """Ask whether a column is `meaning`, with `uses` as the answers, and record its use. `rows` are affected."""
         label = self._cells.label(place)
         names = [self._cells.names[row] for row in rows]
         column = label if label.startswith("column ") else f"the column '{label}'"
@@ -381,7 +383,7 @@ class OtherColumns:
             self._has_count = True
 
     def _is_confirmed(self, place: int, claim: str, use: str) -> bool:
-        """Return whether a column that makes the VMs larger counts. It does unless the user objects."""
+        """Ask whether a column has this use, and return the answer. Without an answer, it's assumed that it has."""
         label = self._cells.label(place)
         return self._questions.ask(label, f"Does the column '{label}' {claim}?", (use, UNUSED), use).answer == use
 

@@ -136,7 +136,7 @@ def _with_memory(vm: ListedVm, size_bytes: int) -> ListedVm:
 
 
 def _unsettled(vms: Iterable[ListedVm], questions: TableQuestions, options: set[str]) -> list[str]:
-    """Return the names of the VMs, except those that an open question with one of these options may still settle."""
+    """Return the names of the VMs, except those whose value may still come from an open question with such options."""
     waiting = [
         question
         for question in questions.asked

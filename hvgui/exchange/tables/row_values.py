@@ -58,7 +58,7 @@ TEXT_COLUMNS = (
 
 
 class VmRow(msgspec.Struct, gc=False):
-    """What one row says, and in the end what all rows of a VM say. 0: it isn't given."""
+    """The values of one row. Further rows of the same VM are merged into it. 0: not given."""
 
     number: int
     name: str
@@ -95,7 +95,7 @@ class VmRow(msgspec.Struct, gc=False):
             self.disks += _disks([needs.disk_bytes - self.disk_bytes], 0)
 
     def grow(self, factor: float, vcpus: bool, memory: bool, disks: bool) -> None:
-        """Multiply the sizes that are named."""
+        """Multiply the processors, the memory and the disks by `factor`, each only if its flag is set."""
         memory_bytes = math.ceil(self.memory_bytes * factor / (2 * MIB)) * 2 * MIB
         count = math.ceil(round(self.vcpus * factor, 6))
         self.raise_to(Needs(count * vcpus, memory_bytes * memory, round(self.disk_bytes * factor) * disks))
@@ -195,6 +195,7 @@ class RowReader:
             self.findings.note(heading, "Each cluster is named once. It was applied to the rows below it, too.")
 
     def _values(self) -> list[VmRow]:
+        """Read the selected columns, then apply the further columns that count, and return a row for each VM."""
         cells = self.cells
         places = self._places
         disk_places = self._disk_places()
@@ -426,7 +427,7 @@ class RowReader:
 
 
 def _grown_to(disks: Sizes, total: Sizes) -> Sizes:
-    """Return the disks with another one for what they lack to be this large together."""
+    """Return the disks, with one more added if that's needed to reach the total size."""
     missing = total_bytes(total) - total_bytes(disks)
     return (*disks, missing) if missing > 0 else disks
 

@@ -195,7 +195,7 @@ def _vm_counter(info: SourceTable, limit: VmLimit) -> Callable[[Rows], None]:
     return count_vms
 
 
-class _Machine(msgspec.Struct):
+class _VmValues(msgspec.Struct):
     """The values of one VM, collected sheet by sheet."""
 
     name: str
@@ -228,8 +228,8 @@ class _ExportReader:
         self._findings = findings
         self._limit = limit
         self._read_tables: list[SourceTable] = []
-        self._machines: list[_Machine] = []
-        self._by_key: dict[str, _Machine] = {}
+        self._machines: list[_VmValues] = []
+        self._by_key: dict[str, _VmValues] = {}
 
     def read(self) -> ListedInventory:
         """Read all sheets in turn."""
@@ -315,7 +315,7 @@ class _ExportReader:
             is_template = flag_in(row, template)
             if is_template is None and (template_text := text_in(row, template)):
                 self._warn(f"Template is '{template_text}', which is unknown. It was treated as a VM.", name)
-            machine = _Machine(
+            machine = _VmValues(
                 name,
                 {key: text_in(row, place) for key, place in texts.items()},
                 vcpus=int(table.number(row, vcpus) or 0),
@@ -356,7 +356,7 @@ class _ExportReader:
 
         return keys
 
-    def _rows_with_vms(self, table: SourceTable) -> Iterator[tuple[_Machine, Sequence[object]]]:
+    def _rows_with_vms(self, table: SourceTable) -> Iterator[tuple[_VmValues, Sequence[object]]]:
         """Return the rows of a sheet, each with its VM."""
         names = table.use(*_NAMES)
         keys = self._keys(table)
@@ -426,7 +426,8 @@ class _ExportReader:
                 machine.networks = []
             machine.networks.append(text_in(row, network))
 
-    def _listed(self, machine: _Machine) -> ListedVm:
+    def _listed(self, machine: _VmValues) -> ListedVm:
+        """Return the finished VM. Missing processors or memory are assumed, and reported as findings."""
         if not machine.vcpus:
             self._findings.assumed(
                 "The VM's number of processors isn't specified. 1 was assumed.",
@@ -458,7 +459,7 @@ class _ExportReader:
             are_vcpus_known=bool(machine.vcpus),
         )
 
-    def _disks(self, machine: _Machine) -> tuple[ListedDisk, ...]:
+    def _disks(self, machine: _VmValues) -> tuple[ListedDisk, ...]:
         """Return the disks from vDisk with their shares of the used space, or else one with the size from vInfo."""
         used = _bytes(machine.used_mib)
         if not machine.disks:

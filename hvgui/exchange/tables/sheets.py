@@ -260,6 +260,7 @@ class SheetReader:
         return question.answer == READ
 
     def _add(self, table: SourceTable, listed: ListedInventory) -> None:
+        """Add the VMs of a list. One that an earlier list has too is merged with it, unless the user says otherwise."""
         self._findings_of_lists += listed.findings
         self._columns += listed.columns
         self._possible_disks += listed.possible_disks
@@ -306,18 +307,20 @@ class SheetReader:
         known = self._by_name()
         names = [text_in(row, place) for row in rows]
         hosts = {vm.host.casefold() for vm in self._vms} | {host.name.casefold() for host in self._known.hosts}
-        strangers = [name for name in names if name and name.casefold() not in known and name.casefold() not in hosts]
-        strangers = [name for name in strangers if not is_total(name)]
+        unknown_names = [
+            name for name in names if name and name.casefold() not in known and name.casefold() not in hosts
+        ]
+        unknown_names = [name for name in unknown_names if not is_total(name)]
         is_about_vms = any(name.casefold() in known for name in names)
         answer = self._questions.given(sheet_subject(table.name))
-        if is_about_vms and load_columns(table.headings) and (answer != READ or not strangers):
+        if is_about_vms and load_columns(table.headings) and (answer != READ or not unknown_names):
             self._add_loads(table, rows, names)
             return
         if is_about_vms and ColumnMeaning.DISK in columns and ColumnMeaning.NAME in columns and answer != UNUSED:
             self._add_disks(table, columns)
-        is_worth_asking = strangers and (answer == READ or _may_list_vms(table, columns, is_about_vms=is_about_vms))
+        is_worth_asking = unknown_names and (answer == READ or _may_list_vms(table, columns, is_about_vms=is_about_vms))
         if place is not None and is_worth_asking:
-            if self._is_selected(table.name, f"It names {some_of(strangers)}, which no other sheet does.", UNUSED):
+            if self._is_selected(table.name, f"It names {some_of(unknown_names)}, which no other sheet does.", UNUSED):
                 self._add_as_list(table, rows, columns, place)
         elif all(column.sheet != table.name for column in self._columns):
             self._columns.append(ColumnUse(table.name, ""))

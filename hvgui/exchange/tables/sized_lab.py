@@ -159,7 +159,7 @@ class _PlannedCluster:
         )
 
     def _gaps(self) -> tuple[FactGap, ...]:
-        """Return what keeps the lab's verdicts as uncertain as the plan's."""
+        """Return the gaps to record in the lab, so that its verdicts stay unknown where the plan's are."""
         setup = FactGap(Topic.SETUP, GapCause.NOT_ASKED)
         question = self._sizing.question_on("n_minus_1")
         if question is None or question.subject == MISSING_MEMORY:

@@ -113,7 +113,11 @@ def propose_node_count(listed: ListedInventory, plan: SizingPlan) -> Proposal:
 
 
 def _with_pool(node: PlannedNode, fewest: int, vms: tuple[ListedVm, ...], plan: SizingPlan, new: NewPool) -> Proposal:
-    """Try every number of nodes from `fewest` on: a third node adds no usable capacity if it adds a third copy."""
+    """Return the fewest nodes whose pool holds the disks.
+
+    Every count from `fewest` on is tried, because capacity doesn't always grow with it: a third node adds no usable
+    capacity if it also adds a third copy.
+    """
     needed = sum(vm.disk_bytes for vm in vms)
     lacks_storage = False
     for count in range(max(2, fewest), MAX_POOL_NODES + 1):
@@ -191,6 +195,7 @@ def _moving_vms(listed: ListedInventory, plan: SizingPlan) -> tuple[ListedVm, ..
 def _sized_on(
     nodes: tuple[PlannedNode, ...], vms: tuple[ListedVm, ...], plan: SizingPlan, storage_bytes: int | None
 ) -> Sizing:
+    """Place the VMs on these nodes, and return the sizing. Node failures are only checked against overcommitment."""
     needs = _needs(vms, plan)
     capacity = _capacities(nodes, plan)
     room = capacity.copy()
@@ -317,7 +322,7 @@ def _losses(owners: dict[int, int | None], needs: _Numbers, room: _Numbers, capa
     for vm, node in owners.items():
         if node is not None and needs[vm, 0]:
             by_node[node].append(vm)
-    # Memory is left out here, so that it has only one judge.
+    # Memory is ignored here, because `_assessed` alone decides whether it's enough.
     by_cores = needs.copy()
     by_cores[:, 0] = 0.0
     for node, vms in enumerate(by_node):

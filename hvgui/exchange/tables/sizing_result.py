@@ -29,7 +29,7 @@ class NodeLoss(msgspec.Struct, frozen=True):
 
 
 class ProcessorLoad(msgspec.Struct, frozen=True):
-    """The measured load of the VMs with the expected growth, as a share of the processors that a failure leaves."""
+    """The VMs' measured load, with the expected growth, as a share of the processors left after a node fails."""
 
     vms: int
     """For how many VMs it was measured."""
@@ -81,12 +81,12 @@ class Sizing(msgspec.Struct, frozen=True):
 
     @property
     def is_too_busy(self) -> bool:
-        """Whether the processors that a failure leaves can't carry the measured average load."""
+        """Whether the measured average load exceeds the processors left after a node fails."""
         return self.processor_load is not None and self.processor_load.average > 1
 
     @property
     def may_be_too_busy(self) -> bool:
-        """Whether they can't carry the peaks, if these coincide."""
+        """Whether the peaks, if they coincide, exceed the processors left after a node fails."""
         return self.processor_load is not None and self.processor_load.peak > 1
 
     @property

@@ -1,4 +1,4 @@
-"""The totals and the largest VMs of a list. People who know their VMs see in them at once whether it was misread."""
+"""The totals and the largest VMs of a list, which let its owner see at once whether it was misread."""
 
 from __future__ import annotations
 

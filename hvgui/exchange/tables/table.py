@@ -223,7 +223,7 @@ class SourceTable:
             wanted = round(1.1 * wanted * limit.max_vms / limit.counted)
 
     def know_without(self, prefix: str) -> None:
-        """Let headings also be found without their unit, and without a prefix such as `vInfo`."""
+        """Index the headings so that `place` also finds them without their unit or a prefix such as `vInfo`."""
         # Headings as they are written win over those that only match without their unit.
         without_units = [unit_of(heading)[0] for heading in self.headings]
         for headings in (self.headings, without_units):
@@ -297,7 +297,7 @@ class SourceTable:
 
 
 def _unrounded(digit: str, decimals: str, exponent: int) -> float:
-    """Return what a spreadsheet has saved as `1.71799E+11`: the bytes of whole GB or MB, if they round to it."""
+    """Return the number that a spreadsheet saved as `1.71799E+11`, restored to whole GB or MB if those round to it."""
     number = float(f"{digit}.{decimals}e{exponent}")
     error = 10.0 ** (exponent - max(2, len(decimals))) / 2
     round_sizes = (round(number / unit) * unit for unit in (GIB, MIB))
@@ -308,7 +308,7 @@ class VmLimit:
     """Counts the VMs that will be chosen while a table is read, to refuse too many before the rest is read."""
 
     def __init__(self, profile: Profile, is_chosen: Callable[[str], bool] | None, *, with_off: bool) -> None:
-        """`is_chosen`: whether the VMs of the cluster with this name are. None: those of all clusters."""
+        """`is_chosen` tells from a cluster's name whether its VMs are selected. None: all are."""
         self._profile = profile
         self._is_chosen = is_chosen
         self._with_off = with_off
@@ -536,7 +536,10 @@ class SheetUse(msgspec.Struct, frozen=True):
 
 
 def note_implausible(vm: ListedVm, findings: Findings) -> ListedVm:
-    """Return the VM, marked if its memory is too small to be true. Too much can't lead to a wrong "it fits"."""
+    """Return the VM, with its memory marked as unknown if it's implausibly small.
+
+    Implausibly large memory needs no mark, because it can't lead to a wrong "it fits".
+    """
     if vm.memory_bytes >= PLAUSIBLE_MEMORY_BYTES.start:
         return vm
     findings.assumed("The VM has less than 32 MB of memory, which is unlikely. Check the unit.", vm.name, Level.WARNING)

@@ -413,7 +413,7 @@ class VhdImage(Image):
 
 
 def sector_runs(bits: Bits, sector_bytes: int, start: int, end: int) -> Iterator[tuple[bool, int, int]]:
-    """Yield the byte ranges of a block whose sectors are all present or all absent, each after which of the two."""
+    """Split a byte range of a block into runs of present or absent sectors. Yield (is present, start, end)."""
     first = start // sector_bytes
     last = -(-end // sector_bytes)
     part = bits[first:last]

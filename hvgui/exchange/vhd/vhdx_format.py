@@ -316,6 +316,9 @@ def check_vhdx_size(size_bytes: int, sector_bytes: int = 512) -> None:
         raise VhdError(f"the maximum for a VHDX is 64 TB, not {size_bytes / TIB:,.1f} TB")
 
 
+# The checksum
+
+
 def crc32c(data: bytes) -> int:
     """Return the checksum of a structure. Its length must be a multiple of 64 bytes."""
     lanes = np.frombuffer(data, dtype=np.uint8).reshape(-1, _LANE_BYTES)
@@ -323,7 +326,7 @@ def crc32c(data: bytes) -> int:
     states = np.zeros(len(lanes), dtype=np.uint32)
     for column in np.ascontiguousarray(lanes.T):
         states = table[(states ^ column) & 0xFF] ^ (states >> np.uint32(8))
-    low, second, third, high = _past_a_lane()
+    low, second, third, high = _lane_shift_tables()
     crc = 0xFFFF_FFFF
     for state in states.tolist():
         moved = low[crc & 0xFF] ^ second[crc >> 8 & 0xFF] ^ third[crc >> 16 & 0xFF] ^ high[crc >> 24]
@@ -340,8 +343,8 @@ def _crc_table() -> _Words:
 
 
 @cache
-def _past_a_lane() -> tuple[list[int], ...]:
-    """Return how each byte of the CRC state changes after a lane of zeros."""
+def _lane_shift_tables() -> tuple[list[int], ...]:
+    """Return four lookup tables, one per byte of the CRC state, that advance the state over a lane of zeros."""
     table = _crc_table()
     tables = []
     for shift in (0, 8, 16, 24):
@@ -350,6 +353,9 @@ def _past_a_lane() -> tuple[list[int], ...]:
             states = table[states & 0xFF] ^ (states >> np.uint32(8))
         tables.append(states.tolist())
     return tuple(tables)
+
+
+# Reading a file
 
 
 def newest_header(read: Read) -> VhdxHeader:
@@ -381,6 +387,9 @@ def read_parameters(read: Read, regions: dict[uuid.UUID, Region]) -> VhdxParamet
     """Read the disk's parameters from its metadata."""
     region = regions[METADATA]
     return decode_metadata(read(region.offset, min(region.length, MAX_METADATA_BYTES)))
+
+
+# The log
 
 
 class LoggedBytes(msgspec.Struct, frozen=True):
@@ -504,6 +513,7 @@ class _Log:
 
 
 def _changes(raw: bytes, count: int, sequence: int) -> tuple[LoggedBytes, ...] | None:
+    """Decode the writes of a log entry. None: a descriptor or data sector doesn't belong to the entry."""
     data_at = -(-(_ENTRY.size + count * _DESCRIPTOR.size) // SECTOR) * SECTOR
     changes = []
     for number in range(count):

@@ -1,4 +1,5 @@
-"""Accounts for what a lab lacks of its real cluster: facts that weren't read, and bad states that it can't have.
+"""Records where a lab differs from its real cluster: facts that weren't read, and faults that it can't simulate.
 
-`gap_search.py` finds the first and `faults.py` the second. Both work on the `ImportedParts` of `parts.py`.
+`gap_search.py` finds the facts that weren't read ("gaps"), and `faults.py` the faults. Both work on the `ImportedParts`
+of `parts.py`.
 """

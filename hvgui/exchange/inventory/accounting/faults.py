@@ -1,4 +1,4 @@
-"""Finds the bad states in an inventory that the simulation doesn't have, so that Health can tell of them."""
+"""Finds the bad states in an inventory that the simulation can't represent, so that Health can report them."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _TAKEN_OFFLINE = {"Unknown", "Detached"}
 
 
 def reported_faults(cluster: Cluster, parts: ImportedParts) -> tuple[ReportedFault, ...]:
-    """Return the bad states that the cluster which was made of an inventory doesn't show."""
+    """Return the bad states that the inventory has, but the cluster imported from it doesn't show."""
     faults = (
         *_cluster_faults(parts),
         *_node_state_faults(cluster, parts),
@@ -108,6 +108,7 @@ def _vm_state_faults(cluster: Cluster, parts: ImportedParts) -> Iterator[Reporte
 
 
 def _pool_faults(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
+    """Yield the bad states of the pool, its virtual disks and its jobs, except those that the lab's pool shows too."""
     pool = cluster.pool
     if not pool.exists:
         return
@@ -142,7 +143,7 @@ def _storage_states(entry: PsObject, section: str) -> list[str]:
 
 
 def _written_faults(cluster: Cluster, root: PsObject) -> Iterator[ReportedFault]:
-    """Yield the faults of the lab that the file was written from."""
+    """Yield the faults that are stored in an inventory which hvgui wrote from a lab."""
     kinds = {kind.value: kind for kind in BadState}
     vms = {vm.guid: vm.id for vm in cluster.vms.values()}
     for entry in root.quiet_objects("faults"):

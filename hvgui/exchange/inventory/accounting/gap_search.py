@@ -1,6 +1,7 @@
-"""Finds the gaps of an inventory: failed queries, missing parts, unusable values, and what it wasn't asked for.
+"""Finds the gaps of an inventory: failed queries, missing parts, unusable values, and facts that weren't collected.
 
-The table of properties says which topic each of them concerns. A fact that another property gives too is no gap.
+A gap is a fact that the lab doesn't know about its real cluster. Gaps are grouped by `Topic`, and the table of
+properties says which topic each property belongs to. A missing property is no gap if another one gives the same fact.
 """
 
 from __future__ import annotations
@@ -57,7 +58,7 @@ _NEEDED_BY: dict[Topic, Callable[[VirtualMachine], object]] = {
     Topic.VIRTUAL_SANS: lambda vm: vm.virtual_sans,
     Topic.CHECKPOINT_EVENTS: lambda vm: any(disk.path.lower().endswith(CHECKPOINT_FILES) for disk in vm.disks),
 }
-"""The facts of nodes that only matter if a VM has such a part."""
+"""Topics about nodes that only matter if some VM has the part that the function looks for."""
 OPTIONAL_PROPERTIES = {
     OptionalSetting.HEARTBEATS: ("cluster.SameSubnetThreshold",),
     OptionalSetting.RESILIENCY: ("cluster.ResiliencyLevel",),
@@ -91,7 +92,7 @@ _ENTRY = re.compile(r".*?\w\[\d+\]")
 
 @dataclass
 class _Scope:
-    """The objects that a gap concerns: these, the VMs of these nodes, or everything if there are none."""
+    """The nodes, VMs or volumes that a gap concerns. A node includes its VMs. All empty: the whole cluster."""
 
     nodes: Sequence[int] = ()
     vms: Sequence[int] = ()
@@ -99,8 +100,8 @@ class _Scope:
 
 
 @dataclass
-class _Lack:
-    """All that is known to be lacking of one topic."""
+class _PendingGap:
+    """A gap while it's being collected: its cause, the IDs of the affected objects, and notes for the user."""
 
     cause: GapCause
     objects: dict[int, None] = field(default_factory=dict)
@@ -167,13 +168,13 @@ def _with_notes(topic: Topic, cause: GapCause, notes: Sequence[str], scope: _Sco
 
 
 class _GapSearch:
-    """Collects what is lacking, topic by topic. Call the `add_` methods, and then `gaps`."""
+    """Collects the gaps by topic. Call the `add_` methods, and then `gaps`."""
 
     def __init__(self, cluster: Cluster, parts: ImportedParts) -> None:
         self._cluster = cluster
         self._parts = parts
         self._root = parts.root
-        self._lacks: dict[Topic, _Lack] = {}
+        self._pending: dict[Topic, _PendingGap] = {}
         self._entries: dict[str, Mapping[int, PsObject]] = {
             **{section: parts.by_node(section) for section in ("nodes", "hosts")},
             **{section: dict(parts.role_entries[section].items()) for section in ("groups", "resources")},
@@ -197,7 +198,7 @@ class _GapSearch:
         return by_name
 
     def _add(self, topic: Topic, cause: GapCause, scope: _Scope, note: str = "") -> bool:
-        """Note a lack for the objects whose fact wasn't found elsewhere, and return whether there are any."""
+        """Record a gap for the objects whose fact wasn't found elsewhere. Return whether one was recorded."""
         if not self._applies(topic, cause):
             return False
         objects = self._objects(topic, cause, scope)
@@ -205,21 +206,22 @@ class _GapSearch:
             objects = [number for number in objects if is_unknown(number)]
             if not objects:
                 return False
-        self._record_lack(topic, cause, objects, note)
+        self._record_gap(topic, cause, objects, note)
         return True
 
-    def _record_lack(self, topic: Topic, cause: GapCause, objects: Sequence[int], note: str = "") -> None:
-        lack = self._lacks.get(topic)
-        if lack is None or (lack.cause is GapCause.NOT_ASKED and cause is not lack.cause):
-            lack = _Lack(cause)
-            self._lacks[topic] = lack
+    def _record_gap(self, topic: Topic, cause: GapCause, objects: Sequence[int], note: str = "") -> None:
+        """Merge objects into the gap of a topic. The cause `NOT_ASKED` only counts as long as there is no other."""
+        gap = self._pending.get(topic)
+        if gap is None or (gap.cause is GapCause.NOT_ASKED and cause is not gap.cause):
+            gap = _PendingGap(cause)
+            self._pending[topic] = gap
         elif cause is GapCause.NOT_ASKED:
             return
-        lack.cause = min(lack.cause, cause, key=_CAUSES.index)
-        lack.is_whole |= not objects
-        lack.objects.update(dict.fromkeys(objects))
+        gap.cause = min(gap.cause, cause, key=_CAUSES.index)
+        gap.is_whole |= not objects
+        gap.objects.update(dict.fromkeys(objects))
         if note:
-            lack.notes[note] = None
+            gap.notes[note] = None
 
     def _objects(self, topic: Topic, cause: GapCause, scope: _Scope) -> list[int]:
         """Return the objects in a scope that a topic is about. Empty: it's about the whole cluster."""
@@ -269,12 +271,13 @@ class _GapSearch:
             Topic.DISK_SIZES: lambda vm: self._is_guess(Input.DISK_SIZES, vms[VmId(vm)]),
             Topic.MEMORY_BUFFERS: lambda vm: vms[VmId(vm)].memory.settings.dynamic,
             Topic.ISO_FILES: lambda vm: bool(vms[VmId(vm)].discs),
-            Topic.NUMA_NODES: lambda node: self._may_be_too_narrow(nodes[NodeId(node)]),
+            Topic.NUMA_NODES: lambda node: self._numa_size_matters(nodes[NodeId(node)]),
             Topic.LOADS: lambda vm: self._lacks_week(vms[VmId(vm)]),
         }
         return tests.get(topic)
 
-    def _may_be_too_narrow(self, node: Node) -> bool:
+    def _numa_size_matters(self, node: Node) -> bool:
+        """Return whether the size of a node's NUMA nodes matters: spanning is off, or else a VM may exceed one."""
         if node.numa_spanning is not None:
             return not node.numa_spanning
         return any(
@@ -287,6 +290,7 @@ class _GapSearch:
         return origin is not None and origin.source.is_guess
 
     def _lacks_week(self, vm: VirtualMachine) -> bool:
+        """Return whether a running VM's load wasn't measured over a whole week."""
         if not vm.state.holds_memory:
             return False
         needed = [Input.CPU_LOAD]
@@ -295,7 +299,7 @@ class _GapSearch:
         return any(origin_of(self._cluster, load, vm) not in WHOLE_WEEKS for load in needed)
 
     def add_failed_queries(self) -> None:
-        """Add what each problem of the collector has left out."""
+        """Add a gap for each query that the collector reported as failed."""
         for problem in self._root.quiet_objects("problems"):
             note = ": ".join(problem_finding(problem))
             queries = failed_queries(problem.text("where", longest=LONGEST_NOTE))
@@ -308,11 +312,11 @@ class _GapSearch:
                 fallback = Topic.DETAILS if scopes else Topic.UNKNOWN_QUERY
                 self._add(fallback, GapCause.FAILED, _Scope(), note)
         by_domain = any(rule.kind.is_by_domain for rule in self._cluster.affinity.rules)
-        if Topic.FAULT_DOMAINS in self._lacks and by_domain:
+        if Topic.FAULT_DOMAINS in self._pending and by_domain:
             self._add(Topic.AFFINITY_RULES, GapCause.FAILED, _Scope(), "Some rules depend on the sites and racks.")
 
     def _scope_of(self, query: FailedQuery) -> _Scope | None:
-        """Return what a query was about. None: the text only has the form of that query."""
+        """Return the objects that a query was about. None: it names no known object, so it is another query."""
         node = self._parts.nodes.find(query.names.get("node", ""))
         vms = [vm for kind, name in query.names.items() for vm in self._vms_by_name.get((kind, name.casefold()), ())]
         if query.is_only_names and (node is None or ("vm" in query.names and not vms)):
@@ -499,13 +503,13 @@ class _GapSearch:
             self._add(Topic.VIRTUAL_SANS, missing, _Scope(nodes=nodes))
 
     def add_witness(self) -> None:
-        """Add the quorum, or the state of the witness, if the file doesn't tell."""
+        """Add the quorum, the state of the witness and the voting node, where the file doesn't give them."""
         self._add(Topic.QUORUM, GapCause.MISSING, _Scope())
         if self._parts.witness is WitnessState.DOUBTFUL:
             self._add(Topic.WITNESS_STATE, GapCause.MISSING, _Scope())
         elif self._parts.witness is WitnessState.UNKNOWN:
             # The state of the cluster's own group would have told.
-            roles = self._lacks.get(Topic.ROLES)
+            roles = self._pending.get(Topic.ROLES)
             has_failed = roles is not None and roles.cause is GapCause.FAILED and not self._root.raw("groups")
             cause = GapCause.FAILED if has_failed else GapCause.NOT_ASKED
             self._add(Topic.WITNESS_STATE, cause, _Scope())
@@ -520,7 +524,10 @@ class _GapSearch:
             self._add(Topic.WITNESS_STATE, GapCause.NOT_ASKED, _Scope())
 
     def add_written_gaps(self) -> None:
-        """Add the gaps of the lab that the file was written from. Its assumed values look as if they were read."""
+        """Add the gaps that are stored in an inventory which hvgui wrote from a lab.
+
+        They can't be found again, because the lab's assumed values look as if they were read.
+        """
         cluster = self._cluster
         topics = {topic.value: topic for topic in Topic}
         causes = {cause.value: cause for cause in GapCause}
@@ -534,7 +541,7 @@ class _GapSearch:
             )
             topic = topics.get(entry.text("Topic"), Topic.UNKNOWN_QUERY)
             cause = causes.get(entry.text("Cause"), GapCause.MISSING)
-            self._record_lack(topic, cause, self._objects(topic, cause, scope))
+            self._record_gap(topic, cause, self._objects(topic, cause, scope))
 
     def add_uncertainties(self, uncertainties: Iterable[Uncertainty]) -> None:
         """Add what the import had to choose or assume."""
@@ -543,7 +550,7 @@ class _GapSearch:
             cause = uncertainty.cause
             if self._applies(topic, cause):
                 scope = self._scope_named(topic, uncertainty.finding.where)
-                self._record_lack(topic, cause, self._objects(topic, cause, scope), str(uncertainty.finding))
+                self._record_gap(topic, cause, self._objects(topic, cause, scope), str(uncertainty.finding))
 
     def _scope_named(self, topic: Topic, where: str) -> _Scope:
         about = TOPICS[topic].about
@@ -555,30 +562,30 @@ class _GapSearch:
         return self._scope_at(where)
 
     def add_unseen_local_checkpoints(self) -> None:
-        """A checkpoint in a local folder would bind its VM to the node."""
-        lack = self._lacks.get(Topic.CHECKPOINTS)
-        if lack is None:
+        """Add the VMs with a local checkpoint folder and unread checkpoints, which would bind them to a node."""
+        gap = self._pending.get(Topic.CHECKPOINTS)
+        if gap is None:
             return
-        for vm in lack.objects:
+        for vm in gap.objects:
             if any(file.use is FileUse.CHECKPOINTS for file in self._cluster.vms[VmId(vm)].local_files):
-                self._add(Topic.VM_FOLDERS, lack.cause, _Scope(vms=(vm,)), "Its checkpoint folder is local.")
+                self._add(Topic.VM_FOLDERS, gap.cause, _Scope(vms=(vm,)), "Its checkpoint folder is local.")
 
     def gaps(self) -> list[FactGap]:
-        """Return one gap for each topic. A node that didn't answer stands for all that it would have reported."""
+        """Return one gap for each topic. The gap of a node that didn't answer replaces those about it and its VMs."""
         cluster = self._cluster
         gaps = []
-        unread = self._lacks[Topic.NODE].objects if Topic.NODE in self._lacks else {}
+        unread = self._pending[Topic.NODE].objects if Topic.NODE in self._pending else {}
         unreported = [vm for node in unread for vm in cluster.vms_on(NodeId(node)) if vm not in self._parts.vms.listed]
         covered: dict[About, set[int]] = {About.NODES: set(unread), About.VMS: set(unreported)}
         for topic in reversed(Topic):  # The node comes last, when it has the notes of those that it stands for.
-            if (lack := self._lacks.get(topic)) is None:
+            if (gap := self._pending.get(topic)) is None:
                 continue
             about = TOPICS[topic].about
-            objects = [] if lack.is_whole else sorted(lack.objects)
+            objects = [] if gap.is_whole else sorted(gap.objects)
             if objects and topic not in (Topic.NODE, Topic.ROLES, Topic.POSSIBLE_OWNERS, Topic.PREFERRED_OWNERS):
                 objects = [number for number in objects if number not in covered.get(about, ())]
                 if not objects:
-                    self._lacks[Topic.NODE].notes.update(lack.notes)
+                    self._pending[Topic.NODE].notes.update(gap.notes)
                     continue
             scope = _Scope()
             if about is About.NODES:
@@ -589,7 +596,7 @@ class _GapSearch:
                 scope.vms = objects
             elif topic is Topic.NODE:
                 scope.vms = unreported
-            gaps.append(_with_notes(topic, lack.cause, list(lack.notes), scope))
+            gaps.append(_with_notes(topic, gap.cause, list(gap.notes), scope))
         return gaps[::-1]
 
 
