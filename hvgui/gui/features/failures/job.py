@@ -109,7 +109,7 @@ class FailureJob(Job[FailureDraft]):
     # The forecast of the draft
 
     def question(self) -> None:
-        """Return None: this job needs no preview, because its forecast is `trial`."""
+        """Ask for no preview, because the forecast of a failure is `trial`."""
 
     def set_draft(self, draft: FailureDraft) -> None:
         if self.phase is JobPhase.DRAFTING and draft.requests != self.draft.requests:

@@ -40,7 +40,7 @@ from hvgui.gui.widgets.controls import (
     with_name,
 )
 from hvgui.gui.widgets.file_dialogs import Fields, ask_new_file, save_at, writing
-from hvgui.gui.widgets.icon_widgets import ToneIcon, tool_button
+from hvgui.gui.widgets.icon_widgets import IconButton, ToneIcon, tool_button
 from hvgui.requests.core.request import node_name, vm_name
 
 _EXPANDS_BY_KEY: dict[int, bool | None] = {
@@ -180,8 +180,9 @@ class EventPane(QWidget):
         self.tools = ListTools(self.view, self.model, tr("Filter events"), "events")
         """Shown above the log unless it is placed elsewhere."""
         self._level = with_name(QComboBox(), "event level", tr("Event level"))
-        only_selected = tr("Show only events about the selected objects")
-        self._only_selected = tool_button("filter", only_selected, "event chosen", self._filter)
+        self._only_selected = IconButton("filter", "event chosen")
+        self._only_selected.describe(tr("Show only events about the selected objects"))
+        self._only_selected.toggled.connect(self._filter)
         self._export = tool_button("download", tr("Export as CSV..."), "event export", self.ask_export)
         self._lay_out()
         self._level.currentIndexChanged.connect(self._filter)

@@ -49,7 +49,7 @@ def test_inflated_balloon_is_not_emptied_by_a_peak():
     cluster = lab.world.cluster
     plan = plan_squeeze(cluster, cluster.vms[VM], now_seconds(lab), balloon_bytes=2**30)
     assert not plan.demands
-    assert "is near its minimum" in plan.words
+    assert "is near its minimum" in plan.explanation
 
 
 @pytest.mark.parametrize(
@@ -65,4 +65,4 @@ def test_reason_is_given_when_there_can_be_no_balloon(vm, gigabytes, reason):
     cluster = memory_lab(vm, gigabytes=gigabytes).world.cluster
     plan = plan_squeeze(cluster, cluster.vms[VM], 0.0)
     assert not plan.demands
-    assert reason in plan.words
+    assert reason in plan.explanation

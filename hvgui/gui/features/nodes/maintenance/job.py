@@ -116,7 +116,7 @@ class MaintenanceJob(Job[MaintenanceDraft]):
         return not self.draft.is_checking
 
     def question(self) -> None:
-        """Return None: this job needs no preview, because its draft contains the forecast of the night."""
+        """Ask for no preview, because the draft contains the forecast of the night."""
 
     @property
     def time_range(self) -> TimeRange | None:
