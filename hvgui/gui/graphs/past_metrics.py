@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from concurrent.futures import Future
+from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import numpy as np
@@ -14,7 +15,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
 from hvgui.gui.graphs.metric_history import Columns
 from hvgui.gui.graphs.ring_buffers import Series
-from hvgui.gui.model.scheduling import result_if_ready, timer
+from hvgui.gui.model.live_query import LiveQuery
+from hvgui.gui.model.scheduling import result_if_ready
 from hvgui.lab.file.metric_history import spacing_seconds
 from hvgui.lab.messages.frames import MemoryByVm
 
@@ -45,20 +47,19 @@ class PastMetrics(QObject):
         self._length_seconds = length_seconds
         self._bridge = bridge
         self._until_ns: int | None = None
-        self._nodes_future: Future[FigureHistory] | None = None
         self._vm_futures: dict[VmId, Future[VmFigures]] = {}
         self._nodes: FigureHistory | None = None
         self._memory_futures: dict[NodeId, Future[MemoryByVm]] = {}
-        self._debounce = timer("read past figures", self, self._ask_nodes, _DEBOUNCE_MS)
+        self._query = LiveQuery("read past figures", bridge, self, debounce_ms=_DEBOUNCE_MS)
+        self._query.began.connect(self.changed)
+        self._query.answered.connect(self._on_nodes_read)
 
     def forget(self) -> None:
         """Forget the data, because the recorded measurements reach back far enough."""
-        self._debounce.stop()
+        self._query.cancel()
         self._until_ns = None
-        for future in (self._nodes_future, *self._vm_futures.values(), *self._memory_futures.values()):
-            if future is not None:
-                future.cancel()
-        self._nodes_future = None
+        for future in (*self._vm_futures.values(), *self._memory_futures.values()):
+            future.cancel()
         self._nodes = None
         self._vm_futures = {}
         self._memory_futures = {}
@@ -67,7 +68,7 @@ class PastMetrics(QObject):
         """Request the time before the moment that is shown, unless it changes soon."""
         self.forget()
         self._until_ns = self._bridge.time_ns
-        self._debounce.start()
+        self._query.ask_once(partial(self._ask_nodes, self._until_ns))
 
     def ask_if_stale(self) -> None:
         """Ask, unless that was done a short while ago."""
@@ -111,7 +112,8 @@ class PastMetrics(QObject):
 
     def _read(self, futures: dict[_K, Future[_T]], key: _K, ask: Callable[[_K, int, int], Future[_T]]) -> _T | None:
         """Return the data of one object if it has arrived. The first call asks for it."""
-        if key not in futures and self._until_ns is not None and not self._debounce.isActive():
+        has_settled = self._query.is_sent or not self._query.is_busy
+        if key not in futures and self._until_ns is not None and has_settled:
             futures[key] = ask(key, self._begin_ns(self._until_ns), self._until_ns)
             self._bridge.follow(futures[key], self._on_read)
         return result_if_ready(futures.get(key))
@@ -119,21 +121,16 @@ class PastMetrics(QObject):
     def _on_read(self, _future: Future[Any]) -> None:
         self.changed.emit()
 
-    def _ask_nodes(self) -> None:
-        if self._until_ns is None:
-            return
-        self._nodes_future = self._bridge.session.figures(self._begin_ns(self._until_ns), self._until_ns)
-        self._bridge.follow(self._nodes_future, self._on_nodes_read)
-        self.changed.emit()
+    def _ask_nodes(self, until_ns: int) -> Future[FigureHistory]:
+        return self._bridge.session.figures(self._begin_ns(until_ns), until_ns)
 
     def _begin_ns(self, until_ns: int) -> int:
         timeline = self._bridge.timeline
         age_ns = timeline.present_ns - until_ns if timeline is not None else 0
         return max(0, until_ns - nanoseconds(max(self._length_seconds, _MIN_ROWS * spacing_seconds(age_ns))))
 
-    def _on_nodes_read(self, future: Future[FigureHistory]) -> None:
-        figures = result_if_ready(future)
-        if future is self._nodes_future and figures is not None and len(figures.time_ns):
+    def _on_nodes_read(self, figures: FigureHistory) -> None:
+        if len(figures.time_ns):
             self._nodes = figures
             self.changed.emit()
 

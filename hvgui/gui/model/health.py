@@ -8,9 +8,9 @@ On a followed cluster, both are renewed quietly: soon after a change, and every 
 from __future__ import annotations
 
 import enum
-import threading
 import time
 from concurrent.futures import Future
+from functools import partial
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -19,6 +19,7 @@ from PySide6.QtCore import QObject, Signal
 from hvgui.cluster.records.accepted_risks import AcceptedRisks
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.model.live_query import LiveQuery
+from hvgui.gui.model.question_thread import GiveWay, ask_on_thread
 from hvgui.gui.style.translate import tr
 from hvgui.requests.health.report import HealthFinding, HealthReport
 
@@ -64,7 +65,6 @@ class HealthMonitor(QObject):
         self._bridge, self._depth = bridge, Depth.NONE
         self._first: HealthReport | None = None
         self._looked_at = self._pause_ms = self._checked_at = self._check_ms = 0.0
-        self._thread: threading.Thread | None = None
         self._look = LiveQuery("look at health", bridge, self, self._begin_look, debounce_ms=_SOON_MS)
         self._look.outdated.connect(self._outdate_report)
         self._look.answered.connect(self._show_look)
@@ -125,8 +125,6 @@ class HealthMonitor(QObject):
     def stop(self) -> None:
         """Cancel all work."""
         self.watch(Depth.NONE)
-        if self._thread is not None:
-            self._thread.join()
 
     def _outdate_report(self) -> None:
         self._check_if_wanted()
@@ -147,11 +145,7 @@ class HealthMonitor(QObject):
         self._looked_at = time.monotonic()
         if len(bridge.cluster.vms) > _MAX_VMS_ON_THREAD:
             return bridge.session.first_look()
-        answer: Future[HealthReport] = Future()
-        arguments = (answer, bridge.cluster.fork(), bridge.time_ns, self._thread)
-        self._thread = threading.Thread(target=_look_at, args=arguments, name="hvgui-health", daemon=True)
-        self._thread.start()
-        return answer
+        return ask_on_thread(partial(_look_at, bridge.cluster.fork(), bridge.time_ns))
 
     def _show_look(self, first: HealthReport) -> None:
         self._pause_ms = (time.monotonic() - self._looked_at) * 1000 * _PAUSE_FACTOR
@@ -199,16 +193,10 @@ class HealthMonitor(QObject):
         self.changed.emit()
 
 
-def _look_at(answer: Future[HealthReport], cluster: Cluster, time_ns: int, before: threading.Thread | None) -> None:
+def _look_at(cluster: Cluster, time_ns: int, _give_way: GiveWay) -> HealthReport:
     from hvgui.lab.health.check import first_look  # noqa: PLC0415  brings numpy along
 
-    if before is not None:
-        before.join()  # A look can't be interrupted, and two at once would slow the window down.
-    if answer.set_running_or_notify_cancel():
-        try:
-            answer.set_result(first_look(cluster, time_ns))
-        except Exception as error:  # noqa: BLE001  handed over to the window, which says it
-            answer.set_exception(error)
+    return first_look(cluster, time_ns)
 
 
 def _causes(report: HealthReport | None) -> set[object]:

@@ -537,6 +537,9 @@ class Application(QObject):
         self._remember_size()
         self.window.drop_lab()
         if self.bridge is not None:
+            from hvgui.gui.model.question_thread import wait_for_questions  # noqa: PLC0415  only a lab needs it
+
+            wait_for_questions()
             self.bridge.stop()
             self.bridge.deleteLater()
             self.bridge = None

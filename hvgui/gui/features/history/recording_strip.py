@@ -14,7 +14,7 @@ from hvgui.cluster.results.incident_text import incident_title
 from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.gui.features.history.timeline import TimelineStrip
 from hvgui.gui.features.history.timeline_marks import Marks, TimeScale
-from hvgui.gui.model.scheduling import result_if_ready, timer
+from hvgui.gui.model.live_query import LiveQuery
 from hvgui.lab.messages.frames import CommandMark, Frame, RecordedSpan, Timeline
 
 if TYPE_CHECKING:
@@ -93,17 +93,17 @@ class RecordingStrip(TimelineStrip):
         first_ns = past.present_ns
         if status is not None and status.recorded_from_ns is not None:
             first_ns = status.recorded_from_ns
-        self._pending_read: Future[RecordedSpan] | None = None
         self._read_span_ns: tuple[int, int] | None = None
         self._account_revision = 0
         super().__init__(past, parent, self._recorded_marks)
         self._mark_outages()
-        self._read_soon = timer("read the timeline", self, self._read_visible_span, _DEBOUNCE_MS)
+        self._query = LiveQuery("read the timeline", past.bridge, self, self._read_span, debounce_ms=_DEBOUNCE_MS)
+        self._query.answered.connect(self._on_recorded)  # The band says why there is no recording.
         self._scale = TimeScale(first_ns, first_ns, self._scale.pixels, first_ns, MINUTE_NS).whole(self.last_ns)
         if past.present_ns - first_ns > DAY_NS:
             self._shows_whole = False
             self._scale = self._scale.showing(past.present_ns - DAY_NS, DAY_NS * 21 // 20, self.last_ns)
-        self._read_visible_span()
+        self._query.ask_once(at_once=True)
 
     def show_present(self) -> None:
         """Return to the present, and scroll to it."""
@@ -131,7 +131,7 @@ class RecordingStrip(TimelineStrip):
             gap_ns = (status.read_ns, self.past.present_ns)
         self._recorded_marks.show_open_gap(gap_ns)
         if any(event.code == "connection-back" for event in frame.events):
-            self._read_visible_span()
+            self._query.ask_once(at_once=True)
         if self.marks.version != before:
             self.update()
 
@@ -150,20 +150,15 @@ class RecordingStrip(TimelineStrip):
 
     def _scale_changed(self) -> None:
         if self._read_span_ns not in (None, (self._scale.begin_ns, self._scale.end_ns)):
-            self._read_soon.start()
+            self._query.ask_once()
 
-    def _read_visible_span(self) -> None:
+    def _read_span(self) -> Future[RecordedSpan]:
         scale = self._scale
         self._read_span_ns = (scale.begin_ns, scale.end_ns)
-        if self._pending_read is not None:
-            self._pending_read.cancel()
         # The keys go to marks that are out of view too.
-        self._pending_read = self._read(max(0, scale.begin_ns - scale.span_ns), scale.end_ns + scale.span_ns // 4)
-        self.past.bridge.follow(self._pending_read, self._on_recorded)
+        return self._read(max(0, scale.begin_ns - scale.span_ns), scale.end_ns + scale.span_ns // 4)
 
-    def _on_recorded(self, answer: Future[RecordedSpan]) -> None:
-        # The band says why there is no recording.
-        if answer is self._pending_read and (recorded := result_if_ready(answer)) is not None:
-            self._recorded_marks.set_recorded(recorded)
-            self._describe()
-            self.update()
+    def _on_recorded(self, recorded: RecordedSpan) -> None:
+        self._recorded_marks.set_recorded(recorded)
+        self._describe()
+        self.update()

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from concurrent.futures import Future
 from functools import partial
 
 from PySide6.QtCore import QSize, Qt, Signal
@@ -13,17 +14,15 @@ from PySide6.QtGui import (
 )
 from PySide6.QtWidgets import QLabel, QMenu, QSizePolicy, QToolButton, QWidget, QWidgetAction
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.gui.features.overview.verdicts import ClusterVerdict, assess, more_text, not_shown, with_findings
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.vms import ref_name
-from hvgui.gui.model.scheduling import timer
+from hvgui.gui.model.live_query import LiveQuery
+from hvgui.gui.model.question_thread import ask_on_thread
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import popup_menu
-from hvgui.gui.widgets.worker_thread import BackgroundWork, Channel
 
 _ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "accent": "tool", "muted": "help"}
 _MAX_SHOWN = 5
@@ -51,10 +50,10 @@ class VerdictLine(QWidget):
         self.buttons = [self._button(f"verdict {number}") for number in range(_MAX_SHOWN)]
         self._more = self._button("more verdicts")
         self._shown = 0
-        self._work = BackgroundWork(self, "verdicts")
-        self._work.succeeded.connect(self._on_assessed)
-        self._work.raised.connect(self._on_error)
-        self._timer = timer("assess cluster", self, self._begin)
+        self._answer: Future[tuple[ClusterVerdict, ...]] = Future()
+        self._query = LiveQuery("assess cluster", cluster_view.bridge, self, self._ask, debounce_ms=_SOON_MS)
+        self._query.answered.connect(self._on_assessed)
+        self._query.failed.connect(self._on_failure)
         self._states = cluster_view.states.copy()
         cluster_view.health.changed.connect(self._add_findings)
         cluster_view.refreshed.connect(self._on_refresh)
@@ -82,16 +81,12 @@ class VerdictLine(QWidget):
             if not self.is_stale:
                 self.is_stale = True
                 self.redraw()
-        wait_ms = _SOON_MS if self.is_stale else self._view.debounce_ms(_LATER_MS)
-        if not self._timer.isActive() or self._timer.remainingTime() > 2 * wait_ms:
-            self._timer.start(wait_ms)
+        self._query.refresh_in(_SOON_MS if self.is_stale else self._view.debounce_ms(_LATER_MS))
 
-    def _begin(self) -> None:
-        if self._work.is_busy:
-            self._timer.start(_SOON_MS)
-            return
+    def _ask(self) -> Future[tuple[ClusterVerdict, ...]]:
         self._asked_changes = self._changes
-        self._work.begin_work(partial(_assessed, self._view.cluster.fork(), self._view.sample))
+        self._answer = ask_on_thread(partial(assess, self._view.cluster.fork(), self._view.sample))
+        return self._answer
 
     def _on_assessed(self, verdicts: tuple[ClusterVerdict, ...]) -> None:
         self._assessed = verdicts
@@ -105,9 +100,9 @@ class VerdictLine(QWidget):
         if self.isVisible():
             self.redraw()
 
-    def _on_error(self, error: BaseException) -> None:
+    def _on_failure(self) -> None:
         self._on_assessed(())
-        raise error
+        self._answer.result()  # It can only be a bug, so it's raised here to be reported.
 
     def redraw(self) -> None:
         """Show the verdicts that fit, and the number of the others."""
@@ -197,15 +192,11 @@ class VerdictLine(QWidget):
     def showEvent(self, event: QShowEvent) -> None:
         """Judge what has changed while it was hidden."""
         super().showEvent(event)
+        self._query.watch(is_wanted=True)
         self.renew(is_stale=True)
         self.redraw()
 
     def hideEvent(self, event: QHideEvent) -> None:
         """Stop working."""
         super().hideEvent(event)
-        self._timer.stop()
-        self._work.close()
-
-
-def _assessed(cluster: Cluster, sample: MetricsSample | None, _channel: Channel) -> tuple[ClusterVerdict, ...]:
-    return assess(cluster, sample)
+        self._query.watch(is_wanted=False)

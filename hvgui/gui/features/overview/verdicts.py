@@ -14,12 +14,14 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.results.verdict import OF_RULE_ALONE, ReasonCode
+from hvgui.cluster.results.verdict import OF_RULE_ALONE, Failure, ReasonCode
 from hvgui.gui.model.labels.nodes import as_shown, short_node_state
 from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.model.question_thread import GiveWay
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.health.report import HealthFinding, HealthReport
 from hvgui.requests.verdicts import assessment
+from hvgui.requests.verdicts.failures import FailureVerdicts
 from hvgui.requests.verdicts.node_statements import cpu_shares_of
 
 _ORDER = (Rating.BAD, Rating.WARNING, Rating.IN_PROGRESS, Rating.UNKNOWN, Rating.GOOD)
@@ -148,9 +150,16 @@ def _stands_for(verdict: ClusterVerdict, finding: HealthFinding) -> bool:
     return verdict.ref.kind is not Kind.NODE or any(subject.id == verdict.ref.node for subject in finding.objects[:1])
 
 
-def assess(cluster: Cluster, sample: MetricsSample | None) -> tuple[ClusterVerdict, ...]:
+def assess(
+    cluster: Cluster, sample: MetricsSample | None, give_way: GiveWay = lambda: None
+) -> tuple[ClusterVerdict, ...]:
     """Return the verdicts, the most serious first. Any thread may call it with a copy."""
-    result = assessment.assess(cluster, cpu_shares_of(cluster, sample))
+    verdicts = FailureVerdicts(cluster)
+    of_nodes = []
+    for verdict in verdicts.of_each(Failure((node,)) for node in verdicts.up):
+        of_nodes.append(verdict)
+        give_way()
+    result = assessment.assess(cluster, cpu_shares_of(cluster, sample), verdicts=verdicts, of_nodes=of_nodes)
     return tuple(_verdict(cluster, statement, result) for statement in sorted(result.statements, key=_sort_key))
 
 

@@ -82,7 +82,8 @@ def test_the_filter_of_the_tree_dims_other_tiles(window: MainWindow, tab: Overvi
 def test_a_verdict_gives_its_reason_and_leads_to_its_tab(qtbot: QtBot, window: MainWindow, tab: OverviewTab) -> None:
     assert window.panes is not None
     verdicts = window.panes.page.status_line.verdicts
-    qtbot.waitUntil(lambda: not verdicts.is_stale, timeout=20_000)
+    window.panes.cluster_view.health.stop()  # Its findings would come first in the line.
+    qtbot.waitUntil(lambda: window.context.required_bridge.tick() or not verdicts.is_stale, timeout=20_000)
     votes = verdicts.buttons[1]
     verdicts.renew(is_stale=True)
     assert votes.accessibleName() == "3 of 3 votes (out of date)"

@@ -1,0 +1,59 @@
+"""The window's one thread for questions that take less time than sending them to a process would.
+
+A second busy thread would make the window stutter, so the questions take turns.
+"""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+from concurrent.futures import CancelledError, Future
+from typing import TypeVar
+
+from hvgui.lab.messages.errors import fail_future, resolve_future
+from hvgui.lab.workers.pacing import DutyCycle
+
+_T = TypeVar("_T")
+
+GiveWay = Callable[..., None]
+"""Call this between the steps of a question. It lets the window work, and raises if the answer is no longer wanted."""
+
+
+class _Queue:
+    """Each question has a thread that waits for the one before, so that none is left while there is nothing to do."""
+
+    last: threading.Thread | None = None
+
+
+def ask_on_thread(question: Callable[[GiveWay], _T]) -> Future[_T]:
+    """Start calculating an answer from data that the window won't change. Canceling it never waits."""
+    answer: Future[_T] = Future()
+    arguments = (question, answer, _Queue.last)
+    thread = threading.Thread(target=_calculate, args=arguments, name="hvgui-question", daemon=True)
+    thread.start()
+    _Queue.last = thread
+    return answer
+
+
+def wait_for_questions() -> None:
+    """Wait until all questions have ended. Cancel them first."""
+    if _Queue.last is not None:
+        _Queue.last.join()
+
+
+def _calculate(question: Callable[[GiveWay], _T], answer: Future[_T], before: threading.Thread | None) -> None:
+    if before is not None:
+        before.join()
+    rest = DutyCycle(time.thread_time)  # By the wall clock, it would pause for many seconds on a busy computer.
+
+    def give_way(*_progress: object) -> None:
+        if answer.cancelled():
+            raise CancelledError
+        rest()
+
+    try:
+        give_way()
+        resolve_future(answer, question(give_way))
+    except Exception as error:  # noqa: BLE001  handed over to the window, which says it
+        fail_future(answer, error)
