@@ -1,7 +1,7 @@
 """How quick Drain, Balance and Plan maintenance are with 8,000 VMs, by hand: `python tests/bench/drain_speed.py`.
 
 Aims: opening one of them holds the window for at most 50 ms, and a frame of a drain of 250 VMs takes less than 16 ms.
-A frame is an update with its painting. The picture has frames of its own, between those of the rest.
+A frame is an update with its painting. The list and the picture have frames of their own, between those of the rest.
 All are processor times of the main thread, so other load on the machine matters little.
 The exit code is 1 if an aim is missed. With `drain`, the other two are left out.
 """
@@ -60,10 +60,11 @@ def _frame_ms(dialog: MovesDialog, draw: Callable[[], None]) -> float:
 
 
 def _frames_ms(app: Opened, dialog: MovesDialog) -> dict[str, list[float]]:
-    """Draw the dialog and its picture in turns, in place of their own timers."""
+    """Draw the dialog, its list and its picture in turns, in place of their own timers."""
     dialog._redraw_timer.delay_ms = _NEVER_MS
     dialog.view.picture._draw_timer.blockSignals(True)
-    drawers = {"list, answer and graph": dialog.redraw, "picture": dialog.view.picture._draw}
+    dialog.list._draw_timer.blockSignals(True)
+    drawers = {"answer and graph": dialog.redraw, "list": dialog.list._draw, "picture": dialog.view.picture._draw}
     frames_ms: dict[str, list[float]] = {name: [] for name in drawers}
     for _ in range(_FRAMES):
         for name, draw in drawers.items():
@@ -75,7 +76,8 @@ def _frames_ms(app: Opened, dialog: MovesDialog) -> dict[str, list[float]]:
 def _report(name: str, frames_ms: list[float]) -> float:
     """Return the 95th percentile."""
     slow_ms = sorted(frames_ms)[len(frames_ms) * 95 // 100]
-    say(f"a frame of the {name}: median {statistics.median(frames_ms):.1f}, p95 {slow_ms:.1f} ms")
+    median_ms = statistics.median(frames_ms)
+    say(f"a frame of the {name}: median {median_ms:.1f}, p95 {slow_ms:.1f}, worst {max(frames_ms):.1f} ms")
     return slow_ms
 
 

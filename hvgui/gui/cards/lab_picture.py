@@ -42,6 +42,7 @@ class _Tiles(msgspec.Struct):
     """The tiles of a node's own VMs, with what they were made from."""
 
     made_from: object
+    revision: int | None
     records: list[VirtualMachine]
     tiles: tuple[VmTile, ...]
     resting: tuple[VmTile, ...]
@@ -69,6 +70,8 @@ class PictureMaker:
         self._volumes: dict[VolumeId, tuple[Volume, VolumeCard]] = {}
         self._shades: tuple[object, Shades] | None = None
         self._things = 0
+        self._sources: set[NodeId] = set()
+        """The nodes that the VMs of `landings` are on."""
 
     def follow(self, refresh: Refresh) -> None:
         """Discard what a change may have made out of date."""
@@ -90,6 +93,7 @@ class PictureMaker:
             self.marked_volume = None
         shades = self._current_shades()
         outlines = self._outlines()
+        self._sources = {cluster.vms[vm].owner for vm in self.landings if vm in cluster.vms}
         nodes = [node for node in cluster.nodes.values() if self.only in (None, node.id)]
         groups = tuple(
             CardGroup(title, tuple(self._card(node, shades, outlines.get(node.id, [])) for node in members), place)
@@ -137,6 +141,7 @@ class PictureMaker:
         is_well = tone == "good" and node.is_up
         state_tone = "muted" if tone in ("", "good") else tone
         last_known = self._last_known(node)
+        landings = self.landings if node.id in self._sources else {}
         return NodeCard(
             node.id,
             node.name,
@@ -148,7 +153,7 @@ class PictureMaker:
             state="" if is_well else self._state(node, own.records),
             tone="" if is_well else state_tone,
             count=counted(len(own.records), "{count} VM", "{count} VMs"),
-            footer="" if last_known else _footer(cluster, node, own.tiles, outlines, self.landings),
+            footer="" if last_known else _footer(cluster, node, own.tiles, outlines, landings),
             cpu_percent=None if cpu < 0 else round(100 * cpu),
             offer=self.offers.get(node_ref(node.id)),
             last_known=last_known,
@@ -179,7 +184,7 @@ class PictureMaker:
 
     def _tiles(self, node: Node) -> _Tiles:
         cluster = self._view.cluster
-        records = [cluster.vms[vm] for vm in cluster.vms_on(node.id)]
+        revision = self._view.vm_revisions.get(node.id)
         is_isolated = node.isolated_since_ns is not None
         made_from = (
             node.name,
@@ -193,9 +198,12 @@ class PictureMaker:
             self._things if is_isolated else 0,
         )
         cached = self._tiles_by_node.get(node.id)
-        known = cached.by_vm if cached is not None and cached.made_from == made_from else {}
-        if cached is not None and known and cached.records == records:
-            return cached
+        known = {}
+        if cached is not None and cached.made_from == made_from:
+            if cached.revision == revision:
+                return cached
+            known = cached.by_vm
+        records = [cluster.vms[vm] for vm in cluster.vms_on(node.id)]
         by_vm = {}
         for vm in records:
             old = known.get(vm.id)
@@ -203,7 +211,7 @@ class PictureMaker:
         tiles = tuple(tile for _, tile, has_area in by_vm.values() if has_area)
         resting = tuple(tile for _, tile, has_area in by_vm.values() if not has_area)
         ids = np.array([tile.vm for tile in tiles], dtype=np.intp)
-        self._tiles_by_node[node.id] = _Tiles(made_from, records, tiles, resting, ids, by_vm)
+        self._tiles_by_node[node.id] = _Tiles(made_from, revision, records, tiles, resting, ids, by_vm)
         return self._tiles_by_node[node.id]
 
     def _tile(self, vm: VirtualMachine, node: Node) -> tuple[VirtualMachine, VmTile, bool]:
@@ -358,7 +366,7 @@ def _footer(
     reserved = {task.vm for task in cluster.tasks_on(node.id) if task.reserved_bytes} if outlines else set()
     coming = sum(tile.size_bytes for tile in outlines if tile.vm not in reserved)
     free_bytes = cluster.free_bytes_on(node.id) - coming
-    if coming:
+    if coming and landings:
         free_bytes += sum(tile.size_bytes for tile in tiles if landings.get(VmId(tile.vm), node.id) != node.id)
     if free_bytes <= 0:
         return tr("Will be full" if coming else "Memory full")

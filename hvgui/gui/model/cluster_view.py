@@ -142,6 +142,8 @@ class ClusterView(QObject):
         self._owners = {vm.id: vm.owner for vm in vms}
         self._running = {vm.id for vm in vms if vm.state.holds_memory}
         self._seen = dict(self.cluster.vms)
+        self.vm_revisions = dict.fromkeys(self.cluster.nodes, self.bridge.revision)
+        """For each node, the bridge's revision at which one of its VMs has last come, changed or left."""
         self.namesakes = namesakes_in(self.cluster)
         """The labels of the VMs that share a name."""
         self._has_new_names = False
@@ -316,6 +318,7 @@ class ClusterView(QObject):
         self._running.discard(vm)
         self.running_since_ns.pop(vm, None)
         if vm in self._owners:
+            self.vm_revisions[self._owners[vm]] = self.bridge.revision
             self._new.nodes.add(self._owners.pop(vm))
 
     def _note_node(self, node: Node) -> None:
@@ -390,6 +393,8 @@ class ClusterView(QObject):
 
     def _note_vm(self, vm: VirtualMachine) -> None:
         before = self._seen.get(vm.id)
+        for node in (vm.owner, self._owners.get(vm.id, vm.owner)):
+            self.vm_revisions[node] = self.bridge.revision
         if self._has_only_new_usage(vm):
             if (cached := self._haystacks.get(vm.id)) is not None and cached[0] is before:
                 self._haystacks[vm.id] = (vm, cached[1])

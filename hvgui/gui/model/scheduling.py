@@ -36,7 +36,7 @@ class Pacing:
     is_on = True
     """Whether deferred work gives way to other work, and dialogs are built in steps."""
     stepped_at_seconds = 0.0
-    """Processor time at the end of the last step of a dialog. Other deferred work waits for a turn without one."""
+    """Processor time at the last step of a dialog, or the last overdue call. Other work waits for another turn."""
     is_preloading = False
     """Whether the modules of graphs are being imported in the background. A graph would have to wait for them."""
 
@@ -76,6 +76,9 @@ class DeferredCall(QTimer):
             self._waits += 1
             self._wait(1)
         else:
+            if self._waits == _MAX_WAITS:
+                # Others may have waited just as long, and would all follow in this turn.
+                Pacing.stepped_at_seconds = time.thread_time()
             self._waits = 0
             self._due.emit()
 

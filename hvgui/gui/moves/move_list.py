@@ -18,6 +18,7 @@ from PySide6.QtWidgets import (
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, current_style, text_width, write
+from hvgui.gui.model.scheduling import DeferredCall
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.rows import MoveRow, row_of
 from hvgui.gui.style.icons import pixmap
@@ -44,6 +45,9 @@ _GAP = 4
 _BAR_PIXELS = 6
 _BAR_SHARE = 0.5
 _MIN_ROWS = 2
+_MANY_MOVES = 100
+"""With more, the answer and the graph take much of a frame's time, so the list is painted in a frame of its own."""
+_AFTER_FRAME_MS = 16
 _ROWS_AT_ONCE = 200
 """Qt asks the model about each row that it lays out, so thousands are laid out in batches."""
 
@@ -71,6 +75,7 @@ class MoveList(QListView):
         self.setVerticalScrollMode(QListView.ScrollMode.ScrollPerPixel)
         self.doubleClicked.connect(self._open_current)
         self._followed_row = 0
+        self._draw_timer = DeferredCall("draw list of migrations", self, self._draw, _AFTER_FRAME_MS)
         self.empty_text = tr("No migrations")
 
     @property
@@ -94,7 +99,13 @@ class MoveList(QListView):
         self._model.show_moves(moves, is_sent=is_sent)
         if current is not None:
             self.choose(current.vm, scrolls=False)
-        if is_sent:
+        if len(moves) <= _MANY_MOVES:
+            self._draw()
+        elif not self._draw_timer.isActive():
+            self._draw_timer.start()
+
+    def _draw(self) -> None:
+        if self._model.is_sent:
             self._follow_running_moves()
         self._update_changed_rows()
 
@@ -169,11 +180,13 @@ class _MoveModel(QAbstractListModel):
         super().__init__(parent)
         self._bridge = bridge
         self.moves: Sequence[VmMove] = ()
-        self._is_sent = False
+        self.is_sent = False
+        self._rows: dict[int, MoveRow] = {}
+        """Those that were worded since the last `show_moves`."""
 
     def show_moves(self, moves: Sequence[VmMove], *, is_sent: bool) -> None:
         """Rows are added and removed at the end, because a reset would scroll to the top."""
-        self._is_sent = is_sent
+        self.is_sent = is_sent
         old_count = len(self.moves)
         if len(moves) > old_count:
             self.beginInsertRows(QModelIndex(), old_count, len(moves) - 1)
@@ -185,10 +198,13 @@ class _MoveModel(QAbstractListModel):
             self.endRemoveRows()
         else:
             self.moves = moves
+        self._rows = {}
 
     def row(self, number: int) -> MoveRow:
         """Return the texts of a row."""
-        return row_of(self.moves[number], self._bridge, is_sent=self._is_sent)
+        if number not in self._rows:
+            self._rows[number] = row_of(self.moves[number], self._bridge, is_sent=self.is_sent)
+        return self._rows[number]
 
     def rowCount(self, parent: Index | None = None) -> int:
         del parent

@@ -10,7 +10,7 @@ from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QFrame, QWidget
 from shiboken6 import isValid
 
-from hvgui.gui.model.scheduling import DeferredCall
+from hvgui.gui.model.scheduling import DeferredCall, Pacing
 from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.widgets.answer_view import AnswerView
@@ -53,6 +53,8 @@ class GraphDialog(SecondaryWindow):
         self.setWindowTitle(page.title)
         self.page = page
         self._form_width = form_width
+        self._is_filled_in = False
+        """Whether it was drawn in one of the last turns, so that the turn that shows it needn't."""
         self._redraw_timer = DeferredCall("redraw graph dialog", self, self._redraw_if_seen, _REDRAW_MS)
         self.form_area = scrolled(None, self)
         """Scrolls only when opened sections need more room."""
@@ -150,6 +152,7 @@ class GraphDialog(SecondaryWindow):
             self.prepare()
         yield
         self.redraw()
+        self._is_filled_in = Pacing.is_on
         yield
         self.grab(QRect(0, 0, 1, 1))  # This lays out all widgets.
         yield
@@ -166,7 +169,11 @@ class GraphDialog(SecondaryWindow):
     def showEvent(self, event: QShowEvent) -> None:
         """Draw everything."""
         super().showEvent(event)
-        self.redraw()
+        if self._is_filled_in:
+            self._is_filled_in = False
+            self.redraw_soon()
+        else:
+            self.redraw()
 
     def reject(self) -> None:
         """Close the dialog, unless the page has to complete something first."""

@@ -428,6 +428,23 @@ def test_deferred_call_gives_way_to_other_work_but_not_forever(
     assert calls == [1]
 
 
+def test_overdue_calls_get_a_turn_each(qapp: QApplication, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(Pacing, "is_on", True)
+    monkeypatch.setattr(Pacing, "stepped_at_seconds", 0.0)
+    monkeypatch.setattr(scheduling.time, "thread_time", count(0.0, 0.05).__next__)
+    parent = QObject()
+    calls = [soon("test", parent, lambda: turns.append(turn)) for _ in range(3)]
+    turns: list[int] = []
+    for call in calls:
+        call.start()
+    for turn in range(20):  # noqa: B007  the calls note it
+        for call in calls:
+            if call.isActive():
+                call.stop()
+                call.timeout.emit()
+    assert len(set(turns)) == len(calls)
+
+
 @pytest.mark.thorough
 def test_summary_is_built_without_selectable_labels_until_the_pointer_arrives(paced: MainWindow) -> None:
     values = [one for one in paced.panes.details.tabs.currentWidget().findChildren(QLabel) if one.property("caption")]

@@ -15,7 +15,7 @@ from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.connectivity import can_communicate
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured, lacks_domain
 from hvgui.cluster.rules.quorum import FaultDomain, quorum_status
-from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.model.labels.states import NODE_ICONS, NODE_STATES
 from hvgui.gui.model.objects import place_ref
@@ -73,7 +73,18 @@ def as_shown(cluster: Cluster, node: Node) -> Node:
     return node
 
 
+_LAST_CONDITIONS: dict[NodeId, tuple[Node, _Condition | None]] = {}
+"""Each frame asks several times about every node, whose record rarely changes."""
+
+
 def _condition(node: Node) -> _Condition | None:
+    last = _LAST_CONDITIONS.get(node.id)
+    if last is None or last[0] is not node:
+        last = _LAST_CONDITIONS[node.id] = (node, _find_condition(node))
+    return last[1]
+
+
+def _find_condition(node: Node) -> _Condition | None:
     cases = (
         (not node.is_member and node.has_power, _Condition.OUTSIDE),
         (not node.is_member, _Condition.OUTSIDE_OFF),
