@@ -287,6 +287,11 @@ class RepairProgress(msgspec.Struct, frozen=True):
     seconds_left: float
     """At the present speed. Infinite if a part of them waits."""
 
+    @property
+    def left_bytes(self) -> float:
+        """What remains to be copied."""
+        return self.total_bytes - self.done_bytes
+
 
 def repair_progress(pool: StoragePool, now_ns: int | None = None, lun: LunId | None = None) -> RepairProgress:
     """Return the progress of one volume's repairs, or of all that aren't finished.
@@ -327,6 +332,14 @@ def rebalance_progress(pool: StoragePool, now_ns: int | None = None) -> RepairPr
     rate = moving.bytes_per_second
     left = max(0.0, moving.left_bytes - rate * passed)
     return RepairProgress(moving.total_bytes - left, moving.total_bytes, rate, left / rate if rate else inf)
+
+
+def copy_progress(pool: StoragePool, now_ns: int) -> RepairProgress:
+    """Return the progress of the repairs, or else that of the rebalance, which waits for them."""
+    repairs = repair_progress(pool, now_ns)
+    if repairs.total_bytes:
+        return repairs
+    return rebalance_progress(pool, now_ns) or repairs
 
 
 # In words

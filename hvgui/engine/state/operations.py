@@ -49,6 +49,7 @@ from hvgui.requests.core.request import Request, node_name, node_names
 from hvgui.requests.nodes.membership import why_node_waits
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
 from hvgui.requests.nodes.shutdown import ShutDownCluster, StartCluster
+from hvgui.requests.storage.pool import AddDrives
 from hvgui.requests.storage.shared_volumes import users_of
 from hvgui.requests.vms.merging import why_pending
 
@@ -70,6 +71,10 @@ AT_ONCE = {
     "add-disks": "disks-added",
     "expand-disk": "disk-expanded",
     "record-export": "vm-exported",
+    "extend-volume": "volume-extended",
+    "extend-lun": "volume-extended",
+    "add-drives": "drives-added",
+    "replace-drive": "drive-replaced",
 }
 """By the request's name, the code of the event that reports its result. An error means that it failed."""
 
@@ -117,7 +122,7 @@ def _subject(cluster: Cluster, request: Request) -> str:
         return volume_name(cluster, volume)
     if lun is not None:
         return lun_name(cluster, lun)
-    if isinstance(request, ShutDownCluster | StartCluster):
+    if isinstance(request, ShutDownCluster | StartCluster | AddDrives):
         return cluster.name
     if node is not None:
         return node_name(cluster, node)

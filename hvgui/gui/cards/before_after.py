@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
-from functools import cached_property
+from functools import cached_property, partial
 
 from msgspec.structs import replace
 from PySide6.QtCore import QRectF, QSize, QSizeF, Qt
@@ -45,8 +45,6 @@ class ClusterChange:
     """The state and tone of VMs that have a problem afterwards."""
     words: Mapping[Ref, str] = field(default_factory=dict)
     """Tooltips for nodes, and additions to the tooltips of VMs."""
-    is_to_scale: bool = False
-    """See ClusterPicture."""
 
     @cached_property
     def labels(self) -> dict[VmId, str]:
@@ -78,7 +76,8 @@ class ChangeCards(CardsView):
         """Return the layout to keep. VMs that stay have the same position on both sides, whatever was shown earlier."""
         if self.change is None or self.placed.is_small:
             return self.placed
-        return lay_out(self._picture(self.change, [], is_after=False), QSizeF(self.size()), self.inks.line)
+        before = self._picture(self.change, [], is_after=False)
+        return lay_out(before, QSizeF(self.size()), self.inks.line, name_width=partial(text_width, self.inks.small))
 
     def ground(self) -> QColor:
         return QColor(self.inks.scheme.window)
@@ -114,7 +113,7 @@ class ChangeCards(CardsView):
             CardGroup(title, tuple(self._card(change, node.id, going, is_after=is_after) for node in nodes))
             for title, _, nodes in grouped_nodes([node for node in change.nodes.values() if node.is_member])
         )
-        return ClusterPicture(groups, migrations=lines, is_to_scale=change.is_to_scale)
+        return ClusterPicture(groups, migrations=lines)
 
     def _card(self, change: ClusterChange, node_id: NodeId, going: list[VmId], *, is_after: bool) -> NodeCard:
         node = change.nodes[node_id]

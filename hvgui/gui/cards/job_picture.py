@@ -133,7 +133,7 @@ class JobPicture(PictureArea):
         for group in picture.groups:
             cards = tuple(self._marked_card(card, has_troubles=card.node in troubled_nodes) for card in group.cards)
             groups.append(replace(group, cards=cards))
-        return replace(picture, groups=tuple(groups))
+        return replace(picture, groups=tuple(groups), keeps_one_row=True)
 
     def _marked_card(self, card: NodeCard, *, has_troubles: bool) -> NodeCard:
         if has_troubles:

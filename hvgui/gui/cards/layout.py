@@ -18,6 +18,7 @@ GAP, SMALL_GAP = 12, 6
 PADDING = 8
 """Between the border of a large card and its tiles."""
 _LARGE_WIDTH = 10.5
+_NARROW_WIDTH = 7.5
 _SMALL_WIDTH = 7.0
 _VOLUME_WIDTH = 9.0
 """Minimum widths, in lines of text."""
@@ -174,7 +175,9 @@ def lay_out(
         return CardsLayout(picture, size, line)
     counts = [len(card.tiles) + len(card.resting) for card in cards]
     fitting = max(1, int((width + GAP) // (_LARGE_WIDTH * line + GAP)))
-    is_small = _needs_small_cards(cards, fitting)
+    if picture.keeps_one_row:
+        fitting = max(1, int((width + GAP) // (_NARROW_WIDTH * line + GAP)))
+    is_small = _needs_small_cards(cards, fitting) or (picture.keeps_one_row and len(cards) > fitting)
     gap = SMALL_GAP if is_small else GAP
     if is_small:
         fitting = min(int((width + gap) // (_SMALL_WIDTH * line + gap)), max(4, math.ceil(math.sqrt(len(cards)))))
@@ -190,7 +193,6 @@ def lay_out(
     height = math.floor(max(min_height, (size.height() - taken) / len(rows)))
     placer = _Placer(cards, QSizeF(math.floor(card_width), height), line, is_small, before)
     placer.name_width = name_width
-    placer.is_to_scale = picture.is_to_scale
     placed: dict[int, PlacedCard] = {}
     headings = []
     top = 0.0
@@ -317,7 +319,6 @@ class _Placer:
         self._is_small = is_small
         self._cards = cards
         self.name_width: NameWidth | None = None
-        self.is_to_scale = False
         is_alike = before is not None and (before.is_small, before.line) == (is_small, line)
         self._before = before.cards if before is not None and is_alike else {}
         self._largest_bytes = max(1, *(card.capacity_bytes for card in cards))
@@ -416,11 +417,9 @@ class _Placer:
         packer = RowPacker(areas, well.width(), row_height, names)
         # Free memory stays in view, with its text if there is that much of it.
         room = well.adjusted(0, 0, 0, -min(row_height, well.height() * (1 - sum(sizes.values()) / whole_bytes)))
-        if self.is_to_scale:
-            room.setHeight(well.height() * sum(sizes.values()) / whole_bytes)
         late = frozenset(tile.vm for tile in card.tiles if tile.is_outline)
         rows, packed_for = self._rows(packer, late, room, old)
-        tile_rects = packer.rects(rows, room, fills_rows=self.is_to_scale)
+        tile_rects = packer.rects(rows, room)
         wanted = [measure(tile.name) + _AROUND_NAME for tile in card.resting] if measure is not None else []
         width = min(max([4.0 * self._line, *wanted]), well.width() / max(1, len(card.resting)))
         top = self._size.height() - PADDING - self._line + 1
@@ -434,7 +433,7 @@ class _Placer:
         self, packer: RowPacker, late: frozenset[int], room: QRectF, old: PlacedCard | None
     ) -> tuple[Rows, tuple[float, float]]:
         """Return a card's rows and what they are made for. The old ones stay while they suit its size and its VMs."""
-        if old is not None and not self.is_to_scale:
+        if old is not None:
             across = room.width() / old.packed_for[0]
             down = self._scale / old.packed_for[1]
             if 1 / _SAME_WIDTH < across < _SAME_WIDTH and 1 / _SAME_HEIGHT < down < _SAME_HEIGHT:

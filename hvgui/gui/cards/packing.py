@@ -96,11 +96,8 @@ class RowPacker:
                 fitting.append(vm)
         return tuple(map(tuple, rows))
 
-    def rects(self, rows: Rows, well: QRectF, *, fills_rows: bool = False) -> dict[int, QRectF]:
-        """Return each VM's rectangle. If the rows are too high for the well, the highest give way first.
-
-        `fills_rows`: even a row of a few small tiles takes the whole width.
-        """
+    def rects(self, rows: Rows, well: QRectF) -> dict[int, QRectF]:
+        """Return each VM's rectangle. If the rows are too high for the well, the highest give way first."""
         heights = [max(self._row_height, sum(self._areas[vm] for vm in row) / self._width) for row in rows]
         if sum(heights) > well.height():
             min_height = min(max(0.0, self._row_height - _TIGHTER), well.height() / len(rows))
@@ -111,9 +108,6 @@ class RowPacker:
         for row, height in zip(rows, heights, strict=True):
             left = well.left()
             widths = self._widths(row)
-            if fills_rows:
-                stretch = self._width / sum(widths)
-                widths = [width * stretch for width in widths]
             for vm, width in zip(row, widths, strict=True):
                 places[vm] = QRectF(left, top, width, height)
                 left += width

@@ -104,8 +104,8 @@ class ClusterPicture(msgspec.Struct, frozen=True, gc=False):
     migrations: tuple[MigrationLine, ...] = ()
     is_moving: bool = False
     """Whether time passes, so that dots move along the lines."""
-    is_to_scale: bool = False
-    """Whether each card is filled exactly as far as its memory, even if that leaves tiles too small for names."""
+    keeps_one_row: bool = False
+    """For a picture with little height. Cards get narrower, and are small if they still don't fit side by side."""
 
     @property
     def cards(self) -> tuple[NodeCard, ...]:

@@ -32,10 +32,10 @@ class FormBars(BarChart):
         self.show_bars([replace(bar, full=longest) for bar in bars])
 
 
-def form_bar(label: str, value: float, text: str, *, is_chosen: bool = False, present: float = 0.0) -> ChartBar:
-    """Return a bar, which is gray unless `is_chosen`. Of a chosen one, only the part `present` is gray."""
+def form_bar(label: str, value: float, text: str, *, is_chosen: bool = False) -> ChartBar:
+    """Return a bar that is gray unless the form is about it."""
     if is_chosen:
-        return ChartBar(label, value, text, value, is_bold=True, used=present)
+        return ChartBar(label, value, text, value, is_bold=True)
     return ChartBar(label, value, text, value, used=value)
 
 

@@ -382,7 +382,7 @@ class _LivePlot(Plot):
         """Write at the foot of each edge what it stands for: inside the band, or outside if that is too narrow."""
         for label, text, (times, _) in zip(self._edge_labels, curve.edge_labels, curve.edges, strict=True):
             self._style_label(label, text, QColor(colors().muted))
-            label.setPos(float(times[-1]), 0.0)
+            label.setPos(min(float(times[-1]), self._range[1]), 0.0)
         fast, slow = self._edge_labels
         start, end, _ = self._range
         band_pixels = (slow.x() - fast.x()) / (end - start) * self.columns

@@ -13,12 +13,15 @@ from hvgui.gui.jobs.draft import CheckedRequest, Draft
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
 from hvgui.gui.widgets.forms.fields import sentence
 from hvgui.gui.widgets.forms.form_page import FormPage, add_row, rows_layout
-from hvgui.gui.widgets.step_list import StepList
+from hvgui.gui.widgets.step_list import ListedStep, StepList
 from hvgui.requests.core.problems import Problem, blockers
 from hvgui.requests.core.request import Request
+
+_STEPS_GAP = 10
 
 
 class JobForm(FormPage):
@@ -33,9 +36,11 @@ class JobForm(FormPage):
         self._is_drafting = False
         super().__init__(title, name)
         self.replace_fields(rows)
-        self.heading = WrappedLabel(title, self, role="section")
+        self._heading = WrappedLabel(parent=self, role="section")
+        self._heading.hide()
         self.steps = StepList(self)
-        self.column.addWidget(self.heading)
+        self.steps.hide()
+        self.column.addWidget(self._heading)
         self.column.addWidget(self.steps)
         self.column.addStretch(1)
         self._checking = Slices("check a draft", self)
@@ -93,12 +98,18 @@ class JobForm(FormPage):
     def show_fields(self, is_drafting: bool) -> None:
         """Show the fields, or the steps in their place."""
         self._field_rows.setVisible(is_drafting)
-        self.heading.setVisible(not is_drafting)
-        self.steps.setVisible(not is_drafting)
+        self._heading.setText(tr("What happens") if is_drafting else self.title)
+        self._heading.setContentsMargins(0, _STEPS_GAP * is_drafting, 0, 0)
         self._is_drafting = is_drafting
         self.stop_work()
         if self.isVisible():  # The first check is a step of its own while the dialog is built.
             self.recheck()
+
+    def show_steps(self, steps: tuple[ListedStep, ...]) -> None:
+        """Show the steps below the fields, or in their place."""
+        self.steps.show_steps(steps)
+        self.steps.setVisible(bool(steps))
+        self._heading.setVisible(bool(steps))
 
     def recheck(self) -> None:
         # A field completes its unit when it loses the focus, which it also does when the lab is closed.

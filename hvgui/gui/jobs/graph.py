@@ -49,9 +49,9 @@ class JobGraph(QWidget):
         buttons = hbox(self._button_row, spring())
         self.setLayout(vbox(buttons, self.space, (self.chart, 1), self.note, margins=0, spacing=4))
 
-    def show_space(self, place: StoragePlace | None, change: SpaceChange, focus: Collection[VmId]) -> None:
+    def show_space(self, place: StoragePlace | None, change: SpaceChange, focus: Collection[VmId] | None) -> None:
         """Let the view of a volume's free space also show what takes that space."""
-        is_shown = self.view is not None and self.view.name == "volume_free_bytes"
+        is_shown = place is not None and self.view is not None and self.view.name == "volume_free_bytes"
         self.space.setVisible(is_shown)
         if place is not None and is_shown:
             self.space.show_place(self._job.cluster, place, change, focus)

@@ -100,8 +100,8 @@ class Job(QObject, Generic[D]):
         return job
 
     @classmethod
-    def of_operation(cls, bridge: Bridge, operation: Operation) -> Self:
-        """Return a job for a running or finished operation, whoever has started it."""
+    def of_operation(cls, bridge: Bridge, operation: Operation) -> Self | None:
+        """Return a job for a running or finished operation, whoever has started it. None: its object is gone."""
         job = cls(bridge)
         if operation.vm is not None:
             job.vms = (operation.vm,)

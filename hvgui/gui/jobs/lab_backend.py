@@ -125,10 +125,10 @@ class LabBackend(Backend):
             return
         recent = {}
         for operation in self._bridge.cluster.operations.ended:
-            if operation.vm is not None and operation.asked_ns >= (self._job.began_ns or 0):
+            if operation.ended_ns == operation.asked_ns >= (self._job.began_ns or 0):
                 recent[operation.request, operation.vm] = operation
         for part in without_work:
-            if part.request is not None and part.vm is not None:
+            if part.request is not None:
                 operation_or_none = recent.get((str(part.request.__struct_config__.tag), part.vm))
                 if operation_or_none is not None:
                     part.update_from_operation(operation_or_none)

@@ -28,6 +28,7 @@ class RequestDialog(JobDialog[RequestJob]):
         picture: QWidget,
         draw_picture: Callable[[], None],
         form_width: int = FORM_WIDTH,
+        picture_stretch: int = 0,
     ) -> None:
         area = PictureArea()
         super().__init__(form.context, job, form, area, form_width)
@@ -39,7 +40,7 @@ class RequestDialog(JobDialog[RequestJob]):
         right_side = QWidget(area.viewport())
         picture.setParent(right_side)
         self.graph = JobGraph(job, right_side)
-        right_side.setLayout(vbox(picture, (self.graph, 1), margins=0, spacing=8))
+        right_side.setLayout(vbox((picture, picture_stretch), (self.graph, 1), margins=0, spacing=8))
         area.set_content(right_side)
         self.graph.view_selected.connect(self.redraw)
         for bar in right_side.findChildren(SpaceBar):
@@ -62,8 +63,8 @@ class RequestDialog(JobDialog[RequestJob]):
         self._select_created()
         self._draw_picture()
         self.graph.show_views(self.job.views(), now_seconds=self.job.own_clock_seconds)
-        if self.job.phase is not JobPhase.DRAFTING:
-            self.form.steps.show_steps(self.job.steps())
+        self.graph.show_space(*self.job.space(), self.job.vms or None)
+        self.form.show_steps(self.job.steps())
 
     def _select_created(self) -> None:
         created = self.job.created

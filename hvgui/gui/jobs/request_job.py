@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from hvgui.cluster.records.tasks import Operation, Task, TaskState
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, forecast_remarks, rests_on
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.jobs.answers import (
     end_text,
@@ -28,6 +29,7 @@ from hvgui.gui.model.cancellations import cancellation_of
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.labels.running_jobs import job_name
 from hvgui.gui.model.objects import Ref
+from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.step_list import ListedStep, StepState
@@ -64,6 +66,14 @@ class RequestJob(Job[Draft]):
     def notes(self) -> Iterable[str]:
         """Return the sentences of the gray line below the draft's answer, once its forecast has arrived."""
         return ()
+
+    def plan_of_steps(self) -> Iterable[tuple[str, str]]:
+        """Return the title and the explanation of each step that the draft will take."""
+        return ()
+
+    def space(self) -> tuple[StoragePlace | None, SpaceChange]:
+        """Return the place whose space bar goes with the view of free space, and what the job does to it."""
+        return None, NO_CHANGE
 
     def activity(self) -> str:
         """Return what it's doing, for when no single task tells that."""
@@ -167,7 +177,10 @@ class RequestJob(Job[Draft]):
     # The left side
 
     def steps(self) -> tuple[ListedStep, ...]:
-        """Return a step for each part. Of many, those that have finished give way to the others."""
+        """Return the draft's plan, and then a step for each part. Of many, the finished ones give way to the others."""
+        if self.phase is JobPhase.DRAFTING:
+            plan = self.plan_of_steps() if self.draft.wanted else ()
+            return tuple(ListedStep(title, explanation) for title, explanation in plan)
         parts = self.parts
         if len(parts) <= _MAX_STEPS:
             return tuple(map(self.step_of, parts))

@@ -30,6 +30,10 @@ _MARGIN_SHARE = 0.06
 _MIN_SPAN_SECONDS = 2.0
 _UNKNOWN_SPAN_SECONDS = 60.0
 """The time axis until the forecast has arrived."""
+_NOTHING_BYTES = 1.0
+"""A task with nothing to write still counts one byte."""
+MAX_RANGE_FACTOR = 3.0
+"""The axis ends at this multiple of the forecast, or a very slow end of its range would squeeze it into a line."""
 
 Span = tuple[float, float]
 
@@ -95,7 +99,12 @@ def _step_curves(job: Job[Any], before_bytes: float, after_bytes: float) -> list
         values[1:] = [before_bytes, after_bytes, after_bytes]
     forecast = EMPTY_LINE
     preview = job.forecast.preview
-    if not job.phase.is_over and preview is not None and preview.duration_seconds is not None:
+    if (
+        not job.phase.is_over
+        and not job.draft.obstacle
+        and preview is not None
+        and preview.duration_seconds is not None
+    ):
         end = now + preview.duration_seconds
         if job.phase.is_active:
             end = max(now, in_seconds(job.expected_end_ns() or 0))
@@ -145,14 +154,15 @@ def work_views(job: Job[Any], title: str, size_bytes: float) -> list[GraphView]:
 
     `size_bytes` is drawn until the forecast has arrived.
     """
-    has_readings = len(job.bytes_left.line(job.now_seconds)[0]) > 0
-    is_to_come = not job.phase.is_over and (size_bytes > 0 or job.forecast.line(BytesLeft())[1].any())
+    has_readings = job.bytes_left.line(job.now_seconds)[1].max(initial=0.0) > _NOTHING_BYTES
+    largest_bytes = job.forecast.line(BytesLeft())[1].max(initial=size_bytes)
+    is_to_come = not job.phase.is_over and largest_bytes > _NOTHING_BYTES
     has_unread_bytes = job.drawn_range is not None and job.drawn_range.unread_bytes > 0
     if not has_readings and not is_to_come and not has_unread_bytes:
         return []
     curves = partial(_work_curves, job, size_bytes)
     return [
-        GraphView("work", title, Quantity.BYTES, curves, (BytesLeft(),), partial(_work_span, job), is_measured=False)
+        GraphView("work", title, Quantity.BYTES, curves, (BytesLeft(),), partial(work_span, job), is_measured=False)
     ]
 
 
@@ -162,7 +172,7 @@ def _work_curves(job: Job[Any], size_bytes: float) -> list[Curve]:
     if job.draft is not job.empty_draft:
         # All of it was left until the job began. Of one that was begun elsewhere, that isn't known.
         whole_bytes = max(forecast[1].max(initial=0.0), values.max(initial=0.0)) or size_bytes
-        times = np.append([_work_span(job)[0], job.start_seconds], times)
+        times = np.append([work_span(job)[0], job.start_seconds], times)
         values = np.append([whole_bytes, whole_bytes], values)
     curve = plain_curve((times, values), forecast, name="Left")
     if job.drawn_range is not None:
@@ -188,7 +198,7 @@ def _with_band(curve: Curve, now_seconds: float, time_range: TimeRange) -> Curve
     return curve.with_range(now_seconds, writing)
 
 
-def _work_span(job: Job[Any]) -> Span:
+def work_span(job: Job[Any]) -> Span:
     """Return an axis that the job fills."""
     began_seconds = job.start_seconds
     preview = job.forecast.preview
@@ -196,9 +206,11 @@ def _work_span(job: Job[Any]) -> Span:
         seconds = in_seconds(job.ended_ns) - began_seconds
     elif job.drawn_range is not None:
         seconds = job.drawn_range.high_seconds
+        if not job.drawn_range.unread_bytes:  # Then the forecast itself is only the lower end.
+            seconds = min(seconds, MAX_RANGE_FACTOR * job.drawn_range.seconds)
     elif job.phase is not JobPhase.DRAFTING and (end_ns := job.expected_end_ns()) is not None:
         seconds = max(in_seconds(end_ns), job.now_seconds) - began_seconds
-    elif preview is not None and len(preview.seconds):
+    elif preview is not None and (preview.duration_seconds or len(preview.seconds)):
         seconds = max(preview.duration_seconds or float(preview.seconds[-1]), job.now_seconds - began_seconds)
     else:
         seconds = max(_UNKNOWN_SPAN_SECONDS, job.now_seconds - began_seconds)

@@ -16,18 +16,20 @@ from hvgui.gui.features.failures import dialog as failures
 from hvgui.gui.features.failures.job import FailureJob
 from hvgui.gui.features.migration.migrate import dialog as migrate_dialog
 from hvgui.gui.features.migration.migrate.job import MigrateJob
-from hvgui.gui.features.nodes import add_node_dialog
+from hvgui.gui.features.nodes import add_node_dialog, shutdown_dialog
 from hvgui.gui.features.nodes.add_node_dialog import AddNodeJob
 from hvgui.gui.features.nodes.drain import dialog as drain
 from hvgui.gui.features.nodes.drain.job import DrainJob, FailbackJob
 from hvgui.gui.features.nodes.maintenance import dialog as maintenance
 from hvgui.gui.features.nodes.maintenance.job import MaintenanceJob
+from hvgui.gui.features.storage import extend_dialog
 from hvgui.gui.features.storage.disks.add_disk import dialog as add_disk
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskJob
 from hvgui.gui.features.storage.disks.expand_disk import dialog as expand_disk
 from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
 from hvgui.gui.features.storage.move_storage import dialog as move_storage
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
+from hvgui.gui.features.storage.pool import drives_dialog
 from hvgui.gui.features.vms.checkpoints import dialogs as checkpoints
 from hvgui.gui.features.vms.checkpoints.jobs import ApplyCheckpointJob, DeleteCheckpointJob, TakeCheckpointJob
 from hvgui.gui.features.vms.import_export import export_dialog, new_vm_dialog
@@ -60,6 +62,9 @@ DIALOGS: dict[type[Job[Any]], Callable[[Any, CommandContext], Steps]] = {
     NewVmJob: new_vm_dialog.dialog_of_job,
     ExportJob: export_dialog.dialog_of_job,
     AddNodeJob: add_node_dialog.dialog_of_job,
+    shutdown_dialog.ShutdownJob: shutdown_dialog.dialog_of_job,
+    extend_dialog.ExtendJob: extend_dialog.dialog_of_job,
+    drives_dialog.DrivesJob: drives_dialog.dialog_of_job,
 }
 """For each kind of job, the function that builds a dialog around one."""
 

@@ -115,9 +115,12 @@ def space_picture(
     # Memory files are only calculated. If the used space doesn't include them, they get what is left of it.
     excess_bytes = min(-unexplained_bytes, memory_bytes)
     without_vm = list(_parts_without_vm(use, unexplained_bytes, whole_bytes))
+    vms = _with_less_memory(use.vms, memory_bytes, excess_bytes)
     if focus is None:
-        vms = _with_less_memory(use.vms, memory_bytes, excess_bytes)
         parts = [*_largest_vms(cluster, vms, min_share * whole_bytes), *without_vm]
+    elif not change.is_booked:
+        others, own = _others_and_focus(cluster, vms, frozenset(focus), attached_bytes, change)
+        parts = [others, *without_vm, own]
     else:
         others, own = _others_and_focus(cluster, use.vms, frozenset(focus), attached_bytes, change)
         parts = [_fitted(others, excess_bytes), *without_vm, own]

@@ -22,6 +22,8 @@ _BANNER_PADDING = 14
 MAX_LINES = 9
 """Findings and details that need more lines of text scroll, so that they never push buttons off the screen."""
 
+_LINK_GAP = 24
+
 
 class FittedArea(QScrollArea):
     """As tall as its contents, up to a limit. Then they scroll."""
@@ -62,13 +64,14 @@ class DetailLinks(QWidget):
         self.links: list[QPushButton] = []
         self._details: tuple[Detail, ...] = ()
         self._open = ""
-        self._links = hbox(spacing=24)
-        self.row = hbox(self._links, spring(0), spacing=24)
+        self._links = hbox(spacing=_LINK_GAP)
+        self._wrapped_links = hbox(spring(0), spacing=_LINK_GAP)
+        self.row = hbox(self._links, spring(0), spacing=_LINK_GAP)
         self.lines = WrappedLabel(parent=self, name="answer details")
         self.lines.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         self._area = FittedArea(self.lines, self)
         self._area.hide()
-        self.setLayout(vbox(self.row, self._area, margins=0, spacing=4))
+        self.setLayout(vbox(self.row, self._wrapped_links, self._area, margins=0, spacing=4))
 
     def show_details(self, details: Sequence[Detail]) -> None:
         """Offer other details. What is open stays open if it's still offered."""
@@ -79,7 +82,28 @@ class DetailLinks(QWidget):
         for number, link in enumerate(self.links):
             link.setText(escape_mnemonic(tr(details[number].link)) if number < len(details) else "")
             link.setVisible(number < len(details))
+        self._wrap_links()
         self._show_open()
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        super().resizeEvent(event)
+        self._wrap_links()
+
+    def _wrap_links(self) -> None:
+        """Put the links that a narrow dialog would cut off into a second row."""
+        right = -_LINK_GAP
+        first_row_count = 0
+        for number, link in enumerate(self.links[: len(self._details)]):
+            right += _LINK_GAP + link.sizeHint().width()
+            row = self._wrapped_links
+            if right <= self.width() or not number:
+                row = self._links
+                first_row_count = number
+            place = number if row is self._links else number - first_row_count - 1
+            if row.indexOf(link) != place:
+                self._links.removeWidget(link)
+                self._wrapped_links.removeWidget(link)
+                row.insertWidget(place, link)
 
     def _toggle(self, number: int) -> None:
         link = self._details[number].link

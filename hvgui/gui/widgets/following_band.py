@@ -52,7 +52,7 @@ class FollowingBand(QFrame):
     def _refresh(self) -> None:
         if self.bridge.following is None:
             return
-        kind, sentences, trouble = following_text(self.bridge, self.bridge.following)
+        kind, sentences, trouble = following_text(self.bridge, self.bridge.following, is_brief=self._is_in_dialog)
         if self._is_in_dialog and not self.bridge.is_cut_off:
             trouble = ""
         self.kind.setText(kind)

@@ -12,7 +12,6 @@ from hvgui.gui.style.theme import text_scale
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import Label, vbox
 from hvgui.gui.widgets.dialogs import BottomRow
-from hvgui.gui.widgets.forecast_panel import ForecastPanel
 from hvgui.gui.widgets.forms.fields import Field
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, SIZE, GraphDialog
@@ -31,7 +30,6 @@ class RequestForm(GraphDialog):
         verb: str,
         picture: QWidget,
         summary: Callable[[], str] = str,
-        has_forecast: bool = False,
         form_width: int = FORM_WIDTH,
         size: QSize = SIZE,
     ) -> None:
@@ -42,10 +40,7 @@ class RequestForm(GraphDialog):
         self._size = size
         self._is_checked = False
         self.requests = requests
-        forecast = ForecastPanel(context, None, picture) if has_forecast else None
-        if forecast is not None:
-            forecast.keeps_known = True
-        answer = forecast or AnswerView(None, "verdict", picture)
+        answer = AnswerView(None, "verdict", picture)
         super().__init__(context.parent, page, None, form_width, answer=answer)
         self.buttons = BottomRow(self)
         self.buttons.main.clicked.connect(self.accept)
@@ -54,7 +49,6 @@ class RequestForm(GraphDialog):
         self.review = RequestReview(context, answer, self.buttons, requests, verb)
         self.review.fields = page.fields
         self.review.summary = summary
-        self.review.forecast = forecast
         self.review.checked.connect(page.refresh)
         self.review.follow_cluster()
         page.changed.connect(self.review.recheck)

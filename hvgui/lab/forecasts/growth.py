@@ -32,7 +32,7 @@ def growth_forecast_text(world: World, request: Request, should_stop: Callable[[
     if isinstance(request, AddDrives):
         fork = world.fork()
         run.apply(fork, request, Silent())
-        return f"{_room_text(cluster, fork.cluster)} {_rebalance_text(fork, should_stop)}".rstrip()
+        return f"{room_text(cluster, fork.cluster)} {_rebalance_text(fork, should_stop)}".rstrip()
     return ""
 
 
@@ -66,7 +66,8 @@ def extension_text(extension: LunExtension) -> str:
     return f"{text} {taken}, which leaves {left}."
 
 
-def _room_text(before: Cluster, after: Cluster) -> str:
+def room_text(before: Cluster, after: Cluster) -> str:
+    """Return what more drives add to a pool."""
     resiliency = usual_resiliency(len(before.pool.nodes))
     now, then = (format_bytes(usable_bytes(cluster.pool, resiliency)) for cluster in (before, after))
     return f"The pool will have room for {then} as {resiliency.value} instead of {now}."

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import time
 from collections.abc import Callable, Mapping
 
@@ -17,6 +18,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.metrics import Column, MetricsSample, MigrationProgress
 from hvgui.cluster.results.time_range import TimeRange
+from hvgui.cluster.rules.pool_health import copy_progress, repair_progress
 from hvgui.cluster.rules.time_ranges import time_range_of
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds, nanoseconds
@@ -24,6 +26,7 @@ from hvgui.engine import run
 from hvgui.engine.metrics import bytes_left, metrics_sample, migration_progress
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, World
+from hvgui.engine.storage import rebalance
 from hvgui.lab.forecasts.consequences import consequences
 from hvgui.lab.forecasts.forecast import forecast
 from hvgui.lab.forecasts.nodes import drains_in
@@ -32,7 +35,7 @@ from hvgui.lab.messages.frames import Forecast, SnapshotForecast
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.pause_and_drain import ResumeNode
-from hvgui.requests.nodes.shutdown import ShutDownNode
+from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 
 
 class DiskMetric(msgspec.Struct, frozen=True):
@@ -61,7 +64,11 @@ class CheckpointBytes(msgspec.Struct, frozen=True):
         return sum(checkpoint_bytes(vm.snapshots, vm.disks) for vm in vms)
 
 
-Metric = tuple[str, int] | DiskMetric | BytesLeft | CheckpointBytes
+class PoolBytesLeft(msgspec.Struct, frozen=True):
+    """What the pool has yet to copy for its repairs or its rebalance. A question has no other metric beside it."""
+
+
+Metric = tuple[str, int] | DiskMetric | BytesLeft | CheckpointBytes | PoolBytesLeft
 """A tuple is the name of a column of `MetricsSample` and a row of it, such as `("vm_memory_bytes", vm.id)`."""
 
 MAX_WORK_SECONDS = 6.0
@@ -184,6 +191,8 @@ class _Recording(Recorder):
     def _value(self, world: World, sample: MetricsSample, metric: Metric) -> float:
         if isinstance(metric, BytesLeft):
             return self._bytes_left(world)
+        if isinstance(metric, PoolBytesLeft):
+            return copy_progress(world.cluster.pool, world.now_ns).left_bytes
         if isinstance(metric, CheckpointBytes):
             return metric.value_in(world.cluster)
         if isinstance(metric, DiskMetric):
@@ -209,6 +218,8 @@ def preview(
     """Make the requests in `fork`, which is changed, and follow them to their end. `pause` is called between steps."""
     if not question.metrics and _empties_nodes(question.requests):
         return _preview_of_emptying(fork, question.requests, pause, clock)
+    if question.metrics == (PoolBytesLeft(),):
+        return _preview_of_pool(fork, question, pause, clock)
     trial = _Trial(fork, question, pause, clock)
     before = fork.cluster.fork() if question.assesses else None
     snapshots = None
@@ -226,8 +237,35 @@ def preview(
     return msgspec.structs.replace(trial.result(duration_seconds, worsening), snapshots=snapshots)
 
 
+def _preview_of_pool(
+    fork: World, question: PreviewQuestion, pause: Callable[[], None], clock: Callable[[], float]
+) -> Preview:
+    """Simulate until the copying has begun, and go on at that speed, because the rest can take many hours."""
+    trial = _Trial(fork, msgspec.structs.replace(question, metrics=()), pause, clock)
+    refusals = trial.carry_out()
+    if refusals is not None:
+        return Preview(trial.asked_ns, refusals, np.zeros(0), {})
+    begins_ns = rebalance.begins_ns(fork) or fork.now_ns
+    if repair_progress(fork.cluster.pool).total_bytes:
+        begins_ns = fork.now_ns
+    size_bytes = copy_progress(fork.cluster.pool, fork.now_ns).left_bytes
+    trial.record_until(in_seconds(begins_ns - trial.asked_ns) + 1.0)
+    progress = copy_progress(fork.cluster.pool, fork.now_ns)
+    passed_seconds = in_seconds(fork.now_ns - trial.asked_ns)
+    if not size_bytes:
+        return Preview(trial.asked_ns, (), np.zeros(0), {}, 0.0)
+    seconds = [0.0, passed_seconds]
+    values = [size_bytes, progress.left_bytes]
+    duration_seconds = None
+    if math.isfinite(progress.seconds_left):
+        duration_seconds = passed_seconds + progress.seconds_left
+        seconds.append(duration_seconds)
+        values.append(0.0)
+    return Preview(trial.asked_ns, (), np.array(seconds), {PoolBytesLeft(): np.array(values)}, duration_seconds)
+
+
 def _empties_nodes(requests: tuple[Request, ...]) -> bool:
-    is_one_shutdown = len(requests) == 1 and isinstance(requests[0], ShutDownNode)
+    is_one_shutdown = len(requests) == 1 and isinstance(requests[0], ShutDownNode | ShutDownCluster)
     return is_one_shutdown or bool(drains_in(requests))
 
 

@@ -71,7 +71,15 @@ def test_every_request_can_be_made_from_the_window(window: MainWindow, office_br
     by_dialog |= {"create-volume", "set-repair-speed", "add-readings", "accept-risk"}
     by_dialog |= {"set-template", "make-highly-available", "stop-cluster-service", "shut-down-node", "merge-snapshots"}
     by_dialog |= {"install-updates", "add-node-memory"}
-    by_dialog |= {"set-node-memory", "add-drives", "extend-volume", "extend-lun", "expand-disk", "cancel-expand-disk"}
+    by_dialog |= {
+        "set-node-memory",
+        "add-drives",
+        "replace-drive",
+        "extend-volume",
+        "extend-lun",
+        "expand-disk",
+        "cancel-expand-disk",
+    }
     by_dialog |= {"confirm-table", "set-odx", "set-file-system", "enter-copy-time", "enter-migration-time"}
     by_dialog |= {"correct-node-memory", "correct-node-processors", "correct-vm-size", "correct-memory-writes"}
     by_dialog |= {

@@ -95,6 +95,8 @@ def test_new_server_becomes_a_node_hosts_a_vm_and_is_undone(qtbot: QtBot, furnis
     form, server = dialog.form, dialog.form.new_server
     assert not form.servers.isVisible()
     assert server["server name"].value == "NODE3"
+    assert not dialog.buttons.main.isEnabled()
+    assert dialog.buttons.reason.text() == "Wait for the validation."
     for name, says in (
         ("node2", "A server named NODE2 already exists"),
         ("A" * 16, "isn't a valid computer name"),

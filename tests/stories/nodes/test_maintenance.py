@@ -154,7 +154,7 @@ def test_a_drained_node_gets_its_roles_back_and_the_cluster_stops_and_starts(qtb
     qtbot.waitUntil(lambda: bool(cluster.vms_on(first)) and not cluster.operations.running)
     trigger(actions["cluster.shut-down"])
     page = visible_page(app, "shut down cluster")
-    qtbot.waitUntil(lambda: "3 virtual machines will be offline" in label_text(page, "forecast"))
+    qtbot.waitUntil(lambda: "3 virtual machines will be offline" in label_text(page, "verdict"))
     press(qtbot, page)
     _play(app)
     qtbot.waitUntil(lambda: not any(node.has_power for node in cluster.nodes.values()))

@@ -13,7 +13,6 @@ from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.space.space_parts import SpacePartKind
-from hvgui.gui.widgets.request_form import RequestForm
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.storage.extend_volume import ExtendVolume
@@ -56,11 +55,9 @@ def test_fixed_disk_of_running_vm_is_forecast_and_expanded_and_undo_returns_to_t
     dialog.form["disk size"].value = 3 * GIB
     until_verdict(qtbot, dialog, "Writing the new 2 GB will take about")
     assert_in_view(qtbot, dialog, chart_of(dialog))
-    assert "+ 2 GB" in dialog.graphs.guest_disk.accessibleDescription()
+    assert "+ 2 GB" in dialog.guest_disk.accessibleDescription()
     chart_of(dialog, "volume_free_bytes")
-    assert [part.size_bytes for part in dialog.graphs.graph.space.picture.parts if part.kind is SpacePartKind.NEW] == [
-        2 * GIB
-    ]
+    assert [part.size_bytes for part in dialog.graph.space.picture.parts if part.kind is SpacePartKind.NEW] == [2 * GIB]
     assert "Resize-VHD" in dialog.buttons.powershell.commands
     app.bridge.session.set_speed(60)
     press(qtbot, dialog)
@@ -110,10 +107,11 @@ def test_pool_gets_drives_a_volume_is_extended_and_a_node_gets_memory(qtbot, fur
     cluster = cluster_of(app)
     drives, volume = len(cluster.pool.drives), next(iter(cluster.volumes.values()))
     node = next(iter(cluster.nodes.values()))
-    dialog = opened(app, node_ref(node.id), "pool.add-drives", RequestForm)
+    dialog = opened(app, node_ref(node.id), "pool.add-drives", RequestDialog)
     until_verdict(qtbot, dialog, "The pool will have room for")
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: len(cluster_of(app).pool.drives) == drives + len(cluster.nodes))
+    dialog.close()
     dialog = opened(app, Ref(Kind.VOLUME, volume.id), "volume.extend", RequestDialog)
     dialog.page["new size"].value = 200 * TIB
     until_verdict(qtbot, dialog, "the pool has")

@@ -122,7 +122,7 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
     assert _entries(visible_widget(app, QMenu)) == {
         "Simulate failure...": True,
         "Restore": False,
-        "Replace drive": False,
+        "Replace drive...": False,
     }
     simulate_failure(app)
     _band_says(qtbot, app, "2 volumes are degraded because drive 2 of NODE1 has failed. The pool retires the drive")
@@ -149,10 +149,15 @@ def test_drive_fails_by_keyboard_and_is_rebuilt_and_replaced(qtbot: QtBot, furni
 
     place = tab.cards.places[drive].center().toPoint()
     QApplication.sendEvent(tab.cards, QContextMenuEvent(QContextMenuEvent.Reason.Mouse, place, place))
-    assert _entries(visible_widget(app, QMenu)) == {"Simulate failure...": True, "Restore": True, "Replace drive": True}
+    assert _entries(visible_widget(app, QMenu)) == {
+        "Simulate failure...": True,
+        "Restore": True,
+        "Replace drive...": True,
+    }
     qtbot.mouseDClick(tab.cards, Qt.MouseButton.LeftButton, pos=place)
     assert panes.details.tables["drives"].chosen_rows() == (drive,)
     press(qtbot, panes.page.status_line, "status drive.replace")
+    press(qtbot, visible_page(app, "replace drive"))
     qtbot.waitUntil(lambda: {one.state for one in cluster_of(app).pool.drives} == {DriveState.OK})
 
 

@@ -26,14 +26,16 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.finding import JOB_TASK_KINDS
 from hvgui.gui.jobs.graph import JobGraph
 from hvgui.gui.jobs.phase import JobPhase
-from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, disk_ref, drive_ref, node_ref, vm_ref
 from hvgui.gui.shell.job_dialogs import DIALOGS
 from hvgui.gui.shell.try_strip import TryStrip
 from hvgui.gui.widgets.graph_dialog import SIZE
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.checks.disk_plan import NewDisk
 from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.disks import AddDisks
+from hvgui.requests.storage.pool import FailDrive
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
@@ -81,6 +83,14 @@ def _higher_minimum(dialog):
 
 def _node_of_vm(user):
     return node_ref(user.app.bridge.cluster.vms[user.vm].owner)
+
+
+def _with_drained_node(user):
+    user.does(DrainNode(user.record.owner), 900)
+
+
+def _drained_node(user):
+    return next(node_ref(node.id) for node in user.app.bridge.cluster.nodes.values() if not node.takes_vms)
 
 
 def _crash_drained_node(user, work):
@@ -138,7 +148,25 @@ def _export_beside_the_lab(dialog):
     dialog.form.configuration_only.value = True
 
 
+def _small_drives(dialog):
+    dialog.form["drive size"].value = 100e9
+
+
+def _with_failed_drive(user):
+    user.does(FailDrive(*user.app.bridge.cluster.pool.drives[-1].key), 1)
+
+
+_OF_THE_POOL = {"vm": "SQL01", "lab": "hyperconverged", "can_cancel": False, "fail": None, "has_conditions": False}
+
 CASES = {
+    "add drives": JobCase("pool.add-drives", _small_drives, **_OF_THE_POOL),
+    "replace drive": JobCase(
+        "drive.replace",
+        subject=lambda user: drive_ref(user.app.bridge.cluster.pool.drives[-1].key),
+        prepare=_with_failed_drive,
+        **_OF_THE_POOL,
+    ),
+    "shut down cluster": JobCase("cluster.shut-down", can_cancel=False, fail=None, has_conditions=False),
     "maintenance": JobCase("cluster.maintenance", confirms_cancel=True, fail=_crash_maintained_node),
     "balance": JobCase("cluster.balance", _empty_first_node),
     "move storage": JobCase("vm.move-storage", has_conditions=False),
@@ -158,6 +186,9 @@ CASES = {
         has_conditions=False,
     ),
     "drain": JobCase("node.drain", subject=_node_of_vm, fail=_crash_drained_node),
+    "fail back": JobCase(
+        "node.fail-back", subject=_drained_node, prepare=_with_drained_node, can_cancel=False, fail=None
+    ),
     "memory": JobCase("vm.memory", _higher_minimum),
     # Restore takes the place of Cancel, and has its own story.
     "failure": JobCase(
@@ -364,14 +395,45 @@ def test_job_without_lab_time_shows_its_result_and_returns_to_its_form(user, qtb
     user.dialog.buttons.main.click()
     qtbot.waitUntil(lambda: job.phase is JobPhase.DONE)
     assert user.rating is Rating.GOOD
-    if user.case.command == "vm.export":
-        qtbot.waitUntil(lambda: bool(user.app.bridge.cluster.operations.ended))
-        user.presses(Qt.Key.Key_Escape)
-        user.opens_task(user.app.bridge.cluster.operations.ended[-1])
+    qtbot.waitUntil(lambda: bool(user.app.bridge.cluster.operations.ended))
+    user.presses(Qt.Key.Key_Escape)
+    user.opens_task(user.app.bridge.cluster.operations.ended[-1])
     assert user.dialog.job is job
     user.dialog.buttons.main.click()
     assert job.phase is JobPhase.DRAFTING
     assert user.dialog.form.first_field().isVisible()
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("user", ["extend", "replace drive", "shut down cluster"], indirect=True)
+def test_job_on_hardware_opens_after_the_lab_was_reopened(user, qtbot):
+    job = user.opens_form()
+    user.waits_for_forecast()
+    user.dialog.buttons.main.click()
+    qtbot.waitUntil(lambda: job.parts[0].operation is not None)
+    user.pauses()
+    operation, phase = job.parts[0].operation, job.phase
+    user.reopens_lab()
+    user.opens_task(operation)
+    assert (type(user.dialog.job), user.dialog.job.phase) == (type(job), phase)
+    assert user.rating in (Rating.GOOD, Rating.IN_PROGRESS)
+
+
+@pytest.mark.thorough
+def test_story_has_every_kind_of_job(qtbot, furnished):
+    kinds = set()
+    app = furnished(sample("hyperconverged"))
+    for case in {**CASES, **CASES_WITHOUT_LAB_TIME}.values():
+        if case.command == "drive.replace":
+            continue  # It has the job of Add drives, and its failed drive would keep nodes from being drained.
+        user = JobUser(qtbot, app, replace_case(case, vm="SQL01", prepare=JobCase.prepare, fill=JobCase.fill))
+        if case.command == "vm.revert":
+            user.does(TakeSnapshot(user.vm), 1)
+        if case.command == "node.fail-back":
+            case.prepare(user)
+        kinds.add(type(user.opens_form()))
+        user.dialog.close()
+    assert kinds == set(DIALOGS)
 
 
 def _assert_first_graph_moves(user):
@@ -409,7 +471,7 @@ def test_graph_that_is_shown_first_moves_at_the_defaults(qtbot, furnished, recor
     case = {**CASES, **CASES_WITHOUT_LAB_TIME}[name]
     # At their defaults, Dynamic Memory and Balance have nothing to do, and Export would write to the home folder.
     if name not in ("memory", "balance"):
-        record = sample("todays-business")
+        record = sample(case.lab or "todays-business")
         case = replace_case(case, vm="SQL01")
     if name not in ("memory", "balance", "export"):
         case = replace_case(case, fill=JobCase.fill)

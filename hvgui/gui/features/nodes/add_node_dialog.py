@@ -69,6 +69,13 @@ class AddNodeJob(RequestJob):
             self._consequences = add_node_draft.consequences(server, self.cluster)
         super().set_draft(draft)
 
+    def why_not_send(self) -> str:
+        """Only the validation tells whether the button has to say "anyway"."""
+        reason = super().why_not_send()
+        if not reason and isinstance(self.draft, ServerDraft) and self.draft.is_validating:
+            return tr("Wait for the validation.")
+        return reason
+
     @property
     def node(self) -> Node | None:
         """The server, as it is or as it will be."""

@@ -169,6 +169,7 @@ class ServerDraft(Draft):
     """The requests for one server."""
 
     server: AddNodeDraft = dataclasses.field(default_factory=AddNodeDraft)
+    is_validating: bool = False
 
     def commands(self, cluster: Cluster) -> Collection[str]:
         # A server that doesn't exist yet has no name in the current cluster.
@@ -247,7 +248,12 @@ class AddNodeForm(JobForm):
             Detail("Validation results", tests),
         )
         return ServerDraft(
-            requests=draft.requests, checks=draft.checks, remarks=remarks, details=details, server=self._server
+            requests=draft.requests,
+            checks=draft.checks,
+            remarks=remarks,
+            details=details,
+            server=self._server,
+            is_validating=self._server.adds and self.report is None and not self._not_validated,
         )
 
     def renew_choices(self) -> None:

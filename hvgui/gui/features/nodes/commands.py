@@ -33,7 +33,7 @@ CLUSTER_COMMANDS = (
         "Shut Down Cluster...",
         CLUSTER_MENU,
         icon="server-off",
-        run=opens("features.nodes.shutdown_dialog:shut_down_cluster"),
+        run=opens("features.nodes.shutdown_dialog:shut_down_cluster", place=OpenMode.BESIDE),
         reason=why_not(ShutDownCluster()),
         changes=True,
         explanation="Stops all VMs and nodes in order, and shows in advance how long that will take.",

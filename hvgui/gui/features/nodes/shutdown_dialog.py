@@ -2,42 +2,139 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
+import numpy as np
+
 from hvgui.cluster.records.vm_settings import StopAction
+from hvgui.cluster.results.brief import Brief, extended
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.cards.job_picture import JobPicture, NodeMark, Outlook
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.live_chart import Curve
+from hvgui.gui.graphs.plot import EMPTY_LINE
+from hvgui.gui.jobs.answers import problem_remarks
+from hvgui.gui.jobs.form import JobForm
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.request_dialog import RequestDialog
+from hvgui.gui.jobs.request_job import RequestJob
+from hvgui.gui.jobs.views import GraphView, plain_curve, work_span
+from hvgui.gui.model.labels.sources import with_guesses
+from hvgui.gui.moves.remaining import Drop, falling_line
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import check_box, options
-from hvgui.gui.widgets.forms.form_page import FormPage
-from hvgui.gui.widgets.request_form import RequestForm
+from hvgui.lab.forecasts.preview import PreviewQuestion
+from hvgui.lab.messages.frames import Forecast, Frame
 from hvgui.requests.nodes.shutdown import ShutDownCluster
 
 
-def shut_down_cluster(context: CommandContext) -> RequestForm | None:
-    """Return the dialog. Every change updates the forecast, so the time can be compared with a battery's."""
-    if context.cluster_view is None:
+def shut_down_cluster(context: CommandContext) -> Steps:
+    """Build the dialog. Every change updates the forecast, so the time can be compared with a battery's."""
+    return dialog_of_job(ShutdownJob(context.required_bridge), context)
+
+
+def dialog_of_job(job: ShutdownJob, context: CommandContext) -> Steps:
+    """Build the dialog for a job in any phase."""
+    form = ShutdownForm(context)
+    yield form
+    picture = JobPicture(context.required_view, "shutdown picture")
+    return RequestDialog(job, form, picture, lambda: picture.show_outlook(job.outlook()), picture_stretch=2)
+
+
+class ShutdownJob(RequestJob):
+    """Stops all VMs, and then all nodes."""
+
+    operation_requests = ("shut-down-cluster",)
+    send_text = "Shut &down"
+    again_text = "&Back to the form"
+
+    def outlook(self) -> Outlook:
+        """Return the marks of the nodes that have yet to stop."""
+        if self.phase.is_over:
+            return Outlook()
+        stops = NodeMark(tr("Stops"), "warning", "server-off")
+        return Outlook(nodes={node.id: stops for node in self.cluster.nodes.values() if node.is_up})
+
+    def question(self) -> PreviewQuestion | None:
+        if self.phase is JobPhase.DRAFTING and self.draft.requests:
+            return PreviewQuestion(self.draft.requests, ())
         return None
-    ways = [
-        Choice(
-            StopAction.SAVE,
-            tr("&Save the virtual machines"),
-            tr("All of their memory is written to the storage first."),
-        ),
-        Choice(StopAction.SHUT_DOWN, tr("Shut down their &guests"), tr("VMs that can't shut down are saved.")),
-        Choice(StopAction.TURN_OFF, tr("&Turn them off"), tr("Unsaved data in the guests is lost.")),
-    ]
-    action = options("stop action", "", StopAction.SAVE, ways)
-    power_off = check_box("power off", tr("Shut down the ser&vers as well"), True)
-    about = tr(
-        "Stops the VMs on their current nodes, then the Cluster service on all nodes. Start Cluster brings them back."
-    )
-    page = FormPage(tr("Shut Down Cluster"), "shut down cluster", (Explanation(about), action, power_off))
-    picture = JobPicture(context.cluster_view, "shutdown picture")
-    stops = NodeMark(tr("Stops"), "warning", "server-off")
-    picture.show_outlook(Outlook(nodes={node.id: stops for node in context.cluster.nodes.values() if node.is_up}))
 
-    def requests() -> tuple[ShutDownCluster]:
-        return (ShutDownCluster(action.value, power_off.value),)
+    @property
+    def _lab_forecast(self) -> Forecast | None:
+        preview = self.forecast.preview
+        return None if preview is None else preview.forecast
 
-    return RequestForm(context, page, requests, verb=tr("Shut down"), picture=picture, has_forecast=True)
+    def answer(self) -> Brief:
+        forecast = self._lab_forecast
+        if self.phase is not JobPhase.DRAFTING or forecast is None or not self.forecast.is_current:
+            return super().answer()
+        brief = with_guesses(forecast.brief or Brief(forecast.message, Rating.BAD), self.cluster)
+        return extended(brief, problem_remarks(self.draft))
+
+    def activity(self) -> str:
+        return tr("{cluster} is shutting down.", cluster=self.cluster.name)
+
+    def plan_of_steps(self) -> Iterator[tuple[str, str]]:
+        yield tr("Stop the virtual machines"), tr("On their current nodes")
+        yield tr("Stop the Cluster service"), tr("Start Cluster brings everything back")
+
+    @property
+    def _memory_bytes(self) -> int:
+        nodes = [node for node in self.cluster.nodes.values() if node.has_power]
+        return sum(max(0, node.memory_for_vms_bytes - self.cluster.free_bytes_on(node.id)) for node in nodes)
+
+    def follow(self, frame: Frame) -> None:
+        del frame
+        self.bytes_left.add(self.now_seconds, self._memory_bytes)
+
+    def views(self) -> list[GraphView]:
+        return [
+            GraphView("work", tr("Memory of running VMs"), Quantity.BYTES, self._curves, (), lambda: work_span(self))
+        ]
+
+    def _curves(self) -> list[Curve]:
+        times, values = self.bytes_left.line(self.now_seconds)
+        whole_bytes = values.max(initial=self._memory_bytes)
+        measured = np.append([work_span(self)[0], self.start_seconds], times), np.append([whole_bytes] * 2, values)
+        forecast = self._lab_forecast
+        if forecast is None or self.phase.is_over:
+            return [plain_curve(measured, EMPTY_LINE)]
+        start = self.start_seconds
+        vms = self.cluster.vms
+        drops = []
+        for task in forecast.tasks:
+            if task.vm in vms and task.ended_ns is not None:
+                end = start + in_seconds(task.ended_ns - task.asked_ns)
+                drops.append(Drop(end, end, vms[task.vm].memory_bytes))
+        # VMs that are turned off have no task, and are gone at once.
+        waiting_bytes = sum(drop.amount for drop in drops)
+        curve = plain_curve(measured, falling_line(waiting_bytes, drops, start, work_span(self)[1]))
+        if self.drawn_range is not None:
+            curve = curve.with_range(start, self.drawn_range)
+        return [curve]
+
+
+class ShutdownForm(JobForm):
+    """What happens to the VMs, and to the servers."""
+
+    def __init__(self, context: CommandContext) -> None:
+        ways = [
+            Choice(
+                StopAction.SAVE,
+                tr("&Save the virtual machines"),
+                tr("All of their memory is written to the storage first."),
+            ),
+            Choice(StopAction.SHUT_DOWN, tr("Shut down their &guests"), tr("VMs that can't shut down are saved.")),
+            Choice(StopAction.TURN_OFF, tr("&Turn them off"), tr("Unsaved data in the guests is lost.")),
+        ]
+        self._action = options("stop action", "", StopAction.SAVE, ways)
+        self._power_off = check_box("power off", tr("Shut down the ser&vers as well"), True)
+        super().__init__(context, tr("Shut Down Cluster"), "shut down cluster", (self._action, self._power_off))
+
+    def requests(self) -> list[ShutDownCluster]:
+        return [ShutDownCluster(self._action.value, self._power_off.value)]

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from functools import partial
+from typing import Self
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.results.brief import Brief, sentences_of
-from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.records.tasks import Operation
+from hvgui.cluster.results.brief import sentences_of
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import Steps
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.form import JobForm
@@ -22,6 +24,7 @@ from hvgui.gui.jobs.views import GraphView, step_view, storage_views
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.states import part_of
 from hvgui.gui.model.objects import Kind, Ref, exists
+from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, push_button
 from hvgui.gui.widgets.forms.fields import quantity
@@ -31,11 +34,17 @@ from hvgui.requests.storage.extend_volume import ExtendLun, ExtendVolume, LunExt
 from hvgui.requests.storage.pool import MAX_ADVISED_BYTES
 
 
-def extend(ref: Ref, context: CommandContext) -> RequestDialog:
-    """Return the dialog for a volume or a LUN."""
-    job = ExtendJob(context.required_bridge, ref)
-    bars = BarChart("sizes", tr("Size"), BarStyle(30, 16, width=300, has_track=True))
-    return RequestDialog(job, ExtendForm(context, ref), bars, partial(_draw_sizes, bars, job))
+def extend(ref: Ref, context: CommandContext) -> Steps:
+    """Build the dialog for a volume or a LUN."""
+    return dialog_of_job(ExtendJob(context.required_bridge, ref), context)
+
+
+def dialog_of_job(job: ExtendJob, context: CommandContext) -> Steps:
+    """Build the dialog for a job in any phase."""
+    form = ExtendForm(context, job.ref)
+    yield form
+    bars = BarChart("sizes", tr("Size"), BarStyle(26, 14, width=300, has_track=True))
+    return RequestDialog(job, form, bars, partial(_draw_sizes, bars, job))
 
 
 def _request(ref: Ref, size_bytes: int) -> ExtendVolume | ExtendLun:
@@ -51,19 +60,31 @@ def _unchanged(cluster: Cluster, ref: Ref) -> LunExtension:
 class ExtendJob(RequestJob):
     """Extends a volume or a LUN, which takes no time."""
 
+    operation_requests = ("extend-volume", "extend-lun")
     send_text = "E&xtend"
     again_text = "E&xtend again"
 
     def __init__(self, bridge: Bridge, ref: Ref) -> None:
         super().__init__(bridge)
-        self._ref = ref
+        self.ref = ref
         self.extension = _unchanged(self.cluster, ref)
         """What the draft does, from the size before it was sent."""
         self._sentences: tuple[str, ...] = ()
 
+    @classmethod
+    def of_operation(cls, bridge: Bridge, operation: Operation) -> Self | None:
+        ref = Ref(Kind.LUN, operation.lun or 0)
+        if operation.volume is not None:
+            ref = Ref(Kind.VOLUME, operation.volume)
+        if not exists(bridge.cluster, ref):
+            return None
+        job = cls(bridge, ref)
+        job.adopt_operation(operation)
+        return job
+
     def set_draft(self, draft: Draft) -> None:
-        if self.phase is JobPhase.DRAFTING and exists(self.cluster, self._ref):
-            self.extension = _unchanged(self.cluster, self._ref)
+        if self.phase is JobPhase.DRAFTING and exists(self.cluster, self.ref):
+            self.extension = _unchanged(self.cluster, self.ref)
             for request in draft.requests:
                 if isinstance(request, ExtendVolume | ExtendLun):
                     self.extension = request.extension(self.cluster)
@@ -72,7 +93,7 @@ class ExtendJob(RequestJob):
 
     def views(self) -> list[GraphView]:
         extension = self.extension
-        size = step_view(self, tr("Size"), extension.old_bytes, extension.new_bytes)
+        size = step_view(self, tr("Size"), extension.old_bytes, _size_afterward(extension))
         if extension.volume is None:
             return [size]
         space_and_latency = storage_views(self, StoragePlace(extension.volume.id))
@@ -85,24 +106,42 @@ class ExtendJob(RequestJob):
     def notes(self) -> Iterator[str]:
         yield from self._sentences[1:]
 
-    def result(self) -> Brief:
-        size = format_bytes(self.extension.new_bytes)
-        return Brief(tr("{name} was extended to {size}.", name=self.extension.name, size=size), Rating.GOOD)
+    def space(self) -> tuple[StoragePlace | None, SpaceChange]:
+        volume = self.extension.volume
+        return None if volume is None else StoragePlace(volume.id), NO_CHANGE
+
+    def plan_of_steps(self) -> Iterator[tuple[str, str]]:
+        extension = self.extension
+        if extension.in_pool is not None:
+            yield tr("Extend the virtual disk"), tr("It takes its space from the pool")
+        else:
+            san = self.cluster.sans[extension.lun.san].name
+            yield tr("Extend the LUN"), tr("In the management tool of {san}", san=san)
+            yield tr("Rescan the disks"), tr("The nodes see the new size")
+        if extension.volume is not None:
+            yield tr("Extend the partition"), tr("Its VMs keep running")
+
+
+def _size_afterward(extension: LunExtension) -> int:
+    """A job that was made from its row in Tasks only knows the present size."""
+    return max(extension.old_bytes, extension.new_bytes)
 
 
 def _draw_sizes(bars: BarChart, job: ExtendJob) -> None:
     extension = job.extension
     used_bytes = 0 if extension.volume is None else extension.volume.used_bytes
-    labels = (tr("Now"), tr("Afterward"))
+    sizes = {tr("Now"): extension.old_bytes, tr("Afterward"): extension.new_bytes}
     if job.phase is JobPhase.DONE:
-        labels = (tr("Before"), tr("Now"))
+        sizes = {tr("Before"): extension.old_bytes, tr("Now"): extension.new_bytes}
+    if extension.new_bytes <= extension.old_bytes:
+        sizes = {tr("Now"): extension.old_bytes}
     rows = []
-    for label, size_bytes in zip(labels, (extension.old_bytes, extension.new_bytes), strict=True):
+    for label, size_bytes in sizes.items():
         if used_bytes:
             text = tr("{amount} used", amount=part_of(used_bytes, size_bytes))
             rows.append(ChartBar(label, used_bytes, text, size_bytes, "accent"))
         else:
-            rows.append(ChartBar(label, size_bytes, format_bytes(size_bytes), extension.new_bytes, "accent"))
+            rows.append(ChartBar(label, size_bytes, format_bytes(size_bytes), _size_afterward(extension), "accent"))
     bars.show_bars(rows)
 
 

@@ -14,6 +14,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.folders import LONGEST_NAME, MAX_SEARCHES, Folders, SearchFilter
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.fields import choice, text
 from hvgui.gui.widgets.forms.lists import text_listing
@@ -137,15 +138,18 @@ def _search_dialog(context: CommandContext, view: ClusterView, ref: Ref, name: s
     def matching_vms() -> list[VirtualMachine]:
         wanted = SearchFilter.read(filter_text.value)
         if not wanted:
-            return []
+            return list(view.cluster.vms.values())
         return [vm for vm in view.cluster.vms.values() if wanted.fits_vm(view, vm.id)]
 
     def save() -> None:
         saved = folders.save_search(title.value, filter_text.value, ref.number)
         context.window.reveal(saved)
 
+    about = Explanation(tr("The search appears in the tree, and always lists the VMs that match it at the moment."))
     heading = tr("Change saved search") if ref.number else tr("Save search")
-    page = TreeEditPage(heading, "save search", (title, filter_text), why_not=why_not, vms=matching_vms, arrange=save)
+    page = TreeEditPage(
+        heading, "save search", (title, filter_text, about), why_not=why_not, vms=matching_vms, arrange=save
+    )
     return page.in_dialog_of(context)
 
 

@@ -25,13 +25,14 @@ from hvgui.requests.core.request import Request, node_names
 from hvgui.requests.nodes.failures import MisconfigureNode
 from hvgui.requests.nodes.membership import EvictNode, StopClusterService
 from hvgui.requests.nodes.shutdown import ShutDownNode
+from hvgui.requests.vms.lifecycle import ResetVm, TurnOffVm
 
 
 def rated_consequences(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
     """Return what would be lost, and a warning if no vote would be left to spare."""
     changed = _cluster_after(cluster, requests)
     if changed is None:
-        return []
+        return _lost_connections(cluster, requests)
     before = quorum_status(cluster)
     after = quorum_status(changed)
     remarks = [Remark(Rating.BAD, sentence) for sentence in _quorum_losses(cluster, changed, before, after)]
@@ -40,6 +41,15 @@ def rated_consequences(cluster: Cluster, requests: Sequence[Request]) -> list[Re
         if tally.spare == 0 and before.tally.spare > 0:
             remarks.append(Remark(Rating.WARNING, tr("The cluster will keep running with {tally}.", tally=tally)))
     return remarks
+
+
+def _lost_connections(cluster: Cluster, requests: Sequence[Request]) -> list[Remark]:
+    vms = [cluster.vms.get(request.vm) for request in requests if isinstance(request, TurnOffVm | ResetVm)]
+    count = sum(vm.clients.connections for vm in vms if vm is not None and vm.is_running)
+    if not count:
+        return []
+    text = counted(count, "{count} client connection will be lost.", "{count} client connections will be lost.")
+    return [Remark(Rating.IN_PROGRESS, text)]
 
 
 def stops_nodes(cluster: Cluster, requests: Sequence[Request]) -> bool:

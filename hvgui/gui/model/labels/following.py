@@ -33,8 +33,8 @@ def kind_text(status: FollowingStatus) -> str:
     return tr("Practice cluster (simulated)" if status.is_practice else "Real cluster")
 
 
-def following_text(bridge: Bridge, status: FollowingStatus) -> FollowingText:
-    """Return what the band says now."""
+def following_text(bridge: Bridge, status: FollowingStatus, *, is_brief: bool = False) -> FollowingText:
+    """Return what the band says now. A dialog only has room for a brief text."""
     template = "{name}, changes allowed." if bridge.takes_changes else "{name}, read only."
     sentences = [tr(template, name=status.cluster)]
     if bridge.timeline is not None and bridge.timeline.looking_at_ns is not None:
@@ -47,7 +47,7 @@ def following_text(bridge: Bridge, status: FollowingStatus) -> FollowingText:
     if status.progress_text:
         sentences.append(f"{status.progress_text}.")
     sentences.append(tr("Last poll {age} ago.", age=age_text(bridge.present_ns - (status.read_ns or 0))))
-    if status.recorded_from_ns is not None and not status.why_not_recording:
+    if status.recorded_from_ns is not None and not status.why_not_recording and not is_brief:
         days = (bridge.present_ns - status.recorded_from_ns) / DAY_NS
         if days < 2:
             sentences.append(

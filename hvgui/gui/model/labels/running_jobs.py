@@ -42,6 +42,10 @@ OPERATION_NAMES = {
     "add-disks": "Add disk",
     "expand-disk": "Expand disk",
     "record-export": "Export",
+    "extend-volume": "Extend",
+    "extend-lun": "Extend",
+    "add-drives": "Add drives",
+    "replace-drive": "Replace drive",
 }
 """Names by the request that started the operation."""
 PLAN_REQUESTS = ("patch-nodes", "upgrade-nodes")

@@ -53,6 +53,8 @@ _SPACING = 14
 _PASSES_SHARE = 0.52
 _PASSES_SHARE_ABOVE_ALL = 0.38
 _NETWORK_SHARE = 0.58
+_MIN_PASSES_HEIGHT = 95
+_GRAPH_HEIGHT = 180
 _MIN_GRAPH_HEIGHT = 110
 """With less room below them, only the passes are shown."""
 _HEIGHT_FOR_ALL = 640
@@ -250,7 +252,10 @@ class MigrationGraphs(QWidget):
         share = _PASSES_SHARE
         if has_room_for_all:
             share = _PASSES_SHARE_ABOVE_ALL
-        return self.passes, max(self.passes.height_for(PLOT_HEIGHT), round(share * self.height()))
+        height = max(self.passes.height_for(PLOT_HEIGHT), round(share * self.height()))
+        # Findings and ranges take room from both pictures, and not only from the graph.
+        height = min(height, self.height() - _SPACING - _GRAPH_HEIGHT)
+        return self.passes, max(height, self.passes.height_for(_MIN_PASSES_HEIGHT))
 
     def _places_of_all_graphs(self, area: QRect) -> dict[QWidget, QRect]:
         height = (area.height() - _SPACING) // 2

@@ -7,7 +7,7 @@ from functools import partial
 from typing import Any
 
 from hvgui.cluster.records.storage import Slot
-from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup, DiskTraffic
+from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup, DiskTraffic, disk_metrics
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.graphs.live_chart import Curve
@@ -22,7 +22,9 @@ def traffic_view(
     job: Job[Any], traffic: DiskTraffic, groups: Sequence[DiskGroup], new_slots: frozenset[Slot] = frozenset()
 ) -> GraphView:
     """Return the view with a curve for each group."""
-    return GraphView("activity", tr("Disk activity"), Quantity.RATE, partial(_curves, job, traffic, groups, new_slots))
+    curves = partial(_curves, job, traffic, groups, new_slots)
+    metrics = tuple(disk_metrics(job.cluster.vms[job.vms[0]], groups))
+    return GraphView("activity", tr("Disk activity"), Quantity.RATE, curves, metrics)
 
 
 def _curves(

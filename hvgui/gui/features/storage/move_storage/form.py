@@ -44,7 +44,7 @@ class MoveStorageForm(JobForm):
         self._offer_places(cluster, [cluster.vms[vm] for vm in vms])  # An empty list would be an input error.
         title = counted(len(vms), "Move storage of {vm}", "Move storage of {count} VMs", vm=vm_label(cluster, first))
         place = volume_field("storage place", tr("Move &to, best first"), self._chooser)
-        about = Explanation(_about([cluster.vms[vm] for vm in vms]), role="")
+        about = Explanation(_about([cluster.vms[vm] for vm in vms]), role="strong")
         super().__init__(context, title, "move storage", (about, place, self._new_node))
 
     def rate_choices(self) -> Iterator[None]:

@@ -117,6 +117,12 @@ class MoveStorageJob(RequestJob):
             elif option.concern and (target.volume is None or not rating_of_share(option.share_after).is_trouble):
                 yield Remark(option.rating, option.concern)
 
+    def plan_of_steps(self) -> Iterator[tuple[str, str]]:
+        if self.source is None:  # Otherwise the list of VMs needs the room.
+            yield tr("Copy the disks"), tr("New writes go to both places")
+            yield tr("Switch over"), tr("Once both copies are the same")
+            yield tr("Delete the old files"), tr("Only then is their space free")
+
     def result(self) -> Brief:
         sentence = counted(
             len(self.parts),

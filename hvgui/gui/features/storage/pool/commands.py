@@ -2,21 +2,21 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from functools import partial
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.command import NODE, NODE_MENU, STORAGE_MENU, Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import opens
-from hvgui.gui.commands.request_commands import always_refused
+from hvgui.gui.commands.opens import OpenMode, opens
+from hvgui.gui.commands.request_commands import always_refused, first_refusal
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.pool import (
     CreateVolume,
     DisableStorageMaintenance,
-    DriveRequest,
     EnableStorageMaintenance,
     ReplaceDrive,
     StorageMaintenanceRequest,
@@ -30,8 +30,8 @@ def why_no_pool(context: CommandContext) -> str:
     return "" if context.cluster.pool.exists else tr("This cluster doesn't use Storage Spaces Direct.")
 
 
-def _drive(kind: type[DriveRequest], cluster: Cluster, ref: Ref) -> Request | None:
-    return kind(*ref.drive)
+def _why_not_replace(cluster: Cluster, ref: Ref) -> Iterator[str]:
+    yield first_refusal(ReplaceDrive(*ref.drive), cluster)
 
 
 def _node(kind: type[StorageMaintenanceRequest], cluster: Cluster, ref: Ref) -> Request | None:
@@ -55,18 +55,19 @@ COMMANDS = (
         "Add drives...",
         STORAGE_MENU,
         icon="disc",
-        run=opens("features.storage.pool.dialogs:add_drives"),
+        run=opens("features.storage.pool.drives_dialog:add_drives", place=OpenMode.BESIDE),
         not_applicable=why_no_pool,
         changes=True,
         explanation="Adds capacity drives to the nodes. The pool then moves a share of its data onto them.",
     ),
     Command(
         "drive.replace",
-        "Replace drive",
+        "Replace drive...",
         STORAGE_MENU,
         DRIVE,
         "refresh",
-        request=partial(_drive, ReplaceDrive),
+        run=opens("features.storage.pool.drives_dialog:replace_drives", place=OpenMode.BESIDE),
+        objections=_why_not_replace,
         not_applicable=why_no_pool,
         explanation="Puts in a new, empty drive of the same type and size.",
     ),

@@ -1,4 +1,4 @@
-"""Dialogs of a Storage Spaces Direct pool: a new volume, and more drives."""
+"""The dialog for a new volume in a Storage Spaces Direct pool."""
 
 from __future__ import annotations
 
@@ -15,7 +15,6 @@ from hvgui.cluster.rules.pool_capacity import (
 )
 from hvgui.cluster.rules.pool_health import losses_of, would_survive
 from hvgui.cluster.rules.thin_volumes import why_not_thin
-from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import unique_name
 from hvgui.cluster.values.units import GIB, TIB, format_bytes
 from hvgui.gui.commands.context import CommandContext
@@ -26,22 +25,17 @@ from hvgui.gui.model.labels.states import percent
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, Label, push_button
 from hvgui.gui.widgets.forms.choices import Choice
-from hvgui.gui.widgets.forms.fields import Field, choice, decimal, number, options, quantity, text
+from hvgui.gui.widgets.forms.fields import Field, number, options, quantity, text
 from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage
 from hvgui.gui.widgets.forms.quantity_field import SIZE
-from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.gui.widgets.request_form import RequestForm
 from hvgui.requests.storage.pool import (
-    DRIVE_BYTES,
     MAX_ADVISED_BYTES,
-    MAX_NEW_DRIVES,
     MIRROR_SHARES,
-    AddDrives,
     CreateVolume,
 )
 
 _FORM_WIDTH = 380
-_MAX_BARS = 16
 _SURVIVAL = {
     True: "It stays online after the failure of {losses}.",
     False: "It can go offline after the failure of {losses}.",
@@ -196,37 +190,3 @@ def _free_name(cluster: Cluster) -> str:
         lambda name: not taken.isdisjoint((name.casefold(), lun_name_of(name).casefold())),
         start=len(cluster.volumes) + 1,
     )
-
-
-def add_drives(context: CommandContext) -> RequestForm:
-    """Return the dialog for more capacity drives. It proposes one more in each node, like the largest there is."""
-    cluster = context.cluster
-    usual = AddDrives().model(context.cluster)
-    kinds = {drive.media: drive.media.value for drive in cluster.pool.drives if not drive.is_cache}
-    places: dict[tuple[NodeId, ...] | None, str] = {None: tr("Each node")}
-    places |= {(node,): cluster.nodes[node].name for node in cluster.pool.nodes if node in cluster.nodes}
-    nodes = choice("drive nodes", tr("Add &to"), None, places)
-    count = number("drives per node", tr("&Number"), 1, (1, MAX_NEW_DRIVES), hint=tr("per node"))
-    media = choice("drive type", tr("T&ype"), usual.media, kinds, shown=lambda: len(kinds) > 1)
-    span = (DRIVE_BYTES[0] / 1e12, DRIVE_BYTES[1] / 1e12)
-    size = decimal("drive size", tr("&Size"), usual.size_bytes, span, decimals=2, factor=1e12, hint=tr("TB as sold"))
-    about = Explanation(tr("Volumes keep their size until you extend them."))
-    page = FormPage(tr("Add drives"), "add drives", (nodes, count, media, size, about))
-
-    def requests() -> tuple[AddDrives]:
-        return (AddDrives(count.value, round(size.value), media.value, nodes.value),)
-
-    def bar_of(node: NodeId) -> ChartBar:
-        present_bytes = sum(
-            drive.size_bytes for drive in cluster.pool.drives if drive.node == node and not drive.is_cache
-        )
-        is_chosen = nodes.value is None or node in nodes.value
-        total_bytes = present_bytes + is_chosen * count.value * size.value
-        name = cluster.nodes[node].name
-        return form_bar(name, total_bytes, format_bytes(total_bytes), is_chosen=is_chosen, present=present_bytes)
-
-    def bars() -> list[ChartBar]:
-        return [bar_of(node) for node in cluster.pool.nodes[:_MAX_BARS] if node in cluster.nodes]
-
-    picture = PictureArea(bars_beside(page, tr("Capacity of each node afterward"), bars))
-    return RequestForm(context, page, requests, verb=tr("Add drives"), picture=picture, has_forecast=True)

@@ -46,8 +46,7 @@ class TakeForm(JobForm):
             "You will be able to return each virtual machine to its current state.",
             vm=first,
         )
-        growth = Explanation(tr("New data is written to differencing disks, which grow until you delete the snapshot."))
-        super().__init__(context, title, "name snapshot", (Explanation(about, role=""), self._name, growth))
+        super().__init__(context, title, "name snapshot", (Explanation(about, role="strong"), self._name))
 
     def requests(self) -> list[TakeSnapshot]:
         return [TakeSnapshot(vm, self._name.value) for vm in self._vms if vm in self.cluster.vms]
@@ -113,9 +112,8 @@ class DeleteForm(JobForm):
             with_subtree,
             shown=lambda: self._checkpoint.value != _NONE,
         )
-        about = Explanation(tr("What has changed since a snapshot is merged into the disks that it builds on."))
         title = tr("Delete snapshot of {vm}", vm=vm.name)
-        super().__init__(context, title, "delete snapshot", (self._checkpoint, self._subtree, about))
+        super().__init__(context, title, "delete snapshot", (self._checkpoint, self._subtree))
 
     def _choices(self) -> dict[int, str]:
         names = _names(self._vm)

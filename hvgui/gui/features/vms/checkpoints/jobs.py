@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Iterator
 
 from msgspec.structs import replace
@@ -23,6 +24,7 @@ from hvgui.gui.features.vms.checkpoints.chain_picture import (
     chain_of_taking,
     present_chain,
 )
+from hvgui.gui.features.vms.checkpoints.week_ahead import week_views
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.jobs.draft import Draft
@@ -31,14 +33,17 @@ from hvgui.gui.jobs.phase import JobPhase, phase_of_task
 from hvgui.gui.jobs.request_job import RequestJob
 from hvgui.gui.jobs.views import GraphView, metric_view, plain_curve, storage_views, work_views
 from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
 from hvgui.gui.style.translate import counted, tr
-from hvgui.lab.forecasts.preview import CheckpointBytes
+from hvgui.lab.forecasts.preview import CheckpointBytes, PreviewQuestion
 from hvgui.lab.forecasts.vms import snapshot_forecast_text
 from hvgui.lab.messages.frames import SnapshotForecast
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.settings import takes_disks_alone
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot, memory_to_keep
 
+_GROWTH_SECONDS = 300.0
+_MAX_VMS_FOR_GROWTH = 500
 _MAX_GRAPHED_VMS = 100
 """Adding up the files of more VMs for each frame would hold up the window."""
 
@@ -79,18 +84,27 @@ class CheckpointJob(RequestJob):
             self._space_readings.add(self.now_seconds, self._space.value_in(self.cluster))
         super().update()
 
+    @property
+    def _has_unread_writes(self) -> bool:
+        origin = origin_of(self.cluster, Input.DISK_LOAD, self.vm)
+        return origin is not None and origin.source is Source.ASSUMED
+
     def _space_views(self) -> list[GraphView]:
         title = tr("Size of snapshots")
         note = ""
-        origin = origin_of(self.cluster, Input.DISK_LOAD, self.vm)
-        if origin is not None and origin.source is Source.ASSUMED:
+        if self._has_unread_writes:
             note = tr("How much {vm} writes wasn't read, so its snapshots may grow much faster.", vm=self.vm.name)
-        if len(self.vms) > _MAX_GRAPHED_VMS:
+        elif len(self.vms) > _MAX_GRAPHED_VMS:
             note = tr("Only the first {count} VMs are counted.", count=_MAX_GRAPHED_VMS)
-        views = [GraphView("checkpoints", title, Quantity.BYTES, self._space_curves, (self._space,), note=note)]
-        for disk in self.vm.disks[:1]:
-            views += storage_views(self, StoragePlace.of(disk))
-        return views
+        size = GraphView("checkpoints", title, Quantity.BYTES, self._space_curves, (self._space,), note=note)
+        storage = [dataclasses.replace(view, note=view.note or note) for view in storage_views(self, self.space()[0])]
+        if note and not any(checkpoint.memory_bytes for checkpoint in self.vm.snapshots):
+            # Without a write rate, its size stays flat. The space bar still shows how far the files can grow.
+            return [*storage[:1], size, *storage[1:]]
+        return [size, *storage]
+
+    def space(self) -> tuple[StoragePlace | None, SpaceChange]:
+        return next(map(StoragePlace.of, self.vm.disks), None), NO_CHANGE
 
     def _space_curves(self) -> list[Curve]:
         measured = self._space_readings.line(self.now_seconds)
@@ -143,7 +157,33 @@ class TakeCheckpointJob(CheckpointJob):
     has_real_step = True
 
     def views(self) -> list[GraphView]:
-        return [*work_views(self, tr("Left to save"), memory_to_keep(self.vm, self.cluster)), *self._space_views()]
+        views = work_views(self, tr("Left to save"), memory_to_keep(self.vm, self.cluster))
+        place = self.space()[0]
+        if self._has_unread_writes and place is not None and len(self.vms) == 1:
+            views += week_views(self, self.vm, place)
+        return [*views, *self._space_views()][:3]
+
+    def question(self) -> PreviewQuestion | None:
+        """Files are measured once a minute, so their growth only shows in several."""
+        question = super().question()
+        if question is None or len(self.cluster.vms) > _MAX_VMS_FOR_GROWTH:
+            return question
+        return replace(question, min_seconds=_GROWTH_SECONDS)
+
+    def space(self) -> tuple[StoragePlace | None, SpaceChange]:
+        place, unchanged = super().space()
+        if self.phase is not JobPhase.DRAFTING or place is None or len(self.vms) > 1:
+            return place, unchanged
+        memory_bytes = memory_to_keep(self.vm, self.cluster)
+        # A differencing disk can grow to the full size of its disk, and its parent stops growing.
+        frozen_bytes = sum(disk.file_bytes for disk in self.vm.disks if place.holds(disk))
+        return place, SpaceChange(memory_bytes, memory_bytes + frozen_bytes, tr("Snapshot"))
+
+    def plan_of_steps(self) -> Iterator[tuple[str, str]]:
+        yield tr("Freeze the disk files"), tr("They keep the current state")
+        yield tr("Add differencing disks"), tr("They grow until you delete it")
+        if memory_to_keep(self.vm, self.cluster):
+            yield tr("Save the memory"), tr("The VM keeps running")
 
     def promise(self, time: str) -> str:
         count = len(self.draft.requests)
@@ -194,9 +234,20 @@ class ApplyCheckpointJob(CheckpointJob):
             if problem.code == "data-loss":
                 yield Remark(Rating.BAD, str(problem), problem.code)
 
+    @property
+    def _takes_first(self) -> bool:
+        return any(isinstance(request, ApplySnapshot) and request.takes_first for request in self.draft.wanted)
+
+    def plan_of_steps(self) -> Iterator[tuple[str, str]]:
+        if self._takes_first:
+            yield tr("Take a snapshot"), tr("It keeps the current state")
+        if self.vm.state.holds_memory:
+            yield tr("Turn off {vm}", vm=self.vm.name), tr("Without a shutdown of its guest")
+        yield tr("Replace the differencing disks"), tr("New ones begin at the snapshot")
+        yield tr("Restore the settings"), tr("And the memory, if it was saved")
+
     def views(self) -> list[GraphView]:
-        takes_first = any(isinstance(request, ApplySnapshot) and request.takes_first for request in self.draft.wanted)
-        views = work_views(self, tr("Left to save"), takes_first * memory_to_keep(self.vm, self.cluster))
+        views = work_views(self, tr("Left to save"), self._takes_first * memory_to_keep(self.vm, self.cluster))
         # A VM that has stopped for this job keeps the graph in which that shows.
         if self.vm.state.holds_memory or self.phase is not JobPhase.DRAFTING:
             title = tr("Memory of {vm}", vm=self.vm.name)
@@ -259,6 +310,15 @@ class DeleteCheckpointJob(CheckpointJob):
 
     def views(self) -> list[GraphView]:
         return [*work_views(self, tr("Left to merge"), 0), *self._space_views()]
+
+    def plan_of_steps(self) -> Iterator[tuple[str, str]]:
+        yield tr("Merge the differencing disks"), tr("Into the disks that they build on")
+        yield tr("Delete their files"), tr("Only then is their space free")
+
+    def notes(self) -> Iterator[str]:
+        if self.forecast.is_current and not work_views(self, "", 0) and not self._files_forecast.merge_bytes:
+            yield tr("In this lab, its files have no data to merge now.")
+        yield from super().notes()
 
     def promise(self, time: str) -> str:
         (request,) = self.draft.requests

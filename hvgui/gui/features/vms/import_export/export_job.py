@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import replace
 from pathlib import Path
 
@@ -26,7 +26,7 @@ from hvgui.gui.jobs.noted_line import NotedLine
 from hvgui.gui.jobs.part import JobPart
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
-from hvgui.gui.jobs.views import GraphView, Span, plain_curve
+from hvgui.gui.jobs.views import MAX_RANGE_FACTOR, GraphView, Span, plain_curve
 from hvgui.gui.model.bridge import Bridge, WantedRehearsal
 from hvgui.gui.model.job_clock import job_clock_of
 from hvgui.gui.model.labels.jobs import format_time_left
@@ -202,6 +202,11 @@ class ExportJob(RequestJob):
             size_bytes = sum(plan.shown_bytes for plan in plans)
         return tr("The export of {vms} will take about {size} on disk.", vms=vms, size=format_bytes(size_bytes))
 
+    def plan_of_steps(self) -> Iterator[tuple[str, str]]:
+        yield tr("Write the configuration"), tr("With the IDs that an import can replace")
+        if count := sum(len(plan.disks) for plan in self.plan.plans):
+            yield counted(count, "Copy the disk file", "Copy {count} disk files"), tr("The originals aren't changed")
+
     # The graph
 
     @property
@@ -234,7 +239,7 @@ class ExportJob(RequestJob):
     def _span(self) -> Span:
         seconds = max(_MIN_SECONDS, self._spent_seconds + (self._seconds_left or 0.0))
         if self.phase is JobPhase.DRAFTING:
-            seconds = float(self._assumed_line(_SLOW_RATE)[0][-1])
+            seconds = MAX_RANGE_FACTOR * float(self._assumed_line(_USUAL_RATE)[0][-1])
         return -_MARGIN_SHARE * seconds, (1 + _MARGIN_SHARE) * seconds
 
 

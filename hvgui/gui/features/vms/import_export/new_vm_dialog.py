@@ -163,6 +163,8 @@ class NewVmJob(RequestJob):
 
     def steps(self) -> tuple[ListedStep, ...]:
         steps = super().steps()
+        if not steps:
+            return ()
         if self._start is not None:
             return (*steps, step_of_task(tr("Start"), self._start))
         if self.request is not None and self.request.then_start:

@@ -14,13 +14,14 @@ from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VirtualMachine, first_memory_file_bytes
 from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.gaps import doubt_on_free_memory
 from hvgui.cluster.rules.guests import starts_with_uefi
 from hvgui.cluster.rules.switches import every_switch
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.rules.workloads import WORKLOADS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import unique_name
-from hvgui.cluster.values.units import GIB, format_percent, format_rate
+from hvgui.cluster.values.units import GIB, format_bytes, format_percent, format_rate
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.form import JobForm
@@ -32,8 +33,8 @@ from hvgui.gui.widgets.forms.fields import check_box, choice, number, quantity, 
 from hvgui.gui.widgets.forms.form_page import FieldRow
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE
 from hvgui.gui.widgets.forms.section import Section
-from hvgui.gui.widgets.host_rating import TargetList, target_row
-from hvgui.requests.balancing.host_rating import HostRatings, best_first
+from hvgui.gui.widgets.host_rating import TargetList, TargetRow, target_row
+from hvgui.requests.balancing.host_rating import HostRatings, Target, best_first
 from hvgui.requests.checks.volume_choice import VolumeOption, volume_options
 from hvgui.requests.vms.create_and_delete import NewVm, has_generation_2, new_machine
 
@@ -218,7 +219,15 @@ class NewVmForm(JobForm):
         targets = best_first(rated)
         if self._target is None or self._target not in cluster.nodes:
             self._target = next((target.node for target in targets), None)
-        self.targets.show_rows([target_row(cluster, target) for target in targets], self._target)
+        self.targets.show_rows([self._row_of(cluster, target) for target in targets], self._target)
+
+    def _row_of(self, cluster: Cluster, target: Target) -> TargetRow:
+        """A node without a problem gets one short line, so that four fit. Its tooltip has the rest."""
+        row = target_row(cluster, target)
+        if row.tone or doubt_on_free_memory(cluster, target.node):
+            return row
+        left = format_bytes(max(0, cluster.free_bytes_on(target.node) - self.memory.value))
+        return dataclasses.replace(row, note=tr("Leaves about {size} of memory free", size=left))
 
     def completed(self, draft: Draft) -> Draft:
         if draft.obstacle:

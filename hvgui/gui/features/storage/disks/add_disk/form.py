@@ -8,8 +8,10 @@ from msgspec.structs import replace
 from PySide6.QtCore import QSignalBlocker
 from PySide6.QtWidgets import QWidget
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskKey, DiskKind
+from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
@@ -22,13 +24,13 @@ from hvgui.gui.features.storage.disks.add_disk.choices import (
 )
 from hvgui.gui.features.storage.disks.add_disk.entries import DiskEntry, DiskSource, entries_like, request_for
 from hvgui.gui.features.storage.disks.add_disk.job import AddDiskDraft, draft_of
-from hvgui.gui.features.storage.disks.job_form import DiskJobForm
+from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.jobs import solve_first
 from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
 from hvgui.gui.style.translate import tr, translated
 from hvgui.gui.widgets.controls import Explanation, Label, hbox, spring, vbox
 from hvgui.gui.widgets.forms.fields import check_box, choice, number, quantity, sentence, text
-from hvgui.gui.widgets.forms.form_page import form_of
+from hvgui.gui.widgets.forms.form_page import FormPage, form_of
 from hvgui.gui.widgets.forms.lists import text_listing
 from hvgui.gui.widgets.forms.quantity_field import SIZE
 from hvgui.gui.widgets.forms.section import Section
@@ -49,13 +51,19 @@ _LIST_HEIGHT = 68
 _CODES_OF_MORE_OPTIONS = frozenset({"name", "file-exists", "twice", "place-taken", "shared-place", "shared-bus"})
 
 
-class AddDiskForm(DiskJobForm):
+class AddDiskForm(FormPage):
     """The form of Add disk. It makes one request of all disks and controllers, so that all or none are attached."""
 
     def __init__(self, context: CommandContext, vm: VmId, *, reaches_guest: bool) -> None:
         """`reaches_guest`: whether the guest can be told to format a disk. A real one can't."""
         title = tr("Add disk to {vm}", vm=vm_label(context.cluster, context.cluster.vms[vm]))
-        super().__init__(context, vm, title, "add disks")
+        super().__init__(title, "add disks")
+        self._context = context
+        self._vm_at_opening = context.cluster.vms[vm]
+        self.form.setVerticalSpacing(12)
+        self.column.addStretch(1)
+        if context.cluster_view is not None:
+            context.cluster_view.refreshed.connect(self._follow_cluster)
         self._reaches_guest = reaches_guest
         self._entries = [DiskEntry(name=free_disk_name(self.cluster, self.vm))]
         self._row = 0
@@ -72,8 +80,30 @@ class AddDiskForm(DiskJobForm):
         self.steps = StepList(self)
         state = Explanation(self._state_text, name="vm state", role="")
         self.add_rows((state, self._field_rows, self.more, self.steps))
+        self.narrow_lists()
         self.begins_at = self["disk size"]
         self.show_steps(False)
+
+    @property
+    def cluster(self) -> Cluster:
+        """The cluster at the moment that is shown."""
+        return self._context.cluster
+
+    @property
+    def vm(self) -> VirtualMachine:
+        """The VM as it is now. The dialog closes a moment after it has been deleted."""
+        return self.cluster.vms.get(self._vm_at_opening.id, self._vm_at_opening)
+
+    def recheck(self) -> None:
+        # A field completes its unit when it loses the focus, which it also does when the lab is closed.
+        if self._context.has_lab:
+            super().recheck()
+
+    def _follow_cluster(self, refresh: Refresh) -> None:
+        # In a large lab, other VMs change all the time.
+        concerns_vm = self.vm.id in refresh.vms or self.vm.owner in refresh.nodes
+        if concerns_vm or refresh.things or refresh.replaced:
+            self.recheck()
 
     # The rows. `sets` names the attribute of the entry that a field stands for.
 
@@ -241,7 +271,8 @@ class AddDiskForm(DiskJobForm):
         if self.entry.is_new:
             place = self.entry.place
         try:
-            self.require_readable_fields()
+            if reason := self.why_unreadable():
+                raise ValueError(reason)
             request = request_for(self.cluster, self.vm, self._entries)
         except ValueError as error:
             return AddDiskDraft(obstacle=solve_first(), input_error=sentence(error), place=place)

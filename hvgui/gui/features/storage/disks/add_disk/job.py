@@ -7,18 +7,26 @@ from dataclasses import dataclass
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Slot
-from hvgui.cluster.records.tasks import NO_ADDED_DISKS, AddedDisks, TaskKind
+from hvgui.cluster.records.tasks import NO_ADDED_DISKS, AddedDisks, Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.guests import with_added_disks
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.features.storage.disks.disk_job import DiskJob
-from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup
+from hvgui.gui.features.storage.disks.disk_traffic import (
+    DiskGroup,
+    DiskTraffic,
+    disk_metrics,
+)
+from hvgui.gui.graphs.history import history_of
 from hvgui.gui.jobs.draft import CheckedRequest, Draft
+from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.jobs import solve_first
+from hvgui.gui.space.volume_effect import effect_metrics
 from hvgui.gui.style.translate import tr
+from hvgui.lab.forecasts.preview import BytesLeft, Metric, PreviewQuestion
+from hvgui.lab.messages.frames import Frame
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.storage.disks import AddDisks
 
@@ -43,7 +51,7 @@ def draft_of(cluster: Cluster, request: AddDisks, place: StoragePlace | None = N
     return AddDiskDraft(checks=checks, added=added, place=place, requests=(request,))
 
 
-class AddDiskJob(DiskJob[AddDiskDraft]):
+class AddDiskJob(Job[AddDiskDraft]):
     """Adds disks to one VM, with one request."""
 
     empty_draft = AddDiskDraft()
@@ -56,6 +64,20 @@ class AddDiskJob(DiskJob[AddDiskDraft]):
         super().__init__(bridge, vms)
         self._afterward: VirtualMachine | None = None
         self._afterward_basis: object = None
+        self.traffic = DiskTraffic(is_simulated=self.backend.is_simulated)
+        bridge.world_replaced.connect(self._forget_other_moment)
+
+    @property
+    def vm(self) -> VirtualMachine:
+        """The VM as it is now."""
+        return self.cluster.vms[self.vms[0]]
+
+    @property
+    def task(self) -> Task | None:
+        """None before it's sent, and if it takes no time."""
+        if not self.parts:
+            return None
+        return self.parts[0].task
 
     @property
     def verb(self) -> str:
@@ -132,6 +154,22 @@ class AddDiskJob(DiskJob[AddDiskDraft]):
     def traffic_groups(self) -> list[DiskGroup]:
         """Return the disks that share a curve."""
         return self.traffic.groups(self.vm_afterward, self.added.slots, self.began_seconds)
+
+    def question(self) -> PreviewQuestion | None:
+        metrics: tuple[Metric, ...] = (BytesLeft(), *disk_metrics(self.vm, self.traffic_groups()))
+        metrics += effect_metrics(self.cluster, self.place)
+        if self.phase is JobPhase.DRAFTING:
+            return PreviewQuestion(self.draft.requests, metrics, self.vms)
+        if self.phase.is_active and self.task is not None and self.backend.is_simulated:
+            return PreviewQuestion((), metrics, self.vms, awaited=(self.task.id,))
+        return None
+
+    def follow(self, frame: Frame) -> None:
+        del frame
+        self.traffic.take_points(history_of(self.bridge), self.vms[0])
+
+    def _forget_other_moment(self) -> None:
+        self.traffic.return_to(self.now_seconds)
 
     def start_over(self) -> None:
         """Keep the curve of these disks, so that the next ones get another color."""

@@ -1,1 +1,1 @@
-"""The Expand disk dialog, with the same files as Add disk."""
+"""The Expand disk dialog."""

@@ -1,21 +1,20 @@
-"""The Expand disk dialog. It only connects the form, the job, the answer and the graphs."""
+"""The Expand disk dialog. It only connects the form, the job and the picture."""
 
 from __future__ import annotations
 
 from hvgui.cluster.records.storage import Slot
 from hvgui.cluster.results.brief import Brief
 from hvgui.cluster.rules.file_users import indexing_files
+from hvgui.cluster.rules.guests import disk_at
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
-from hvgui.gui.features.storage.disks.expand_disk.answer import expansion_answer
 from hvgui.gui.features.storage.disks.expand_disk.form import ExpandDiskForm
-from hvgui.gui.features.storage.disks.expand_disk.graphs import ExpandDiskGraphs
-from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskDraft, ExpandDiskJob
-from hvgui.gui.jobs.dialog import JobDialog
-from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskJob
+from hvgui.gui.features.storage.disks.partition_bars import DiskBars, DiskGrowth
+from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.graph_dialog import PictureArea
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.vms.lifecycle import ShutDownVm
 
@@ -31,43 +30,30 @@ def expand_disk_dialog(ref: Ref, context: CommandContext) -> Steps:
 def dialog_of_job(job: ExpandDiskJob, context: CommandContext, slot: Slot | None = None) -> Steps:
     """Build the dialog for a job in any phase."""
     form = ExpandDiskForm(context, job.vm.id, slot)
-    if job.draft.request is not None:
-        form.show_request(job.draft.request)
     yield form
     yield from indexing_files(job.cluster)
-    return ExpandDiskDialog(context, job, form)
+    return ExpandDiskDialog(job, form)
 
 
-class ExpandDiskDialog(JobDialog[ExpandDiskJob]):
-    """Shows what the form would do, and then follows the job."""
+class ExpandDiskDialog(RequestDialog):
+    """Its picture is the disk as the guest sees it. What it gains is dashed until it's written."""
 
-    def __init__(self, context: CommandContext, job: ExpandDiskJob, form: ExpandDiskForm) -> None:
-        graphs = ExpandDiskGraphs(job)
-        super().__init__(context, job, form, PictureArea(graphs))
-        self.form = form
-        self.graphs = graphs
-        graphs.graph.space.menu_wanted.connect(context.window.open_menu_of)
+    def __init__(self, job: ExpandDiskJob, form: ExpandDiskForm) -> None:
+        self.guest_disk = DiskBars()
+        super().__init__(job, form, self.guest_disk, self._draw_disk)
+        self._expansion = job
 
-    def read_draft(self) -> ExpandDiskDraft:
-        return self.form.read_draft()
-
-    def brief(self) -> Brief:
-        return expansion_answer(self.job)
-
-    def draw(self) -> None:
-        self.graphs.draw()
-
-    def show_phase(self) -> None:
-        """Hide the form of a job that was made from its task, because its fields aren't what was asked for."""
-        super().show_phase()
-        self.form_area.setVisible(self.job.phase is JobPhase.DRAFTING or self.job.draft.request is not None)
-
-    def reset_form(self, *, was_done: bool) -> None:
-        if was_done:
-            self.form.propose_size()
+    def _draw_disk(self) -> None:
+        job = self._expansion
+        seen = None if job.old_disk is None else disk_at(job.vm, job.old_disk.slot)
+        self.guest_disk.setVisible(seen is not None)
+        if seen is None:
+            return
+        more_bytes = 0 if job.phase.is_over or job.draft.obstacle else job.more_bytes
+        self.guest_disk.show_growth(seen, DiskGrowth(more_bytes, job.done_share, not is_imported(job.cluster)))
 
     def remedy_for(self, brief: Brief) -> Fix | None:
-        shutdown = ShutDownVm(self.job.vm.id)
+        shutdown = ShutDownVm(self._expansion.vm.id)
         if brief.code != "must-be-off" or shutdown.refusals(self.job.cluster):
             return super().remedy_for(brief)
-        return Fix(tr("Shut down {vm}", vm=self.job.vm.name), first=(shutdown,))
+        return Fix(tr("Shut down {vm}", vm=self._expansion.vm.name), first=(shutdown,))

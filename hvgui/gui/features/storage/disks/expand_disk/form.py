@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import dataclasses
-
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import DiskKind, Slot
 from hvgui.cluster.rules.guests import GuestDisk, disk_at, guest_disks
@@ -12,24 +10,21 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disks.disk_traffic import disk_names, drive_letters
-from hvgui.gui.features.storage.disks.expand_disk.job import ExpandDiskDraft
-from hvgui.gui.features.storage.disks.job_form import DiskJobForm
-from hvgui.gui.jobs.draft import CheckedRequest
-from hvgui.gui.model.labels.jobs import solve_first
+from hvgui.gui.jobs.form import JobForm
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
-from hvgui.gui.widgets.forms.fields import check_box, choice, quantity, sentence
+from hvgui.gui.widgets.forms.fields import check_box, choice, quantity
 from hvgui.gui.widgets.forms.quantity_field import SIZE, larger_size
 from hvgui.requests.checks.disk_slots import slot_text
-from hvgui.requests.core.problems import blockers
 from hvgui.requests.storage.expand_disk import ExpandDisk, last_volume, why_not_while_running
 
 
-class ExpandDiskForm(DiskJobForm):
+class ExpandDiskForm(JobForm):
     """The form that expands a disk. Without a `slot`, it begins with one that can be expanded while the VM runs."""
 
     def __init__(self, context: CommandContext, vm: VmId, slot: Slot | None) -> None:
-        super().__init__(context, vm, tr("Expand disk of {vm}", vm=context.cluster.vms[vm].name), "expand disk")
+        super().__init__(context, tr("Expand disk of {vm}", vm=context.cluster.vms[vm].name), "expand disk")
+        self.vm = context.cluster.vms[vm]
         self._proposed_for = slot or self._easiest_slot()
         self._disk = choice("disk to expand", tr("&Disk"), self._proposed_for, self._disk_titles())
         self._size = quantity("disk size", tr("New &size"), self._next_round_bytes(), SIZE)
@@ -40,9 +35,9 @@ class ExpandDiskForm(DiskJobForm):
             shown=self._has_volume,
             tip=tr("Otherwise, the new space stays unallocated."),
         )
-        state = Explanation(self._state_text, name="vm state", role="")
+        state = Explanation(self._state_text, name="vm state", role="strong")
         about = Explanation(self._about_disk, name="about the disk")
-        self.add_rows((state, self._disk, about, self._size, self._extend))
+        self.replace_fields((state, self._disk, about, self._size, self._extend))
         self.begins_at = self._size
 
     @property
@@ -85,38 +80,20 @@ class ExpandDiskForm(DiskJobForm):
         disk = self._selected.disk
         return f"{disk.name}\n{format_bytes(disk.size_bytes)}, {label(disk.kind)}, {slot_text(disk.slot)}"
 
-    def propose_size(self) -> None:
+    def propose_another(self) -> None:
         """Enter the next round size of the selected disk."""
+        self.vm = self.cluster.vms.get(self.vm.id, self.vm)
         self._proposed_for = self._disk.value
         with self.filling():
             self._size.value = self._next_round_bytes()
 
-    def show_request(self, request: ExpandDisk) -> None:
-        """Show what a job was sent with."""
-        self._proposed_for = request.slot
-        with self.filling():
-            self._disk.value = request.slot
-            self._size.value = request.size_bytes
-            self._extend.value = request.extend_volume
-        self.refresh()
-
-    def read_draft(self) -> ExpandDiskDraft:
-        """Bring the form up to date with the cluster, and check what it asks for."""
+    def requests(self) -> list[ExpandDisk]:
+        self.vm = self.cluster.vms.get(self.vm.id, self.vm)
         self._disk.offer(self._disk_titles())
         if self._disk.value != self._proposed_for:
-            self.propose_size()
+            self.propose_another()
         self.refresh()
         if self._selected is None:
-            return ExpandDiskDraft(obstacle=solve_first(), input_error=tr("{vm} has no disks.", vm=self.vm.name))
-        disk = self._selected.disk
-        try:
-            self.require_readable_fields()
-            size_bytes = int(self._size.value)
-        except ValueError as error:
-            return ExpandDiskDraft(obstacle=solve_first(), input_error=sentence(error), old_disk=disk)
-        request = ExpandDisk(self.vm.id, disk.slot, size_bytes, self._extend.value and self._has_volume())
-        problems = request.check(self.cluster)
-        draft = ExpandDiskDraft(request=request, old_disk=disk, checks=(CheckedRequest(request, problems),))
-        if blockers(problems):
-            return dataclasses.replace(draft, obstacle=solve_first())
-        return dataclasses.replace(draft, requests=(request,))
+            raise ValueError(tr("{vm} has no disks.", vm=self.vm.name))
+        extends = self._extend.value and self._has_volume()
+        return [ExpandDisk(self.vm.id, self._selected.disk.slot, int(self._size.value), extends)]

@@ -2,71 +2,144 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Iterator
 
 from hvgui.cluster.records.storage import DiskKind, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.brief import Brief
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.rules.guests import disk_at, is_linux
+from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_space import StoragePlace
-from hvgui.gui.features.storage.disks.disk_job import DiskJob
-from hvgui.gui.features.storage.disks.disk_traffic import DiskGroup
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.features.storage.disks.disk_traffic import (
+    DiskTraffic,
+)
+from hvgui.gui.features.storage.disks.traffic_curves import traffic_view
+from hvgui.gui.graphs.history import history_of
 from hvgui.gui.jobs.draft import Draft
-from hvgui.requests.storage.expand_disk import ExpandDisk
+from hvgui.gui.jobs.phase import JobPhase
+from hvgui.gui.jobs.request_job import RequestJob
+from hvgui.gui.jobs.views import GraphView, step_view, storage_views, work_views
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
+from hvgui.gui.style.translate import tr
+from hvgui.lab.messages.frames import Frame
+from hvgui.requests.storage.expand_disk import ExpandDisk, last_volume
 
 
-@dataclass(frozen=True, kw_only=True)
-class ExpandDiskDraft(Draft):
-    """What the form asks for."""
-
-    request: ExpandDisk | None = None
-    """It may be refused. None: `input_error` says why there is none."""
-    old_disk: VirtualDisk | None = None
-
-    @property
-    def more_bytes(self) -> int:
-        """By how much the disk grows."""
-        if self.request is None or self.old_disk is None:
-            return 0
-        return max(0, self.request.new_bytes - self.old_disk.size_bytes)
-
-    @property
-    def writing_bytes(self) -> int:
-        """By how much its file grows at once."""
-        if self.request is None or self.old_disk is None:
-            return 0
-        return self.request.writing_bytes(self.old_disk)
-
-
-class ExpandDiskJob(DiskJob[ExpandDiskDraft]):
+class ExpandDiskJob(RequestJob):
     """Expands one disk of one VM."""
 
-    empty_draft = ExpandDiskDraft()
     task_kinds = (TaskKind.EXPAND_DISK,)
+    operation_requests = ("expand-disk",)
     send_text = "E&xpand disk"
     cancel_text = "Ca&ncel expanding"
     again_text = "E&xpand another"
+    has_real_step = True
+
+    def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
+        super().__init__(bridge, vms)
+        self._request: ExpandDisk | None = None
+        """It may be refused. None for a job that was made from its task."""
+        self.old_disk: VirtualDisk | None = None
+        self.more_bytes = 0
+        self._writing_bytes = 0
+        self._traffic = DiskTraffic(is_simulated=self.backend.is_simulated)
+        bridge.world_replaced.connect(self._forget_other_moment)
 
     @property
-    def vm_afterward(self) -> VirtualMachine:
-        """The VM with the larger disk, if that is still to come."""
-        if self.draft.request is None or self.draft.obstacle or self.phase.is_over:
-            return self.vm
-        return self.draft.request.outcome(self.vm)
+    def vm(self) -> VirtualMachine:
+        """The VM as it is now."""
+        return self.cluster.vms[self.vms[0]]
 
-    @property
-    def place(self) -> StoragePlace | None:
-        """Where the disk's file is, if that is known."""
-        disk = self.draft.old_disk
-        if disk is None or disk.kind is DiskKind.PHYSICAL:
-            return None
-        return StoragePlace.of(disk)
+    def set_draft(self, draft: Draft) -> None:
+        for request in draft.wanted:
+            if isinstance(request, ExpandDisk) and not self.parts and (seen := disk_at(self.vm, request.slot)):
+                self._request = request
+                self.old_disk = seen.disk
+                self.more_bytes = max(0, request.new_bytes - seen.disk.size_bytes)
+                self._writing_bytes = request.writing_bytes(seen.disk)
+        super().set_draft(draft)
 
     @property
     def done_share(self) -> float:
         """How much has been written, 0..1."""
-        if not self.parts:
-            return 0.0
-        return self.parts[0].done_share
+        return sum(part.done_share for part in self.parts)
 
-    def traffic_groups(self) -> list[DiskGroup]:
-        return self.traffic.groups(self.vm, frozenset(), None)
+    # The graph
+
+    def follow(self, frame: Frame) -> None:
+        del frame
+        self._traffic.take_points(history_of(self.bridge), self.vms[0])
+
+    def _forget_other_moment(self) -> None:
+        self._traffic.return_to(self.now_seconds)
+
+    def views(self) -> list[GraphView]:
+        views = work_views(self, tr("Left to write"), self._writing_bytes)
+        if self.old_disk is not None and not views:
+            old_bytes = self.old_disk.size_bytes
+            views.append(step_view(self, tr("Size of the disk"), old_bytes, old_bytes + self.more_bytes))
+        views.append(traffic_view(self, self._traffic, self._traffic.groups(self.vm, frozenset(), None)))
+        return [*views, *storage_views(self, self.space()[0])]
+
+    def space(self) -> tuple[StoragePlace | None, SpaceChange]:
+        if self.old_disk is None or self.old_disk.kind is DiskKind.PHYSICAL:
+            return None, NO_CHANGE
+        change = NO_CHANGE
+        if not self.phase.is_over:
+            change = SpaceChange(self._writing_bytes, self.more_bytes, tr("New"), self.done_share)
+        elif self.phase is JobPhase.DONE:
+            change = SpaceChange(self._writing_bytes, self._writing_bytes, tr("New"), done_share=1.0, is_booked=True)
+        return StoragePlace.of(self.old_disk), change
+
+    # The answer
+
+    def promise(self, time: str) -> str:
+        request = self._request
+        if request is None:
+            return ""
+        size = format_bytes(request.new_bytes)
+        if self._writing_bytes and time:
+            when = tr("Writing the new {size} will take {time}.", size=format_bytes(self._writing_bytes), time=time)
+        elif self.vm.is_running:
+            when = tr("{vm} will see {size} immediately.", vm=self.vm.name, size=size)
+        else:
+            when = tr("{vm} will see {size} when it starts.", vm=self.vm.name, size=size)
+        in_guest = self._volume_text(request.outcome(self.vm), request, "{volume} will have {size}.")
+        return f"{when} {in_guest or tr('The new space will be unallocated.')}"
+
+    def plan_of_steps(self) -> Iterator[tuple[str, str]]:
+        if self._writing_bytes:
+            yield tr("Expand the file"), tr("It takes the new space at once")
+        else:
+            yield tr("Raise the disk's size"), tr("No data has to be written")
+        if self._request is not None and self._request.extend_volume:
+            yield tr("Extend the volume"), tr("The last one on the disk, in the guest")
+
+    def activity(self) -> str:
+        return tr("Expanding the disk...")
+
+    def result(self) -> Brief:
+        request = self._request
+        if request is None:
+            return super().result()
+        expanded = tr("The disk was expanded to {size}.", size=format_bytes(request.new_bytes))
+        in_guest = self._volume_text(self.vm, request, "{volume} has {size} now.")
+        return Brief(f"{expanded} {in_guest or tr('The new space is unallocated.')}", Rating.GOOD)
+
+    def _volume_text(self, vm: VirtualMachine, request: ExpandDisk, template: str) -> str:
+        """Return a sentence on the guest's volume that takes the new space. Empty if none does."""
+        seen = disk_at(vm, request.slot)
+        if seen is None or not request.extend_volume:
+            return ""
+        volume = last_volume(seen.contents)
+        if volume is None:
+            return ""
+        name = tr("Its last volume")
+        if volume.letter and not is_linux(vm.guest) and not is_imported(self.cluster):
+            name = f"{volume.letter}:"
+        return tr(template, volume=name, size=format_bytes(volume.size_bytes))
