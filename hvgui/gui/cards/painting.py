@@ -17,7 +17,7 @@ from hvgui.gui.style.translate import tr
 _DIMMED = 0.22
 _PATTERNS = {"warning": Qt.BrushStyle.BDiagPattern, "bad": Qt.BrushStyle.DiagCrossPattern}
 _OFFER_ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x"}
-_MAX_SQUEEZE = 1.5
+_NARROW_LINES = 9
 _BUSY_PERCENT = 90
 _NARROW_GAUGE = 9
 _WRAPPED = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignTop) | int(Qt.TextFlag.TextWordWrap)
@@ -102,8 +102,9 @@ def _paint_head(painter: QPainter, card: NodeCard, bounds: QRectF, inks: CardSty
     if text_width(font, note) > room:
         # "Isolated" is better than a piece of "Isolated, 3:08 left".
         note = note.partition(", ")[0].partition(" for ")[0]
-    if text_width(font, note) > _MAX_SQUEEZE * room:
-        note = ""  # Too little of it would be left. The icon and the tooltip say the same.
+    is_crowded = text_width(font, note) + text_width(inks.title, card.name) + 8 > names.width()
+    if is_crowded and bounds.width() < _NARROW_LINES * line:
+        note = ""  # The name matters more. The icon and the tooltip say the same.
     note_width = min(text_width(font, note), room)
     write(painter, names.adjusted(0, 0, -note_width - 8, 0), card.name, inks.title, inks.text, LEFT)
     write(painter, row.adjusted(row.width() - note_width, 0, 0, 0), note, font, inks.tone(card.tone), RIGHT)

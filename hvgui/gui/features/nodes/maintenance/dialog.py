@@ -76,7 +76,8 @@ def result_dialog(context: CommandContext) -> Steps:
         if dialog.job is job:
             return dialog
     if not isinstance(job, MaintenanceJob):
-        job = MaintenanceJob.of_operation(context.bridge, operation)
+        job = MaintenanceJob(context.bridge)
+        job.adopt_operation(operation)
     return (yield from dialog_of_job(job, context))
 
 
