@@ -119,7 +119,7 @@ def test_pool_gets_drives_a_volume_is_extended_and_a_node_gets_memory(qtbot, fur
     dialog.page["new size"].value = volume.size_bytes + TIB
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: cluster_of(app).volumes[volume.id].size_bytes == volume.size_bytes + TIB)
-    until_verdict(qtbot, dialog, "was extended to")
+    until_verdict(qtbot, dialog, "was extended from 4 TB to 5 TB")
     dialog.close()
     page = open_settings(app, "memory", node_ref(node.id))
     page["node memory"].value = node.memory_bytes // 2
