@@ -30,6 +30,8 @@ def expand_disk_dialog(ref: Ref, context: CommandContext) -> Steps:
 def dialog_of_job(job: ExpandDiskJob, context: CommandContext, slot: Slot | None = None) -> Steps:
     """Build the dialog for a job in any phase."""
     form = ExpandDiskForm(context, job.vm.id, slot)
+    if job.request is not None:
+        form.show_request(job.request)
     yield form
     yield from indexing_files(job.cluster)
     return ExpandDiskDialog(job, form)

@@ -87,6 +87,14 @@ class ExpandDiskForm(JobForm):
         with self.filling():
             self._size.value = self._next_round_bytes()
 
+    def show_request(self, request: ExpandDisk) -> None:
+        """Show what a job was sent with."""
+        self._proposed_for = request.slot
+        with self.filling():
+            self._disk.value = request.slot
+            self._size.value = request.size_bytes
+            self._extend.value = request.extend_volume
+
     def requests(self) -> list[ExpandDisk]:
         self.vm = self.cluster.vms.get(self.vm.id, self.vm)
         self._disk.offer(self._disk_titles())

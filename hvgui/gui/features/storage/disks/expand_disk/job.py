@@ -42,7 +42,7 @@ class ExpandDiskJob(RequestJob):
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...] = ()) -> None:
         super().__init__(bridge, vms)
-        self._request: ExpandDisk | None = None
+        self.request: ExpandDisk | None = None
         """It may be refused. None for a job that was made from its task."""
         self.old_disk: VirtualDisk | None = None
         self.more_bytes = 0
@@ -58,7 +58,7 @@ class ExpandDiskJob(RequestJob):
     def set_draft(self, draft: Draft) -> None:
         for request in draft.wanted:
             if isinstance(request, ExpandDisk) and not self.parts and (seen := disk_at(self.vm, request.slot)):
-                self._request = request
+                self.request = request
                 self.old_disk = seen.disk
                 self.more_bytes = max(0, request.new_bytes - seen.disk.size_bytes)
                 self._writing_bytes = request.writing_bytes(seen.disk)
@@ -99,7 +99,7 @@ class ExpandDiskJob(RequestJob):
     # The answer
 
     def promise(self, time: str) -> str:
-        request = self._request
+        request = self.request
         if request is None:
             return ""
         size = format_bytes(request.new_bytes)
@@ -117,14 +117,14 @@ class ExpandDiskJob(RequestJob):
             yield tr("Expand the file"), tr("It takes the new space at once")
         else:
             yield tr("Raise the disk's size"), tr("No data has to be written")
-        if self._request is not None and self._request.extend_volume:
+        if self.request is not None and self.request.extend_volume:
             yield tr("Extend the volume"), tr("The last one on the disk, in the guest")
 
     def activity(self) -> str:
         return tr("Expanding the disk...")
 
     def result(self) -> Brief:
-        request = self._request
+        request = self.request
         if request is None:
             return super().result()
         expanded = tr("The disk was expanded to {size}.", size=format_bytes(request.new_bytes))
