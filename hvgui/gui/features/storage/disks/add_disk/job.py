@@ -166,7 +166,7 @@ class AddDiskJob(Job[AddDiskDraft]):
 
     def follow(self, frame: Frame) -> None:
         del frame
-        self.traffic.take_points(history_of(self.bridge), self.vms[0])
+        self.traffic.collect(history_of(self.bridge), self.vms[0])
 
     def _forget_other_moment(self) -> None:
         self.traffic.return_to(self.now_seconds)

@@ -73,7 +73,7 @@ class ExpandDiskJob(RequestJob):
 
     def follow(self, frame: Frame) -> None:
         del frame
-        self._traffic.take_points(history_of(self.bridge), self.vms[0])
+        self._traffic.collect(history_of(self.bridge), self.vms[0])
 
     def _forget_other_moment(self) -> None:
         self._traffic.return_to(self.now_seconds)
