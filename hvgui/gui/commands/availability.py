@@ -1,8 +1,8 @@
-"""Checks which commands are available, for menus, buttons and the command palette.
+"""Finds out whether commands are available for the selection, and why not.
 
-With thousands of selected objects, each command checks a few immediately and the rest in later turns of the event loop.
-Until then it keeps its previous state or stays enabled. When it is run, it reports every object that it couldn't be
-applied to.
+`verdict` answers for one command, however long that takes. The window uses `AvailabilityChecker` instead: with
+thousands of selected objects, it checks a few immediately and the rest in later turns of the event loop. Until then a
+command keeps its previous state or stays enabled. When it is run, it reports every object that it couldn't act on.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _DELAY_MS = 50
 
 
 class AvailabilityChecker(QObject):
-    """Caches whether each command is available for the selection. The command registry owns it."""
+    """Caches whether each command is available for the selection. Call `renew` when that may have changed."""
 
     changed = Signal()
     """Emitted when all selected objects were checked and a command's availability has changed."""
@@ -89,13 +89,12 @@ class AvailabilityChecker(QObject):
                     self.verdict(command)
 
     def _check_first(self, command: Command) -> Availability:
-        check = self._checks.get(command.id)
-        are_few = len(self._refs) <= FEW
-        if check is None:
-            check = self._checks[command.id] = availability_check_of(command, self._context)
-            check.ask(self._context.cluster, FEW if are_few else 0)
-        else:
-            check.ask(self._context.cluster, FEW if are_few else _CHECKED_AT_ONCE)
+        at_once = _CHECKED_AT_ONCE
+        if command.id not in self._checks:
+            self._checks[command.id] = availability_check_of(command, self._context)
+            at_once = 0
+        check = self._checks[command.id]
+        check.ask(self._context.cluster, FEW if len(self._refs) <= FEW else at_once)
         if not check.is_certain and not self._slices.is_busy:
             self._slices.begin(self._check_remaining(), at_once=False)
         return check.verdict or Availability(True)

@@ -1,4 +1,4 @@
-"""Defines commands as data: their menu, the objects that they act on, and when they are available."""
+"""Defines commands as data: their title and menu, the objects that they act on, and what they do."""
 
 from __future__ import annotations
 
@@ -11,6 +11,7 @@ import msgspec
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB, Profile, capabilities
 from hvgui.cluster.rules.health_checks import CHECK_OF_KIND
+from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.model.labels.releases import is_of_2008
 from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.gui.style.translate import tr
@@ -104,7 +105,7 @@ class CommandPage(msgspec.Struct, frozen=True):
         """Return why the dialog doesn't have this page on the cluster's release, or an empty string."""
         if self.is_of_2008 and not is_of_2008(cluster.profile):
             return tr("This shows what was new in Windows Server 2008 R2. Try it in the sample Two-node test lab.")
-        return _why_unsupported(self.needs, cluster)
+        return why_unsupported(self.needs, cluster)
 
 
 class Command(msgspec.Struct, frozen=True):
@@ -119,7 +120,7 @@ class Command(msgspec.Struct, frozen=True):
     icon: str = ""
     shortcut: str = ""
     request: RequestOf | None = None
-    run: Callable[[CommandContext], None] | None = None
+    run: Callable[[CommandContext], object] | None = None
     choices: Callable[[CommandContext], tuple[MenuEntry, ...]] | None = None
     pages: tuple[CommandPage, ...] = ()
     option: tuple[str, RequestOf] | None = None
@@ -161,16 +162,11 @@ class Command(msgspec.Struct, frozen=True):
             return self
         return self.followed
 
-    @property
-    def is_only_for_labs(self) -> bool:
-        """Whether it makes no sense on a followed cluster."""
-        return self.followed is False
-
     def why_withheld(self, bridge: Bridge | None) -> str:
         """Return why it's disabled on the followed cluster that is shown, or an empty string."""
-        if bridge is None or bridge.following is None:
-            return ""
-        return tr(ONLY_IN_A_LAB) if self.is_only_for_labs else ""
+        if self.followed is False and bridge is not None and bridge.following is not None:
+            return tr(ONLY_IN_A_LAB)
+        return ""
 
     @property
     def is_global(self) -> bool:
@@ -199,7 +195,9 @@ class CommandPlan(msgspec.Struct, frozen=True):
     """What a command will do: the possible requests with their warnings, and the impossible ones with their reasons."""
 
     going: tuple[tuple[Request, tuple[Problem, ...]], ...] = ()
+    """The requests that can be sent, each with its warnings."""
     staying: tuple[tuple[Request, Problem], ...] = ()
+    """The requests that are refused, each with the first reason."""
 
     @property
     def warnings(self) -> tuple[Problem, ...]:
@@ -246,12 +244,15 @@ def _reason_apart_from_objects(command: Command, context: CommandContext) -> str
 
 def missing_feature_reason(command: Command, context: CommandContext) -> str:
     """Return why the open lab's release or kind of storage doesn't support the command, or an empty string."""
-    if command.not_applicable is not None and context.has_lab and (why := command.not_applicable(context)):
+    if not context.has_lab:
+        return ""
+    if command.not_applicable is not None and (why := command.not_applicable(context)):
         return why
-    return _why_unsupported(command.needs, context.cluster) if context.has_lab else ""
+    return why_unsupported(command.needs, context.cluster)
 
 
-def _why_unsupported(needs: Callable[[Profile], bool] | None, cluster: Cluster) -> str:
+def why_unsupported(needs: Callable[[Profile], bool] | None, cluster: Cluster) -> str:
+    """Return which release has a feature that the cluster's lacks, or an empty string."""
     if needs is None or needs(capabilities(cluster.profile)):
         return ""
     first = next(profile for profile in PROFILES.values() if profile.name != TEST_LAB and needs(profile))
@@ -274,16 +275,8 @@ def chosen(command: Command, context: CommandContext) -> tuple[Ref, ...]:
     return context.chosen(command.on)
 
 
-def plan(request: RequestOf, cluster: Cluster, refs: tuple[Ref, ...]) -> CommandPlan:
-    """Return the checked requests for all selected objects."""
-    planning = Planning()
-    for _ in planning.steps(request, cluster, refs):
-        pass
-    return planning.plan
-
-
 class Planning:
-    """Plans a command object by object."""
+    """Collects checked requests for a `CommandPlan`, one at a time, so that the caller can work in slices."""
 
     def __init__(self) -> None:
         self._going: list[tuple[Request, tuple[Problem, ...]]] = []
@@ -291,14 +284,8 @@ class Planning:
 
     @property
     def plan(self) -> CommandPlan:
-        """Return the plan so far."""
+        """The plan so far."""
         return CommandPlan(tuple(self._going), tuple(self._staying))
-
-    def steps(self, request: RequestOf, cluster: Cluster, refs: tuple[Ref, ...]) -> Iterator[None]:
-        """Plan one object per step. Deleted objects are skipped."""
-        for planned in requests_for(request, cluster, refs):
-            self.add(planned, cluster)
-            yield
 
     def add(self, request: Request, cluster: Cluster) -> None:
         """Check one more request."""
@@ -334,8 +321,7 @@ def _refusals(request: RequestOf, cluster: Cluster, ref: Ref) -> Iterator[str]:
     if planned is None:
         yield tr("Nothing to cancel.")
         return
-    blocking = planned.refusals(cluster)
-    yield str(blocking[0]) if blocking else ""
+    yield first_refusal(planned, cluster)
 
 
 class Availability(msgspec.Struct, frozen=True):
@@ -382,8 +368,8 @@ class AvailabilityCheck:
         self._needs_another_round = not self.is_certain
         self._remaining = self._remaining or len(self._refs)
 
-    def ask(self, cluster: Cluster, most: int) -> int:
-        """Check a limited number of objects. Return how many were checked."""
+    def ask(self, cluster: Cluster, most: int) -> None:
+        """Check at most this number of objects."""
         checked = 0
         while checked < most and not self.is_certain:
             if self._current_objections is None:
@@ -397,7 +383,6 @@ class AvailabilityCheck:
                 self._end_round(Availability(True))
             elif self._position == 0 and not self._is_priority_ref:
                 self._first_reason = self._first_reason or why
-        return checked
 
     def _next_ref(self) -> Ref:
         self._is_priority_ref = bool(self._priority_refs)

@@ -32,12 +32,9 @@ if TYPE_CHECKING:
 
 
 class Window(Protocol):
-    """The functions of the main window that commands use."""
+    """What features may ask of the main window. `shell/window_services.py` implements it."""
 
     theme: Theme
-
-    def open_dialog(self) -> None:
-        """Ask for a lab or inventory file and open it."""
 
     def open_path(self, path: str) -> None:
         """Open a lab or an inventory file."""
@@ -45,41 +42,8 @@ class Window(Protocol):
     def open_newer(self, path: str, lab: ClusterRecord) -> None:
         """Create a lab from an inventory, with the given lab's notes, and its settings for what wasn't read."""
 
-    def open_sample(self, name: str) -> None:
-        """Create a lab from a sample."""
-
-    def connect_dialog(self) -> None:
-        """Ask for the name of a real cluster and follow it."""
-
-    def close_lab(self) -> None:
-        """Close the lab and show the start page."""
-
-    def why_no_start_over(self) -> str:
-        """Return why the lab can't be created again, or an empty string."""
-
     def start_over(self) -> None:
         """Create the lab again as it began."""
-
-    def show_tour(self) -> None:
-        """Show the tour of Hyper-V."""
-
-    def create_lab(self) -> None:
-        """Open the dialog that creates a lab."""
-
-    def table_dialog(self) -> None:
-        """Ask for a table of VMs and plan a cluster for them."""
-
-    def save_as_dialog(self) -> None:
-        """Ask for a file name and save the lab there."""
-
-    def focus_filter(self) -> None:
-        """Focus the filter of the tree."""
-
-    def next_pane(self, step: int = 1) -> None:
-        """Focus the next or previous pane."""
-
-    def open_menu(self) -> None:
-        """Open the context menu of the focused object."""
 
     def open_menu_of(self, place: QPoint, ref: Ref) -> None:
         """Select an object that a dialog shows, and open its context menu at a place on the screen."""
@@ -90,15 +54,6 @@ class Window(Protocol):
     def show_palette(self, only: tuple[Command, ...] = ()) -> None:
         """Open the search for commands and objects, or a list of some commands and their choices."""
 
-    def show_shortcuts(self) -> None:
-        """List the keyboard shortcuts."""
-
-    def show_about(self) -> None:
-        """Show the About window."""
-
-    def show_guide(self) -> None:
-        """Open the user guide."""
-
     def read_guide(self, topic: str, words: str) -> None:
         """Open the user guide at `page#heading`, or where a page has these words."""
 
@@ -108,38 +63,11 @@ class Window(Protocol):
     def show_report(self) -> None:
         """Show the contents of a problem report."""
 
-    def panes(self) -> tuple[tuple[str, str, bool], ...]:
-        """Return each pane with its ID, title and whether it is visible."""
-
-    def toggle_pane(self, pane: str) -> None:
-        """Show or hide a pane."""
-
-    def reset_layout(self) -> None:
-        """Restore the default layout of the panes."""
-
-    def sorts(self) -> tuple[tuple[int, str, bool], ...]:
-        """Return the columns that the visible list can be sorted by: number, title, and whether it is sorted by it."""
-
-    def sort_by(self, number: int) -> None:
-        """Sort the visible list by a column."""
-
-    def has_list(self) -> bool:
-        """Return whether a list is visible."""
-
-    def export_list(self) -> None:
-        """Ask for a file and export the visible list to it."""
-
-    def expand_tree(self, expanded: bool) -> None:
-        """Expand or collapse the whole tree."""
-
     def reveal(self, ref: Ref) -> None:
         """Select an object in the tree and scroll to it."""
 
     def show_tab(self, ref: Ref, tab: str) -> None:
         """Select an object in the tree and open one of its tabs."""
-
-    def show_tasks(self) -> None:
-        """Open the list of tasks and focus it."""
 
     def run_command(self, command_id: str, page: str = "", refs: tuple[Ref, ...] = ()) -> None:
         """Run the command of another feature, and open its dialog at a page. `refs` stand in for the selection."""
@@ -171,17 +99,8 @@ class Window(Protocol):
     def open_replay(self, lab: ReplayLab) -> None:
         """Play the lab of a replay in a window of its own."""
 
-    def can_skip_ahead(self) -> bool:
-        """Return whether the band shows a wait that can be skipped."""
-
-    def skip_ahead(self) -> None:
-        """Run the simulation to the end of that wait."""
-
     def go_to_mark(self, *, forward: bool) -> None:
         """Go to the next or previous mark on the timeline."""
-
-    def recover_dialog(self) -> None:
-        """Ask for a damaged lab file and a file for the recovered data."""
 
     def import_vm(self, path: str, target: NodeId | None) -> None:
         """Open the import dialog, optionally with a folder or file."""
@@ -192,15 +111,12 @@ class Window(Protocol):
     def withdraw_message(self, text: str) -> None:
         """Remove a notice that no longer holds."""
 
-    def copy_text(self, text: str, confirmation: str) -> None:
-        """Copy text to the clipboard and confirm it."""
-
-    def close_window(self) -> None:
-        """Close the window."""
-
 
 class CommandContext:
-    """Passed to every command. Has no lab while one is being opened."""
+    """The open lab, the selection and the window, which every command and most dialogs get.
+
+    `bridge`, `cluster_view` and `past` are None while no lab is open.
+    """
 
     def __init__(self, window: Window, parent: QWidget) -> None:
         self.window = window

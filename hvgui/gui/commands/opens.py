@@ -48,7 +48,7 @@ def import_named(name: str) -> Any:
 
 
 class Opens(msgspec.Struct, frozen=True):
-    """Runs a command by opening a dialog for the selected objects."""
+    """The `run` function of a command that opens a dialog for the selected objects. See `opens`."""
 
     dialog: str
     subjects: tuple[SubjectOf, ...]
@@ -227,12 +227,11 @@ def opens(dialog: str, *subjects: SubjectOf, place: OpenMode = OpenMode.OVER) ->
 
 
 class Calls(msgspec.Struct, frozen=True):
-    """Runs a command by calling a function of its feature with the context."""
+    """The `run` or `choices` function of a command that is imported when it is first called. See `calls`."""
 
     function: str
 
     def __call__(self, context: CommandContext) -> Any:
-        """See Command.run and Command.choices."""
         return import_named(self.function)(context)
 
 

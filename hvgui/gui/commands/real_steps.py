@@ -14,9 +14,9 @@ from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
 
 
-def with_real_step(command: Command, request: RequestOf | None = None, *, title: str = "") -> Command:
-    """Return a command that is also offered on a followed cluster. Pass `request` if the lab command has none."""
-    request = request or command.request
+def with_real_step(command: Command, *, title: str = "") -> Command:
+    """Return a command that is also offered on a followed cluster. It must have a request."""
+    request = command.request
     if request is None:
         raise ValueError(f"{command.id} has no request")
     real = Command(

@@ -1,16 +1,13 @@
-"""Builds commands that only send requests, with their availability and submenus."""
+"""The usual `reason` and `run` functions of commands."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from functools import partial
+from collections.abc import Callable
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.gui.commands.availability import FEW
-from hvgui.gui.commands.command import MenuEntry
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.style.translate import tr
-from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 
 
@@ -50,8 +47,7 @@ def why_not(request: Request) -> Callable[[CommandContext], str]:
     def reason(context: CommandContext) -> str:
         if not context.has_lab:
             return no_lab(context)
-        refusals = request.refusals(context.cluster)
-        return str(refusals[0]) if refusals else ""
+        return first_refusal(request, context.cluster)
 
     return reason
 
@@ -63,38 +59,3 @@ def sends(request: Request) -> Callable[[CommandContext], None]:
         context.submit((request,))
 
     return run
-
-
-def entry(
-    context: CommandContext,
-    title: str,
-    requests: Sequence[Request],
-    run: Callable[[CommandContext], None] | None = None,
-    *,
-    checked: bool | None = None,
-) -> MenuEntry:
-    """Return a menu entry that is available if one of its requests is possible, and shows the reason or warning. It
-    sends the possible requests unless `run` is given.
-
-    A menu can't wait for thousands of requests to be checked. If the first few are impossible, the entry stays enabled
-    and gives the reason when it is used.
-    """
-    checks: list[tuple[Problem, ...]] = []
-    for request in requests[:FEW]:
-        checks.append(request.check(context.cluster))
-        if not blockers(checks[-1]):
-            break
-    is_possible = not blockers(checks[-1])
-    if not is_possible and len(requests) <= FEW:
-        return MenuEntry(title, _nothing, reason=str(blockers(checks[0])[0]), checked=checked)
-    warnings = "\n".join(map(str, checks[-1])) if is_possible else ""
-    return MenuEntry(title, run or partial(_send, requests=tuple(requests)), explanation=warnings, checked=checked)
-
-
-def _nothing(context: CommandContext) -> None:
-    """Do nothing. Used for unavailable entries."""
-
-
-def _send(context: CommandContext, requests: tuple[Request, ...]) -> None:
-    possible = tuple(request for request in requests if not blockers(request.check(context.cluster)))
-    context.submit(possible or requests[:1])

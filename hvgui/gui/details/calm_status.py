@@ -1,23 +1,24 @@
-"""What the status line says about an object while nothing is happening to it."""
+"""What the status line says about an object while nothing is happening to it, which is called its calm status."""
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable
+from itertools import islice
 
+from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
-from hvgui.cluster.rules.quorum import nodes_in
-from hvgui.cluster.rules.switches import every_switch
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.units import format_percent
 from hvgui.gui.details.failure_forecast import FailureForecast
 from hvgui.gui.details.outage_repairs import node_troubles
+from hvgui.gui.details.pane import PAGES
 from hvgui.gui.details.status import SHOW_OBJECT, Status, StatusAction, calm, joined, sentence
 from hvgui.gui.details.volume_status import VolumeStatus
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
@@ -26,10 +27,10 @@ from hvgui.gui.model.labels.network import link_state
 from hvgui.gui.model.labels.pool_states import pool_text
 from hvgui.gui.model.labels.storage import lun_text
 from hvgui.gui.model.labels.vms import ref_name, vm_status
-from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at, switch_ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.tree_text import cell_icon, state_text, vms_tint
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import counted, tr, vm_count_text
 from hvgui.requests.verdicts.storage_statements import fullness
 from hvgui.requests.vms.lifecycle import ResumeVm, StartVm
 
@@ -158,8 +159,7 @@ def _of_vms(view: ClusterView, ref: Ref) -> Status:
     else:
         vms = [cluster.vms[vm] for vm in view.vms_in(ref) if vm in cluster.vms]
         tint = vms_tint(view, ref)
-    total_text = counted(len(vms), "{count} virtual machine", "{count} virtual machines")
-    return calm(_tally(total_text, _states_of_vms(cluster, vms)), tone=_tone_of(tint))
+    return calm(_tally(vm_count_text(len(vms)), _states_of_vms(cluster, vms)), tone=_tone_of(tint))
 
 
 def _states_of_vms(cluster: Cluster, vms: list[VirtualMachine]) -> list[str]:
@@ -186,24 +186,33 @@ def _of_object(view: ClusterView, ref: Ref) -> Status:
 
 def _of_group(view: ClusterView, ref: Ref) -> Status:
     """Name the members that have trouble, the worst first, or else count them by their state."""
-    cluster = view.cluster
     members = _members(view, ref)
     total_text = counted(len(members), *_MEMBER_COUNTS[ref.kind])
     tints = {member: cell_icon(view, member)[1] for member in members}
-    troubled = [member for tone in _TROUBLE_TONES for member in members if tints[member] == tone]
+    troubled = _worst_first(tints)
     if not troubled:
         return calm(_tally(total_text, (_state_of(view, member) for member in members)))
-    worst = troubled[0]
-    title = tr("{count} of {whole} need attention", count=f"{len(troubled):,}", whole=total_text)
-    if len(troubled) == 1:
-        title = tr("1 of {whole} needs attention", whole=total_text)
+    singular = "1 of {whole} needs attention"
+    plural = "{count} of {whole} need attention"
+    status = _of_troubled(view, counted(len(troubled), singular, plural, whole=total_text), troubled)
+    repairs = node_troubles(view.cluster, [member.node for member in troubled if member.kind is Kind.NODE]).actions
+    return replace(status, actions=(*repairs, *status.actions))
+
+
+def _worst_first(tints: dict[Ref, str]) -> dict[Ref, str]:
+    """Return the objects that have trouble with their tones, the worst first."""
+    return {ref: tone for tone in _TROUBLE_TONES for ref in tints if tints[ref] == tone}
+
+
+def _of_troubled(view: ClusterView, title: str, troubled: dict[Ref, str]) -> Status:
+    """Return a status that lists these objects, with a button that shows the first."""
     findings = tuple(
-        Remark(Rating(tints[member]), f"{ref_name(cluster, member)}: {_state_of(view, member)}.")
-        for member in troubled[:_MAX_LISTED_TROUBLES]
+        Remark(Rating(tone), f"{ref_name(view.cluster, ref)}: {_state_of(view, ref)}.")
+        for ref, tone in islice(troubled.items(), _MAX_LISTED_TROUBLES)
     )
-    repairs = node_troubles(cluster, [member.node for member in troubled if member.kind is Kind.NODE]).actions
-    show = StatusAction(tr("Show {name}", name=ref_name(cluster, worst)), SHOW_OBJECT, (worst,))
-    return calm(title, tone=tints[worst], actions=(*repairs, show), findings=findings)
+    worst = next(iter(troubled))
+    show = StatusAction(tr("Show {name}", name=ref_name(view.cluster, worst)), SHOW_OBJECT, (worst,))
+    return calm(title, tone=troubled[worst], actions=(show,), findings=findings)
 
 
 def _of_events(view: ClusterView) -> Status:
@@ -214,35 +223,19 @@ def _of_events(view: ClusterView) -> Status:
         tints |= {member: "bad" for member in _members(view, Ref(kind)) if cell_icon(view, member)[1] == "bad"}
     if any(view.states[state] for state in _FAILED_STATES):
         tints = {vm_ref(vm.id): "bad" for vm in cluster.vms.values() if vm.state in _FAILED_STATES} | tints
-    troubled = [member for tone in _TROUBLE_TONES for member in tints if tints[member] == tone]
+    troubled = _worst_first(tints)
     if not troubled:
         return calm(tr("No failure or maintenance is known to be in progress."))
-    named = troubled[:_MAX_LISTED_TROUBLES]
-    findings = tuple(Remark(Rating(tints[ref]), f"{ref_name(cluster, ref)}: {_state_of(view, ref)}.") for ref in named)
-    worst = troubled[0]
-    name = ref_name(cluster, worst)
-    show = StatusAction(tr("Show {name}", name=name), SHOW_OBJECT, (worst,))
+    status = _of_troubled(view, tr("{count} objects need attention", count=f"{len(troubled):,}"), troubled)
     if len(troubled) == 1:
-        return calm(f"{name}: {_state_of(view, worst)}", tone=tints[worst], actions=(show,))
-    title = tr("{count} objects need attention", count=f"{len(troubled):,}")
-    return calm(title, tone=tints[worst], actions=(show,), findings=findings)
+        return replace(status, title=status.findings[0].text.removesuffix("."), findings=())
+    return status
 
 
 def _members(view: ClusterView, ref: Ref) -> list[Ref]:
-    cluster = view.cluster
-    match ref.kind:
-        case Kind.VOLUMES:
-            return [Ref(Kind.VOLUME, volume) for volume in cluster.volumes]
-        case Kind.STORAGE:
-            return [Ref(Kind.LUN, lun) for lun in cluster.luns]
-        case Kind.NETWORKS:
-            return [Ref(Kind.NETWORK, network) for network in cluster.networks]
-        case Kind.SWITCHES:
-            return [switch_ref(switch.name) for switch in every_switch(cluster)]
-        case Kind.PLACE if (place := place_at(cluster, ref)) is not None:
-            return [node_ref(node) for node in nodes_in(cluster, place)]
-        case _:
-            return [node_ref(node) for node in cluster.nodes]
+    """Return the objects of a group, which are the rows of the first table on its page."""
+    _, rows_of = PAGES[ref.kind].tables[0]
+    return list(rows_of(ref, view))
 
 
 def _state_of(view: ClusterView, ref: Ref) -> str:

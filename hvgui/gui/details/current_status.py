@@ -1,4 +1,8 @@
-"""Selects the status to show for an object: an outage, maintenance, or its own task or problem."""
+"""Selects the status of an object to which something is happening, or has just happened.
+
+`status_of` is the entry point. What is in progress (an outage, maintenance, a repair of the pool) comes before its
+result, and before the object's own task or problem.
+"""
 
 from __future__ import annotations
 
@@ -23,7 +27,6 @@ from hvgui.gui.details.outage_repairs import actions_to_make_room
 from hvgui.gui.details.outage_status import outage_in_progress, outage_result
 from hvgui.gui.details.pool_status import in_storage_maintenance, pool_status, weak_drives_status
 from hvgui.gui.details.status import (
-    ALERT,
     FIX,
     ONLY_SHOW,
     Status,
@@ -47,7 +50,7 @@ from hvgui.gui.model.labels.states import PHASES, TASK_KINDS
 from hvgui.gui.model.labels.storage import lun_text, volume_text
 from hvgui.gui.model.labels.vms import conflict_text, has_passes, is_pending, node_name, pass_text
 from hvgui.gui.model.migration import steps_of
-from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.terms import clock_text, is_simulated
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.incident_log import is_restarting
@@ -92,7 +95,7 @@ def _status(cluster_view: ClusterView, ref: Ref, ended: Task | None) -> Status |
     bridge = cluster_view.bridge
     trouble = None
     if bridge.following is not None and not bridge.is_in_past and (text := trouble_text(bridge.following)):
-        trouble = Status(text, "", "warning", ALERT)
+        trouble = Status(text, "", "warning")
     if trouble is not None and bridge.is_cut_off:
         return trouble  # The present state of no object is known.
     if ref.kind is Kind.EVENTS:
@@ -240,7 +243,7 @@ def _of_placement(cluster: Cluster, vm: VirtualMachine) -> Status | None:
     """Report a conflict with another VM, or a VM that runs in another site than its storage."""
     conflict = conflict_text(cluster, vm)
     if conflict:
-        return Status(tr("{name} conflicts with another virtual machine", name=vm.name), conflict, "warning", ALERT)
+        return Status(tr("{name} conflicts with another virtual machine", name=vm.name), conflict, "warning")
     away = following_text(cluster, vm)
     if away:
         return Status(tr("{name} isn't in the same site as its storage", name=vm.name), away)
@@ -253,10 +256,10 @@ def _failed(cluster: Cluster, vm: VirtualMachine) -> Status:
     start = StatusAction(tr("Start"), "vm.start", (vm_ref(vm.id),), is_main=True, tip=tr("Starts it on its node."))
     given_up = tr("The cluster has stopped trying to start it.")
     if not is_simulated():
-        return Status(title, vm.pending or given_up, "bad", "circle-x", actions=(start,))
+        return Status(title, vm.pending or given_up, "bad", actions=(start,))
     if refusals := StartVm(vm.id).refusals(cluster):
-        return Status(title, str(refusals[0]), "bad", "circle-x")
-    return Status(title, joined(given_up, tr("You can start it now.")), "bad", "circle-x", actions=(start,))
+        return Status(title, str(refusals[0]), "bad")
+    return Status(title, joined(given_up, tr("You can start it now.")), "bad", actions=(start,))
 
 
 def _paused_for_space(cluster: Cluster, vm: VirtualMachine) -> Status:
@@ -267,13 +270,11 @@ def _paused_for_space(cluster: Cluster, vm: VirtualMachine) -> Status:
         if not vm.lacks_room:
             then = tr("It continues as soon as there is room.")
         text = joined(sentence(full_storage(cluster, vm)), then)
-        return Status(title, text, "bad", "circle-x", actions=actions_to_make_room(cluster, vm, place))
+        return Status(title, text, "bad", actions=actions_to_make_room(cluster, vm, place))
     if refusals := ResumeVm(vm.id).refusals(cluster):
-        return Status(title, str(refusals[0]), "bad", "circle-x")
+        return Status(title, str(refusals[0]), "bad")
     resume = StatusAction(tr("Resume"), "vm.resume", (vm_ref(vm.id),), is_main=True)
-    return Status(
-        title, tr("Its disks have room to grow again, so it can resume."), "warning", ALERT, actions=(resume,)
-    )
+    return Status(title, tr("Its disks have room to grow again, so it can resume."), "warning", actions=(resume,))
 
 
 def _unavailable(cluster: Cluster, vm: VirtualMachine) -> Status:
@@ -281,7 +282,7 @@ def _unavailable(cluster: Cluster, vm: VirtualMachine) -> Status:
     if vm.lacks_room or (vm.state is VmState.PAUSED_CRITICAL and full_place(cluster, vm)):
         return _paused_for_space(cluster, vm)
     text = _why_unavailable(cluster, vm)
-    return Status(tr("{name} is unavailable", name=vm.name), text, "bad", "circle-x")
+    return Status(tr("{name} is unavailable", name=vm.name), text, "bad")
 
 
 def _why_unavailable(cluster: Cluster, vm: VirtualMachine) -> str:
@@ -344,11 +345,11 @@ def _of_ended_task(cluster: Cluster, task: Task) -> Status:
         title = tr("{title}: canceled", title=title)
         return Status(title, sentence(task.message), "warning", "player-stop", actions=actions)
     if task.state is not TaskState.SUCCEEDED:
-        return Status(tr("{title}: failed", title=title), sentence(task.message), "bad", "circle-x", actions=actions)
-    tone, icon = ("warning", ALERT) if is_noticed(task) else ("good", "circle-check")
+        return Status(tr("{title}: failed", title=title), sentence(task.message), "bad", actions=actions)
+    tone = "warning" if is_noticed(task) else "good"
     if task.result is None:
-        return Status(task.message.removesuffix("."), _work_done(cluster, task), tone, icon, actions=actions)
-    return Status(tr("{title}: succeeded", title=title), _result(task.result), tone, icon, actions=actions)
+        return Status(task.message.removesuffix("."), _work_done(cluster, task), tone, actions=actions)
+    return Status(tr("{title}: succeeded", title=title), _result(task.result), tone, actions=actions)
 
 
 def _work_done(cluster: Cluster, task: Task) -> str:
@@ -500,7 +501,7 @@ def _of_quarantined_node(node: Node, until_ns: int) -> Status:
     if ends_by_itself(until_ns):
         template = "It failed too often within an hour, and can't join the cluster until {moment}."
     text = tr(template, moment=clock_text(until_ns))
-    refs = (Ref(Kind.NODE, node.id),)
+    refs = (node_ref(node.id),)
     explanation = tr("The node rejoins the cluster now.")
     action = StatusAction(tr("Clear quarantine"), "node.clear-quarantine", refs, explanation, is_main=True)
     return Status(tr("{name} is quarantined", name=node.name), text, "bad", "lock", actions=(action,))
@@ -510,7 +511,7 @@ def _of_down_node(cluster: Cluster, node: Node) -> Status:
     text = tr("No virtual machines are on this node.")
     if count := len(cluster.vms_on(node.id)):
         text = counted(count, "{count} virtual machine is on this node.", "{count} virtual machines are on this node.")
-    refs = (Ref(Kind.NODE, node.id),)
+    refs = (node_ref(node.id),)
     if node.has_power:
         explanation = tr("The node has power, but its Cluster service is stopped.")
         action = StatusAction(tr("Start Cluster Service"), "node.start-service", refs, explanation, is_main=True)
@@ -522,7 +523,7 @@ def _of_down_node(cluster: Cluster, node: Node) -> Status:
 
 def _of_paused_node(cluster: Cluster, node: Node) -> Status:
     text = tr("The cluster places no virtual machines on this node until it is resumed.")
-    refs = (Ref(Kind.NODE, node.id),)
+    refs = (node_ref(node.id),)
     actions = [StatusAction(tr("Resume"), "node.resume", refs, is_main=True)]
     if count := len(drained_vms(cluster, node.id)):
         explanation = counted(count, "Resumes it and moves {count} VM back.", "Resumes it and moves {count} VMs back.")
@@ -568,7 +569,7 @@ def _of_storage(cluster: Cluster, ref: Ref) -> Status | None:
         if san.up:
             return None
         text = tr("No node can access its LUNs.")
-        return Status(tr("{name} has failed", name=san.name), text, "bad", "circle-x", actions=_restore(refs))
+        return Status(tr("{name} has failed", name=san.name), text, "bad", actions=_restore(refs))
     if ref.kind is Kind.LUN:
         lun = cluster.luns[LunId(ref.number)]
         state, tone = lun_text(cluster, lun)
@@ -576,7 +577,7 @@ def _of_storage(cluster: Cluster, ref: Ref) -> Status | None:
             return None
         actions = () if lun.up else _restore(refs)
         text = tr(_UNAVAILABLE if tone == "bad" else _WAIT)
-        return Status(tr("{name}: {state}", name=lun.name, state=state), text, tone, ALERT, actions=actions)
+        return Status(tr("{name}: {state}", name=lun.name, state=state), text, tone, actions=actions)
     volume = cluster.volumes[VolumeId(ref.number)]
     state, tone = volume_text(cluster, volume)
     if tone not in ("warning", "bad"):
@@ -586,7 +587,7 @@ def _of_storage(cluster: Cluster, ref: Ref) -> Status | None:
     if not has_failed and volume.state is not VolumeState.DIRECT:
         actions = (StatusAction(tr("Change access..."), "volume.settings", refs),)
     text = _volume_text(cluster, volume)
-    return Status(tr("{name}: {state}", name=volume.name, state=state), text, tone, ALERT, actions=actions)
+    return Status(tr("{name}: {state}", name=volume.name, state=state), text, tone, actions=actions)
 
 
 def _volume_text(cluster: Cluster, volume: Volume) -> str:
@@ -602,18 +603,15 @@ def _volume_text(cluster: Cluster, volume: Volume) -> str:
         node.name for node in cluster.nodes.values() if volume_access(cluster, node.id, volume) is Access.REDIRECTED
     ]
     if not redirected:  # A share has no coordinator: nodes without a path to its storage lose it.
-        lost = [node.name for node in cluster.nodes.values() if node.is_up and not _can_access(cluster, node, volume)]
+        up_nodes = (node for node in cluster.nodes.values() if node.is_up)
+        lost = [node.name for node in up_nodes if not volume_access(cluster, node.id, volume).is_there]
         return tr(
             "{names} can't access it. Virtual machines with disks on it are unavailable there.", names=listed(lost)
         )
-    template = "{names} accesses it through its coordinator, {coordinator}. That is slower."
-    if len(redirected) > 1:
-        template = "{names} access it through its coordinator, {coordinator}. That is slower."
-    return tr(template, names=listed(redirected), coordinator=node_name(cluster, volume.coordinator))
-
-
-def _can_access(cluster: Cluster, node: Node, volume: Volume) -> bool:
-    return volume_access(cluster, node.id, volume).is_there
+    singular = "{names} accesses it through its coordinator, {coordinator}. That is slower."
+    plural = "{names} access it through its coordinator, {coordinator}. That is slower."
+    coordinator = node_name(cluster, volume.coordinator)
+    return counted(len(redirected), singular, plural, names=listed(redirected), coordinator=coordinator)
 
 
 def _of_link(cluster: Cluster, ref: Ref) -> Status | None:

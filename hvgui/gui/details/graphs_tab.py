@@ -5,23 +5,21 @@ from __future__ import annotations
 import enum
 from collections.abc import Callable
 from functools import partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Any
 
-from PySide6.QtCore import Qt
 from PySide6.QtGui import QShowEvent
-from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
+from PySide6.QtWidgets import QWidget
 
-from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling import Pacing, PreloadedCall, soon
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import vbox
+from hvgui.gui.widgets.controls import ScrollArea, discard, vbox
 
 if TYPE_CHECKING:
+    from hvgui.cluster.values.ids import VmId
     from hvgui.gui.graphs.history import GraphHistory
     from hvgui.gui.graphs.ring_buffers import Series
 
@@ -32,6 +30,7 @@ class GraphTopic(enum.Enum):
     FIGURES = "graphs"
     MEMORY = "memory graphs"
     GLANCE = "graphs at a glance"
+    """The two small graphs on a VM's Summary tab."""
 
 
 _NAMES = {
@@ -57,11 +56,7 @@ class GraphsTab(QWidget):
         self._build_soon = PreloadedCall("build graphs", self, self._build)
         self._place_soon = soon("place graphs", self, self._place)
         # The graphs scroll if bands and notices leave little height. The window must not outgrow its screen.
-        self._scroll = QScrollArea(self)
-        self._scroll.setWidgetResizable(True)
-        self._scroll.setFrameShape(QFrame.Shape.NoFrame)
-        self._scroll.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        self._scroll.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        self._scroll = ScrollArea(self, scrolls_sideways=False)
         self.setLayout(vbox(self._scroll, margins=0))
 
     def show_ref(self, ref: Ref) -> None:
@@ -80,8 +75,7 @@ class GraphsTab(QWidget):
             return
         if self._panel is not None:
             self._scroll.takeWidget()
-            self._panel.hide()
-            self._panel.deleteLater()
+            discard(self._panel)
         self._panel = self._new_panel(self._wanted)
         self._built = self._wanted
         self._panel.setParent(self._scroll.viewport())
@@ -96,47 +90,37 @@ class GraphsTab(QWidget):
             self._scroll.setWidget(self._panel)
 
     def _new_panel(self, ref: Ref) -> QWidget:
-        from hvgui.gui.graphs import metric_panels  # noqa: PLC0415  300 ms, which the first paint must not wait for
+        # These take 300 ms, which the first paint must not wait for.
+        from hvgui.gui.graphs import metric_panels, node_memory  # noqa: PLC0415
 
+        bridge = self._bridge
         if self._topic is GraphTopic.MEMORY:
-            return _host_memory(self._bridge, ref)
+            return node_memory.HostMemoryPanel(bridge, ref.node)
         if self._topic is GraphTopic.GLANCE:
-            cluster = self._bridge.cluster
-            subject = cluster.nodes.get(ref.node) if ref.kind is Kind.NODE else cluster.vms.get(ref.vm)
-            total_bytes = subject.memory_bytes if subject else 0
-            return metric_panels.SummaryGraphs(
-                self._bridge, partial(_glance_series, ref), total_bytes, _memory_name(subject)
-            )
-        builders: dict[Kind, Callable[[], QWidget]] = {
-            Kind.NODE: lambda: metric_panels.NodePanel(self._bridge, ref.node),
-            Kind.VOLUME: lambda: metric_panels.VolumePanel(self._bridge, VolumeId(ref.number)),
-            Kind.LUN: lambda: metric_panels.LunPanel(self._bridge, LunId(ref.number)),
-            Kind.SAN: lambda: metric_panels.SanPanel(self._bridge, SanId(ref.number)),
-            Kind.POOL: lambda: metric_panels.SanPanel(self._bridge, SanId(ref.number)),
+            vm = bridge.cluster.vms.get(ref.vm)
+            total_bytes = vm.memory_bytes if vm else 0
+            return metric_panels.SummaryGraphs(bridge, partial(_glance_series, ref.vm), total_bytes, _memory_name(vm))
+        panels: dict[Kind, Callable[[Bridge, Any], QWidget]] = {
+            Kind.VM: metric_panels.VmPanel,
+            Kind.NODE: metric_panels.NodePanel,
+            Kind.VOLUME: metric_panels.VolumePanel,
+            Kind.LUN: metric_panels.LunPanel,
+            Kind.SAN: metric_panels.SanPanel,
+            Kind.POOL: metric_panels.SanPanel,
         }
-        return builders.get(ref.kind, lambda: metric_panels.VmPanel(self._bridge, ref.vm))()
+        return panels.get(ref.kind, metric_panels.VmPanel)(bridge, ref.number)
 
 
-def _memory_name(subject: Node | VirtualMachine | None) -> str:
+def _memory_name(vm: VirtualMachine | None) -> str:
     """Return the name of the memory curve. Hyper-V only knows what a guest uses if it has Dynamic Memory."""
-    if isinstance(subject, VirtualMachine) and not is_simulated() and not subject.memory.settings.dynamic:
+    if vm is not None and not is_simulated() and not vm.memory.settings.dynamic:
         return "Assigned"
     return "Used"
 
 
-def _glance_series(ref: Ref, history: GraphHistory, since_seconds: float) -> tuple[Series, ...]:
-    """Return times, the processor usage and the memory in use."""
+def _glance_series(vm: VmId, history: GraphHistory, since_seconds: float) -> tuple[Series, ...]:
+    """Return times, the processor usage and the memory in use, which is the same as in the tile above the graph."""
     import numpy as np  # noqa: PLC0415  not before the first paint
 
-    if ref.kind is Kind.VM:
-        times, cpu, _, assigned, demand = history.vm_series(ref.vm, since_seconds)
-        memory = np.fmin(demand, assigned)  # as in the tile above it
-    else:
-        times, cpu, memory, _, _ = history.node_series(ref.node, since_seconds)
-    return times, cpu, memory
-
-
-def _host_memory(bridge: Bridge, ref: Ref) -> QWidget:
-    from hvgui.gui.graphs.node_memory import HostMemoryPanel  # noqa: PLC0415  as above
-
-    return HostMemoryPanel(bridge, ref.node)
+    times, cpu, _, assigned, demand = history.vm_series(vm, since_seconds)
+    return times, cpu, np.fmin(demand, assigned)

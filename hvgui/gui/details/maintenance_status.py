@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
@@ -19,11 +20,9 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds, nanoseconds
 from hvgui.gui.details.pool_status import pool_status
 from hvgui.gui.details.status import (
-    ALERT,
     SHOW_DRAIN,
     Status,
     StatusAction,
-    clock,
     joined,
     listed,
     lost_connections,
@@ -43,6 +42,7 @@ from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import ProgressStep, share_done
 from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.tracked import DrainIncident, Maintenance
 from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel
@@ -183,7 +183,7 @@ def shut_down(view: ClusterView) -> Status | None:
     since_ns = view.incidents.log.shut_down_ns
     if since_ns is None or view.standing.active:
         return None
-    title = tr("The cluster was shut down at {moment}.", moment=clock(since_ns))
+    title = tr("The cluster was shut down at {moment}.", moment=clock_seconds(since_ns))
     coming = (node for node in view.cluster.nodes.values() if node.is_starting or node.state is NodeState.ISOLATED)
     if not any(coming):
         action = StatusAction(tr("Start Cluster"), "cluster.start", (Ref(Kind.CLUSTER),), is_main=True)
@@ -241,58 +241,72 @@ def _drain_graphs(view: ClusterView, nodes: list[Node]) -> list[StatusAction]:
     return [StatusAction(tr(template, name=node.name), SHOW_DRAIN, (node_ref(node.id),)) for node in drained]
 
 
+class _StepProgress(NamedTuple):
+    """How far the present step of a rolling maintenance has come."""
+
+    share: float
+    """How much of the bar of its nodes is filled."""
+    end_ns: int | None = None
+    findings: tuple[Remark, ...] = ()
+    outlook: str = ""
+    """A sentence on its end, with the placeholders `{span}` and `{node}`."""
+
+
 def _of_running_plan(view: ClusterView, node: Node) -> Status:
     cluster = view.cluster
     plan = cluster.maintenance
-    done = len(plan.done)
-    count = len(plan.done) + len(plan.nodes)
     batch = [cluster.nodes[node_id] for node_id in plan.batch if node_id in cluster.nodes]
-    title = _plan_title(cluster, batch)
-    findings: tuple[Remark, ...] = ()
+    step = _progress_of_step(view, node, batch)
+    outlook = ""
+    if step.end_ns is not None and step.end_ns > view.time_ns:
+        outlook = tr(step.outlook, node=node.name, span=span(step.end_ns - view.time_ns))
+    count = len(plan.done) + len(plan.nodes)
+    steps = one_bar((len(plan.done) + step.share * len(batch)) / count)
+    if count <= _MAX_STEPS:
+        steps = tuple(_steps_by_node(cluster, step.share))
+    plans = [operation.id for operation in cluster.operations.running if operation.request in PLAN_REQUESTS]
+    return Status(
+        _plan_title(cluster, batch),
+        "",
+        icon="tool",
+        aside=time_until(view, job_clock_of(view.bridge).end_ns(plans)),
+        steps=steps,
+        actions=_plan_buttons(),
+        next_ns=step.end_ns,
+        findings=(*notes(joined(_nodes_done_text(cluster), outlook)), *step.findings),
+    )
+
+
+def _progress_of_step(view: ClusterView, node: Node, batch: list[Node]) -> _StepProgress:
+    cluster = view.cluster
+    plan = cluster.maintenance
     share = _STEP_SHARES.get(plan.step, 1.0)
     if plan.step is PlanStep.DRAINING:
-        progress = DrainProgress(view, batch)
-        end_ns = progress.end_ns
-        share = progress.share * (_STEP_SHARES[PlanStep.INSTALLING] if plan.restarts else 1)
-        findings = progress.findings(cluster)
-        text = ""
-        then = "The drain ends in about {span}."
-    elif plan.step in (PlanStep.WAITING, PlanStep.REPAIRING):
+        drain = DrainProgress(view, batch)
+        share = drain.share * (_STEP_SHARES[PlanStep.INSTALLING] if plan.restarts else 1)
+        return _StepProgress(share, drain.end_ns, drain.findings(cluster), "The drain ends in about {span}.")
+    if plan.step in (PlanStep.WAITING, PlanStep.REPAIRING):
         pool = pool_status(view) or Status("", "")
-        end_ns = pool.next_ns
-        findings = (*notes(pool.title), *pool.findings)
-        text = pool.text
-        then = ""
-    elif plan.step is PlanStep.INSTALLING:
-        # Each node's own time is drawn by the engine, so Skip ahead goes to the planned end, and then to the latest.
-        ends = (plan.step_since_ns + nanoseconds(plan.install_seconds * part) for part in (1.0, 1.0 + plan.spread))
-        end_ns = next((end for end in ends if end > view.time_ns), None)
-        text = _moves_so_far(view)
-        then = ""
-    elif plan.step is PlanStep.RETURNING:
-        end_ns = None
-        then = ""
+        return _StepProgress(share, pool.next_ns, (*notes(pool.title), *pool.findings, *notes(pool.text)))
+    if plan.step is PlanStep.RETURNING:
         back = len(cluster.vms_on(node.id))
         text = counted(back, "{count} virtual machine is on it now.", "{count} virtual machines are on it now.")
-    else:
-        end_ns = view.incidents.milestones().nodes.get(("node-up", node.id))
-        if end_ns is not None:
-            passed = (view.time_ns - plan.step_since_ns) / max(1, end_ns - plan.step_since_ns)
-            share += (_STEP_SHARES[PlanStep.REPAIRING] - share) * min(1.0, passed)
-        text = _moves_so_far(view)
-        then = "{node} rejoins the cluster in {span}."
-    outlook = ""
-    if end_ns is not None and end_ns > view.time_ns:
-        outlook = tr(then, node=node.name, span=span(end_ns - view.time_ns))
-    nodes = tr("{done} of {all} nodes are done.", done=done, all=count)
-    findings = (*notes(joined(nodes, outlook)), *findings, *notes(text))
-    steps = one_bar((done + share * len(batch)) / count)
-    if count <= _MAX_STEPS:
-        steps = tuple(_steps_by_node(cluster, share))
-    actions = _plan_buttons()
-    plans = [operation.id for operation in cluster.operations.running if operation.request in PLAN_REQUESTS]
-    aside = time_until(view, job_clock_of(view.bridge).end_ns(plans))
-    return Status(title, "", icon="tool", aside=aside, steps=steps, actions=actions, next_ns=end_ns, findings=findings)
+        return _StepProgress(share, findings=notes(text))
+    moves = notes(_moves_so_far(view))
+    if plan.step is PlanStep.INSTALLING:
+        # Each node's own time is drawn by the engine, so Skip ahead goes to the planned end, and then to the latest.
+        ends = (plan.step_since_ns + nanoseconds(plan.install_seconds * part) for part in (1.0, 1.0 + plan.spread))
+        return _StepProgress(share, next((end for end in ends if end > view.time_ns), None), moves)
+    end_ns = view.incidents.milestones().nodes.get(("node-up", node.id))
+    if end_ns is not None:
+        passed = (view.time_ns - plan.step_since_ns) / max(1, end_ns - plan.step_since_ns)
+        share += (_STEP_SHARES[PlanStep.REPAIRING] - share) * min(1.0, passed)
+    return _StepProgress(share, end_ns, moves, "{node} rejoins the cluster in {span}.")
+
+
+def _nodes_done_text(cluster: Cluster) -> str:
+    plan = cluster.maintenance
+    return tr("{done} of {all} nodes are done.", done=len(plan.done), all=len(plan.done) + len(plan.nodes))
 
 
 def _plan_title(cluster: Cluster, batch: list[Node]) -> str:
@@ -325,15 +339,11 @@ def _plan_buttons() -> tuple[StatusAction, ...]:
 
 def _moves_so_far(view: ClusterView) -> str:
     maintenance = view.incidents.log.maintenance
-    moves = [] if maintenance is None or maintenance.is_partial else _moves(maintenance)
-    singular = "{count} migration so far."
-    plural = "{count} migrations so far."
-    if maintenance is None or not moves:
+    if maintenance is None or maintenance.is_partial or not maintenance.moves:
         return ""
-    lost = lost_connections(
-        _connections_lost(moves) + _lost_by_stops(view.cluster), had_downtime=_had_downtime(view, maintenance)
-    )
-    return joined(counted(len(moves), singular, plural), lost)
+    lost_count = _connections_lost(maintenance.moves.values()) + _lost_by_stops(view.cluster)
+    lost = lost_connections(lost_count, had_downtime=_had_downtime(view, maintenance))
+    return joined(counted(len(maintenance.moves), "{count} migration so far.", "{count} migrations so far."), lost)
 
 
 def _lost_by_stops(cluster: Cluster) -> int:
@@ -347,10 +357,6 @@ def _had_downtime(view: ClusterView, maintenance: Maintenance) -> bool:
     outage = view.incidents.log.outage
     has_failed = outage is not None and outage.causes[-1].time_ns >= maintenance.first.time_ns
     return has_failed or any(turn.stopped for turn in view.cluster.maintenance.turns)
-
-
-def _moves(plan: Maintenance) -> list[Task]:
-    return list(plan.moves.values())
 
 
 # The result
@@ -398,8 +404,7 @@ def failback_result(view: ClusterView, ref: Ref) -> Status | None:
     lost = _connections_lost(view.incidents.log.noticed_failbacks())
     text = joined(text, lost_connections(lost) if lost else "")
     is_good = failback.first.level is Level.INFORMATION and not troubles and not lost
-    tone, icon = ("good", "circle-check") if is_good else ("warning", ALERT)
-    return Status(sentence(title), text, tone, icon, result_of=failback, findings=troubles)
+    return Status(sentence(title), text, "good" if is_good else "warning", result_of=failback, findings=troubles)
 
 
 def _clients_text(moves: list[Task], *, had_downtime: bool, also_lost: int = 0) -> str:
@@ -455,7 +460,7 @@ def _drain_result(view: ClusterView, drain: DrainIncident, took: str) -> Status 
     if drain.ending is not WorkEnding.COMPLETED:
         title = tr("The drain of {name} failed after {span}.", name=node.name, span=took)
         text = joined(sentence(drain.last.message), text)
-        return Status(title, text, "bad", "circle-x", actions=tuple(actions), result_of=drain)
+        return Status(title, text, "bad", actions=tuple(actions), result_of=drain)
     staying = [vm.name for vm in map(cluster.vms.__getitem__, cluster.vms_on(node.id)) if vm.state.holds_memory]
     if staying:
         singular = "{names} is still on it."
@@ -463,20 +468,17 @@ def _drain_result(view: ClusterView, drain: DrainIncident, took: str) -> Status 
         text = joined(text, counted(len(staying), singular, plural, names=listed(staying)))
     troubles = remaining_troubles(view, (task.target for task in moves), (Aspect.N_MINUS_1, Aspect.POOL))
     needs_attention = bool(staying or troubles) or any(map(is_noticed, moves))
-    tone, icon = ("warning", ALERT) if needs_attention else ("good", "circle-check")
+    tone = "warning" if needs_attention else "good"
     title = tr("{name} was drained in {span}.", name=node.name, span=took)
     if not node.has_power:
         title = tr("{name} is turned off. It was drained in {span}.", name=node.name, span=took)
     text = joined(forecast, text or tr("No virtual machine had to be migrated."))
-    return Status(title, text, tone, icon, actions=tuple(actions), result_of=drain, findings=troubles)
+    return Status(title, text, tone, actions=tuple(actions), result_of=drain, findings=troubles)
 
 
 def _plan_result(view: ClusterView, maintenance: Maintenance, took: str) -> Status:
     plan = view.cluster.maintenance
-    moves = _moves(maintenance)
-    done = len(plan.done)
-    count = len(plan.done) + len(plan.nodes)
-    nodes = tr("{done} of {all} nodes are done.", done=done, all=count)
+    moves = list(maintenance.moves.values())
     had_downtime = _had_downtime(view, maintenance)
     text = counted(len(moves), "There was {count} migration.", "There were {count} migrations.")
     text = joined(text, _clients_text(moves, had_downtime=had_downtime, also_lost=_lost_by_stops(view.cluster)))
@@ -491,20 +493,17 @@ def _plan_result(view: ClusterView, maintenance: Maintenance, took: str) -> Stat
             template = "{plan} succeeded in {span}, but not without interruptions."
         title = tr(template, plan=plan.title(), span=took)
         needs_attention = bool(findings) or had_downtime or any(map(is_noticed, moves))
-        tone, icon = ("warning", ALERT) if needs_attention else ("good", "circle-check")
+        tone = "warning" if needs_attention else "good"
     elif maintenance.ending is WorkEnding.CANCELLED:
         title = tr("{plan} was canceled after {span}.", plan=plan.title(), span=took)
         tone = "warning"
-        icon = ALERT
     else:
         title = tr("{plan} failed after {span}.", plan=plan.title(), span=took)
         tone = "bad"
-        icon = "circle-x"
         text = joined(sentence(plan.message), text)
     refs = (Ref(Kind.CLUSTER),)
     actions = [StatusAction(tr("Details"), "cluster.maintenance-result", refs)]
     if plan.release and not UpdateFunctionalLevel().refusals(view.cluster):
         actions.append(StatusAction(tr("Update functional level..."), "cluster.functional-level", refs))
-    return Status(
-        joined(title, nodes), text, tone, icon, actions=tuple(actions), result_of=maintenance, findings=findings
-    )
+    title = joined(title, _nodes_done_text(view.cluster))
+    return Status(title, text, tone, actions=tuple(actions), result_of=maintenance, findings=findings)

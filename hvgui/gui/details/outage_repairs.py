@@ -16,9 +16,10 @@ from hvgui.cluster.records.storage import Lun
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import FaultDomain, nodes_in, places, sans_in
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.gui.details.status import SHOW_OBJECT, StatusAction, clock, joined, listed
+from hvgui.gui.details.status import SHOW_OBJECT, StatusAction, joined, listed
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref, san_ref, vm_ref
+from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.tracked import Outage
 from hvgui.lab.messages.old_events import failed_objects
@@ -137,7 +138,9 @@ def node_troubles(cluster: Cluster, among: Iterable[NodeId]) -> OpenRepairs:
         if ends_by_itself(until_ns):
             singular = "{names} is quarantined until {moment}."
             plural = "{names} are quarantined until {moment}."
-        still.append(counted(len(quarantined), singular, plural, names=_names(quarantined), moment=clock(until_ns)))
+        still.append(
+            counted(len(quarantined), singular, plural, names=_names(quarantined), moment=clock_seconds(until_ns))
+        )
         actions.append(StatusAction(tr("Clear quarantine"), "node.clear-quarantine", _refs(quarantined)))
     return OpenRepairs(still=joined(*still), actions=tuple(actions))
 
@@ -152,10 +155,8 @@ def _refs(nodes: list[Node]) -> tuple[Ref, ...]:
 
 def _repairs(cluster: Cluster, event: Event) -> OpenRepairs:
     """Return what is left of the failure that an event reports. Its object may be gone."""
-    if (
-        event.code in _REPAIRS_BY_EVENT_CODE
-        and (repairs := _REPAIRS_BY_EVENT_CODE[event.code](cluster, event)) is not None
-    ):
+    repairs_of_event = _REPAIRS_BY_EVENT_CODE.get(event.code)
+    if repairs_of_event is not None and (repairs := repairs_of_event(cluster, event)) is not None:
         return repairs
     if event.node is None:
         return OpenRepairs()

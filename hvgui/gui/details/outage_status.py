@@ -19,10 +19,8 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.details.outage_repairs import OpenRepairs, node_troubles, repairs_of, with_space_repairs
 from hvgui.gui.details.status import (
-    ALERT,
     Status,
     StatusAction,
-    clock,
     joined,
     listed,
     lost_connections,
@@ -37,6 +35,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.vms import is_pending, shows_unmonitored
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at
 from hvgui.gui.model.shown_account import ToldIncident
+from hvgui.gui.model.terms import clock_seconds
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.incident_log import is_restarting
 from hvgui.lab.incidents.tracked import Outage
@@ -216,9 +215,12 @@ def _texts_of(view: ClusterView, outage: Outage, ref: Ref, affected: AffectedVms
     incident = view.bridge.account.of(outage)
     if incident is None:
         return _OutageTexts(effect=_present_text(affected))
-    *earlier, latest = failure_sentences(incident.account, clock)
+    *earlier, latest = failure_sentences(incident.account, clock_seconds)
     if len(earlier) > 2:
-        earlier = [tr("There were more failures since {moment}.", moment=clock(incident.account.began_ns)), earlier[-1]]
+        earlier = [
+            tr("There were more failures since {moment}.", moment=clock_seconds(incident.account.began_ns)),
+            earlier[-1],
+        ]
     recovered_share = None
     if ref.kind is Kind.VM:
         effect = _vm_text(view.cluster, incident, ref.vm)
@@ -238,10 +240,8 @@ def _with_quorum(
     is_timed = bool(affected.restarting) or any(until_ns is not None for _, until_ns in waits)
     is_waiting = is_timed or any(node.is_starting or _is_in_doubt(node) for node in view.cluster.nodes.values())
     rating = Rating.WARNING
-    icon = ALERT
     if affected.unavailable or affected.pending or affected.made_room or affected.fail_at_ns:
         rating = Rating.BAD
-        icon = "circle-x"
     actions = repairs.actions[:_MAX_REPAIRS]
     if is_waiting:
         actions = (skip_action(), *actions)
@@ -250,7 +250,6 @@ def _with_quorum(
         texts.latest_failure or tr("A failure is in progress."),
         "",
         rating.value,
-        icon,
         actions=actions,
         next_ns=_earliest(view, waits),
         findings=(*notes(texts.effect, rating=rating), *notes(*coming, texts.earlier_failures)),
@@ -465,7 +464,6 @@ def _without_quorum(view: ClusterView, open_repairs: OpenRepairs, texts: _Outage
         tr(title),
         "",
         "bad",
-        "circle-x",
         actions=tuple(actions),
         next_ns=_earliest(view, waits),
         findings=(*effect, *notes(cause, *(wait for wait, _ in waits), texts.earlier_failures)),
@@ -488,22 +486,20 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     repairs = incidents.of_outage(repairs_of, outage)
     effect, lost = _effect(view, outage, incident, ref)
     no_network = _no_network_text(cluster, ref)
-    title = failure_text(incident.account, clock)
+    title = failure_text(incident.account, clock_seconds)
     if no_network and not incident.account.vms:
         effect = ""
     coming, back_ns = _return_wait(view, outage)
     coming = coming or _not_rejoined_text(cluster, outage)
-    are_all_back = incident.account.has_all_vms and incident.recoveries.keys() <= {
-        VmRecovery.RESTARTED,
-        VmRecovery.RESUMED,
-    }
+    recoveries = incident.recoveries.keys()
+    are_all_back = incident.account.has_all_vms and recoveries <= {VmRecovery.RESTARTED, VmRecovery.RESUMED}
     has_damage_left = bool(lost or repairs.still or coming or no_network)
     is_good = are_all_back and not has_damage_left
     text = joined(effect, no_network, doubt_text(incident.account), repairs.still, coming)
     actions = repairs.actions[:_MAX_REPAIRS]
     if back_ns is not None:
         actions = (skip_action(), *actions)
-    result = Status(title, text, "warning", ALERT, actions=actions, next_ns=back_ns, result_of=outage)
+    result = Status(title, text, "warning", actions=actions, next_ns=back_ns, result_of=outage)
     if present := joined(no_network, repairs.still, coming):
         # The line is cut off at its end, so the history follows what is still wrong.
         history = joined(sentence(title), effect, doubt_text(incident.account))
@@ -513,7 +509,7 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     if ref.kind is not Kind.VM and (troubles := remaining_troubles(view, cluster.nodes)):
         summary = joined(*(trouble.text for trouble in troubles), result.words)
         return replace(result, findings=troubles, summary=summary)
-    return replace(result, text=joined(text, tr("The failure has been resolved.")), tone="good", icon="circle-check")
+    return replace(result, text=joined(text, tr("The failure has been resolved.")), tone="good")
 
 
 def _has_result(view: ClusterView, outage: Outage, incident: ToldIncident, ref: Ref) -> bool:

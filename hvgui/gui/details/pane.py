@@ -1,4 +1,4 @@
-"""The details pane: the tabs that each kind of object has, with their tables, properties and graphs."""
+"""The details pane, which shows the tabs of the selected object. `object_tabs.py` says which tabs those are."""
 
 from __future__ import annotations
 
@@ -14,6 +14,7 @@ from hvgui.cluster.records.network import VirtualSwitch
 from hvgui.cluster.rules.quorum import nodes_in, sans_in
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
 from hvgui.gui.cards.panels import PageGround
+from hvgui.gui.commands.opens import import_named
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.lazy_tab import LazyTab
 from hvgui.gui.features.capacity.tab import CapacityTab
@@ -55,7 +56,7 @@ from hvgui.gui.tables.stored_files import STORED_FILE_TABLE, StoredFileTable, st
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.vm_columns import VM_TABLE
-from hvgui.gui.widgets.controls import push_button, vbox
+from hvgui.gui.widgets.controls import discard, push_button, vbox, with_name
 from hvgui.gui.widgets.error_cover import ErrorCover, is_part_of
 
 if TYPE_CHECKING:
@@ -84,19 +85,12 @@ class DetailsPane(QWidget):
     """Emitted when a row is opened."""
     menu_wanted = Signal(object)
     """Emitted with the position on the screen."""
-    snapshot_wanted = Signal(object)
-    """Forwards `wanted` of the snapshots tab."""
-    tab_wanted = Signal(object, str)
-    """Emitted with an object and the name of its tab to show."""
-    what_if_wanted = Signal()
-    source_chosen = Signal(object)
-    """See SummaryTab.source_chosen."""
+    command_wanted = Signal(str)
+    """Emitted with the ID of a command to run on the object."""
     time_wanted = Signal(object)
     """Emitted with a moment to show, in ns."""
     event_area_built = Signal(object)
     """Emitted with the EventArea when the page of the events is first shown."""
-    message_wanted = Signal(str, str)
-    """Emitted with a message for the window and its tone."""
 
     def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
         from hvgui.gui.features.overview.tab import OverviewTab  # noqa: PLC0415  brings numpy along
@@ -109,9 +103,7 @@ class DetailsPane(QWidget):
         self._kind: Kind | None = None
         self._error_cover: ErrorCover | None = None
         """Takes the place of the current tab while an error has stopped it."""
-        self.tabs = QTabWidget(self)
-        self.tabs.setObjectName("details tabs")
-        self.tabs.setAccessibleName(tr("Details"))
+        self.tabs = with_name(QTabWidget(self), "details tabs", tr("Details"))
         self.setLayout(vbox((self.tabs, 1), margins=0, spacing=0))
         # Tabs are created in their final parent, because Qt would style everything in them again after a move.
         tab_parent = self._tab_parent = self.tabs.findChild(QStackedWidget) or self
@@ -125,6 +117,7 @@ class DetailsPane(QWidget):
         self.health = HealthTab(context, cluster_view, self.tabs.tabBar(), tab_parent)
         self.health.hide()
         self._forward_selection(self.health)
+        self.health.command_wanted.connect(self.command_wanted)
         self.capacity = CapacityTab(context, cluster_view, self.tabs.tabBar(), tab_parent)
         self.capacity.hide()
         cluster_view.health.changed.connect(self._show_badge)
@@ -144,9 +137,8 @@ class DetailsPane(QWidget):
         self._event_model = EventModel(cluster_view.bridge, self)
         self._events = LazyTab("events", self._new_events_page, tab_parent)
         self._own_events = LazyTab("own events", self._new_own_events, tab_parent)
-        self._own_events.hide()
         self.happened = LazyTab("what happened", self._new_happened_page, tab_parent)
-        for widget in (self._summary, self._events, self.happened):
+        for widget in (self._summary, self._events, self._own_events, self.happened):
             widget.hide()
         self.tabs.currentChanged.connect(self._on_tab_changed)
         cluster_view.refreshed.connect(self.follow)
@@ -178,24 +170,24 @@ class DetailsPane(QWidget):
         if ref != self._ref:
             self._remove_error_cover()
         self._ref = ref
+        page = PAGES[ref.kind]
         is_other_kind = ref.kind is not self._kind
         self._kind = ref.kind
         if is_other_kind:
             self._remove_tabs()
-        if is_other_kind and PAGES[ref.kind].events:
+        if is_other_kind and page.events:
             self._cluster_view.last_look.begin_visit()
-        if PAGES[ref.kind].overview:
+        if page.overview:
             self.overview.show_ref(ref)
-        if PAGES[ref.kind].volume:
+        if page.volume:
             self._volume_tab().show_ref(ref)
         if is_other_kind:
             self._build_tabs()
-        page = PAGES[ref.kind]
         for kind, rows in (*page.tables, *page.own_tables):
             model = self._models[kind.id]
             if isinstance(model, StoredFileTable):
                 model.storage = ref
-            model.show_scope(scope(rows, ref))
+            model.show_scope(partial(rows, ref))
         for tab in self._graphs.values():
             tab.show_ref(ref)
         if page.snapshots:
@@ -211,14 +203,14 @@ class DetailsPane(QWidget):
 
     def open_tab(self, name: str) -> None:
         """Open a tab of the current object by the name that the settings use for it."""
-        widgets = [self.tabs.widget(number) for number in range(self.tabs.count())]
-        for number, widget in enumerate(widgets):
-            if widget is not None and widget.objectName() == name:
+        for number in range(self.tabs.count()):
+            tab = self.tabs.widget(number)
+            if tab is not None and tab.objectName() == name:
                 self.tabs.setCurrentIndex(number)
 
     def show_finding(self, key: str) -> None:
         """Open the cluster's Health tab at a finding."""
-        self.tab_wanted.emit(Ref(Kind.CLUSTER), self.health.objectName())
+        self._context.window.show_tab(Ref(Kind.CLUSTER), self.health.objectName())
         self.health.page.select(key)
 
     def follow_verdict(self, verdict: ClusterVerdict) -> None:
@@ -226,12 +218,12 @@ class DetailsPane(QWidget):
         if verdict.finding:
             self.show_finding(verdict.finding)
         elif verdict.tab == "what if":
-            self.what_if_wanted.emit()
+            self.command_wanted.emit("cluster.what-if")
         elif verdict.tab == "quorum":
-            self.tab_wanted.emit(Ref(Kind.CLUSTER), self.health.objectName())
+            self._context.window.show_tab(Ref(Kind.CLUSTER), self.health.objectName())
             self.health.page.show_part(HealthPart.VOTES)
         else:
-            self.tab_wanted.emit(verdict.ref, verdict.tab)
+            self._context.window.show_tab(verdict.ref, verdict.tab)
 
     def put_below_tabs(self, line: QWidget) -> None:
         """Show a widget between the titles of the tabs and whichever tab is open."""
@@ -243,7 +235,7 @@ class DetailsPane(QWidget):
 
     def show_incident(self, key: str) -> None:
         """Open What happened at an incident."""
-        self.tab_wanted.emit(Ref(Kind.EVENTS), self.happened.objectName())
+        self._context.window.show_tab(Ref(Kind.EVENTS), self.happened.objectName())
         self.happened.contents.select(key)
 
     def follow(self, refresh: Refresh) -> None:
@@ -318,9 +310,8 @@ class DetailsPane(QWidget):
         wanted_tab = remembered_text(f"details/tab/{self._ref.kind.name}")
         if PAGES[self._ref.kind].events:
             wanted_tab = self.happened.objectName()
-        widgets = [self.tabs.widget(number) for number in range(self.tabs.count())]
-        names = [widget.objectName() for widget in widgets if widget is not None]
-        self.tabs.setCurrentIndex(names.index(wanted_tab) if wanted_tab in names else 0)
+        self.tabs.setCurrentIndex(0)
+        self.open_tab(wanted_tab)
         self.tabs.blockSignals(False)
         self._show_checkpoint_count()
         self._show_badge()
@@ -390,15 +381,12 @@ class DetailsPane(QWidget):
         if self._ref.kind is not Kind.VM:
             return
         vm = self._cluster_view.cluster.vms.get(self._ref.vm)
-        if vm is not None:
+        index = self.tabs.indexOf(self._snapshots_tab())
+        if vm is not None and index >= 0:
             count = len(vm.snapshots)
             title = tr("Snapshots ({count})", count=count) if count else tr("Snapshots")
-            self._set_tab_title(self._snapshots_tab(), title)
-
-    def _set_tab_title(self, widget: QWidget, title: str) -> None:
-        index = self.tabs.indexOf(widget)
-        if index >= 0 and self.tabs.tabText(index) != title:
-            self.tabs.setTabText(index, title)
+            if self.tabs.tabText(index) != title:
+                self.tabs.setTabText(index, title)
 
     def _table(self, kind: TableKind) -> TableView:
         if kind.id not in self.tables:
@@ -422,7 +410,7 @@ class DetailsPane(QWidget):
 
         tab = SummaryTab(parent)
         tab.finding_wanted.connect(self.show_finding)
-        tab.source_chosen.connect(self.source_chosen)
+        tab.source_chosen.connect(self._context.window.correct_input)
         return tab
 
     def _new_happened_page(self, parent: QWidget) -> WhatHappenedPage:
@@ -438,8 +426,7 @@ class DetailsPane(QWidget):
 
         page = AllEventsPage(self._cluster_view, self._event_model, parent)
         page.area.pane.opened.connect(self.opened)
-        page.windows_events.opened.connect(self.opened)
-        page.windows_events.message_wanted.connect(self.message_wanted)
+        self._connect_windows_events(page.windows_events)
         self.event_area_built.emit(page.area)
         return page
 
@@ -448,17 +435,23 @@ class DetailsPane(QWidget):
 
         events = WindowsEventList(self._cluster_view, parent)
         events.show_ref(self._ref)
-        events.opened.connect(self.opened)
-        events.message_wanted.connect(self.message_wanted)
+        self._connect_windows_events(events)
         return events
+
+    def _connect_windows_events(self, events: WindowsEventList) -> None:
+        events.opened.connect(self.opened)
+        events.message_wanted.connect(self._context.window.show_message)
 
     def _snapshots_tab(self) -> SnapshotsTab:
         if self._snapshots is None:
             from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab  # noqa: PLC0415  not before it is wanted
 
             self._snapshots = SnapshotsTab(self._cluster_view, self._tab_parent)
-            self._snapshots.wanted.connect(self.snapshot_wanted)
+            self._snapshots.wanted.connect(self._open_snapshot_dialog)
         return self._snapshots
+
+    def _open_snapshot_dialog(self, arguments: tuple[object, ...]) -> None:
+        import_named("features.vms.checkpoints.dialogs:open_snapshot_dialog")(*arguments, self._context)
 
     def _map_tab(self) -> NetworkMapTab:
         if self._map is None:
@@ -537,8 +530,7 @@ class DetailsPane(QWidget):
         self._error_cover = None
         if cover is None:
             return
-        cover.hide()
-        cover.deleteLater()
+        discard(cover)
         if (tab := self.tabs.currentWidget()) is not None:
             tab.show()
 
@@ -583,7 +575,7 @@ class DetailsPane(QWidget):
 
 
 class ObjectTabs(msgspec.Struct, frozen=True):
-    """The tabs of a kind of object: tables first, then properties and graphs."""
+    """The tabs that a kind of object has. `DetailsPane` decides on their order."""
 
     tables: tuple[tuple[TableKind, Rows], ...] = ()
     own_tables: tuple[tuple[TableKind, Rows], ...] = ()
@@ -693,11 +685,6 @@ def _luns_in(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
     place = place_at(cluster_view.cluster, ref)
     sans = () if place is None else sans_in(cluster, place)
     return (Ref(Kind.LUN, lun.id) for lun in cluster.luns.values() if lun.san in sans)
-
-
-def scope(rows: Rows, ref: Ref) -> Callable[[ClusterView], Iterable[Ref]]:
-    """Return a function that lists the rows of an object's table."""
-    return partial(rows, ref)
 
 
 _STORAGE_TABS = ObjectTabs(((STORED_FILE_TABLE, stored_file_rows),), volume=True, graphs=True, properties=True)

@@ -19,7 +19,7 @@ from hvgui.cluster.rules.pool_health import (
 from hvgui.cluster.values.ids import LunId, NodeId
 from hvgui.cluster.values.units import nanoseconds
 from hvgui.gui.details.outage_repairs import node_troubles
-from hvgui.gui.details.status import ALERT, Status, StatusAction, listed, notes, one_bar, sentence, skip_action, span
+from hvgui.gui.details.status import Status, StatusAction, listed, notes, one_bar, sentence, skip_action, span
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.pool_states import copied_text, repair_share, repair_span
 from hvgui.gui.model.labels.vms import node_name
@@ -41,7 +41,7 @@ def pool_status(view: ClusterView, lun: LunId | None = None) -> Status | None:
         plural = "{count} volumes are offline because {why}."
         title = _title_of_volumes(cluster, offline, singular, plural, why=why_offline(cluster, offline[0]))
         text = tr("Virtual machines can't access their disks there until enough nodes and drives are back.")
-        return Status(title, text, "bad", "circle-x", actions=_repair_buttons(view))
+        return Status(title, text, "bad", actions=_repair_buttons(view))
     if repairing:
         return _repairing(view, repairing, lun)
     if degraded:
@@ -55,7 +55,7 @@ def pool_status(view: ClusterView, lun: LunId | None = None) -> Status | None:
     plural = "{count} drives have failed."
     title = sentence(counted(len(lost), singular, plural, name=drive_name(cluster, lost[0].key)))
     text = tr("All volumes are healthy, but the pool has less room and fewer votes.")
-    return Status(title, text, "warning", ALERT, actions=_repair_buttons(view))
+    return Status(title, text, "warning", actions=_repair_buttons(view))
 
 
 def weak_drives_status(cluster: Cluster) -> Status | None:
@@ -69,7 +69,7 @@ def weak_drives_status(cluster: Cluster) -> Status | None:
     # Only the first one, because a volume may not survive the loss of several drives at once.
     label = counted(len(weak), "Replace drive", "Replace {name}", name=drive_name(cluster, weak[0].key))
     action = StatusAction(label, "drive.replace", (drive_ref(weak[0].key),), tip=tr("Puts in a new, empty drive."))
-    return Status(sentence(title), counted(len(weak), singular, plural), "warning", ALERT, actions=(action,))
+    return Status(sentence(title), counted(len(weak), singular, plural), "warning", actions=(action,))
 
 
 def in_storage_maintenance(cluster: Cluster, node: NodeId) -> Status | None:
@@ -185,7 +185,7 @@ def _degraded(view: ClusterView, luns: list[LunId]) -> Status:
     actions = _repair_buttons(view)
     if can_skip:
         actions = (skip_action(), *actions)[:_MAX_BUTTONS]
-    return Status(title, "", "warning", ALERT, actions=actions, next_ns=next_ns, findings=findings)
+    return Status(title, "", "warning", actions=actions, next_ns=next_ns, findings=findings)
 
 
 def _lost_drives(cluster: Cluster) -> list[Drive]:

@@ -52,9 +52,12 @@ from hvgui.gui.model.votes import vote_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.vm_columns import clients_of, storage_of
 from hvgui.requests.checks.migration_checks import live_migration_limit, overridden_limit
+from hvgui.requests.core.problems import capitalized
 
-Section = tuple[str, tuple[tuple[str, str], ...]]
-"""A heading with its captions and values."""
+Rows = tuple[tuple[str, str], ...]
+"""Captions with their values."""
+Section = tuple[str, Rows]
+"""A heading with its rows."""
 _ONLY_SIMULATED = ("Writes", "Clients", "Video stream", "Misconfiguration")
 """The captions of the rows that only a simulated cluster has."""
 
@@ -96,12 +99,12 @@ def _sections(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
         case Kind.CLUSTER:
             return _cluster(cluster_view)
         case _:
-            return _storage_or_network(cluster_view, ref)
+            return _storage_or_network(cluster_view.cluster, ref)
 
 
 def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
     cluster = cluster_view.cluster
-    protection = (*protection_rows(vm), *tpm_rows(cluster_view.cluster, vm))
+    protection = (*protection_rows(vm), *tpm_rows(cluster, vm))
     facts = tuple((tr(fact.title), fact.of(cluster_view, vm).text or "–") for fact in VM_FACTS.values())
     sections: list[Section] = [(tr("At a glance"), facts)]
     if protection:
@@ -127,7 +130,7 @@ def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[Section, ...]:
             tr("Storage"),
             (*map(_disk, vm.disks), *_disk_sizes(cluster, vm), (tr("Stored on"), storage_of(cluster_view, vm))),
         ),
-        (tr(network_heading), _network(cluster_view, vm)),
+        (tr(network_heading), _network(cluster, vm)),
         (tr("Version and ID"), (*release_rows(cluster, vm), (tr("Unique ID"), vm.guid))),
     )
 
@@ -140,7 +143,7 @@ def _assigned_text(cluster: Cluster, vm: VirtualMachine) -> str:
     return format_bytes(vm.assigned_bytes)
 
 
-def _memory(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
+def _memory(cluster: Cluster, vm: VirtualMachine) -> Rows:
     settings = vm.memory.settings
     rows = [
         (tr("Startup"), sourced(format_bytes(settings.startup_bytes), cluster, Input.VM_MEMORY, vm)),
@@ -163,16 +166,16 @@ def _memory(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]
                 rate=format_rate(region.write_bytes_per_second),
                 pattern=tr(label(region.pattern)),
             )
-            rows.append((region.name[:1].upper() + region.name[1:], text))
+            rows.append((capitalized(region.name), text))
     return tuple(rows)
 
 
-def _why_memory_stands(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
+def _why_memory_stands(cluster_view: ClusterView, vm: VirtualMachine) -> Rows:
     why = why_it_stands(cluster_view.cluster, vm)
     return ((tr("Why it isn't adjusted"), why),) if why else ()
 
 
-def _guest(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
+def _guest(cluster: Cluster, vm: VirtualMachine) -> Rows:
     resource_control = tr(
         "weight {weight}, reserve {reserve} %, limit {limit} %",
         weight=f"{vm.scheduling.weight:,}",
@@ -187,14 +190,14 @@ def _guest(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
     )
 
 
-def _load_curves(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
+def _load_curves(cluster: Cluster, vm: VirtualMachine) -> Rows:
     """Return the rows of the simulated loads. A followed cluster has none: they would pass for its present load."""
     if not is_simulated():
         return ()
     load = vm.load
 
     def described(load_input: Input, curve: LoadCurve, usual: str) -> str:
-        return sourced(curve_text(curve, usual), cluster, load_input, vm)
+        return sourced(f"{usual}, {pattern_name(curve, curve.kind)}", cluster, load_input, vm)
 
     disk = load.disk_iops
     network = load.network_bytes_per_second
@@ -206,13 +209,7 @@ def _load_curves(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str],
     )
 
 
-def curve_text(curve: LoadCurve, usual: str) -> str:
-    """Describe a load curve by its mean and its shape."""
-    return f"{usual}, {pattern_name(curve, curve.kind)}"
-
-
-def _network(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
-    cluster = cluster_view.cluster
+def _network(cluster: Cluster, vm: VirtualMachine) -> Rows:
     rows = []
     for adapter in vm.adapters:
         text = connection_text(cluster, adapter)
@@ -232,7 +229,7 @@ def _network(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[tuple[str, 
 
 def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
     cluster = cluster_view.cluster
-    node = cluster_view.cluster.nodes[ref.node]
+    node = cluster.nodes[ref.node]
     processor = node.processor
     limit = str(live_migration_limit(cluster, ref.node))
     if overridden_limit(cluster, ref.node):
@@ -280,13 +277,12 @@ def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
 
 
 def _processor_model(cluster: Cluster, node: Node) -> str:
-    is_assumed = is_only_assumed(cluster, Topic.PROCESSOR_MODELS, node)
-    if is_assumed:
+    if is_only_assumed(cluster, Topic.PROCESSOR_MODELS, node):
         return tr("{model} (assumed)", model=node.processor.model)
     return node.processor.model
 
 
-def _features(cluster: Cluster, node: Node) -> tuple[tuple[str, str], ...]:
+def _features(cluster: Cluster, node: Node) -> Rows:
     """Return the row that says where the processor's features come from, if the cluster was imported."""
     count = tr("{count} that migration checks", count=len(node.processor.features))
     if cluster.sources.origins:
@@ -338,7 +334,7 @@ def _cluster(cluster_view: ClusterView) -> tuple[Section, ...]:
     return tuple(sections)
 
 
-def _general_cluster_rows(cluster_view: ClusterView) -> tuple[tuple[str, str], ...]:
+def _general_cluster_rows(cluster_view: ClusterView) -> Rows:
     cluster = cluster_view.cluster
     profile = cluster.profile
     rows = [
@@ -358,8 +354,7 @@ def _general_cluster_rows(cluster_view: ClusterView) -> tuple[tuple[str, str], .
     )
 
 
-def _storage_or_network(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
-    cluster = cluster_view.cluster
+def _storage_or_network(cluster: Cluster, ref: Ref) -> tuple[Section, ...]:
     match ref.kind:
         case Kind.LUN:
             return storage_properties.lun_sections(cluster, cluster.luns[LunId(ref.number)])
@@ -389,7 +384,7 @@ def _disk(disk: VirtualDisk) -> tuple[str, str]:
     return f"{place}, {format_bytes(disk.size_bytes)}", disk.path
 
 
-def _disk_sizes(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
+def _disk_sizes(cluster: Cluster, vm: VirtualMachine) -> Rows:
     """Return the row that says where the sizes come from, if the cluster was imported."""
     total = format_bytes(sum(disk.size_bytes for disk in vm.disks))
     if cluster.sources.origins:

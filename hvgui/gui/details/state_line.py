@@ -4,9 +4,7 @@ from __future__ import annotations
 
 from typing import NamedTuple
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node, NodeState
-from hvgui.cluster.records.storage import Volume
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.gaps import is_memory_unread
 from hvgui.cluster.rules.last_known import last_known_of
@@ -38,7 +36,7 @@ from hvgui.gui.model.labels.storage import lun_text, use_text, volume_text
 from hvgui.gui.model.labels.vms import is_pending, node_name, shows_unmonitored, vm_status
 from hvgui.gui.model.objects import Kind, Ref, place_at
 from hvgui.gui.model.terms import is_simulated
-from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.style.translate import counted, tr, vm_count_text
 
 _MINUTE_SECONDS = 60
 _HOUR_SECONDS = 3_600
@@ -55,29 +53,16 @@ class StateLine(NamedTuple):
 
 def state_line(cluster_view: ClusterView, ref: Ref) -> StateLine:
     """Return the line for an object."""
-    cluster = cluster_view.cluster
-    match ref.kind:
-        case Kind.CLUSTER:
-            return _cluster(cluster_view)
-        case Kind.VM:
-            return _vm(cluster_view, cluster.vms[ref.vm])
-        case Kind.NODE:
-            return _node(cluster_view, ref)
-        case Kind.SWITCH:
-            return _switch(cluster, ref)
-        case Kind.FOLDER | Kind.SEARCH:
-            return StateLine(_folder_or_search(cluster_view, ref))
-        case _:
-            return _other(cluster_view, ref)
+    return _LINE_OF_KIND.get(ref.kind, _group)(cluster_view, ref)
 
 
-def _events(cluster_view: ClusterView) -> StateLine:
+def _events(cluster_view: ClusterView, _ref: Ref) -> StateLine:
     from hvgui.gui.features.history.incidents.entries import news_line  # noqa: PLC0415  a lab opens without it
 
     return StateLine(news_line(cluster_view))
 
 
-def _pool(cluster_view: ClusterView) -> StateLine:
+def _pool(cluster_view: ClusterView, _ref: Ref) -> StateLine:
     pool = cluster_view.cluster.pool
     rest = tr(
         "Storage Spaces Direct. {nodes}, {drives}, {raw} raw.",
@@ -91,9 +76,9 @@ def _pool(cluster_view: ClusterView) -> StateLine:
     return StateLine(rest, f"{state}.", tone)
 
 
-def _cluster(cluster_view: ClusterView) -> StateLine:
+def _cluster(cluster_view: ClusterView, _ref: Ref) -> StateLine:
     cluster = cluster_view.cluster
-    own = cluster_view.cluster.readings.own
+    own = cluster.readings.own
     read = None if own is None or not is_simulated() else own.date
     vms = ("{count} virtual machine", "{count} virtual machines")
     if read is not None:
@@ -123,8 +108,6 @@ def _cluster(cluster_view: ClusterView) -> StateLine:
 
 def _group(cluster_view: ClusterView, ref: Ref) -> StateLine:
     """Describe what a heading of the tree, a site, a rack or a chassis contains, and how much of it has failed."""
-    if ref.kind is Kind.EVENTS:
-        return _events(cluster_view)
     cluster = cluster_view.cluster
     place = place_at(cluster, ref) if ref.kind is Kind.PLACE else None
     if place is None:
@@ -136,14 +119,13 @@ def _group(cluster_view: ClusterView, ref: Ref) -> StateLine:
     return StateLine(rest, tr("Failed.") if tint == "bad" else tr("Partly failed."), tint)
 
 
-def _folder_or_search(cluster_view: ClusterView, ref: Ref) -> str:
+def _folder_or_search(cluster_view: ClusterView, ref: Ref) -> StateLine:
     """Describe how many VMs a folder contains, or what a saved search looks for."""
-    number = len(cluster_view.vms_in(ref))
+    vms = vm_count_text(len(cluster_view.vms_in(ref)))
     search = cluster_view.folders.searches.get(ref.number) if ref.kind is Kind.SEARCH else None
     if search is None:
-        return counted(number, "Folder with {count} virtual machine.", "Folder with {count} virtual machines.")
-    vms = counted(number, "{count} virtual machine", "{count} virtual machines")
-    return tr("Saved search for {words}: {vms}.", words=search.text, vms=vms)
+        return StateLine(tr("Folder with {vms}.", vms=vms))
+    return StateLine(tr("Saved search for {words}: {vms}.", words=search.text, vms=vms))
 
 
 def rough_span(seconds: float) -> str:
@@ -172,29 +154,25 @@ def _with_age(text: str, cluster_view: ClusterView, subject: Node | VirtualMachi
     return f"{text} {last_known_text(cluster_view.cluster, parts[0], cluster_view.time_ns)}".lstrip()
 
 
-def _vm(cluster_view: ClusterView, vm: VirtualMachine) -> StateLine:
+def _vm(cluster_view: ClusterView, ref: Ref) -> StateLine:
     cluster = cluster_view.cluster
+    vm = cluster.vms[ref.vm]
+    state = vm_status(cluster, vm)
     where = node_name(cluster, vm.owner)
+    standing = tr("{state} on {node}.", state=state, node=where)
+    if (silent_ns := cluster.nodes[vm.owner].unanswered_since_ns) is not None:
+        silence = silence_text(silent_ns, cluster_view.time_ns)
+        return StateLine(_with_age(standing, cluster_view, vm), f"{silence}.", "warning")
     since_ns = cluster_view.running_since_ns.get(vm.id)
     if vm.state is VmState.RUNNING and since_ns is not None:
         span = rough_span(in_seconds(cluster_view.time_ns - since_ns))
-        standing = tr("{state} on {node} for {span}.", state=vm_status(cluster, vm), node=where, span=span)
-    else:
-        standing = tr("{state} on {node}.", state=vm_status(cluster, vm), node=where)
-    tone = ""
-    if is_pending(vm) or shows_unmonitored(cluster, vm):
-        tone = "warning"
-    elif vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL) or vm.is_failed:
-        tone = "bad"
+        standing = tr("{state} on {node} for {span}.", state=state, node=where, span=span)
     rest = "" if vm.highly_available else tr("Not highly available.")
     rest = _with_age(rest, cluster_view, vm)
-    if (silent_ns := cluster.nodes[vm.owner].unanswered_since_ns) is not None:
-        standing = tr("{state} on {node}.", state=vm_status(cluster, vm), node=where)
-        return StateLine(
-            _with_age(standing, cluster_view, vm), f"{silence_text(silent_ns, cluster_view.time_ns)}.", "warning"
-        )
-    if tone:
-        return StateLine(rest, standing, tone)
+    if is_pending(vm) or shows_unmonitored(cluster, vm):
+        return StateLine(rest, standing, "warning")
+    if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL) or vm.is_failed:
+        return StateLine(rest, standing, "bad")
     return StateLine(f"{standing} {rest}".rstrip())
 
 
@@ -205,11 +183,7 @@ def _node(cluster_view: ClusterView, ref: Ref) -> StateLine:
     template = "{vms}, {memory} of memory."
     if is_memory_unread(cluster, node.id):
         template = "{vms}. Its memory wasn't read."
-    rest = tr(
-        template,
-        vms=counted(vm_count, "{count} virtual machine", "{count} virtual machines"),
-        memory=format_bytes(node.memory_bytes),
-    )
+    rest = tr(template, vms=vm_count_text(vm_count), memory=format_bytes(node.memory_bytes))
     rest = _with_age(rest, cluster_view, node)
     state = tr("{state}.", state=node_text(cluster, ref.node))
     if node.unanswered_since_ns is not None and node.is_up:
@@ -220,17 +194,19 @@ def _node(cluster_view: ClusterView, ref: Ref) -> StateLine:
     return StateLine(f"{state} {rest}")
 
 
-def _switch(cluster: Cluster, ref: Ref) -> StateLine:
+def _switch(cluster_view: ClusterView, ref: Ref) -> StateLine:
+    cluster = cluster_view.cluster
     switch = switch_of(cluster, ref)
     rest = tr("{kind} virtual switch.", kind=tr(KIND_TEXTS[switch.kind]))
-    is_everywhere = not lacking_nodes(cluster, switch)
-    if is_everywhere:
-        return StateLine(rest)
-    return StateLine(rest, f"{switch_state(cluster, ref)}.", "warning")
+    if lacking_nodes(cluster, switch):
+        return StateLine(rest, f"{switch_state(cluster, ref)}.", "warning")
+    return StateLine(rest)
 
 
-def _volume(cluster: Cluster, volume: Volume) -> StateLine:
+def _volume(cluster_view: ClusterView, ref: Ref) -> StateLine:
     """Name the state only if it's trouble. A green state would contradict the verdict on a volume that is full."""
+    cluster = cluster_view.cluster
+    volume = cluster.volumes[VolumeId(ref.number)]
     san = cluster.sans[cluster.luns[volume.lun].san].name
     where = tr("{path}, on {san}.", san=san, path=volume.path)
     if is_use_known(cluster, volume):
@@ -241,25 +217,9 @@ def _volume(cluster: Cluster, volume: Volume) -> StateLine:
     return _toned(state, tone, where)
 
 
-def _other(cluster_view: ClusterView, ref: Ref) -> StateLine:
+def _lun(cluster_view: ClusterView, ref: Ref) -> StateLine:
     cluster = cluster_view.cluster
-    match ref.kind:
-        case Kind.POOL:
-            return _pool(cluster_view)
-        case Kind.VOLUME:
-            return _volume(cluster, cluster.volumes[VolumeId(ref.number)])
-        case Kind.LUN:
-            return _lun(cluster, LunId(ref.number))
-        case Kind.SAN:
-            return _san(cluster, SanId(ref.number))
-        case Kind.NETWORK | Kind.LINK:
-            return _network_or_link(cluster, ref)
-        case _:
-            return _group(cluster_view, ref)
-
-
-def _lun(cluster: Cluster, lun_id: LunId) -> StateLine:
-    lun = cluster.luns[lun_id]
+    lun = cluster.luns[LunId(ref.number)]
     state, tone = lun_text(cluster, lun)
     if lun.owner is None:
         rest = tr("{use}, not owned by any node.", use=use_text(lun))
@@ -268,7 +228,9 @@ def _lun(cluster: Cluster, lun_id: LunId) -> StateLine:
     return _toned(state, tone, rest)
 
 
-def _san(cluster: Cluster, san: SanId) -> StateLine:
+def _san(cluster_view: ClusterView, ref: Ref) -> StateLine:
+    cluster = cluster_view.cluster
+    san = SanId(ref.number)
     lun_count = sum(lun.san == san for lun in cluster.luns.values())
     rest = counted(lun_count, "Storage system with {count} LUN.", "Storage system with {count} LUNs.")
     if cluster.sans[san].up:
@@ -276,7 +238,8 @@ def _san(cluster: Cluster, san: SanId) -> StateLine:
     return StateLine(rest, tr("Failed."), "bad")
 
 
-def _network_or_link(cluster: Cluster, ref: Ref) -> StateLine:
+def _network_or_link(cluster_view: ClusterView, ref: Ref) -> StateLine:
+    cluster = cluster_view.cluster
     if ref.kind is Kind.LINK:
         link = cluster.links[ref.link]
         speed = format_link_speed(link.bytes_per_second)
@@ -292,3 +255,20 @@ def _toned(state: str, tone: str, rest: str) -> StateLine:
     if tone == "good":
         return StateLine(f"{state}. {rest}")
     return StateLine(rest, f"{state}.", tone)
+
+
+_LINE_OF_KIND = {
+    Kind.CLUSTER: _cluster,
+    Kind.VM: _vm,
+    Kind.NODE: _node,
+    Kind.FOLDER: _folder_or_search,
+    Kind.SEARCH: _folder_or_search,
+    Kind.POOL: _pool,
+    Kind.VOLUME: _volume,
+    Kind.LUN: _lun,
+    Kind.SAN: _san,
+    Kind.SWITCH: _switch,
+    Kind.NETWORK: _network_or_link,
+    Kind.LINK: _network_or_link,
+    Kind.EVENTS: _events,
+}

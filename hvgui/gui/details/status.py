@@ -17,10 +17,9 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.migration import ProgressStep
 from hvgui.gui.model.objects import Ref
-from hvgui.gui.model.terms import clock_seconds
-from hvgui.gui.style.icons import TONE_ICONS
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.incidents.tracked import DrainIncident, Incident, Maintenance, Outage
+from hvgui.requests.core.problems import capitalized
 from hvgui.requests.core.request import Request
 from hvgui.requests.health.report import HealthFix
 from hvgui.requests.verdicts.assessment import placement_troubles
@@ -34,7 +33,6 @@ SHOW_OBJECT = "show object"
 SHOW_FINDING = "show finding"
 FIX = "fix finding"
 """The command of the button that carries out `StatusAction.fix`."""
-ALERT = "alert-triangle"
 ONLY_SHOW = frozenset(
     {
         "vm.show-job",
@@ -73,7 +71,8 @@ class Status(msgspec.Struct, frozen=True):
     text: str
     tone: str = "accent"
     """`accent` for progress, `good`, `warning` or `bad`."""
-    icon: str = "info-circle"
+    icon: str = ""
+    """An icon in place of the usual one of the tone."""
     aside: str = ""
     """How long it takes, shown beside its progress."""
     steps: tuple[ProgressStep, ...] = ()
@@ -119,7 +118,7 @@ def calm(
     findings: tuple[Remark, ...] = (),
 ) -> Status:
     """Return the status of an object to which nothing is happening."""
-    return Status(title, text, tone, TONE_ICONS[tone], actions=actions, findings=findings, is_calm=True)
+    return Status(title, text, tone, actions=actions, findings=findings, is_calm=True)
 
 
 def notes(*texts: str, rating: Rating = Rating.IN_PROGRESS) -> tuple[Remark, ...]:
@@ -137,11 +136,6 @@ def skip_action() -> StatusAction:
 def one_bar(share: float) -> tuple[ProgressStep, ...]:
     """Return a progress bar without steps."""
     return (ProgressStep("", 1.0, min(1.0, share), is_present=True),)
-
-
-def clock(time_ns: int) -> str:
-    """Return a moment in whole seconds: `00:03:54`."""
-    return clock_seconds(time_ns)
 
 
 def span(duration_ns: int) -> str:
@@ -169,15 +163,14 @@ def lost_connections(count: int, *, had_downtime: bool = False) -> str:
     return counted(count, "{count} connection was lost.", "{count} connections were lost.")
 
 
-def listed(names: Sequence[str], most: int = 3) -> str:
+def listed(names: Sequence[str]) -> str:
     """Return `A, B and C`, or `A, B and 5 more`."""
-    return list_names(names, most - 1 if len(names) > most else most)
+    return list_names(names, 2 if len(names) > 3 else 3)
 
 
 def sentence(text: str) -> str:
     """Return the text as a sentence: capitalized, with a period at the end."""
-    text = text.strip()
-    text = text[:1].upper() + text[1:]
+    text = capitalized(text.strip())
     return text if not text or text.endswith((".", "!", "?")) else f"{text}."
 
 

@@ -5,16 +5,18 @@ from __future__ import annotations
 from functools import partial
 
 from PySide6.QtCore import QEvent, QPoint, QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QAccessible, QColor, QFont, QFontMetrics, QPainter, QPaintEvent
+from PySide6.QtGui import QAccessible, QFontMetrics, QPaintEvent
 from PySide6.QtWidgets import QFrame, QPushButton, QSizePolicy, QWidget
 
+from hvgui.gui.cards.card_style import box
 from hvgui.gui.details.status import ONLY_SHOW, Status, StatusAction, sentence
 from hvgui.gui.model.migration import ProgressStep
 from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.painting import semibold, smooth_painter
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, vbox
+from hvgui.gui.widgets.controls import WrappedLabel, discard, enable_unless, hbox, push_button, selectable, vbox
 from hvgui.gui.widgets.finding_list import FindingLine, FindingList
 
 _BAR_HEIGHT = 6
@@ -62,50 +64,36 @@ class StepMeter(QWidget):
         """
         room = self.width() - _GAP * (len(self._steps) - 1)
         total_weight = sum(step.weight for step in self._steps)
-        min_widths = [
-            QFontMetrics(self._bold()).horizontalAdvance(_title(step)) + _GAP_AFTER_TEXT for step in self._steps
-        ]
+        metrics = QFontMetrics(semibold(self.font()))
+        min_widths = [metrics.horizontalAdvance(_title(step)) + _GAP_AFTER_TEXT for step in self._steps]
         shares = [room * step.weight / total_weight for step in self._steps]
         if sum(min_widths) > room or all(share >= needed for share, needed in zip(shares, min_widths, strict=True)):
             return shares, sum(min_widths) <= room
         rest = room - sum(min_widths)
-        return [
+        widths = [
             needed + rest * step.weight / total_weight for step, needed in zip(self._steps, min_widths, strict=True)
-        ], True
-
-    def _bold(self) -> QFont:
-        bold = QFont(self.font())
-        bold.setWeight(QFont.Weight.DemiBold)
-        return bold
+        ]
+        return widths, True
 
     def paintEvent(self, event: QPaintEvent) -> None:
         scheme = colors()
-        painter = QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        left = 0.0
-        bold = self._bold()
+        bold = semibold(self.font())
         widths, all_fit = self.widths()
-        for step, width in zip(self._steps, widths, strict=True):
-            if scheme.name == "contrast":
-                painter.setPen(QColor(scheme.border))
-                painter.setBrush(Qt.BrushStyle.NoBrush)
-            else:
-                painter.setPen(Qt.PenStyle.NoPen)
-                painter.setBrush(QColor(scheme.border))
-            painter.drawRoundedRect(QRectF(left, 0.5, width, _BAR_HEIGHT - 1), 3, 3)
-            if step.done > 0:
-                painter.setPen(Qt.PenStyle.NoPen)
-                painter.setBrush(QColor(scheme.accent))
-                painter.drawRoundedRect(QRectF(left, 0.5, max(4.0, width * step.done), _BAR_HEIGHT - 1), 3, 3)
-            painter.setFont(bold if step.is_present else self.font())
-            painter.setPen(QColor(scheme.text if step.is_present else scheme.muted))
-            if all_fit or step.is_present:
-                start = max(0.0, min(left, self.width() - QFontMetrics(bold).horizontalAdvance(_title(step))))
-                painter.drawText(
-                    QRectF(start, _BAR_HEIGHT + _GAP_BELOW_TEXT, self.width(), self.height()), _title(step)
-                )
-            left += width + _GAP
-        painter.end()
+        left = 0.0
+        with smooth_painter(self) as painter:
+            for step, width in zip(self._steps, widths, strict=True):
+                bar = QRectF(left, 0.5, width, _BAR_HEIGHT - 1)
+                box(painter, bar, 3, None if scheme.name == "contrast" else scheme.border, scheme.border)
+                if step.done > 0:
+                    bar.setWidth(max(4.0, width * step.done))
+                    box(painter, bar, 3, scheme.accent)
+                if all_fit or step.is_present:
+                    painter.setFont(bold if step.is_present else self.font())
+                    painter.setPen(scheme.text if step.is_present else scheme.muted)
+                    start = max(0.0, min(left, self.width() - QFontMetrics(bold).horizontalAdvance(_title(step))))
+                    area = QRectF(start, _BAR_HEIGHT + _GAP_BELOW_TEXT, self.width(), self.height())
+                    painter.drawText(area, _title(step))
+                left += width + _GAP
 
 
 def _title(step: ProgressStep) -> str:
@@ -124,11 +112,8 @@ class StatusDetails(QFrame):
         # Otherwise a click on the button that has opened it would close it and open it again.
         self.setAttribute(Qt.WidgetAttribute.WA_NoMouseReplay)
         self._line = line
-        self._title = WrappedLabel(parent=self, role="strong", name="status title")
-        self._text = WrappedLabel(parent=self, name="status explanation")
-        for label in (self._title, self._text):
-            label.setTextFormat(Qt.TextFormat.PlainText)
-            label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self._title = selectable(WrappedLabel(parent=self, role="strong", name="status title"))
+        self._text = selectable(WrappedLabel(parent=self, name="status explanation"))
         self.findings = FindingList("", "status findings")
         self.findings.show_at_first(_FINDINGS_AT_FIRST)
         self.steps = StepMeter(self)
@@ -170,9 +155,7 @@ class StatusDetails(QFrame):
         self.move(self._line.mapToGlobal(QPoint(0, self._line.height() + 2)))
 
     def _show_actions(self, actions: tuple[StatusAction, ...]) -> None:
-        for row in self._rows:
-            row.hide()
-            row.deleteLater()
+        discard(*self._rows)
         self._actions = actions
         self._rows = []
         self.buttons = []
@@ -198,9 +181,5 @@ class StatusDetails(QFrame):
 
 def enable_action(button: QPushButton, action: StatusAction, why_disabled: str) -> None:
     """Disable a button that would change the past, and say why."""
-    if why_disabled and action.command not in ONLY_SHOW:
-        button.setEnabled(False)
-        button.setToolTip(why_disabled)
-    else:
-        button.setEnabled(True)
-        button.setToolTip(action.tip or action.explanation)
+    reason = "" if action.command in ONLY_SHOW else why_disabled
+    enable_unless(button, reason, action.tip or action.explanation)

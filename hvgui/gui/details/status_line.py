@@ -23,11 +23,10 @@ from hvgui.gui.model.migration import share_of
 from hvgui.gui.model.objects import Kind, Ref, exists
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import ElidedLabel, Gap, Label, hbox, link_button
+from hvgui.gui.widgets.controls import ElidedLabel, Gap, Label, discard, hbox, link_button
 from hvgui.gui.widgets.icon_widgets import ToneIcon, tool_button
 from hvgui.lab.messages.frames import Frame
 
@@ -82,9 +81,7 @@ class StatusLine(QFrame):
     def _lay_out(self) -> None:
         self.verdicts = VerdictLine(self._cluster_view, self)
         self._icon = ToneIcon(self, pixels=16)
-        self._sentence = ElidedLabel(self)
-        self._sentence.setObjectName("status sentence")
-        self._sentence.setProperty("role", "")
+        self._sentence = ElidedLabel(self, role="", name="status sentence")
         self._bar = ShareBar(self)
         self._bar.setFixedWidth(_BAR_WIDTH)
         self._aside = Label(parent=self, role="strong", name="status aside")
@@ -143,9 +140,7 @@ class StatusLine(QFrame):
         self._is_stopped = True
         self.calm.stop()
         advice = tr("Select another object to start it again.")
-        self._show(
-            Status(tr("This line has stopped because of an error in hvgui."), advice, "warning", "alert-triangle")
-        )
+        self._show(Status(tr("This line has stopped because of an error in hvgui."), advice, "warning"))
 
     def follow(self, refresh: Refresh) -> None:
         """Update after the cluster has changed."""
@@ -158,8 +153,6 @@ class StatusLine(QFrame):
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme, or with another size of text."""
-        self._close.setIcon(icon("x"))
-        self.more.setIcon(icon("chevron-down"))
         self.verdicts.redraw()
         self._fit_height()
         self._fit_buttons()
@@ -244,9 +237,7 @@ class StatusLine(QFrame):
         focused = next((button.objectName() for button in self.buttons if button.hasFocus()), None)
         if focused is not None:
             self._give_up_focus()
-        for button in self.buttons:
-            button.hide()
-            button.deleteLater()
+        discard(*self.buttons)
         self._actions = actions
         self.buttons = tuple(map(self._add_button, actions))
         self._enable_buttons()

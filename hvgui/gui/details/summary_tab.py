@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import shiboken6
 from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QEnterEvent, QMouseEvent
-from PySide6.QtWidgets import QFrame, QGridLayout, QLabel, QScrollArea, QSizePolicy, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QFrame, QLabel, QScrollArea, QSizePolicy, QVBoxLayout, QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
@@ -22,7 +22,7 @@ from hvgui.gui.model.scheduling import Pacing, Slices
 from hvgui.gui.style.layout_items import add_layout, add_layout_to_grid
 from hvgui.gui.style.theme import set_tone, text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, spring, vbox
+from hvgui.gui.widgets.controls import Label, grid_layout, hbox, selectable, spring, vbox, with_name
 from hvgui.gui.widgets.source_tag import SourceTag
 
 if TYPE_CHECKING:
@@ -45,8 +45,7 @@ class SummaryTab(QScrollArea):
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
-        self.setObjectName("summary")
-        self.setAccessibleName(tr("Summary"))
+        with_name(self, "summary", tr("Summary"))
         self.setWidgetResizable(True)
         self.setFrameShape(QFrame.Shape.NoFrame)
         self._values: list[QLabel] = []
@@ -164,16 +163,10 @@ class SummaryTab(QScrollArea):
     def _card(self, heading: str, rows: tuple[tuple[str, str], ...], parent: QWidget) -> QFrame:
         card = QFrame(parent)
         card.setProperty("role", "card")
-        grid = QGridLayout(card)
-        grid.setContentsMargins(12, 10, 12, 12)
-        grid.setHorizontalSpacing(12)
-        grid.setVerticalSpacing(4)
-        title = QLabel(heading, card)
-        title.setProperty("role", "section")
-        grid.addWidget(title, 0, 0, 1, 2)
+        grid = grid_layout(card, across=12, down=4, margins=(12, 10, 12, 12))
+        grid.addWidget(Label(heading, card, role="section"), 0, 0, 1, 2)
         for number, (caption, value) in enumerate(rows, start=1):
-            name = QLabel(caption, card)
-            name.setProperty("role", "muted")
+            name = Label(caption, card, role="muted")
             name.setAlignment(Qt.AlignmentFlag.AlignTop)
             grid.addWidget(name, number, 0)
             value_label = self._value(caption, value, card)
@@ -201,7 +194,6 @@ class SummaryTab(QScrollArea):
         label = _SelectableLabel(parent)
         label.setProperty("caption", caption)
         _show_value(label, value)
-        label.setTextFormat(Qt.TextFormat.PlainText)
         label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
         label.setWordWrap(True)  # Last, because a new size policy forgets that the height depends on the width.
         self._values.append(label)
@@ -209,7 +201,7 @@ class SummaryTab(QScrollArea):
 
 
 class _SelectableLabel(QLabel):
-    """Becomes selectable when the pointer arrives, because that makes a label three times as slow to build."""
+    """A label that only becomes selectable under the pointer, because selectable ones are slow to build."""
 
     _tag: SourceTag | None = None
 
@@ -220,7 +212,7 @@ class _SelectableLabel(QLabel):
 
     def enterEvent(self, event: QEnterEvent) -> None:
         if self._tag is None:
-            self.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+            selectable(self)
         super().enterEvent(event)
 
     def mousePressEvent(self, event: QMouseEvent) -> None:

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 from PySide6.QtCore import QEvent, QPointF, QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QColor, QPainter, QPaintEvent, QPen, QPolygonF, QResizeEvent
-from PySide6.QtWidgets import QFrame, QLabel, QSizePolicy, QWidget
+from PySide6.QtGui import QColor, QPaintEvent, QResizeEvent
+from PySide6.QtWidgets import QFrame, QWidget
 
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VmState
@@ -18,23 +18,27 @@ from hvgui.cluster.rules.switches import vms_on_switch
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
+from hvgui.gui.cards.card_style import box, faded
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.following import is_unanswered
 from hvgui.gui.model.labels.network import lacking_nodes, link_look, link_state, switch_of
 from hvgui.gui.model.labels.sources import SourceMark, mark_of
-from hvgui.gui.model.labels.states import count_or_dash, metric_value, percent, rate_or_dash
+from hvgui.gui.model.labels.states import count_or_dash, percent, rate_or_dash
 from hvgui.gui.model.labels.storage import coordinator_text, lun_text, volume_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.terms import is_simulated
-from hvgui.gui.style.theme import colors
+from hvgui.gui.style.painting import line_pen, smooth_painter
+from hvgui.gui.style.theme import colors, set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.network_columns import latency_text
 from hvgui.gui.tables.node_columns import is_measured, memory_used_bytes, node_cpu
-from hvgui.gui.widgets.controls import hbox, spring, vbox
+from hvgui.gui.tables.table_model import sampled
+from hvgui.gui.widgets.controls import Label, hbox, spring, vbox
 from hvgui.gui.widgets.source_tag import SourceTag
 
 if TYPE_CHECKING:
+    from hvgui.cluster.cluster import Cluster
     from hvgui.gui.graphs.ring_buffers import Series
     from hvgui.gui.model.bridge import Bridge
 
@@ -67,7 +71,7 @@ class ValueTile(msgspec.Struct, frozen=True):
 def tiles(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     """Return up to five tiles for an object."""
     match ref.kind:
-        case Kind.CLUSTER | Kind.SERVICES | Kind.NODES:
+        case Kind.CLUSTER:
             return _cluster(cluster_view)
         case Kind.VM:
             return _vm(cluster_view, ref)
@@ -106,13 +110,11 @@ def _cluster(cluster_view: ClusterView) -> tuple[ValueTile, ...]:
 
 def _vm(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     vm = cluster_view.cluster.vms[ref.vm]
-    sample = cluster_view.sample
-    if not vm.state.holds_memory or sample is None:
-        cpu = demand = iops = -1.0
-    else:
-        cpu = metric_value(sample.vm_cpu_share, ref.number)
-        demand = metric_value(sample.vm_memory_demand_bytes, ref.number)
-        iops = metric_value(sample.vm_iops, ref.number)
+    cpu = demand = iops = -1.0
+    if vm.state.holds_memory:
+        cpu = sampled(cluster_view, "vm_cpu_share", vm.id)
+        demand = sampled(cluster_view, "vm_memory_demand_bytes", vm.id)
+        iops = sampled(cluster_view, "vm_iops", vm.id)
     disk_figure = tr("{iops} IOPS", iops=f"{iops:,.0f}") if iops >= 0 else "–"
     by_input = {
         Input.CPU_LOAD: ValueTile(tr("CPU usage"), percent(cpu), trend="cpu", full=1.0),
@@ -145,11 +147,8 @@ def _vm_memory(demand_bytes: float, assigned_bytes: int) -> ValueTile:
 
 def _node(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     node = cluster_view.cluster.nodes[ref.node]
-    sample = cluster_view.sample
-    sent = received = -1.0
-    if sample is not None:
-        sent = metric_value(sample.node_sent_bytes_per_second, ref.number)
-        received = metric_value(sample.node_received_bytes_per_second, ref.number)
+    sent = sampled(cluster_view, "node_sent_bytes_per_second", node.id)
+    received = sampled(cluster_view, "node_received_bytes_per_second", node.id)
     memory_caption = "Memory in use"
     if is_memory_unread(cluster_view.cluster, node.id):
         memory_caption = "Memory in use (assumed)"
@@ -182,14 +181,16 @@ def _storage_or_network(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile,
         case Kind.LUN:
             lun = cluster.luns[LunId(ref.number)]
             owner = tr("None") if lun.owner is None else node_name(cluster, lun.owner)
+            latency = sampled(cluster_view, "lun_latency_seconds", lun.id)
             return (
                 ValueTile(tr("State"), *lun_text(cluster, lun)),
                 ValueTile(tr("Owner node"), owner),
                 ValueTile(tr("Capacity"), format_bytes(lun.size_bytes)),
-                *_lun_figures(cluster_view, ref),
+                ValueTile(tr("IOPS"), count_or_dash(sampled(cluster_view, "lun_iops", lun.id))),
+                ValueTile(tr("Latency"), format_seconds(latency) if latency > 0 else "–"),
             )
         case _:
-            return _network(cluster_view, ref)
+            return _switch_or_link(cluster, ref)
 
 
 def _volume(cluster_view: ClusterView, volume_id: VolumeId) -> tuple[ValueTile, ...]:
@@ -210,27 +211,7 @@ def _volume(cluster_view: ClusterView, volume_id: VolumeId) -> tuple[ValueTile, 
     )
 
 
-def _lun_figures(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
-    """Return the current load of a LUN."""
-    sample = cluster_view.sample
-    iops = latency = -1.0
-    if sample is not None:
-        iops = metric_value(sample.lun_iops, ref.number)
-        latency = metric_value(sample.lun_latency_seconds, ref.number)
-    latency_figure = format_seconds(latency) if latency > 0 else "–"
-    return (ValueTile(tr("IOPS"), count_or_dash(iops)), ValueTile(tr("Latency"), latency_figure))
-
-
-def _network(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
-    cluster = cluster_view.cluster
-    if ref.kind is Kind.NETWORK:
-        links = [link for link in cluster.links.values() if link.network == ref.network]
-        cut = sum(not link.up for link in links)
-        return (
-            ValueTile(tr("Address"), cluster.networks[ref.network].address or "–"),
-            ValueTile(tr("Links"), str(len(links))),
-            ValueTile(tr("Links down"), str(cut), "bad" if cut else ""),
-        )
+def _switch_or_link(cluster: Cluster, ref: Ref) -> tuple[ValueTile, ...]:
     if ref.kind is Kind.SWITCH:
         switch = switch_of(cluster, ref)
         lacking = len(lacking_nodes(cluster, switch))
@@ -257,11 +238,8 @@ class TileWidget(QFrame):
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self.setProperty("role", "tile")
-        self._caption = QLabel(self)
-        self._caption.setProperty("role", "muted")
-        self._figure = QLabel(self)
-        self._figure.setProperty("role", "figure")
-        self._figure.setTextFormat(Qt.TextFormat.PlainText)
+        self._caption = Label(parent=self, role="muted")
+        self._figure = Label(parent=self, role="figure")
         self.tag = SourceTag(self)
         self.tag.hide()
         column = vbox(hbox(self._caption, self.tag, spring(), spacing=_TAG_GAP), self._figure, spacing=1)
@@ -280,10 +258,7 @@ class TileWidget(QFrame):
         """Show a value, and change only what differs."""
         if tile == self._shown:
             return
-        if self._shown is None or tile.tone != self._shown.tone:
-            self._figure.setProperty("tone", tile.tone)
-            self._figure.style().unpolish(self._figure)
-            self._figure.style().polish(self._figure)
+        set_tone(self._figure, tile.tone)
         if self._shown is None or tile.caption != self._shown.caption or tile.mark != self._shown.mark:
             self.setMinimumWidth(0)
         self._shown = tile
@@ -404,7 +379,6 @@ class TrendGraph(QWidget):
         self._values: Sequence[float] = ()
         self._full = 0.0
         self.setFixedSize(_GRAPH_SIZE)
-        self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
         self.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents)
 
     def show_values(self, values: Sequence[float], full: float) -> None:
@@ -425,26 +399,20 @@ class TrendGraph(QWidget):
         if len(self._values) < 2:
             return
         scheme = colors()
-        painter = QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         area = QRectF(self.rect()).adjusted(0, 1, -1, 0)
         top = self.top
-        if self._full:
-            painter.setPen(QColor(scheme.border))
-            painter.drawRect(QRectF(self.rect()).adjusted(0.5, 0.5, -0.5, -0.5))
         # A minute takes the full width, so a new graph grows from the right.
         step = area.width() / (_TREND_SECONDS - 1)
         first = area.right() - step * (len(self._values) - 1)
         line = [
-            QPointF(first + step * index, area.bottom() - area.height() * float(value) / top)
+            QPointF(first + step * index, area.bottom() - area.height() * value / top)
             for index, value in enumerate(self._values)
         ]
-        fill = QColor(scheme.accent)
-        fill.setAlphaF(0.14)
-        painter.setPen(Qt.PenStyle.NoPen)
-        painter.setBrush(fill)
-        painter.drawPolygon(QPolygonF([QPointF(first, area.bottom()), *line, QPointF(area.right(), area.bottom())]))
-        painter.setPen(QPen(QColor(scheme.accent), 1.2))
-        painter.setBrush(Qt.BrushStyle.NoBrush)
-        painter.drawPolyline(QPolygonF(line))
-        painter.end()
+        with smooth_painter(self) as painter:
+            if self._full:
+                box(painter, QRectF(self.rect()), 0, None, scheme.border)
+            painter.setPen(Qt.PenStyle.NoPen)
+            painter.setBrush(faded(QColor(scheme.accent), 0.14))
+            painter.drawPolygon([QPointF(first, area.bottom()), *line, area.bottomRight()])
+            painter.setPen(line_pen(scheme.accent, 1.2))
+            painter.drawPolyline(line)

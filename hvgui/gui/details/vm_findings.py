@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QFrame, QWidget
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, vbox
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, show_first, vbox
 from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.requests.health.report import HealthFinding, HealthReport, HealthSeverity
 
@@ -84,6 +84,5 @@ class VmFindings(QFrame):
                 link_text = tr("{count} more in Health", count=f"{more:,}")
             row.link.setText(link_text)
             row.link.setAccessibleDescription(finding.title)
-        for number, row in enumerate(self._rows):
-            row.setVisible(number < len(visible))
+        show_first(self._rows, len(visible))
         self.setVisible(bool(visible))

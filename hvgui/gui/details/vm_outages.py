@@ -13,7 +13,7 @@ from hvgui.gui.features.history.incidents.moments import is_in_lab_time, lab_tim
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, spring, vbox
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, show_first, spring, vbox
 
 _FIRST_LINES = 2
 _MORE_LINES = 20
@@ -101,8 +101,7 @@ class VmOutagesCard(QFrame):
             line.time.setText(began)
             line.sentence.setText(f"{incident_title(account)}. {vm_sentence(outage)}")
             line.link.setAccessibleDescription(line.sentence.text())
-        for number, line in enumerate(self._lines):
-            line.setVisible(number < len(visible))
+        show_first(self._lines, len(visible))
         hidden = len(self._outages) - len(visible)
         self._more.setText(tr("Show more ({count})", count=f"{hidden:,}"))
         self._more.setVisible(hidden > 0)

@@ -27,8 +27,8 @@ from hvgui.gui.settings.commands import PAGES_OF_KIND, ListedPage
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.settings.setting import DIFFERENT_VALUES, NOT_READ
 from hvgui.gui.settings.subject import Subject
-from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.icons import icon
+from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Label, hbox, vbox, with_name
@@ -116,7 +116,7 @@ class SettingsWindow(SecondaryWindow):
         sides = hbox(self.rows, line, (right, 1), margins=0, spacing=0)
         self.setLayout(vbox((sides, 1), self.buttons, margins=0, spacing=0))
         self.resize(SIZE * text_scale(self))
-        fit_on_screen(self)
+        shrink_to_screen(self)
 
     def _connect(self) -> None:
         context = self._context

@@ -1,4 +1,4 @@
-"""The application: shows the window, owns the open lab, and asks before an unsaved lab is closed."""
+"""The application: shows the window, opens what the user asks for, and owns the open lab or followed cluster."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from PySide6.QtGui import QFileOpenEvent
 from PySide6.QtWidgets import QApplication, QDialog
 
 from hvgui.cluster.values.units import format_clock, nanoseconds
-from hvgui.gui.model.scheduling import DeferredCall, Pacing, Slices, importing, importing_in_parts
+from hvgui.gui.model.scheduling import DeferredCall, Pacing, Slices, importing, importing_in_parts, timer
 from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log, UncaughtError
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.opening import (
@@ -30,7 +30,6 @@ from hvgui.gui.shell.opening import (
     SPEED_VARIABLE,
     Opened,
     Opener,
-    OpeningFailure,
     WhatToOpen,
     origin_of,
     remember_cluster,
@@ -48,8 +47,8 @@ if TYPE_CHECKING:
     from concurrent.futures import Future
     from pathlib import Path
 
-    from hvgui.exchange.tables.opening import OpenedTable
     from hvgui.gui.model.bridge import Bridge
+    from hvgui.gui.shell.opening import TableFound
     from hvgui.lab.running.cluster_session import ClusterSession
 
 _REPORTED_EVENTS = 30
@@ -139,11 +138,9 @@ def run_window(argument: str | None) -> int:
     previous_handlers = {number: signal.signal(number, app.end) for number in (signal.SIGINT, signal.SIGTERM)}
     with contextlib.ExitStack() as running:
         # The window comes first. A signal before then is handled when this timer fires.
-        later = QTimer(app)
-        later.setSingleShot(True)
-        later.timeout.connect(log.open_file)
+        later = timer("after the start", app, log.open_file, _AFTER_START_MS)
         later.timeout.connect(lambda: running.enter_context(_woken_by_signals()))
-        later.start(_AFTER_START_MS)
+        later.start()
         running.callback(later.stop)
         code = application.exec()
     app.close()
@@ -181,7 +178,7 @@ def prepare(application: QApplication) -> None:
 
 
 class Application(QObject):
-    """Owns the session, and closes it whatever happens to the window."""
+    """Connects the main window with the open session. It closes that session whatever happens to the window."""
 
     def __init__(self, application: QApplication, log: Log | None = None) -> None:
         super().__init__()
@@ -200,17 +197,15 @@ class Application(QObject):
         self._preloader = Preloader(self)
         self._closing = ClosingGuard(self)
         self.faults = ErrorReporter(self)
-        self._opener.opened.connect(self.show_opened)
-        self._opener.table_found.connect(self._plan_for_table)
-        self._opener.reads.connect(self.window.opening_page.show_part)
-        self._opener.connects.connect(self.window.opening_page.show_step)
-        self._opener.failed.connect(self._show_failure)
-        self._opener_beside.opened.connect(self._hand_to_new_window)
-        self._opener_beside.failed.connect(self._show_failure_beside)
+        self._opener.succeeded.connect(self._on_opened)
+        self._opener.progressed.connect(self.window.opening_page.show_progress)
+        self._opener.raised.connect(self._show_failure)
+        self._opener_beside.succeeded.connect(self._hand_to_new_window)
+        self._opener_beside.raised.connect(self._show_failure_beside)
         self.window.equipped.connect(self._connect_services)
         self.window.opening_page.cancelled.connect(self._cancel)
         self.window.opening_page.start_page_created.connect(self._connect_start_page)
-        self.window.closed.connect(self._on_window_closed)
+        self.window.closed.connect(self.close)
         self.window.engine_crashed.connect(self._note_engine_crash)
         self.faults.reported.connect(self._show_error)
         self.faults.raised.connect(self._stop_source)
@@ -229,22 +224,21 @@ class Application(QObject):
     def _connect_start_page(self, page: StartPage) -> None:
         page.sample_wanted.connect(self._open_sample)
         page.recent_wanted.connect(self._open_path)
-        # The services don't exist before the first paint, so they are looked up at the click.
-        page.open_wanted.connect(lambda: self.window.services.open_dialog())  # noqa: PLW0108
-        page.create_wanted.connect(lambda: self.window.services.create_lab())  # noqa: PLW0108
-        page.table_wanted.connect(lambda: self.window.services.table_dialog())  # noqa: PLW0108
         page.own_cluster_wanted.connect(self._ask_about_own_cluster)
-        page.guide_wanted.connect(lambda: self.window.services.show_guide())  # noqa: PLW0108
+        page.command_wanted.connect(self._run_command)
+
+    def _run_command(self, command_id: str) -> None:
+        # The services don't exist before the first paint, so the start page can't be connected to them.
+        self.window.services.run_command(command_id)
 
     def _open_sample(self, name: str) -> None:
         from hvgui.exchange.building.sample_editions import newest_edition  # noqa: PLC0415  not before the first paint
         from hvgui.gui.shell.sample_copies import open_or_continue  # noqa: PLC0415
 
         wanted = WhatToOpen(sample=newest_edition(name))
-        controls = self.window.controls
         if wanted.has_tour:
             # Its card promises the tour, also if suggestions are turned off.
-            controls.tour.is_wanted = True
+            self.window.controls.tour.is_wanted = True
         open_or_continue(wanted, self.open, self.window)
 
     def _ask_about_own_cluster(self) -> None:
@@ -296,9 +290,10 @@ class Application(QObject):
             self.window.show_message(tr("Creating {lab}...", lab=wanted.title))
             self._opener_beside.open(wanted)
 
-    def _hand_to_new_window(self, opened: Opened) -> None:
-        opened.close()
-        self._start_window(str(opened.session.path))
+    def _hand_to_new_window(self, opened: Opened | TableFound) -> None:
+        if isinstance(opened, Opened):
+            opened.close()
+            self._start_window(str(opened.session.path))
 
     def _start_window(self, argument: str) -> None:
         from hvgui.gui.shell import other_window  # noqa: PLC0415  not before it is wanted
@@ -308,8 +303,8 @@ class Application(QObject):
         else:
             self.window.show_message(tr("Can't start another window for {what}.", what=argument), "bad")
 
-    def _show_failure_beside(self, failure: OpeningFailure) -> None:
-        self.window.show_message(failure.sentence, "bad")
+    def _show_failure_beside(self, error: BaseException) -> None:
+        self._show_error(_failure_text(error))
 
     def _open_here(self, wanted: WhatToOpen) -> None:
         if self._closing.asks_first(partial(self._open_here, wanted)):
@@ -341,8 +336,8 @@ class Application(QObject):
 
     def close(self) -> None:
         """Stop everything that was started. A second call has no effect."""
-        self._opener.close()
-        self._opener_beside.close()
+        self._opener.shut_down()
+        self._opener_beside.shut_down()
         self._preloader.stop()
         self._close_session()
         self._collector.stop()
@@ -442,19 +437,25 @@ class Application(QObject):
 
         return guarded()
 
-    def _plan_for_table(self, table: OpenedTable) -> None:
-        """Open the dialog that plans a cluster, because a table of VMs isn't a lab yet."""
-        self._show_lab_or_start_page()
-        self.window.services.plan_for_table(table)
+    def _on_opened(self, opened: Opened | TableFound) -> None:
+        if isinstance(opened, Opened):
+            self.show_opened(opened)
+        else:
+            # A table of VMs isn't a lab yet.
+            self._show_lab_or_start_page()
+            self.window.services.plan_for_table(opened.table)
 
-    def _show_failure(self, failure: OpeningFailure) -> None:
+    def _show_failure(self, error: BaseException) -> None:
+        from hvgui.lab.messages.errors import DamagedLabError  # noqa: PLC0415  not before the first paint
+
+        sentence = _failure_text(error)
         self._show_lab_or_start_page()
         if self._wanted.cluster:
-            self.window.services.connect_dialog(self._wanted.cluster, failure.sentence)
-        elif self._wanted.path is not None and failure.is_damaged:
-            self.window.services.offer_recovery(self._wanted.path, failure.sentence)
+            self.window.services.connect_dialog(self._wanted.cluster, sentence)
+        elif self._wanted.path is not None and isinstance(error, DamagedLabError):
+            self.window.services.offer_recovery(self._wanted.path, sentence)
         else:
-            self.window.show_message(failure.sentence, "bad")
+            self._show_error(sentence)
 
     def _show_error(self, sentence: str) -> None:
         self.window.show_message(sentence, "bad")
@@ -466,19 +467,14 @@ class Application(QObject):
 
     def show_report(self) -> None:
         """Show what went wrong, the versions, and the last events. One dialog collects all problems."""
-        from hvgui.gui.shell.help.problem_report import ProblemReportDialog, report_text  # noqa: PLC0415  not before it is wanted  # noqa: PLC0415
+        from hvgui.gui.shell.help.problem_report import ProblemReportDialog, report_text  # noqa: PLC0415  not before it is wanted
 
         log_lines = self._log.lately if self._log is not None else ()
         report = report_text(tuple(self.faults.traces), self._last_events(), log_lines)
         dialog = self.window.findChild(ProblemReportDialog)
         if dialog is None:
-            heading = tr(
-                "Nothing is sent automatically. To report the problem, copy this text, and remove anything "
-                "confidential: it contains names of files and machines."
-            )
             log = self._log.path if self._log is not None and self._log.is_written else None
-            dialog = ProblemReportDialog(heading, report, log, self.window)
-            dialog.open()
+            ProblemReportDialog(report, log, self.window).open()
         else:
             dialog.show_message(report)
 
@@ -529,9 +525,6 @@ class Application(QObject):
         if self.session is not None and self.bridge is not None:
             remember_size(str(self.session.path), len(self.bridge.cluster.nodes), len(self.bridge.cluster.vms))
 
-    def _on_window_closed(self) -> None:
-        self.close()
-
     def _close_session(self) -> None:
         """Close the open lab."""
         self._remember_size()
@@ -546,6 +539,12 @@ class Application(QObject):
         if self.session is not None:
             self.session.close()
             self.session = None
+
+
+def _failure_text(error: BaseException) -> str:
+    if isinstance(error, MemoryError):
+        return tr("There isn't enough free memory to open it. Close other programs, and try again.")
+    return str(error) or type(error).__name__
 
 
 class Preloader(QObject):
@@ -665,9 +664,8 @@ class ClosingGuard(QObject):
             verb=tr("Save lab as..."),
             title=tr("Unsaved lab"),
             note=tr("The file can't be written because {why}. The latest changes are only in memory.", why=why),
+            on_accept=self._app.window.services.save_as_dialog,
         )
-        question.buttons.main.setObjectName("save unsaved")
-        question.accepted.connect(self._app.window.services.save_as_dialog)
         question.add_alternative(tr("Close without saving"), "lose unsaved", partial(self._close_without_asking, go_on))
         question.open()
 

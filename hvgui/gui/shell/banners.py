@@ -6,12 +6,12 @@ Unlike a notice, each stays as long as its condition lasts. Unlike a row above t
 from __future__ import annotations
 
 from PySide6.QtGui import QAction
-from PySide6.QtWidgets import QFrame, QLabel, QWidget
+from PySide6.QtWidgets import QFrame, QWidget
 
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Label, hbox, link_button
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 
 class BandRow(QFrame):
@@ -24,35 +24,25 @@ class BandRow(QFrame):
         self.setObjectName(name)
         self.setProperty("role", "status line")
         self.setProperty("tone", tone)
-        self._icon = QLabel(self)
-        self._drawing = drawing
-        self._tone = tone
-        self._text = ""
         self.buttons = tuple(
             link_button(label, f"band {action.objectName()}", action.trigger) for label, action in buttons.items()
         )
         keep_space(*self.buttons)
+        sign = ToneIcon(self, drawing, tone, 16)
         title_label = Label(title, self, name=f"{name} text")
-        self.setLayout(hbox(self._icon, title_label, *self.buttons, margins=(8, 1, 8, 1), spacing=8))
+        self.setLayout(hbox(sign, title_label, *self.buttons, margins=(8, 1, 8, 1), spacing=8))
         self.hide()
 
     @property
     def text(self) -> str:
         """The text, or empty while hidden."""
-        return "" if self.isHidden() else self._text
+        return "" if self.isHidden() else self.accessibleName()
 
     def show_message(self, text: str) -> None:
         """Show the row with this text, or hide it if the text is empty."""
-        self._text = text
         self.setAccessibleName(text)
         self.setToolTip(text)
-        if text:
-            self.dress()
         self.setVisible(bool(text))
-
-    def dress(self) -> None:
-        """Draw the icon in the colors of the scheme."""
-        self._icon.setPixmap(pixmap(self._drawing, self._tone, 16))
 
 
 class WindowBand(QWidget):
@@ -95,11 +85,6 @@ class WindowBand(QWidget):
         for row in self._rows:
             row.show_message("")
         self._show()
-
-    def redraw(self) -> None:
-        """Redraw in the colors of the new scheme."""
-        for row in self._rows:
-            row.dress()
 
     def _show(self) -> None:
         self.setVisible(any(not row.isHidden() for row in self._rows))

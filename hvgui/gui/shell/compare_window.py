@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, NamedTuple
 
-from PySide6.QtCore import QSize
+from PySide6.QtCore import QSignalBlocker, QSize
 from PySide6.QtWidgets import QLabel, QWidget
 
 from hvgui.cluster.records.tasks import Task
@@ -57,7 +57,7 @@ _ROWS = {
 
 
 class CompareWindow(FormDialog):
-    """Builds the selected comparison anew whenever its object, or the moment that the lab shows, changes."""
+    """The Compare window. It builds the selected comparison anew whenever its object or the lab's moment changes."""
 
     def __init__(self, parent: QWidget, bridge: Bridge) -> None:
         header = QWidget()
@@ -171,10 +171,9 @@ class CompareWindow(FormDialog):
                 self._node = cluster.vms[self._vm].owner
         self._caption.setText(tr(caption))
         self.subject.setVisible(bool(caption))
-        self.subject.blockSignals(True)
-        self.subject.offer(self._choices(caption))
-        self.subject.choose((self._vm if caption == _VM_CAPTION else self._node) or 0)
-        self.subject.blockSignals(False)
+        with QSignalBlocker(self.subject):
+            self.subject.offer(self._choices(caption))
+            self.subject.choose(self._vm if caption == _VM_CAPTION else self._node)
 
     def _choices(self, caption: str) -> tuple[Choice[int], ...]:
         cluster = self._bridge.cluster
@@ -248,9 +247,7 @@ def compare_selected(context: CommandContext) -> Steps:
 
     A VM that has been migrated shows its last migration beside one of the other kind.
     """
-    if context.bridge is None:
-        return None
-    bridge = context.bridge
+    bridge = context.required_bridge
     vm = context.one_vm
     node = context.one_node
     ended = None if vm is None else last_migration(bridge, vm)

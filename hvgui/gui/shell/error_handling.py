@@ -1,4 +1,4 @@
-"""The log file, reporting of unexpected errors, and garbage collection on the main thread."""
+"""Catches the errors that no code has handled, in any thread, so that the window can report them and go on."""
 
 from __future__ import annotations
 
@@ -14,12 +14,12 @@ from pathlib import Path
 from types import TracebackType
 from typing import NamedTuple
 
-from PySide6.QtCore import QAbstractEventDispatcher, QObject, QTimer, Signal
+from PySide6.QtCore import QAbstractEventDispatcher, QObject, Signal
 from PySide6.QtGui import QPainter
 from shiboken6 import isValid
 
 from hvgui import __version__
-from hvgui.gui.model.scheduling import Pacing, SleepingTimer, soon
+from hvgui.gui.model.scheduling import Pacing, SleepingTimer, soon, timer
 from hvgui.gui.style.translate import tr
 
 _log = logging.getLogger(__name__)
@@ -54,10 +54,7 @@ class GarbageCollector(QObject):
         self._turns = 0
         self._has_settled = False
         gc.disable()
-        self._timer = QTimer(self)
-        self._timer.setObjectName("garbage")
-        self._timer.setInterval(_FIRST_COLLECT_MS)
-        self._timer.timeout.connect(self._collect_or_sleep)
+        self._timer = timer("garbage", self, self._collect_or_sleep, _FIRST_COLLECT_MS, repeats=True)
         self._timer.start()
         self._is_asleep = False
         self._collect_soon = soon("collect garbage", self, self.collect)

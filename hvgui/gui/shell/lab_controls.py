@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject, QPoint, Qt
-from PySide6.QtWidgets import QDialog, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.tasks import TaskKind
@@ -20,33 +20,28 @@ from hvgui.gui.model.undo import UndoController
 from hvgui.gui.shell.banners import WindowBand
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.command_registry import CommandRegistry
-from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.shell.refusals import StandingRefusals
 from hvgui.gui.shell.time_row import TimeRow
 from hvgui.gui.shell.try_strip import TryStrip
 from hvgui.gui.shell.window_services import WindowServices
-from hvgui.gui.style.theme import Colors, Theme
+from hvgui.gui.style.theme import Theme
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
     from hvgui.cluster.records.changes import Changes
-    from hvgui.gui.details.status import StatusAction
-    from hvgui.gui.features.vms.checkpoints.tab import ActionRequest
     from hvgui.gui.model.bridge import Bridge, Refusal, Submission
     from hvgui.gui.model.cluster_view import Refresh
     from hvgui.gui.shell.following.controls import FollowingControls
     from hvgui.gui.shell.main_window import MainWindow
-    from hvgui.gui.shell.panes.lab_panes import LabPanes
     from hvgui.gui.shell.tour.strip import TourStrip
     from hvgui.lab.messages.frames import Frame, Pace
 
-_DIALOGS_TO_CLOSE = ("branches dialog", "import dialog")
-_DIALOGS_TO_REJECT = ("add node dialog",)
-"""These windows ask or report something when the user closes them, but not when their lab is closed."""
-
 
 class LabControls(QObject):
-    """Belongs to the main window, which creates it after its first paint, or when something needs it."""
+    """Connects the open lab with the commands, the panes and the time row.
+
+    The main window creates it after its first paint, or earlier if something needs it.
+    """
 
     def __init__(self, window: MainWindow, centre: QWidget, theme: Theme) -> None:
         """`centre` is the widget that will hold the banners and the time row."""
@@ -60,7 +55,7 @@ class LabControls(QObject):
         actions = self.registry.actions
         self.band = WindowBand(actions["file.save-as"], actions["cluster.chaos-stop"], centre)
         self.things_to_try = TryStrip(self.context, centre)
-        self.things_to_try.command_wanted.connect(self._run_on)
+        self.things_to_try.command_wanted.connect(self.run_on)
         self._tour: TourStrip | None = None
         self.following: FollowingControls | None = None
         self.time_row = TimeRow(self.registry, centre)
@@ -77,14 +72,14 @@ class LabControls(QObject):
 
         if self._tour is None:
             self._tour = TourStrip(self.context, self._centre)
-            self._tour.command_wanted.connect(self._run_on)
+            self._tour.command_wanted.connect(self.run_on)
             self._window.add_strip(self._tour)
         return self._tour
 
     def start(self) -> None:
         """Give the commands their icons and states, for which they ask the window."""
         self._theme.changed.connect(self._on_theme_changed)
-        self._on_theme_changed(self._theme.colours)
+        self._on_theme_changed()
 
     def stop(self) -> None:
         """Cancel pending updates, because the window closes."""
@@ -113,7 +108,9 @@ class LabControls(QObject):
         if bridge.following is None:
             self.time_row.begin(past)
         else:
-            self._begin_following(panes, past)
+            from hvgui.gui.shell.following.controls import FollowingControls  # noqa: PLC0415  a lab doesn't need it
+
+            self.following = FollowingControls(self._window, panes, past)
         past.changed.connect(self._show_past)
         past.failed.connect(self._warn)
         past.told.connect(self._window.show_message)
@@ -124,14 +121,12 @@ class LabControls(QObject):
         self._window.show_panes()
         panes.chosen.connect(self._on_selection_changed)
         panes.menu_wanted.connect(self._show_menu)
-        panes.snapshot_wanted.connect(self._ask_snapshot)
-        panes.dropped.connect(self._ask_dropped)
-        panes.dropped_on_volume.connect(self._ask_storage_migration)
-        panes.cancel_wanted.connect(self._cancel)
+        panes.model.vms_dropped.connect(self._ask_dropped)
+        panes.model.dropped_on_volume.connect(self._ask_storage_migration)
+        panes.details.overview.cards.migration_wanted.connect(self._ask_dropped)
+        panes.details.overview.cards.dropped_on_volume.connect(self._ask_storage_migration)
+        panes.tasks.cancel_wanted.connect(self._cancel)
         panes.time_wanted.connect(self._go_to)
-        panes.command_wanted.connect(self.registry.give)
-        panes.action_chosen.connect(self._on_status_action)
-        panes.message_wanted.connect(self._window.show_message)
         panes.cluster_view.refreshed.connect(self._on_refresh)
         panes.cluster_view.incidents.changed.connect(self._update_commands_soon.start)
         bridge.frame_arrived.connect(self._show_frame)
@@ -150,11 +145,6 @@ class LabControls(QObject):
         self.time_row.show_clock(bridge.time_ns)
         self._on_refresh(Refresh(nodes=set(bridge.cluster.nodes), things=True))
 
-    def _begin_following(self, panes: LabPanes, past: UndoController) -> None:
-        from hvgui.gui.shell.following.controls import FollowingControls  # noqa: PLC0415  a lab doesn't need it
-
-        self.following = FollowingControls(self._window, panes, past)
-
     def _is_offered(self, command_id: str) -> bool:
         return not BY_ID[command_id].why_withheld(self.context.bridge)
 
@@ -169,7 +159,6 @@ class LabControls(QObject):
         self._refusals.withdraw_all()
         self._window.notice.dismiss()
         panes.keep_settings()
-        close_lab_windows(self._window)
         self.time_row.end()
         if self.following is not None:
             self.following.dispose()
@@ -280,7 +269,7 @@ class LabControls(QObject):
             self._update_commands_soon.start()
 
     def _set_speed(self, speed: float) -> None:
-        set_speed(self.context, speed)
+        self.context.required_bridge.session.set_speed(speed)
 
     def _show_refusal(self, refusal: Refusal) -> None:
         if self.context.bridge is not None:
@@ -317,11 +306,6 @@ class LabControls(QObject):
 
     # Commands
 
-    def _ask_snapshot(self, asked: ActionRequest) -> None:
-        from hvgui.gui.features.vms.checkpoints.dialogs import open_snapshot_dialog  # noqa: PLC0415  not before it is wanted
-
-        open_snapshot_dialog(*asked, self.context)
-
     def _show_menu(self, position: QPoint) -> None:
         menu = self.registry.context_menu(self._window)
         if menu is not None:
@@ -334,52 +318,38 @@ class LabControls(QObject):
         self.services.ask_migration(vms, TaskKind.LIVE_MIGRATION, node)
 
     def _ask_storage_migration(self, vms: tuple[VmId, ...], volume: Ref) -> None:
-        self._run_on("vm.move-storage", (*map(vm_ref, vms), volume))
+        self.run_on("vm.move-storage", (*map(vm_ref, vms), volume))
 
     def _cancel(self, ref: Ref) -> None:
-        self._run_on("task.cancel", (ref,))
+        self.run_on("task.cancel", (ref,))
 
     def _go_to(self, time_ns: int) -> None:
         if self.time_row.strip is not None:
             self.time_row.strip.go_to(time_ns)
 
-    def _on_status_action(self, action: StatusAction) -> None:
-        if action.requests:
-            self.context.submit(action.requests)
-        else:
-            self._run_on(action.command, action.refs)
-
-    def _run_on(self, name: str, refs: tuple[Ref, ...]) -> None:
-        """Run a command, or `command#page`, on objects that aren't selected."""
+    def run_on(self, name: str, refs: tuple[Ref, ...]) -> None:
+        """Run a command, or `command#page`, on objects that aren't selected. If it's unavailable, say why."""
         command_id, _, page = name.partition("#")
         command = BY_ID[command_id]
-        before = self.context.refs
+        selected = self.context.refs
         self.context.refs = refs
-        self.registry.checker.renew()
-        availability = self.registry.checker.verdict(command)
-        if availability.enabled:
-            self.registry.give(command, page)
-        else:
-            self._refusals.show_unavailable_command(command, self.context.about(refs), availability.reason)
-        self.context.refs = before
+        try:
+            self.registry.checker.renew()
+            availability = self.registry.checker.verdict(command)
+            if availability.enabled:
+                self.registry.give(command, page)
+            else:
+                self._refusals.show_unavailable_command(command, self.context.about(refs), availability.reason)
+        finally:
+            self.context.refs = selected
         self._update_commands_soon.start()
 
-    def _on_theme_changed(self, _colours: Colors) -> None:
+    def _on_theme_changed(self) -> None:
         self.registry.dress()
-        self.time_row.redraw()
-        self.band.redraw()
+        if self.time_row.strip is not None:
+            self.time_row.strip.update()
         if self._tour is not None:
             self._tour.redraw()
         self._update_commands()
         if self._window.panes is not None:
             self._window.panes.redraw()
-
-
-def close_lab_windows(parent: QWidget) -> None:
-    """Close the windows that belong to the lab."""
-    for name in _DIALOGS_TO_CLOSE:
-        for dialog in parent.findChildren(QDialog, name):
-            dialog.close()
-    for name in _DIALOGS_TO_REJECT:
-        for dialog in parent.findChildren(QDialog, name):
-            dialog.done(QDialog.DialogCode.Rejected)

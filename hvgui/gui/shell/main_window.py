@@ -9,11 +9,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QEvent, QObject, QPoint, QSize, Qt, QTimer, Signal
+from PySide6.QtCore import QEvent, QObject, QPoint, QSize, Qt, Signal
 from PySide6.QtGui import QCloseEvent, QDragEnterEvent, QDropEvent, QKeyEvent, QKeySequence, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import (
     QFrame,
-    QLabel,
     QMainWindow,
     QMenu,
     QMenuBar,
@@ -21,19 +20,18 @@ from PySide6.QtWidgets import (
     QSizePolicy,
     QStackedWidget,
     QToolBar,
-    QToolButton,
     QWidget,
 )
 
-from hvgui.gui.model.scheduling import Slices, importing
+from hvgui.gui.model.scheduling import Slices, importing, timer
 from hvgui.gui.shell.start_page import RECORD_MODULES, OpeningPage
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.application_style import fit_on_screen
-from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.style.settings import remember, remembered_bytes
-from hvgui.gui.style.theme import Theme, text_scale
+from hvgui.gui.style.theme import Theme, set_tone, text_scale
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import hbox, spring, vbox
+from hvgui.gui.widgets.controls import Gap, Label, hbox, selectable, spring, vbox, with_name
+from hvgui.gui.widgets.icon_widgets import IconButton, ToneIcon
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -87,11 +85,6 @@ _NARROW_WINDOW = 1000
 _FIND_PADDING = 32
 """Margins, and the space between text and shortcut."""
 
-_ICONS = {
-    "warning": ("alert-triangle", "warning"),
-    "bad": ("circle-x", "bad"),
-    "info": ("info-circle", "accent"),
-}
 _MAX_LINES = 4
 _INFO_MS = 6000
 _MAX_NOTICE_WIDTH = 720
@@ -130,7 +123,7 @@ class MainWindow(QMainWindow):
             # macOS hides an empty menu.
             self.menuBar().addMenu(tr(title)).addAction(tr(title)).setEnabled(False)
         self.tools = MenuTools(self.menuBar())
-        self.tools.find_wanted.connect(self._find)
+        self.tools.find_box.clicked.connect(self._find)
         self._lay_out()
         theme.changed.connect(self.opening_page.redraw)
         theme.changed.connect(self._fit_find_box)
@@ -303,7 +296,7 @@ class MainWindow(QMainWindow):
         geometry = remembered_bytes("window/geometry")
         if not geometry.isEmpty():
             self.restoreGeometry(geometry)
-            fit_on_screen(self)
+            shrink_to_screen(self)
 
     def _show_in_centre(self, page: QWidget) -> None:
         """Show a page. The time row is hidden without a lab."""
@@ -332,23 +325,14 @@ class NoticeBar(QFrame):
         self.setObjectName("notice")
         self.setProperty("role", "notice")
         self._lines: list[str] = []
-        self._icon = QLabel(self)
-        self._text = QLabel(self)
-        self._text.setObjectName("notice text")
+        self._icon = ToneIcon(self, pixels=20)
+        self._text = selectable(Label(parent=self, name="notice text"))
         self._text.setWordWrap(True)
-        self._text.setTextFormat(Qt.TextFormat.PlainText)
-        self._text.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         self._text.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-        self._close = QToolButton(self)
-        self._close.setObjectName("notice close")
-        self._close.setToolTip(tr("Close"))
-        self._close.setAccessibleName(tr("Close notice"))
+        self._close = IconButton("x", "notice close", self, tint="muted")
+        self._close.describe(tr("Close notice"))
         self._close.clicked.connect(self.dismiss)
-        self._timer = QTimer(self)
-        self._timer.setObjectName("notice")
-        self._timer.setSingleShot(True)
-        self._timer.setInterval(_INFO_MS)
-        self._timer.timeout.connect(self.dismiss)
+        self._timer = timer("notice", self, self.dismiss, _INFO_MS)
         side = vbox(self._close, spring(0))
         self.setLayout(
             hbox((self._icon, 0, Qt.AlignmentFlag.AlignTop), (self._text, 1), side, margins=(12, 8, 8, 8), spacing=10)
@@ -367,7 +351,8 @@ class NoticeBar(QFrame):
         if text not in self._lines:
             self._lines.append(text)
         self._write_lines()
-        self._show_tone(tone)
+        self._icon.show_tone("accent" if tone == "info" else tone)
+        set_tone(self, tone)
         self._place()
         self.show()
         self.raise_()
@@ -428,25 +413,17 @@ class NoticeBar(QFrame):
         self._lines = []
         self.hide()
 
-    def _show_tone(self, tone: str) -> None:
-        self._icon.setPixmap(pixmap(*_ICONS[tone], 20))
-        self._close.setIcon(icon("x", "muted"))
-        self.setProperty("tone", tone)
-        self.style().unpolish(self)
-        self.style().polish(self)
-
 
 class FindBox(QPushButton):
-    """Looks like a text field and opens the command palette."""
+    """A button that looks like a text field, and opens the command palette."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(tr("Find a command or an object"), parent)
-        self.setObjectName("find")
+        with_name(self, "find", self.text())
         self.setProperty("role", "find")
-        self.setAccessibleName(tr("Find a command or an object"))
-        self._keys = keys = QLabel(QKeySequence("Ctrl+K").toString(QKeySequence.SequenceFormat.NativeText), self)
-        keys.setProperty("role", "muted")
-        self.setLayout(hbox(spring(), keys, margins=(10, 0, 10, 0)))
+        keys = QKeySequence("Ctrl+K").toString(QKeySequence.SequenceFormat.NativeText)
+        self._keys = Label(keys, self, role="muted")
+        self.setLayout(hbox(spring(), self._keys, margins=(10, 0, 10, 0)))
         self.setMinimumWidth(_FIND_WIDTH)
         keep_space(self)
 
@@ -475,31 +452,19 @@ class FindBox(QPushButton):
 
 
 class MenuTools(QWidget):
-    """A corner of the menu bar, or a row at the top of the window if the system has a global menu bar."""
-
-    find_wanted = Signal()
-    """Emitted when the search is opened."""
+    """Undo, Redo and the search, in a corner of the menu bar. With a global menu bar, they are a row of the window."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("menu tools")
-        self._row = row = hbox(margins=(0, 2, 8, 2), spacing=2)
-        self.setLayout(row)
-        self.buttons: dict[str, QToolButton] = {}
+        self.buttons = {f"edit.{name}": IconButton(name, f"tool edit.{name}", self) for name in ("undo", "redo")}
         """By the ID of their command. They are disabled until they get its action."""
-        for command, drawing in (("edit.undo", "undo"), ("edit.redo", "redo")):
-            button = self.buttons[command] = QToolButton(self)
-            button.setObjectName(f"tool {command}")
-            button.setIcon(icon(drawing))
+        for button in self.buttons.values():
             button.setEnabled(False)
-            button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonIconOnly)
-            button.setIconSize(QSize(16, 16))
             keep_space(button)
-            row.addWidget(button)
-        row.addSpacing(6)
         self.find_box = FindBox(self)
-        self.find_box.clicked.connect(self.find_wanted)
-        row.addWidget(self.find_box)
+        self._row = hbox(*self.buttons.values(), Gap(6), self.find_box, margins=(0, 2, 8, 2), spacing=2)
+        self.setLayout(self._row)
 
     def event(self, event: QEvent) -> bool:
         """Update the width, which a menu bar doesn't do by itself."""

@@ -1,4 +1,4 @@
-"""Opens labs, samples and inventories on a worker thread, and remembers the recent labs."""
+"""Opens labs, recordings, samples and inventories, and connects to clusters, on a worker thread."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
-from PySide6.QtCore import QObject, Signal
+from PySide6.QtCore import QObject
 
 from hvgui.gui.style.settings import recent_files, remember, remembered_list
 from hvgui.gui.style.translate import counted, tr
@@ -19,7 +19,6 @@ if TYPE_CHECKING:
     from hvgui.cluster.records.changes import ClusterRecord
     from hvgui.exchange.building.lab_plan import LabPlan
     from hvgui.exchange.findings import Finding
-    from hvgui.exchange.recording.source import Connecting
     from hvgui.exchange.tables.opening import OpenedTable
     from hvgui.exchange.tables.sizing_plan import SizingPlan
     from hvgui.exchange.tables.table import ListedInventory
@@ -120,14 +119,6 @@ class TableFound:
 
     def close(self) -> None:
         """Do nothing: a table keeps no file open."""
-
-
-@dataclass(frozen=True)
-class OpeningFailure:
-    """Why nothing was opened, and whether some of the lab's data may be recovered."""
-
-    sentence: str
-    is_damaged: bool = False
 
 
 def what_to_open(argument: str | None) -> WhatToOpen:
@@ -241,68 +232,25 @@ def _with_account(opened: Opened) -> Opened:
     return opened
 
 
-class Opener(QObject):
-    """Opens one lab at a time. If canceled, the lab is closed as soon as it has been opened."""
+class Opener(BackgroundWork):
+    """Runs `open_lab` for one lab at a time. `succeeded` is emitted with its result."""
 
-    opened = Signal(object)
-    """Emitted with an Opened."""
-    table_found = Signal(object)
-    """Emitted with an OpenedTable."""
-    failed = Signal(object)
-    """Emitted with an OpeningFailure."""
-    reads = Signal(str)
-    """Emitted with the part of a long file that is being read."""
-    connects = Signal(str, object)
-    """Emitted with the current step of connecting to a cluster, and the share that is done or None."""
-
-    def __init__(self, parent: QObject | None = None) -> None:
-        super().__init__(parent)
-        self._work = BackgroundWork(self, "opener", max_news=1, poll_ms=_POLL_MS)
-        self._work.heard.connect(self._on_progress)
-        self._work.succeeded.connect(self._on_succeeded)
-        self._work.raised.connect(self._on_raised)
-
-    @property
-    def is_busy(self) -> bool:
-        """Whether something is being opened."""
-        return self._work.is_busy
+    def __init__(self, parent: QObject) -> None:
+        super().__init__(parent, "opener", max_news=1, poll_ms=_POLL_MS)
 
     def open(self, wanted: WhatToOpen) -> None:
-        """Start opening and cancel the previous operation."""
+        """Start opening, and cancel the previous operation."""
         self.cancel()
-        self._work.begin_work(lambda channel: open_lab(wanted, channel.report))
+        self.begin_work(lambda channel: open_lab(wanted, channel.report))
 
     def cancel(self) -> None:
-        """Cancel opening."""
-        self._work.abandon(lambda unwanted: unwanted.close())
+        """Cancel opening. A lab that is opened nevertheless is closed at once."""
+        self.abandon(lambda unwanted: unwanted.close())
 
-    def close(self, timeout_seconds: float = 10.0) -> None:
-        """Cancel and wait for the threads."""
+    def shut_down(self) -> None:
+        """Cancel, and wait for the threads."""
         self.cancel()
-        self._work.wait_for_abandoned(timeout_seconds)
-
-    def _on_progress(self, news: str | Connecting) -> None:
-        if isinstance(news, str):
-            self.reads.emit(news)
-        else:
-            self.connects.emit(news.text, news.fraction)
-
-    def _on_succeeded(self, result: Opened | TableFound) -> None:
-        if isinstance(result, TableFound):
-            self.table_found.emit(result.table)
-        else:
-            self.opened.emit(result)
-
-    def _on_raised(self, error: BaseException) -> None:
-        self.failed.emit(_failure(error))
-
-
-def _failure(error: BaseException) -> OpeningFailure:
-    from hvgui.lab.messages.errors import DamagedLabError  # noqa: PLC0415  not before the first paint
-
-    if isinstance(error, MemoryError):
-        return OpeningFailure(tr("There isn't enough free memory to open it. Close other programs, and try again."))
-    return OpeningFailure(str(error) or type(error).__name__, isinstance(error, DamagedLabError))
+        self.wait_for_abandoned(timeout_seconds=10.0)
 
 
 class RecentLab(NamedTuple):

@@ -2,9 +2,6 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
-from functools import partial
-
 from PySide6.QtWidgets import QWidget
 
 from hvgui.gui.shell.opening import WhatToOpen
@@ -15,27 +12,26 @@ from hvgui.gui.widgets.forms.fields import options
 from hvgui.gui.widgets.question import QuestionDialog
 
 _WAYS = (
-    ("read", "&Read a cluster", "Copies it into a lab, with PowerShell or from a file. Nothing is changed."),
+    ("read-cluster", "&Read a cluster", "Copies it into a lab, with PowerShell or from a file. Nothing is changed."),
     ("connect", "&Connect to a cluster (Preview)", "Follows it as it runs. It's read only until you allow changes."),
     ("practice", "&Practice cluster", "Follows a simulated one, which needs neither Windows nor PowerShell."),
 )
 
 
 class OwnClusterDialog(QuestionDialog):
-    """Closes, and goes on in the selected way."""
+    """Asks which of the three ways to take, and opens its dialog."""
 
     def __init__(self, services: WindowServices, parent: QWidget) -> None:
         choices = [Choice(way, tr(title), tr(explanation)) for way, title, explanation in _WAYS]
-        self.way = options("own cluster way", "", "read", choices)
+        self.way = options("own cluster way", "", "read-cluster", choices)
         sentence = tr("How do you want to begin?")
         title = tr("Your own cluster")
         super().__init__(parent, sentence, name="own cluster", verb=tr("Continue"), title=title, field=self.way)
-        self._actions: dict[str, Callable[[], object]] = {
-            "read": services.read_cluster,
-            "connect": services.connect_dialog,
-            "practice": partial(services.open_requested.emit, WhatToOpen(is_practice=True)),
-        }
+        self._services = services
         self.accepted.connect(self._go_on)
 
     def _go_on(self) -> None:
-        self._actions[self.way.value]()
+        if self.way.value == "practice":
+            self._services.open_requested.emit(WhatToOpen(is_practice=True))
+        else:
+            self._services.run_command(f"file.{self.way.value}")

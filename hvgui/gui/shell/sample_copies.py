@@ -45,11 +45,11 @@ def open_or_continue(wanted: WhatToOpen, open_lab: Callable[[WhatToOpen], None],
     sentence = tr("Continue where you left {lab}?", lab=wanted.title)
     when = last_saved_text(str(earlier))
     note = tr("You worked on it {when}. If you start over, that lab stays in its file.", when=when)
+    resume = partial(open_lab, WhatToOpen(path=earlier))
     question = QuestionDialog(
-        parent, sentence, name="continue sample", verb=tr("Continue"), title=wanted.title, note=note
+        parent, sentence, name="continue sample", verb=tr("Continue"), title=wanted.title, note=note, on_accept=resume
     )
     question.buttons.main.setObjectName("continue the sample")
-    question.accepted.connect(partial(open_lab, WhatToOpen(path=earlier)))
     question.add_alternative(tr("Start over"), "start the sample over", partial(open_lab, wanted))
     question.open()
 

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QEvent, QMessageLogContext, QObject, QSettings, QTimer, QtMsgType, qInstallMessageHandler
+from PySide6.QtCore import QEvent, QMessageLogContext, QObject, QSettings, QtMsgType, qInstallMessageHandler
 from PySide6.QtWidgets import QApplication
 
 from hvgui.cluster.cluster import Cluster
@@ -21,6 +21,7 @@ from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.opening import LAB_SUFFIX
 
@@ -78,10 +79,7 @@ class SmokeScenario(QObject):
         self._steps = self._all_steps()
         self._waited_for: Step = ("", lambda: True)
         self._deadline = 0.0
-        self._timer = QTimer(self)
-        self._timer.setObjectName("smoke run")
-        self._timer.setInterval(_POLL_MS)
-        self._timer.timeout.connect(self._poll)
+        self._timer = timer("smoke run", self, self._poll, _POLL_MS, repeats=True)
 
     def begin(self) -> None:
         """Start with the first step."""

@@ -1,4 +1,4 @@
-"""The start page with samples, imports and recent labs, and the progress of opening a lab."""
+"""The start page with samples, imports and recent labs."""
 
 from __future__ import annotations
 
@@ -17,9 +17,7 @@ from PySide6.QtCore import (
     QRectF,
     QSize,
     Qt,
-    QTimer,
     Signal,
-    SignalInstance,
 )
 from PySide6.QtGui import QColor, QPainter, QPaintEvent, QPixmap, QShowEvent
 from PySide6.QtWidgets import (
@@ -30,8 +28,6 @@ from PySide6.QtWidgets import (
     QLabel,
     QListWidget,
     QListWidgetItem,
-    QProgressBar,
-    QPushButton,
     QScrollArea,
     QSizePolicy,
     QStyle,
@@ -42,15 +38,28 @@ from PySide6.QtWidgets import (
 
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.cards.card_style import LEFT, CardStyle, box, write
-from hvgui.gui.model.scheduling import Slices, importing
+from hvgui.gui.model.scheduling import Slices, importing, timer
 from hvgui.gui.shell.opening import RecentLab, recent_labs, size_text
 from hvgui.gui.style.icons import pixmap, program_picture
+from hvgui.gui.style.painting import smooth_painter
 from hvgui.gui.style.settings import remember, remembered_flag
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Button, Label, WrappedLabel, hbox, push_button, spring, vbox, with_name
+from hvgui.gui.widgets.controls import (
+    Button,
+    Label,
+    WrappedLabel,
+    hbox,
+    link_button,
+    progress_bar,
+    push_button,
+    spring,
+    vbox,
+    with_name,
+)
 
 if TYPE_CHECKING:
+    from hvgui.exchange.recording.source import Connecting
     from hvgui.gui.cards.picture import NodeCard
 
 SHOWN_IN_SAMPLES = "welcome/things to try"
@@ -67,6 +76,12 @@ _SAMPLES = {
     "r2-maximum": ("Maximum cluster (2008 R2)", "Let any two nodes fail."),
 }
 """The cards in their order, with a title and a thing to try. Reading the samples would delay the first paint."""
+_COMMAND_CARDS = (
+    ("Size a cluster", "From RVTools or a list", "table", "columns-3", "file.table"),
+    ("Create lab", "Select nodes and storage", "create", "sitemap", "file.create-lab"),
+    ("Open a file", "Lab, recording or inventory", "open", "folder-open", "file.open"),
+)
+"""The title, the line below it, the name, the icon and the command of each card."""
 RECORD_MODULES = (
     "msgspec",
     "hvgui.cluster.records.vms",
@@ -92,19 +107,14 @@ _MARGIN = 24
 class StartPage(QScrollArea):
     """The page with the samples first, whose pictures are drawn after it has been painted."""
 
-    open_wanted = Signal()
-    """Emitted to select a file."""
-    create_wanted = Signal()
-    """Emitted to create a lab."""
+    command_wanted = Signal(str)
+    """Emitted with the ID of a command."""
     own_cluster_wanted = Signal()
     """Emitted to read or follow a real cluster."""
-    table_wanted = Signal()
-    """Emitted to plan a cluster for the VMs of a table."""
     sample_wanted = Signal(str)
     """Emitted with the name of the sample to open."""
     recent_wanted = Signal(str)
     """Emitted with the path of a recent file."""
-    guide_wanted = Signal()
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -167,23 +177,19 @@ class StartPage(QScrollArea):
             grid.addWidget(card, 1 + number // _COLUMNS, number % _COLUMNS)
             card.setHidden(number >= _COLUMNS)
             card.clicked.connect(self._begin_sample)
-        self._more = self._link(tr("More samples"), "welcome more")
-        self._more.clicked.connect(self._toggle_more)
+        self._more = link_button(tr("More samples"), "welcome more", self._toggle_more)
         grid.addWidget(self._more, grid.rowCount(), 0, Qt.AlignmentFlag.AlignLeft)
         return grid
 
     def _own_and_recent(self) -> QGridLayout:
         grid = _grid()
         grid.addWidget(Label(tr("Bring your own"), self._column, role="section"), 0, 0)
-        offers: tuple[tuple[str, str, str, str, SignalInstance], ...] = (
-            (tr("Your own cluster"), tr("Read it, or follow it"), "own", "plug-connected", self.own_cluster_wanted),
-            (tr("Size a cluster"), tr("From RVTools or a list"), "table", "columns-3", self.table_wanted),
-            (tr("Create lab"), tr("Select nodes and storage"), "create", "sitemap", self.create_wanted),
-            (tr("Open a file"), tr("Lab, recording or inventory"), "open", "folder-open", self.open_wanted),
-        )
-        for number, (title, about, name, drawing, signal) in enumerate(offers):
-            card = OfferCard(title, about, f"welcome {name}", drawing, self._column)
-            card.clicked.connect(signal)
+        own = OfferCard(tr("Your own cluster"), tr("Read it, or follow it"), "own", "plug-connected", self._column)
+        own.clicked.connect(self.own_cluster_wanted)
+        grid.addWidget(own, 1, 0)
+        for number, (title, about, name, drawing, command_id) in enumerate(_COMMAND_CARDS, start=1):
+            card = OfferCard(tr(title), tr(about), name, drawing, self._column)
+            card.clicked.connect(partial(self._emit_command, command_id))
             grid.addWidget(card, 1 + number // 2, number % 2)
         grid.addWidget(Label(tr("Continue"), self._column, role="section"), 0, 2)
         grid.addWidget(self._recent(), 1, 2, 2, 2)
@@ -208,18 +214,14 @@ class StartPage(QScrollArea):
         return card
 
     def _footer(self) -> QHBoxLayout:
-        guide = self._link(tr("User guide"), "welcome guide")
-        guide.clicked.connect(self.guide_wanted)
+        guide = link_button(tr("User guide"), "welcome guide", partial(self._emit_command, "help.guide"))
         self._suggests = self._option(tr("Suggest things to try in samples"), "welcome suggests", SHOWN_IN_SAMPLES)
         at_start = self._option(tr("Show this page at startup"), "welcome at start", SHOWN_AT_START)
         at_start.setToolTip(tr("Otherwise, hvgui opens the last lab."))
         return hbox(guide, spring(), self._suggests, at_start, spacing=20)
 
-    def _link(self, title: str, name: str) -> QPushButton:
-        button = push_button(title, name, parent=self._column)
-        button.setProperty("role", "link")
-        button.setCursor(Qt.CursorShape.PointingHandCursor)
-        return button
+    def _emit_command(self, command_id: str, *_: object) -> None:
+        self.command_wanted.emit(command_id)
 
     def _option(self, title: str, name: str, setting: str) -> QCheckBox:
         option = with_name(QCheckBox(title, self._column), name)
@@ -299,13 +301,11 @@ class StartCard(Button):
 
     def paintEvent(self, event: QPaintEvent) -> None:
         inks = CardStyle(colors(), self.font())
-        painter = QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        ground = QColor(inks.scheme.blue_band if self.isDown() else inks.scheme.base)
+        ground = inks.scheme.blue_band if self.isDown() else inks.scheme.base
         edge = inks.accent if self.hasFocus() or self.underMouse() else inks.border
-        box(painter, QRectF(self.rect()), 7, ground, edge, 2 if self.hasFocus() else 1)
-        self.paint_contents(painter, inks)
-        painter.end()
+        with smooth_painter(self) as painter:
+            box(painter, QRectF(self.rect()), 7, ground, edge, 2 if self.hasFocus() else 1)
+            self.paint_contents(painter, inks)
 
     def paint_contents(self, painter: QPainter, inks: CardStyle) -> None:
         """Paint what is on the card. For subclasses."""
@@ -320,7 +320,7 @@ class OfferCard(StartCard):
     """An icon, a title and a few words."""
 
     def __init__(self, title: str, about: str, name: str, drawing: str, parent: QWidget) -> None:
-        super().__init__(title, name, parent)
+        super().__init__(title, f"welcome {name}", parent)
         self._drawing = drawing
         self.setAccessibleDescription(about)
 
@@ -383,11 +383,9 @@ class SampleCard(StartCard):
             picture = QPixmap(size * ratio)
             picture.setDevicePixelRatio(ratio)
             picture.fill(Qt.GlobalColor.transparent)
-            painter = QPainter(picture)
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
             inks.page = QColor(inks.scheme.window)
-            paint_miniature(painter, self.nodes, QRectF(0, 0, size.width(), size.height()), inks)
-            painter.end()
+            with smooth_painter(picture) as painter:
+                paint_miniature(painter, self.nodes, QRectF(0, 0, size.width(), size.height()), inks)
             self._picture = key, picture
         return self._picture[1]
 
@@ -433,16 +431,11 @@ class OpeningPage(QWidget):
         card.setProperty("role", "card")
         card.setFixedWidth(_WIDTH)
         self._title = WrappedLabel(parent=card, role="title")
-        self._status = QLabel(card)
-        self._status.setProperty("role", "muted")
+        self._status = Label(parent=card, role="muted")
         self._status.setWordWrap(True)
-        self._bar = QProgressBar(card)
+        self._bar = progress_bar(card)
         self._bar.setRange(0, 1)
-        self._bar.setTextVisible(False)
-        self._bar.setAccessibleName(tr("Opening"))
-        self._cancel = QPushButton(tr("Cancel"), card)
-        self._cancel.setObjectName("cancel opening")
-        self._cancel.clicked.connect(self.cancelled)
+        self._cancel = push_button(tr("Cancel"), "cancel opening", self.cancelled.emit, card)
         card.setLayout(
             vbox(
                 self._title,
@@ -459,10 +452,7 @@ class OpeningPage(QWidget):
         self._waiting.hide()
         self._column = vbox(self._waiting, margins=0)
         self.setLayout(self._column)
-        self._timer = QTimer(self)
-        self._timer.setObjectName("opening page")
-        self._timer.setInterval(_TICK_MS)
-        self._timer.timeout.connect(self._tick)
+        self._timer = timer("opening page", self, self._tick, _TICK_MS, repeats=True)
 
     @property
     def first(self) -> StartPage:
@@ -499,13 +489,14 @@ class OpeningPage(QWidget):
         self._tick()
         self._timer.start()
 
-    def show_part(self, part: str) -> None:
-        """Show which part of a long file is being read, such as a sheet of a workbook."""
-        self.show_step(tr("Reading {part}...", part=part) if part else "", None)
-
-    def show_step(self, text: str, fraction: float | None) -> None:
-        """Show what is being done, and how much of it if that is known."""
-        self._step = text
+    def show_progress(self, progress: str | Connecting) -> None:
+        """Show a step of connecting, or which part of a long file is being read, such as a sheet of a workbook."""
+        fraction = None
+        if isinstance(progress, str):
+            self._step = tr("Reading {part}...", part=progress) if progress else ""
+        else:
+            self._step = progress.text
+            fraction = progress.fraction
         self._bar.setRange(0, 0 if fraction is None else 100)
         self._bar.setValue(round(100 * (fraction or 0.0)))
         self._tick()
@@ -527,9 +518,6 @@ class OpeningPage(QWidget):
     def _tick(self) -> None:
         spent = time.monotonic() - self._began
         text = self._step or tr("Loading the cluster...")
-        self._show_message(f"{text} {format_seconds(round(spent))}" if spent >= 1 else text)
-
-    def _show_message(self, text: str) -> None:
-        """Set the text, and the height that a wrapped label needs in a card of fixed width."""
-        self._status.setText(text)
+        self._status.setText(f"{text} {format_seconds(round(spent))}" if spent >= 1 else text)
+        # A wrapped label doesn't find its height in a card of fixed width.
         self._status.setFixedHeight(self._status.heightForWidth(_WIDTH - 2 * _MARGIN))

@@ -4,19 +4,21 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QElapsedTimer, QSize, QTimer, Signal
-from PySide6.QtWidgets import QComboBox, QLabel, QPushButton, QToolButton, QWidget
+from PySide6.QtCore import QElapsedTimer, Signal
+from PySide6.QtWidgets import QComboBox, QWidget
 
 from hvgui.cluster.values.units import format_clock, format_seconds
 from hvgui.gui.model.labels.states import percent
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.model.undo import branch_of, shown_branch
 from hvgui.gui.shell.menus.command_registry import CommandRegistry
-from hvgui.gui.shell.menus.time_commands import SPEEDS, short_speed_text
+from hvgui.gui.shell.menus.time_commands import SPEEDS, speed_text
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.icons import icon
 from hvgui.gui.style.screen_fit import STAYS_IN_VIEW
+from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, hbox
+from hvgui.gui.widgets.controls import Label, discard, hbox, push_button, with_name
+from hvgui.gui.widgets.icon_widgets import IconButton
 
 if TYPE_CHECKING:
     from hvgui.cluster.values.calendar import Calendar
@@ -49,42 +51,35 @@ class TimeRow(QWidget):
         """What a followed cluster shows in place of the lab's controls."""
         self._playing = False
         self._began = QElapsedTimer()
-        self._busy_tick = QTimer(self)
-        self._busy_tick.setObjectName("timeline busy")
-        self._busy_tick.setInterval(_TICK_MS)
-        self._busy_tick.timeout.connect(self._update_controls)
-        self._play = self._button("play")
+        self._busy_tick = timer("timeline busy", self, self._update_controls, _TICK_MS, repeats=True)
+        self._play = self._button("filled-player-play", "play")
         self._play.clicked.connect(registry.actions["time.play"].trigger)
-        self._skip = self._button("skip")
+        self._skip = self._button("player-track-next", "skip")
         self._skip.setDefaultAction(registry.actions["time.skip"])
-        self._clock = QLabel(format_clock(0), self)
-        self._clock.setObjectName("clock")
-        self._clock.setProperty("role", "clock")
+        self._clock = Label(format_clock(0), self, role="clock", name="clock")
         self._clock.setToolTip(tr("Lab clock"))
         self._dates: Calendar | None = None
-        self._speed = QComboBox(self)
-        self._speed.setObjectName("speed")
-        self._speed.setAccessibleName(tr("Speed"))
+        self._speed = with_name(QComboBox(self), "speed", tr("Speed"))
         for speed in SPEEDS:
-            self._speed.addItem(short_speed_text(speed), speed)
+            self._speed.addItem(speed_text(speed), speed)
         self._speed.activated.connect(self._on_speed_chosen)
-        self._effective_speed = QLabel(self)
-        self._effective_speed.setObjectName("effective speed")
-        self._effective_speed.setProperty("role", "muted")
+        self._effective_speed = Label(parent=self, role="muted", name="effective speed")
+        self._effective_speed.setToolTip(tr("The actual speed on this computer"))
         self._effective_speed.setMinimumWidth(self._effective_speed.fontMetrics().horizontalAdvance("00,000×"))
-        self.paused = self._pause_label()
+        self.paused = Label(parent=self, tone="warning", name="clock paused")
+        self.paused.setToolTip(tr("Nothing happens in the lab until you press the space bar or click Play."))
         self._status = Label(parent=self, name="timeline words")
-        self.cancel = self._command(
-            "cancel journey", tr("Cancel"), tr("Cancels loading and keeps the current view (Esc)")
+        self.cancel = push_button(tr("Cancel"), "cancel journey", self._cancel, self)
+        self.cancel.setToolTip(tr("Cancels loading and keeps the current view (Esc)"))
+        self.back = push_button(
+            tr("Return to present"), "back to present", registry.actions["time.present"].trigger, self
         )
-        self.cancel.clicked.connect(self._cancel)
-        self.back = self._command("back to present", tr("Return to present"), tr("Returns to the present (Esc)"))
-        self.back.clicked.connect(registry.actions["time.present"].trigger)
-        self.go_on = self._command(
-            "go on", tr("Create branch from here..."), tr("Continues the simulation from this moment")
+        self.back.setToolTip(tr("Returns to the present (Esc)"))
+        self.go_on = push_button(
+            tr("Create branch from here..."), "go on", registry.actions["time.go-on"].trigger, self
         )
-        self.go_on.clicked.connect(registry.actions["time.go-on"].trigger)
-        self.branch = self._button("timeline branch")
+        self.go_on.setToolTip(tr("Continues the simulation from this moment"))
+        self.branch = self._button("branches", "timeline branch")
         self.branch.clicked.connect(registry.actions["time.branches"].trigger)
         keep_space(self._play, self._skip, self._speed, self.branch, self.cancel, self.back, self.go_on)
         self._present_controls = (self._play, self._skip, self._clock, self._speed, self._effective_speed)
@@ -95,7 +90,7 @@ class TimeRow(QWidget):
         self.setLayout(self._row)
         for widget in (self._effective_speed, self.paused, *self._past_controls):
             widget.hide()
-        self.redraw()
+        self._show_play_button()
 
     def add_conditions(self, conditions: QWidget) -> None:
         """Show the conditions of the whole lab before the timeline."""
@@ -107,19 +102,18 @@ class TimeRow(QWidget):
         """Show the speed of the simulation, or that it's paused and why."""
         if pace.playing != self._playing:
             self._playing = pace.playing
-            self.redraw()
+            self._show_play_button()
         index = self._speed.findData(pace.wanted_speed)
         if index < 0:
             # A rehearsal has a speed of its own, which stays in the list.
             index = sum(self._speed.itemData(row) < pace.wanted_speed for row in range(self._speed.count()))
-            self._speed.insertItem(index, short_speed_text(pace.wanted_speed), pace.wanted_speed)
+            self._speed.insertItem(index, speed_text(pace.wanted_speed), pace.wanted_speed)
         if index != self._speed.currentIndex():
             self._speed.setCurrentIndex(index)
         speed = pace.effective_speed
-        speed_text = f"{speed:,.0f}×" if speed >= _MIN_WHOLE_SPEED else f"{speed:.1f}×"
+        actual_text = f"{speed:,.0f}×" if speed >= _MIN_WHOLE_SPEED else f"{speed:.1f}×"
         shows_speed = pace.wanted_speed != 1.0 and not self._is_looking
-        self._effective_speed.setText(speed_text if pace.playing and speed > 0 else "")
-        self._effective_speed.setToolTip(tr("The actual speed on this computer"))
+        self._effective_speed.setText(actual_text if pace.playing and speed > 0 else "")
         if shows_speed is self._effective_speed.isHidden() and not self._is_dragged:
             self._effective_speed.setVisible(shows_speed)
         self.paused.setText(tr("Clock paused {cause}", cause=pause_cause).strip())
@@ -185,17 +179,11 @@ class TimeRow(QWidget):
         self._followed_controls = self.strip = self._past = None
         self._busy_tick.stop()
         if widget is not None:
-            widget.hide()
-            widget.deleteLater()
+            discard(widget)
 
-    def redraw(self) -> None:
-        """Draw icons in the colors of the scheme."""
-        self._play.setIcon(icon("filled-player-pause" if self._playing else "filled-player-play"))
-        self._play.setToolTip(self._play_text)
-        self._play.setAccessibleName(self._play_text)
-        self.branch.setIcon(icon("branches"))
-        if self.strip is not None:
-            self.strip.update()
+    def _show_play_button(self) -> None:
+        self._play.show_icon("filled-player-pause" if self._playing else "filled-player-play")
+        self._play.describe(self._play_text)
 
     @property
     def looking(self) -> str:
@@ -223,8 +211,7 @@ class TimeRow(QWidget):
         branch = branch_of(timeline, shown_branch(timeline)) if timeline is not None else None
         current = timeline.branch_name if timeline is not None else ""
         name = branch.name if branch is not None else current
-        self.branch.setToolTip(tr("Branches. Current: {name}.", name=name) if name else tr("Branches"))
-        self.branch.setAccessibleName(self.branch.toolTip())
+        self.branch.describe(tr("Branches. Current: {name}.", name=name) if name else tr("Branches"))
         is_busy = bool(past.busy)
         is_looking = past.is_looking
         if self._is_dragged:
@@ -240,9 +227,7 @@ class TimeRow(QWidget):
         self.cancel.setVisible(is_busy)
         self.back.setVisible(is_looking and not is_busy)
         self.go_on.setVisible(is_looking and not is_busy)
-        self._status.setProperty("tone", "warning" if is_looking else "")
-        self._status.style().unpolish(self._status)
-        self._status.style().polish(self._status)
+        set_tone(self._status, "warning" if is_looking else "")
         self._status.setText(self._busy_text(past) if is_busy else self._looking_text(past, name, current))
         if not is_busy:
             self._busy_tick.stop()
@@ -276,23 +261,9 @@ class TimeRow(QWidget):
         spent = self._began.elapsed() // 1000
         return f"{past.busy} {format_seconds(spent)}" if spent else past.busy
 
-    def _pause_label(self) -> QLabel:
-        label = Label(parent=self, name="clock paused")
-        label.setProperty("tone", "warning")
-        label.setToolTip(tr("Nothing happens in the lab until you press the space bar or click Play."))
-        return label
-
-    def _button(self, name: str) -> QToolButton:
-        button = QToolButton(self)
-        button.setObjectName(name)
-        button.setIconSize(QSize(16, 16))
+    def _button(self, drawing: str, name: str) -> IconButton:
+        button = IconButton(drawing, name, self)
         button.setAutoRaise(True)
-        return button
-
-    def _command(self, name: str, title: str, explanation: str) -> QPushButton:
-        button = QPushButton(title, self)
-        button.setObjectName(name)
-        button.setToolTip(explanation)
         return button
 
     def _cancel(self) -> None:

@@ -20,7 +20,7 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.settings import remember, remembered_flag
 from hvgui.gui.style.theme import set_role
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, hbox, push_button, spring
+from hvgui.gui.widgets.controls import Label, enable_unless, hbox, push_button, spring
 from hvgui.gui.widgets.icon_widgets import tool_button
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -148,7 +148,7 @@ _DRIVE_FAILURE = Suggestion(
 
 
 class TryStrip(QFrame):
-    """The next step stands out. A step gets a check mark when it has been done, in whatever way."""
+    """The strip "Try this". The next step stands out, and a step gets a check mark when it's done in whatever way."""
 
     command_wanted = Signal(str, object)
     """Emitted with the ID of a command and the objects to run it on."""
@@ -201,8 +201,7 @@ class TryStrip(QFrame):
         for suggestion, button in self._buttons.items():
             if why_not and self.window().focusWidget() is button:
                 self.setFocus()  # Otherwise the focus would move to Close.
-            button.setEnabled(not why_not)
-            button.setToolTip(why_not or tr(suggestion.tooltip))
+            enable_unless(button, why_not, tr(suggestion.tooltip))
             set_role(button, "main" if suggestion is next_step else "")
             if suggestion.name in self.tried:
                 button.setIcon(icon("circle-check", "good"))
@@ -210,7 +209,6 @@ class TryStrip(QFrame):
             else:
                 button.setIcon(QIcon())
                 button.setAccessibleDescription("")
-        self._close.setIcon(icon("x"))
 
     def _run(self, suggestion: Suggestion) -> None:
         cluster = self._context.cluster

@@ -1,13 +1,12 @@
-"""What commands ask of the main window: open, save, ask and show. Also handles dropped files."""
+"""What commands and features ask of the main window: open files, open each other's dialogs, and show objects."""
 
 from __future__ import annotations
 
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject, QPoint, Qt, Signal
-from PySide6.QtGui import QContextMenuEvent, QGuiApplication
+from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QDialog, QWidget
 
 from hvgui.cluster.records.tasks import Operation, Task, TaskKind
@@ -15,14 +14,15 @@ from hvgui.cluster.results.time_range import TimeRange
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.building.sample_editions import newest_edition
 from hvgui.gui.commands.command import Command
-from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, import_named, open_in_steps, opens
+from hvgui.gui.commands.opens import OpenMode, Steps, finish_assemblies, import_named, open_in_steps
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.help.context_help import DialogHelp, topic_of_dialog, topic_of_page
+from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.opening import TOUR_SAMPLE, WhatToOpen
 from hvgui.gui.style.settings import remember
 from hvgui.gui.style.theme import Theme
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.file_dialogs import ask_file, ask_new_file, save_at
+from hvgui.gui.widgets.file_dialogs import ask_file, ask_new_file
 
 if TYPE_CHECKING:
     from hvgui.cluster.records.changes import ClusterRecord
@@ -35,7 +35,6 @@ if TYPE_CHECKING:
     from hvgui.exchange.tables.table import ListedInventory
     from hvgui.gui.model.labels.sources import SourceMark
     from hvgui.gui.shell.main_window import MainWindow
-    from hvgui.gui.tables.table_view import TableView
     from hvgui.lab.replay.advice import ReplayLab
 
 
@@ -128,9 +127,10 @@ class WindowServices(QObject):
 
         sentence = tr("Start over with {lab} as it began?", lab=bridge.name)
         note = tr("The lab with your changes stays in its file, under File > Open recent.")
-        question = QuestionDialog(self._window, sentence, name="start over", verb=tr("Start over"), note=note)
+        question = QuestionDialog(
+            self._window, sentence, name="start over", verb=tr("Start over"), note=note, on_accept=self._create_again
+        )
         question.buttons.main.setObjectName("confirm start over")
-        question.accepted.connect(self._create_again)
         question.open()
 
     def _create_again(self) -> None:
@@ -162,10 +162,15 @@ class WindowServices(QObject):
         sentence = tr("Open the tour's lab, with two nodes and Windows Server 2008 R2?")
         title = tr("Tour of Hyper-V")
         question = QuestionDialog(
-            self._window, sentence, name="open tour", verb=tr("Open the tour"), title=title, note=about
+            self._window,
+            sentence,
+            name="open tour",
+            verb=tr("Open the tour"),
+            title=title,
+            note=about,
+            on_accept=self._open_tour,
         )
         question.buttons.main.setObjectName("confirm tour")
-        question.accepted.connect(self._open_tour)
         question.open()
 
     def _open_tour(self) -> None:
@@ -191,10 +196,6 @@ class WindowServices(QObject):
     def _create(self, plan: LabPlan) -> None:
         self.open_requested.emit(WhatToOpen(plan=plan))
 
-    def read_cluster(self) -> None:
-        """Ask for the name of a real cluster and read it."""
-        opens("features.new_lab.import_cluster:read_cluster_dialog")(self._window.context)
-
     def table_dialog(self) -> None:
         """Ask for a table of VMs and plan a cluster for them."""
         ask_file(
@@ -202,7 +203,6 @@ class WindowServices(QObject):
         )
 
     def _open_table(self, path: str) -> None:
-        remember("folder", str(Path(path).parent))
         self.open_requested.emit(WhatToOpen(path=Path(path), as_table=True))
 
     def plan_for_table(self, table: OpenedTable) -> None:
@@ -244,15 +244,6 @@ class WindowServices(QObject):
 
         open_replay(self._window, lab)
 
-    def can_skip_ahead(self) -> bool:
-        """Return whether there is a wait or a job that can be skipped."""
-        return self._window.panes is not None and self._window.panes.can_skip_ahead
-
-    def skip_ahead(self) -> None:
-        """Run the simulation to the end of that wait."""
-        if self._window.panes is not None:
-            self._window.panes.skip_ahead()
-
     def go_to_mark(self, *, forward: bool) -> None:
         """Show the next or previous mark on the timeline."""
         strip = self._window.time_row.strip
@@ -260,18 +251,6 @@ class WindowServices(QObject):
             strip.go_to_mark(forward=forward)
 
     # The window itself
-
-    def focus_filter(self) -> None:
-        """Show the tree's filter and focus it."""
-        panes = self._window.panes
-        if panes is not None:
-            panes.area.show_tree()
-            panes.inventory.line.setFocus()
-            panes.inventory.line.selectAll()
-
-    def next_pane(self, step: int = 1) -> None:
-        """Focus the next or previous pane."""
-        self._window.controls.next_pane(step)
 
     def open_menu(self) -> None:
         """Open the context menu of the focused widget. On Linux, Qt ignores Shift+F10."""
@@ -300,38 +279,23 @@ class WindowServices(QObject):
 
         CommandPalette(self._window.registry, self._window, only).open_over(self._window)
 
-    def show_shortcuts(self) -> None:
-        """List the keyboard shortcuts."""
-        from hvgui.gui.shell.help.text_dialogs import ShortcutsDialog  # noqa: PLC0415  not before it is wanted
-
-        ShortcutsDialog(self._window).open()
-
-    def show_about(self) -> None:
-        """Show the About window."""
-        from hvgui.gui.shell.help.about_dialog import AboutDialog  # noqa: PLC0415  not before it is wanted
-
-        AboutDialog(self._window).open()
-
     def show_guide(self) -> None:
         """Open the user guide beside the window, at the page for what the window shows."""
         panes = self._window.panes
         if panes is None:
-            self._read_guide(topic_of_page(self._window.opening_page.first, None))
+            self.read_guide(topic_of_page(self._window.opening_page.first, None))
         else:
             tab = panes.details.shown_tab
             if tab is panes.details.health:
                 tab = panes.details.health.page.shown_panel
-            self._read_guide(topic_of_page(tab, panes.details.ref.kind))
-
-    def read_guide(self, topic: str, words: str) -> None:
-        """Open the user guide at `page#heading`, or where a page has these words."""
-        self._read_guide(topic, words=words)
+            self.read_guide(topic_of_page(tab, panes.details.ref.kind))
 
     def _explain_dialog(self, dialog: QWidget) -> None:
         # A modal dialog blocks all windows but its own.
-        self._read_guide(topic_of_dialog(dialog), dialog if dialog.isModal() else None)
+        self.read_guide(topic_of_dialog(dialog), over=dialog if dialog.isModal() else None)
 
-    def _read_guide(self, topic: str, over: QWidget | None = None, words: str = "") -> None:
+    def read_guide(self, topic: str, words: str = "", over: QWidget | None = None) -> None:
+        """Open the user guide at `page#heading`, or where a page has these words."""
         from hvgui.gui.shell.help.guide import GuideWindow  # noqa: PLC0415  not before it is wanted
 
         parent = over or self._window
@@ -352,85 +316,6 @@ class WindowServices(QObject):
         """Show the problem report."""
         self.report_requested.emit()
 
-    def panes(self) -> tuple[tuple[str, str, bool], ...]:
-        """Return the panes that can be hidden: ID, title, and whether they are visible."""
-        panes = self._window.panes
-        if panes is None:
-            return ()
-        return (
-            ("inventory", tr("Tree"), not panes.inventory.isHidden()),
-            ("activity", tr("Tasks and events"), not panes.activity.is_folded),
-        )
-
-    def toggle_pane(self, pane: str) -> None:
-        """Show or hide a pane."""
-        panes = self._window.panes
-        if panes is None:
-            return
-        if pane == "inventory":
-            panes.area.toggle_tree()
-        else:
-            panes.activity.toggle()
-
-    def show_tasks(self) -> None:
-        """Open the list of tasks and focus it."""
-        if self._window.panes is not None:
-            self._window.panes.activity.open_at("tasks")
-
-    def reset_layout(self) -> None:
-        """Restore the default layout."""
-        if self._window.panes is not None:
-            self._window.panes.area.reset()
-
-    def sorts(self) -> tuple[tuple[int, str, bool], ...]:
-        """Return the columns to sort the visible list by (see `TableView.sorts`), or nothing."""
-        table = self._list_in_sight()
-        return () if table is None else table.sorts()
-
-    def sort_by(self, number: int) -> None:
-        """Sort the visible list by a column."""
-        table = self._list_in_sight()
-        if table is not None:
-            table.sort_by(number)
-
-    def has_list(self) -> bool:
-        """Return whether a list is visible."""
-        return self._list_in_sight() is not None
-
-    def export_list(self) -> None:
-        """Ask for a file and export the visible list."""
-        table = self._list_in_sight()
-        if table is not None:
-            name = f"{table.accessibleName()}.csv"
-            kinds = (tr("Tables (*.csv)"),)
-            save = partial(self._save_list, table.written())
-            ask_new_file(self._window, tr("Export list"), kinds, save, name="export list", proposed=name)
-
-    def _save_list(self, rows: list[list[str]], path: str) -> None:
-        from hvgui.exchange.files.csv_files import write_csv  # noqa: PLC0415  not before it is wanted
-
-        save_at(path, partial(write_csv, rows=rows), self._window.show_message)
-
-    def _list_in_sight(self) -> TableView | None:
-        if self._window.panes is None:
-            return None
-        return self._window.panes.list_in_sight(self._window.focusWidget())
-
-    def expand_tree(self, expanded: bool) -> None:
-        """Expand or collapse the whole tree."""
-        if self._window.panes is None:
-            return
-        tree = self._window.panes.inventory.tree
-        if expanded:
-            tree.expandAll()
-        else:
-            tree.collapseAll()
-            tree.expandToDepth(0)
-
-    def close_window(self) -> None:
-        """Close the window."""
-        self._window.close()
-
     # The lab
 
     def reveal(self, ref: Ref) -> None:
@@ -440,18 +325,10 @@ class WindowServices(QObject):
 
     def run_command(self, command_id: str, page: str = "", refs: tuple[Ref, ...] = ()) -> None:
         """Run the command of another feature, and open its dialog at a page. `refs` stand in for the selection."""
-        context = self._window.context
-        registry = self._window.registry
-        if not refs:
-            registry.give(registry.actions[command_id].command, page)
-            return
-        selected = context.refs
-        context.refs = refs
-        try:
-            registry.give(registry.actions[command_id].command, page)
-        finally:
-            context.refs = selected
-            registry.refresh()
+        if refs:
+            self._window.controls.run_on(f"{command_id}#{page}", refs)
+        else:
+            self._window.registry.give(BY_ID[command_id], page)
 
     def correct_input(self, mark: SourceMark) -> None:
         """Open the dialog that corrects an input that was estimated or assumed."""
@@ -524,11 +401,6 @@ class WindowServices(QObject):
     def withdraw_message(self, text: str) -> None:
         """Remove a notice that no longer holds."""
         self._window.notice.withdraw(text)
-
-    def copy_text(self, text: str, confirmation: str) -> None:
-        """Copy text to the clipboard and confirm it."""
-        QGuiApplication.clipboard().setText(text)
-        self._window.show_message(confirmation)
 
 
 def _table_files() -> str:

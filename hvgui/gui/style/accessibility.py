@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING
 
 from PySide6 import QtGui, QtWidgets
 from PySide6.QtCore import QEvent, QObject, QRect, Qt
-from PySide6.QtGui import QAction, QColor, QKeyEvent, QPainter, QPen
+from PySide6.QtGui import QAction, QKeyEvent, QPainter
 from PySide6.QtWidgets import QAbstractButton, QAbstractItemView, QMenu, QWidget
 
+from hvgui.gui.style.painting import line_pen
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import colors
 
@@ -92,7 +93,7 @@ class SingleTabStop(QObject):
 
 
 class CommandMenu(QMenu):
-    """Typing a letter selects an entry, and Enter runs it.
+    """A menu in which typing a letter selects the next entry that begins with it.
 
     Qt only supports underlined letters, which titles that contain names can't have.
     """
@@ -122,7 +123,7 @@ class CommandMenu(QMenu):
 
 
 def paint_focus_line(view: QAbstractItemView) -> None:
-    """Call this after the rows have been painted.
+    """Draw a line around the current row of a view that has the focus. Call this after the rows have been painted.
 
     The view must not draw its own focus frame (`setAllColumnsShowFocus`).
     """
@@ -130,12 +131,10 @@ def paint_focus_line(view: QAbstractItemView) -> None:
     if not index.isValid() or not view.hasFocus():
         return
     row = view.visualRect(index)
-    painter = QPainter(view.viewport())
-    painter.setPen(QPen(QColor(colors().accent), _FOCUS_LINE_WIDTH))
-    painter.drawRect(
-        QRect(1, row.top() + 1, view.viewport().width() - _FOCUS_LINE_WIDTH, row.height() - _FOCUS_LINE_WIDTH)
-    )
-    painter.end()
+    line = QRect(1, row.top() + 1, view.viewport().width() - _FOCUS_LINE_WIDTH, row.height() - _FOCUS_LINE_WIDTH)
+    with QPainter(view.viewport()) as painter:
+        painter.setPen(line_pen(colors().accent, _FOCUS_LINE_WIDTH))
+        painter.drawRect(line)
 
 
 def set_accessible_role(widget: QWidget, role: QAccessible.Role) -> None:

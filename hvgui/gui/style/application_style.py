@@ -1,10 +1,6 @@
 """Rules for all widgets: plain text, tooltips for cut-off cells, number entry, and windows that fit the screen.
 
 Qt asks the style to polish each widget before it is first drawn, including widgets that Qt creates itself.
-
-A number is complete after Enter, a change of focus, an arrow key, the wheel, or a pause in typing. Any other action,
-such as a click or a shortcut, also completes it first. The application's style applies this to every number field, so a
-form connects `valueChanged` as usual.
 """
 
 from __future__ import annotations
@@ -95,16 +91,14 @@ def show_cut_cells_in_tooltips(view: QTreeWidget | QListWidget) -> None:
 
 
 class TypedNumber(QObject):
-    """The number that is being typed into one field. Lives as long as the field."""
+    """Delays `valueChanged` of one number field until the number is complete. It's a child of the field."""
 
     def __init__(self, field: QAbstractSpinBox, line: QLineEdit) -> None:
         super().__init__(field)
         self._field = field
         self._line = line
-        self._pause = QTimer(self)
+        self._pause = QTimer(self, singleShot=True, interval=_PAUSE_MS)
         self._pause.setObjectName("typed number")
-        self._pause.setSingleShot(True)
-        self._pause.setInterval(_PAUSE_MS)
         self._pause.timeout.connect(self._complete)
         field.setKeyboardTracking(False)
         line.textEdited.connect(self._on_text_edited)
@@ -163,11 +157,6 @@ def _application() -> QCoreApplication:
     if application is None:
         raise RuntimeError("there is no application")
     return application
-
-
-def fit_on_screen(window: QWidget) -> None:
-    """Shrink a window to its screen before it is shown, so that it is laid out once and opens centered."""
-    shrink_to_screen(window)
 
 
 def grow_on_screen(window: QWidget, least: QSize) -> None:

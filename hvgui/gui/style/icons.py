@@ -8,6 +8,7 @@ from PySide6.QtCore import QByteArray, QRectF, QSize, Qt
 from PySide6.QtGui import QColor, QGuiApplication, QIcon, QImage, QPainter, QPixmap
 from PySide6.QtSvg import QSvgRenderer
 
+from hvgui.gui.style.painting import smooth_painter
 from hvgui.gui.style.theme import colors
 from hvgui.shipped import shipped_file
 
@@ -47,9 +48,8 @@ def icon_with_gap(name: str) -> QIcon:
     wider = QPixmap(ICON_WITH_GAP * drawn.devicePixelRatio())
     wider.setDevicePixelRatio(drawn.devicePixelRatio())
     wider.fill(Qt.GlobalColor.transparent)
-    painter = QPainter(wider)
-    painter.drawPixmap(0, 0, drawn)
-    painter.end()
+    with QPainter(wider) as painter:
+        painter.drawPixmap(0, 0, drawn)
     return QIcon(wider)
 
 
@@ -68,15 +68,15 @@ def _ratios() -> tuple[float, ...]:
 
 
 @cache
-def _pixmap(name: str, colour: str, size: int) -> QPixmap:
-    return _tinted(name, colour, size, max(_ratios()))
+def _pixmap(name: str, color: str, size: int) -> QPixmap:
+    return _tinted(name, color, size, max(_ratios()))
 
 
 @cache
-def _icon(name: str, colour: str, disabled: str) -> QIcon:
+def _icon(name: str, color: str, disabled: str) -> QIcon:
     result = QIcon()
     # Keep the icon unchanged in selected rows, because Qt's own tint would dull the state's color.
-    for modes, tint in (((QIcon.Mode.Normal, QIcon.Mode.Selected), colour), ((QIcon.Mode.Disabled,), disabled)):
+    for modes, tint in (((QIcon.Mode.Normal, QIcon.Mode.Selected), color), ((QIcon.Mode.Disabled,), disabled)):
         for size in _SIZES:
             for ratio in _ratios():
                 picture = _tinted(name, tint, size, ratio)
@@ -85,14 +85,13 @@ def _icon(name: str, colour: str, disabled: str) -> QIcon:
     return result
 
 
-def _tinted(name: str, colour: str, size: int, ratio: float) -> QPixmap:
+def _tinted(name: str, color: str, size: int, ratio: float) -> QPixmap:
     shape = _shape(name, round(size * ratio))
     picture = QImage(shape.size(), _FORMAT)
-    picture.fill(QColor(colour))
-    painter = QPainter(picture)
-    painter.setCompositionMode(QPainter.CompositionMode.CompositionMode_DestinationIn)
-    painter.drawImage(0, 0, shape)
-    painter.end()
+    picture.fill(QColor(color))
+    with QPainter(picture) as painter:
+        painter.setCompositionMode(QPainter.CompositionMode.CompositionMode_DestinationIn)
+        painter.drawImage(0, 0, shape)
     picture.setDevicePixelRatio(ratio)
     return QPixmap.fromImage(picture)
 
@@ -100,13 +99,15 @@ def _tinted(name: str, colour: str, size: int, ratio: float) -> QPixmap:
 @cache
 def _shape(name: str, pixels: int) -> QImage:
     """Return an icon's drawing. It has one color, so all tints can share it."""
-    renderer = _renderer(name)
-    shape = QImage(pixels, pixels, _FORMAT)
-    shape.fill(0)
-    painter = QPainter(shape)
-    renderer.render(painter, QRectF(0, 0, pixels, pixels))
-    painter.end()
-    return shape
+    return _rendered(_renderer(name), pixels)
+
+
+def _rendered(renderer: QSvgRenderer, pixels: int) -> QImage:
+    image = QImage(pixels, pixels, _FORMAT)
+    image.fill(0)
+    with smooth_painter(image) as painter:
+        renderer.render(painter, QRectF(image.rect()))
+    return image
 
 
 @lru_cache(maxsize=1)
@@ -131,12 +132,6 @@ def program_picture(size: int) -> QPixmap:
 def _draw_program_icon(size: int, ratio: float) -> QPixmap:
     # The file is read first, so that an incomplete installation is reported instead of failing while painting.
     renderer = QSvgRenderer(str(shipped_file("desktop/hvgui.svg")))
-    pixels = round(size * ratio)
-    picture = QPixmap(pixels, pixels)
-    picture.fill(Qt.GlobalColor.transparent)
-    painter = QPainter(picture)
-    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-    renderer.render(painter, QRectF(0, 0, pixels, pixels))
-    painter.end()
+    picture = _rendered(renderer, round(size * ratio))
     picture.setDevicePixelRatio(ratio)
-    return picture
+    return QPixmap.fromImage(picture)

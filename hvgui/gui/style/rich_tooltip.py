@@ -37,9 +37,8 @@ class RichTip(QLabel):
         self.setTextFormat(Qt.TextFormat.RichText)
         self.setWordWrap(True)
         self.setMargin(1 + self.style().pixelMetric(QStyle.PixelMetric.PM_ToolTipLabelFrameWidth, None, self))
-        self._hide_timer = QTimer(self)
+        self._hide_timer = QTimer(self, singleShot=True)
         self._hide_timer.setObjectName("rich tip")
-        self._hide_timer.setSingleShot(True)
         self._hide_timer.timeout.connect(self.hide)
 
     def show_at(self, place: QPoint, html: str, around: QRect | None = None) -> None:

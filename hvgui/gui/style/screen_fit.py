@@ -32,6 +32,10 @@ def _room(window: QWidget) -> QSize:
     return screen_area(window).size() - _FRAME
 
 
+def _fits(size: QSize, window: QWidget) -> bool:
+    return size.boundedTo(_room(window)) == size
+
+
 def shrink_to_screen(window: QWidget) -> bool:
     """Make a window no larger than its screen. Return whether it was larger."""
     size = window.size().boundedTo(_room(window))
@@ -59,7 +63,7 @@ def _min_size(layout: QLayout, width: int) -> QSize:
 
 
 class ScrolledWindow(QScrollArea):
-    """Holds the contents of a window. They shrink as far as they can before they scroll."""
+    """A scroll area for the whole contents of a window. They shrink as far as they can before they scroll."""
 
     def __init__(self, contents: QLayout, parent: QWidget) -> None:
         super().__init__(parent)
@@ -110,9 +114,8 @@ class ScreenFit(QObject):
         self._window = window
         self._scrolls = False
         self._is_shown = False
-        self._timer = QTimer(self)
+        self._timer = QTimer(self, singleShot=True)
         self._timer.setObjectName("fit on screen")
-        self._timer.setSingleShot(True)
         self._timer.timeout.connect(self.fit)
         window.installEventFilter(self)
 
@@ -128,7 +131,7 @@ class ScreenFit(QObject):
                 self._window.screen().availableGeometryChanged.connect(self._fit_soon)
             self.fit()
         elif kind is QEvent.Type.Resize and watched is self._window and not event.spontaneous():
-            if self._window.size().boundedTo(_room(self._window)) != self._window.size():
+            if not _fits(self._window.size(), self._window):
                 self._fit_soon()
         elif kind is QEvent.Type.LayoutRequest and self._window.isVisible() and self._must_scroll():
             self._fit_soon()
@@ -140,11 +143,10 @@ class ScreenFit(QObject):
     def fit(self) -> None:
         """Make the window no larger than its screen, and move all of it onto the screen."""
         window = self._window
-        room = _room(self._window)
         if self._must_scroll():
             self._scroll()
-        if window.minimumSize().boundedTo(room) != window.minimumSize():
-            window.setMinimumSize(window.minimumSize().boundedTo(room))
+        if not _fits(window.minimumSize(), window):
+            window.setMinimumSize(window.minimumSize().boundedTo(_room(window)))
         if shrink_to_screen(window):
             move_on_screen(window)
 
@@ -156,9 +158,8 @@ class ScreenFit(QObject):
         layout = self._window.layout()
         if self._scrolls or layout is None:
             return False
-        room = _room(self._window)
-        minimum = _min_size(layout, min(room.width(), self._window.width()))
-        return minimum.boundedTo(room) != minimum
+        width = min(_room(self._window).width(), self._window.width())
+        return not _fits(_min_size(layout, width), self._window)
 
     def _scroll(self) -> None:
         host = self._host()
@@ -167,12 +168,11 @@ class ScreenFit(QObject):
         if contents is None:
             return
         self._scrolls = True
-        last = last_widget(contents)
-        row = None
-        if last is not None and last.property(STAYS_IN_VIEW) and last.minimumSizeHint().width() <= _room(host).width():
-            row = last
-        if row is not None:
+        row = last_widget(contents)
+        if row is not None and row.property(STAYS_IN_VIEW) and row.minimumSizeHint().width() <= _room(host).width():
             contents.removeWidget(row)
+        else:
+            row = None
         area = ScrolledWindow(contents, host)
         column = QVBoxLayout(host)
         column.setContentsMargins(0, 0, 0, 0)

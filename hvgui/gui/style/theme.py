@@ -200,13 +200,6 @@ QFrame[role="notice"] { background: $raised; border: 1px solid $border; border-l
     border-radius: 5px; }
 QFrame[role="notice"][tone="bad"] { border-left-color: $bad; }
 QFrame[role="notice"][tone="info"] { border-left-color: $accent; }
-QFrame[role="band"] { background: $raised; border: 1px solid $warning; border-left: 6px solid $warning;
-    border-radius: 5px; }
-QFrame[role="band"][tone="warning"] QLabel { font-weight: 600; }
-QFrame[role="band"][tone="bad"] { border-color: $bad; }
-QFrame[role="band"][tone="accent"] { border-color: $accent; }
-QFrame[role="band"][tone="good"] { border-color: $good; }
-QFrame[role="band"][tone="muted"] { border-color: $muted; }
 QFrame[role="object band"] { background: $blue_band; border: 1px solid $accent; border-radius: 6px; }
 QFrame[role="object band"][unknown="true"] { background: $raised; border-color: $muted; }
 QFrame[role="object band"][tone="good"] { background: $green_band; border-color: $good; }
@@ -358,7 +351,7 @@ CONTRAST = Colors(
     is_dark=True,
 )
 
-_SCHEMES = {colours.name: colours for colours in (LIGHT, DARK, CONTRAST)}
+_SCHEMES = {scheme.name: scheme for scheme in (LIGHT, DARK, CONTRAST)}
 
 
 class Theme(QObject):
@@ -371,7 +364,7 @@ class Theme(QObject):
         super().__init__(application)
         self._application = application
         self.choice = "system"
-        self.colours = LIGHT
+        self.scheme = LIGHT
         self.text_percent = 100
         self._system_font = application.font()
         hints = application.styleHints()
@@ -417,16 +410,16 @@ class Theme(QObject):
         self.choice = choice if choice in CHOICES else "system"
         # Title bars and native dialogs follow this if the desktop allows it.
         self._application.styleHints().setColorScheme(_SYSTEM_SCHEMES[self.choice])
-        colours = _SCHEMES.get(self.choice) or _system_colours()
-        self.colours = colours
-        _remember_current(colours)
-        self._application.setPalette(palette(colours))
-        sheet = style_sheet(colours, QFontInfo(self._application.font()).pointSizeF())
+        scheme = _SCHEMES.get(self.choice) or _system_scheme()
+        self.scheme = scheme
+        _current[0] = scheme
+        self._application.setPalette(palette(scheme))
+        sheet = style_sheet(scheme, QFontInfo(self._application.font()).pointSizeF())
         if sheet != self._application.styleSheet():
             # Replacing a style sheet directly would reapply it to each widget once per ancestor.
             self._application.setStyleSheet("")
             self._application.setStyleSheet(sheet)
-        self.changed.emit(colours)
+        self.changed.emit(scheme)
 
     def _on_system_changed(self) -> None:
         if self.choice == "system":
@@ -441,50 +434,47 @@ def colors() -> Colors:
     return _current[0]
 
 
-def _remember_current(new: Colors) -> None:
-    _current[0] = new
-
-
-def _system_colours() -> Colors:
+def _system_scheme() -> Colors:
     hints = QGuiApplication.styleHints()
     if hints.accessibility().contrastPreference() is Qt.ContrastPreference.HighContrast:
         return CONTRAST
     return DARK if hints.colorScheme() is Qt.ColorScheme.Dark else LIGHT
 
 
-def palette(colours: Colors) -> QPalette:
+def palette(scheme: Colors) -> QPalette:
     """Return the scheme as a Qt palette."""
     roles = QPalette.ColorRole
-    result = QPalette(QColor(colours.raised), QColor(colours.window))
-    for role, colour in (
-        (roles.Window, colours.window),
-        (roles.WindowText, colours.text),
-        (roles.Base, colours.base),
-        (roles.AlternateBase, colours.alternate),
-        (roles.Text, colours.text),
-        (roles.Button, colours.raised),
-        (roles.ButtonText, colours.text),
-        (roles.BrightText, colours.bad),
-        (roles.ToolTipBase, colours.raised),
-        (roles.ToolTipText, colours.text),
-        (roles.PlaceholderText, colours.muted),
-        (roles.Highlight, colours.selected),
-        (roles.HighlightedText, colours.on_selected),
-        (roles.Accent, colours.accent),
-        (roles.Link, colours.accent),
-        (roles.LinkVisited, colours.accent),
-        (roles.Mid, colours.border),
-        (roles.Midlight, colours.border),
+    result = QPalette(QColor(scheme.raised), QColor(scheme.window))
+    for role, color in (
+        (roles.Window, scheme.window),
+        (roles.WindowText, scheme.text),
+        (roles.Base, scheme.base),
+        (roles.AlternateBase, scheme.alternate),
+        (roles.Text, scheme.text),
+        (roles.Button, scheme.raised),
+        (roles.ButtonText, scheme.text),
+        (roles.BrightText, scheme.bad),
+        (roles.ToolTipBase, scheme.raised),
+        (roles.ToolTipText, scheme.text),
+        (roles.PlaceholderText, scheme.muted),
+        (roles.Highlight, scheme.selected),
+        (roles.HighlightedText, scheme.on_selected),
+        (roles.Accent, scheme.accent),
+        (roles.Link, scheme.accent),
+        (roles.LinkVisited, scheme.accent),
+        (roles.Mid, scheme.border),
+        (roles.Midlight, scheme.border),
     ):
-        result.setColor(role, QColor(colour))
+        result.setColor(role, QColor(color))
     for role in (roles.WindowText, roles.Text, roles.ButtonText):
-        result.setColor(QPalette.ColorGroup.Disabled, role, _faded(colours))
+        result.setColor(QPalette.ColorGroup.Disabled, role, _faded(scheme))
     return result
 
 
-def _faded(colours: Colors) -> QColor:
-    text = QColor(colours.text)
-    background = QColor(colours.base)
+def _faded(scheme: Colors) -> QColor:
+    """Return the color of disabled text, which lies between those of text and background."""
+    text = QColor(scheme.text)
+    background = QColor(scheme.base)
     share = 0.45
     channels = (
         (text.red(), background.red()),
@@ -494,18 +484,18 @@ def _faded(colours: Colors) -> QColor:
     return QColor(*(round(share * front + (1 - share) * back) for front, back in channels))
 
 
-def style_sheet(colours: Colors, body_points: float = _BODY_POINTS) -> str:
+def style_sheet(scheme: Colors, body_points: float = _BODY_POINTS) -> str:
     """Return the style sheet in the scheme's colors. Larger fonts scale with the system font."""
-    shade = "light" if colours.is_dark else "dark"
+    shade = "light" if scheme.is_dark else "dark"
     arrow = shipped_file(f"icons/arrow-{shade}.svg").as_posix()
     arrow_up = shipped_file(f"icons/arrow-up-{shade}.svg").as_posix()
     tick = shipped_file(f"icons/tick-on-{shade}.svg").as_posix()
     dash = shipped_file(f"icons/dash-on-{shade}.svg").as_posix()
     sizes = {name: f"{points * body_points / _BODY_POINTS:.1f}" for name, points in _SIZES.items()}
-    card = colours.window if colours.is_dark else colours.base
-    sheet = _SHEET.substitute(vars(colours), card=card, arrow=arrow, arrow_up=arrow_up, tick=tick, dash=dash, **sizes)
-    if colours.name == "contrast":
-        return sheet + _CONTRAST.substitute(vars(colours))
+    card = scheme.window if scheme.is_dark else scheme.base
+    sheet = _SHEET.substitute(vars(scheme), card=card, arrow=arrow, arrow_up=arrow_up, tick=tick, dash=dash, **sizes)
+    if scheme.name == "contrast":
+        return sheet + _CONTRAST.substitute(vars(scheme))
     return sheet
 
 

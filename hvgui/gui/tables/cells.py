@@ -25,16 +25,16 @@ from PySide6.QtCore import (
     QSize,
     Qt,
 )
-from PySide6.QtGui import QColor, QDrag, QFont, QFontMetrics, QIcon, QPainter, QPixmap, QStaticText
-from PySide6.QtWidgets import QAbstractItemView, QStyle, QStyledItemDelegate, QStyleOptionViewItem, QWidget
+from PySide6.QtGui import QColor, QContextMenuEvent, QDrag, QFont, QFontMetrics, QIcon, QPainter, QPixmap, QStaticText
+from PySide6.QtWidgets import QAbstractItemView, QStyledItemDelegate, QStyleOptionViewItem, QWidget
 
+from hvgui.gui.cards.card_style import box
 from hvgui.gui.style.theme import colors
 
 Index = QModelIndex | QPersistentModelIndex
 Area = tuple[int, int, int, int]
 """Left, top, width and height. A QRect is slower to create and to read."""
 
-_SELECTED = QStyle.StateFlag.State_Selected
 _ICON_SIZE = 16
 _MARGIN = 4
 _GAP = 6
@@ -122,21 +122,12 @@ class Lettering:
 
 
 class CellDelegate(QStyledItemDelegate):
-    """Paints the cells of a `CellModel`."""
+    """Measures and paints the cells of a `CellModel`. The view calls `paint_cell` for each cell of a row."""
 
     def __init__(self, model: CellModel, parent: QWidget) -> None:
         super().__init__(parent)
         self._model = model
         self.lettering = Lettering()
-
-    def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
-        """Paint background, icon and text. The view draws the focus line."""
-        area = option.rect
-        chosen = bool(option.state & _SELECTED)
-        self.lettering.use_font(option.font)
-        if chosen:
-            painter.fillRect(area, ink(colors().selected))
-        self.paint_cell(painter, index, (area.left(), area.top(), area.width(), area.height()), chosen=chosen)
 
     def paint_cell(self, painter: QPainter, index: Index, area: Area, *, chosen: bool) -> None:
         """Paint a cell on its background, without the style options that Qt prepares for `paint`."""
@@ -185,12 +176,8 @@ def paint_progress(painter: QPainter, area: QRectF, per_mille: int) -> None:
     radius = area.height() / 2
     painter.save()
     painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-    painter.setPen(QColor(scheme.border))
-    painter.setBrush(QColor(scheme.border))
-    painter.drawRoundedRect(area, radius, radius)
-    painter.setPen(Qt.PenStyle.NoPen)
-    painter.setBrush(QColor(scheme.accent))
-    painter.drawRoundedRect(filled, radius, radius)
+    box(painter, area.adjusted(-0.5, -0.5, 0.5, 0.5), radius, scheme.border)
+    box(painter, filled, radius, scheme.accent)
     painter.restore()
 
 
@@ -199,6 +186,20 @@ def selected_spans(selection: QItemSelectionModel) -> Iterator[tuple[QModelIndex
     for area in selection.selection():  # type: ignore[attr-defined]  # a QList, which the stub does not say
         if area.isValid():
             yield area.parent(), area.top(), area.bottom()
+
+
+def runs_of(rows: set[int]) -> Iterator[tuple[int, int]]:
+    """Return the first and the last of each run of consecutive rows."""
+    firsts = sorted(row for row in rows if row - 1 not in rows)
+    lasts = sorted(row for row in rows if row + 1 not in rows)
+    return zip(firsts, lasts, strict=True)
+
+
+def menu_position(view: QAbstractItemView, event: QContextMenuEvent) -> QPoint:
+    """Return where a context menu opens on the screen: at the pointer, or below the current row after a key."""
+    if event.reason() is QContextMenuEvent.Reason.Keyboard:
+        return view.viewport().mapToGlobal(view.visualRect(view.currentIndex()).bottomLeft())
+    return event.globalPos()
 
 
 class KeyedRows(Protocol):
@@ -244,10 +245,7 @@ class LargeSelection(QObject):
         index = self._model.index
         right = self._model.columnCount() - 1
         for parent, rows in self._rows.rows_with(keys):
-            row_set = set(rows)
-            firsts = [row for row in rows if row - 1 not in row_set]
-            lasts = [row for row in rows if row + 1 not in row_set]
-            for first, last in zip(firsts, lasts, strict=True):
+            for first, last in runs_of(set(rows)):
                 ranges.select(index(first, 0, parent), index(last, right, parent))
         selection = self._view.selectionModel()
         with QSignalBlocker(selection):
@@ -261,11 +259,10 @@ def drag_many(view: QWidget, data: QMimeData, label: str) -> None:
     picture = QPixmap(area.size() * view.devicePixelRatioF())
     picture.setDevicePixelRatio(view.devicePixelRatioF())
     picture.fill(view.palette().highlight().color())
-    painter = QPainter(picture)
-    painter.setFont(view.font())
-    painter.setPen(view.palette().highlightedText().color())
-    painter.drawText(area, int(Qt.AlignmentFlag.AlignCenter), label)
-    painter.end()
+    with QPainter(picture) as painter:
+        painter.setFont(view.font())
+        painter.setPen(view.palette().highlightedText().color())
+        painter.drawText(area, Qt.AlignmentFlag.AlignCenter, label)
     drag = QDrag(view)
     drag.setMimeData(data)
     drag.setPixmap(picture)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.records.network import Link, Network, VirtualSwitch
+from msgspec.structs import replace
+
+from hvgui.cluster.records.network import Network, VirtualSwitch
 from hvgui.cluster.rules.switches import vms_on_switch
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.model.cluster_view import ClusterView
@@ -17,37 +19,25 @@ from hvgui.gui.model.labels.network import (
     role_of,
     switch_tint,
 )
-from hvgui.gui.model.labels.vms import node_name, vm_icon, vm_status
+from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import switch_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
-from hvgui.gui.tables.table_model import Column, Number, TableKind
+from hvgui.gui.tables.table_model import Column, Number, TableKind, trouble_tint
+from hvgui.gui.tables.vm_columns import VM_TABLE
 
 CONNECTED_VM_TABLE = TableKind(
     id="connected-vms",
     rows="Connected VMs",
     can_drag=True,
     columns=(
-        Column(
-            "name",
-            "Name",
-            ClusterView.vm_label,
-            22,
-            order=name_key,
-            icon=lambda view, vm: vm_icon(view.cluster, vm),
-            is_name=True,
-        ),
-        Column("state", "State", lambda view, vm: vm_status(view.cluster, vm), 17),
-        Column("owner", "Owner node", lambda view, vm: node_name(view.cluster, vm.owner), order=name_key),
+        replace(VM_TABLE.column("name"), width=22),
+        replace(VM_TABLE.column("state"), tint=None),
+        VM_TABLE.column("owner"),
         Column("connections", "Virtual switch and VLAN", lambda view, vm: connections_of(view.cluster, vm), 30),
     ),
     empty="No virtual machines are connected to this switch.",
 )
-
-
-def _network_tint(view: ClusterView, network: Network) -> str:
-    tint = network_tint(view.cluster, network.id)
-    return "" if tint == "text" else tint
 
 
 def _links(view: ClusterView, network: Network) -> tuple[int, int]:
@@ -80,7 +70,7 @@ NETWORK_TABLE = TableKind(
             "State",
             lambda view, network: network_state(view.cluster, network.id) or tr("Up"),
             20,
-            tint=_network_tint,
+            tint=lambda view, network: network_tint(view.cluster, network.id),
         ),
         Column("role", "Role", lambda _, network: role_of(network), 20),
         Column("address", "Address", lambda _, network: network.address, 16),
@@ -90,11 +80,6 @@ NETWORK_TABLE = TableKind(
     ),
     empty="This cluster has no networks.",
 )
-
-
-def _link_tint(view: ClusterView, link: Link) -> str:
-    tint = link_look(view.cluster, link)[1]
-    return "" if tint == "good" else tint
 
 
 def latency_text(latency_seconds: float) -> str:
@@ -115,7 +100,13 @@ LINK_TABLE = TableKind(
             icon=lambda view, link: link_look(view.cluster, link),
         ),
         Column("network", "Network", lambda view, link: view.cluster.networks[link.network].name, 16),
-        Column("state", "State", lambda view, link: link_state(view.cluster, link), 14, tint=_link_tint),
+        Column(
+            "state",
+            "State",
+            lambda view, link: link_state(view.cluster, link),
+            14,
+            tint=lambda view, link: trouble_tint(link_look(view.cluster, link)[1]),
+        ),
         Number("speed", "Speed", lambda _, link: link.bytes_per_second, 11, format_link_speed),
         Number("latency", "Latency", lambda _, link: link.latency_seconds, 9, latency_text),
         Column("address", "Address", lambda _, link: link.address, 16),

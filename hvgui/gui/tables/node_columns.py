@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+from functools import partial
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.tasks import TaskState
@@ -11,22 +12,21 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_of
 from hvgui.gui.model.labels.nodes import as_shown, node_look, node_state
-from hvgui.gui.model.labels.states import metric_value, percent, rate_or_dash
+from hvgui.gui.model.labels.states import percent, rate_or_dash
 from hvgui.gui.model.objects import Ref, node_ref
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
-from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
+from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, sampled, trouble_tint
 
 
 def _state_tint(view: ClusterView, node: Node) -> str:
-    tint = node_look(as_shown(view.cluster, node))[1]
-    return "" if tint == "good" else tint
+    return trouble_tint(node_look(as_shown(view.cluster, node))[1])
 
 
 def node_cpu(view: ClusterView, ref: Ref) -> float:
     """Return the share of the node's processors in use, 0..1, or -1 if unknown."""
     if view.cluster.nodes[ref.node].is_up:
-        return metric_value(getattr(view.sample, "node_cpu_share", None), ref.number)
+        return sampled(view, "node_cpu_share", ref.number)
     return -1.0
 
 
@@ -61,15 +61,9 @@ def _release(view: ClusterView, node: Node) -> str:
     return re.split(r" SP| \(", system_of(view.cluster, node).removeprefix("Windows Server "))[0]
 
 
-def _sent(view: ClusterView, node: Node) -> float:
+def _traffic(metric: str, view: ClusterView, node: Node) -> float:
     if node.has_power:
-        return metric_value(getattr(view.sample, "node_sent_bytes_per_second", None), node.id)
-    return -1.0
-
-
-def _received(view: ClusterView, node: Node) -> float:
-    if node.has_power:
-        return metric_value(getattr(view.sample, "node_received_bytes_per_second", None), node.id)
+        return sampled(view, metric, node.id)
     return -1.0
 
 
@@ -108,8 +102,8 @@ NODE_TABLE = TableKind(
             12,
             format_bytes,
         ),
-        LiveNumber("sent", "Sent", _sent, 10, rate_or_dash),
-        LiveNumber("received", "Received", _received, 10, rate_or_dash),
+        LiveNumber("sent", "Sent", partial(_traffic, "node_sent_bytes_per_second"), 10, rate_or_dash),
+        LiveNumber("received", "Received", partial(_traffic, "node_received_bytes_per_second"), 10, rate_or_dash),
         LiveNumber("migrations", "Migrations", _migrations, 10),
         Number("logical", "Logical processors", lambda _, node: node.processor.logical, 16, shown=False),
         Column("processor", "Processor", lambda _, node: node.processor.model, 24, shown=False),

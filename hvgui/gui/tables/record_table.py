@@ -3,32 +3,29 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable
-from functools import lru_cache
 from typing import Any
 
 from PySide6.QtCore import QMimeData, QObject
 
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
-from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import Kind, Ref, record_of, vm_ref
-from hvgui.gui.style.translate import counted
+from hvgui.gui.style.translate import vm_count_text
 from hvgui.gui.tables.table_model import TableKind, TableModel
 from hvgui.gui.tables.tree_model import vms_as_mime
 
 Scope = Callable[[ClusterView], Iterable[Ref]]
 _VM = Kind.VM
-_parse_filter = lru_cache(maxsize=1)(SearchFilter.read)
 _REFRESHES_PER_SORT = 4
 """If a table is sorted by changing measurements, it is sorted again after this number of samples (2.4 s)."""
 
 
 class RecordTable(TableModel):
-    """The rows are Refs that a scope function returns."""
+    """A table of the cluster's objects. Its rows are the Refs that a scope function returns."""
 
     def __init__(self, kind: TableKind, cluster_view: ClusterView, parent: QObject | None = None) -> None:
         super().__init__(kind, cluster_view, parent)
         self._cluster_view = cluster_view
-        self._scope: Scope = _nothing
+        self._scope: Scope = lambda _: ()
         self._shown = False
         self._has_stale_rows = False
         """Whether it has the rows of another object."""
@@ -58,18 +55,9 @@ class RecordTable(TableModel):
             return None
         return next(((vm, disk) for disk in vm.disks if disk.slot == slot), None)
 
-    def passes(self, row: Ref) -> bool:
-        """Apply the filter as the tree does. Nodes also match by their VMs."""
-        search = _parse_filter(self._filter)
-        if row.kind is Kind.VM:
-            return search.fits_vm(self._cluster_view, row.vm)
-        vms = self._cluster_view.cluster.vms_on(row.node) if row.kind is Kind.NODE else ()
-        return any(search.fits_vm(self._cluster_view, vm) for vm in vms) or super().passes(row)
-
-    def show_scope(self, scope: Scope, filter_text: str = "") -> None:
-        """Show the objects that a function returns, filtered. A hidden table does this once it is shown."""
+    def show_scope(self, scope: Scope) -> None:
+        """Show the objects that a function returns. A hidden table does this once it is shown."""
         self._scope = scope
-        self._filter = filter_text.strip().casefold()
         self._has_stale_rows = not self._shown
         if self._shown:
             self.reset()
@@ -103,21 +91,20 @@ class RecordTable(TableModel):
         changed = [vm_ref(vm) for vm in refresh.vms]
         if refresh.replaced or refresh.removed_vms:
             return True
-        filter_may_differ = refresh.metrics and _parse_filter(self._filter).is_live
         others_matter = (refresh.nodes or refresh.things) and not self._has_same_vms_by_name()
-        if filter_may_differ or others_matter or any(self.row_of(ref) is None for ref in changed):
+        if others_matter or any(self.row_of(ref) is None for ref in changed):
             return True
         if self._sorted_by is not None and self.columns[self._sorted_by].live:
             return refresh.metrics and self._refreshes % _REFRESHES_PER_SORT == 0
         # Only a sorted list of all VMs knows where each belongs.
-        if self._sorted_by is None or self._filter or len(self._rows) != len(self._cluster_view.cluster.vms):
+        if self._sorted_by is None or len(self._rows) != len(self._cluster_view.cluster.vms):
             return bool(changed)
         new_keys = zip(changed, self.sort_keys(changed), strict=True)
         return any(key != self._sort_keys[ref] for ref, key in new_keys)
 
     def _has_same_vms_by_name(self) -> bool:
         """Return whether the rows are the same VMs as before, in an order that no other object affects."""
-        is_by_name = self._sorted_by is not None and self.columns[self._sorted_by].id == "name" and not self._filter
+        is_by_name = self._sorted_by is not None and self.columns[self._sorted_by].id == "name"
         if not (is_by_name and self._rows and self._rows[0].kind is _VM):
             return False
         return list(self.source()) == list(self._sort_keys)
@@ -125,9 +112,4 @@ class RecordTable(TableModel):
     def dragged(self, rows: tuple[Ref, ...]) -> tuple[QMimeData, str] | None:
         """Return VMs as data for dragging to a node in the tree."""
         vms = tuple(ref.vm for ref in rows if ref.kind is Kind.VM)
-        label = counted(len(vms), "{count} virtual machine", "{count} virtual machines")
-        return (vms_as_mime(vms), label) if vms else None
-
-
-def _nothing(_cluster_view: ClusterView) -> Iterable[Ref]:
-    return ()
+        return (vms_as_mime(vms), vm_count_text(len(vms))) if vms else None

@@ -20,7 +20,7 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import place_of
 from hvgui.gui.model.labels.pool_states import MEDIA_TITLES, drives_text, repair_share, repair_text, resiliency_text
-from hvgui.gui.model.labels.states import count_or_dash, metric_value, percent
+from hvgui.gui.model.labels.states import count_or_dash, percent
 from hvgui.gui.model.labels.storage import (
     coordinator_text,
     disk_text,
@@ -34,7 +34,7 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.tree_text import volume_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
+from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, sampled, trouble_tint
 from hvgui.requests.checks.disk_slots import slot_text
 from hvgui.requests.core.problems import capitalized
 from hvgui.requests.verdicts.storage_statements import fullness
@@ -63,8 +63,7 @@ def _lun_tone(view: ClusterView, lun: Lun) -> str:
 
 
 def _lun_icon(view: ClusterView, lun: Lun) -> tuple[str, str]:
-    tone = _lun_tone(view, lun)
-    return "device-sd-card", "text" if tone == "good" else tone
+    return "device-sd-card", trouble_tint(_lun_tone(view, lun))
 
 
 def _lun_paths(view: ClusterView, lun: Lun) -> str:
@@ -90,13 +89,7 @@ LUN_TABLE = TableKind(
         Column("san", "Storage system", lambda view, lun: view.cluster.sans[lun.san].name, 18),
         Column("site", "Site and rack", lambda view, lun: place_of(view.cluster.sans[lun.san]), 16, shown=False),
         Column("paths", "Presented to", _lun_paths, 12),
-        LiveNumber(
-            "iops",
-            "IOPS",
-            lambda view, lun: metric_value(getattr(view.sample, "lun_iops", None), lun.id),
-            8,
-            count_or_dash,
-        ),
+        LiveNumber("iops", "IOPS", lambda view, lun: sampled(view, "lun_iops", lun.id), 8, count_or_dash),
     ),
     empty="No disks.",
 )
@@ -107,8 +100,7 @@ def _access_tone(view: ClusterView, volume: Volume) -> str:
 
 
 def _volume_icon(view: ClusterView, volume: Volume) -> tuple[str, str]:
-    tone = volume_tone(view, volume)
-    return "stack-2", "text" if tone == "good" else tone
+    return "stack-2", trouble_tint(volume_tone(view, volume))
 
 
 def _volume_size_bytes(view: ClusterView, volume: Volume) -> int | None:
@@ -118,7 +110,7 @@ def _volume_size_bytes(view: ClusterView, volume: Volume) -> int | None:
 
 
 def _volume_iops(view: ClusterView, volume: Volume) -> float:
-    iops = metric_value(getattr(view.sample, "volume_iops", None), volume.id)
+    iops = sampled(view, "volume_iops", volume.id)
     if not iops and view.cluster.collected and view.bridge.following is None:
         return -1.0  # A dash: an import gives no disk load to the VMs that weren't measured.
     return iops
@@ -186,20 +178,19 @@ def _repair_bar(view: ClusterView, volume: PoolVolume) -> int | None:
     return round(1000 * repair_share(repair_progress(view.cluster.pool, view.time_ns, volume.lun)))
 
 
-_VOLUME_COLUMNS = {column.id: column for column in VOLUME_TABLE.columns}
 POOL_VOLUME_TABLE = TableKind(
     id="pool volumes",
     rows="Volumes",
     columns=(
-        _VOLUME_COLUMNS["name"],
-        replace(_VOLUME_COLUMNS["state"], width=11),
+        VOLUME_TABLE.column("name"),
+        replace(VOLUME_TABLE.column("state"), width=11),
         Column(
             "resiliency",
             "Resiliency",
             _of_pool(lambda _, volume: resiliency_text(volume.resiliency, volume.mirror_share)),
             18,
         ),
-        _VOLUME_COLUMNS["size"],
+        VOLUME_TABLE.column("size"),
         Number(
             "footprint",
             "Footprint",
@@ -208,18 +199,17 @@ POOL_VOLUME_TABLE = TableKind(
             format_bytes,
             explanation="What the volume takes of the pool, with all copies",
         ),
-        _VOLUME_COLUMNS["used"],
-        _VOLUME_COLUMNS["free"],
+        VOLUME_TABLE.column("used"),
+        VOLUME_TABLE.column("free"),
         Column("repair", "Repair", _of_pool(_repair), 30, live=True, per_mille=_of_pool(_repair_bar), takes_rest=True),
-        *(replace(_VOLUME_COLUMNS[column_id], shown=False) for column_id in ("coordinator", "iops", "path")),
+        *(replace(VOLUME_TABLE.column(column_id), shown=False) for column_id in ("coordinator", "iops", "path")),
     ),
     empty="The pool has no volumes.",
 )
 
 
 def _drive_tint(view: ClusterView, drive: Drive) -> str:
-    tone = view.of_hardware(drives_text)[drive.key][1]
-    return "" if tone == "good" else tone
+    return trouble_tint(view.of_hardware(drives_text)[drive.key][1])
 
 
 def _drive_used(view: ClusterView, drive: Drive) -> int | None:
@@ -240,7 +230,7 @@ DRIVE_TABLE = TableKind(
             ),
             22,
             order=name_key,
-            icon=lambda view, drive: ("device-sd-card", _drive_tint(view, drive) or "text"),
+            icon=lambda view, drive: ("device-sd-card", _drive_tint(view, drive)),
         ),
         Column("state", "State", lambda view, drive: view.of_hardware(drives_text)[drive.key][0], 20, tint=_drive_tint),
         Column("media", "Type", lambda _, drive: MEDIA_TITLES[drive.media], 8),
@@ -259,13 +249,8 @@ def _access(view: ClusterView, attached: _AttachedDisk) -> tuple[str, str]:
     return disk_text(view.cluster, vm.owner, disk)
 
 
-def _icon(view: ClusterView, attached: _AttachedDisk) -> tuple[str, str]:
-    return "device-floppy", _access_tint(view, attached) or "text"
-
-
 def _access_tint(view: ClusterView, attached: _AttachedDisk) -> str:
-    tone = _access(view, attached)[1]
-    return "" if tone == "good" else tone
+    return trouble_tint(_access(view, attached)[1])
 
 
 def _kind(_view: ClusterView, attached: _AttachedDisk) -> str:
@@ -291,7 +276,13 @@ DISK_TABLE = TableKind(
     id="disks",
     rows="Disks",
     columns=(
-        Column("name", "Name", lambda _, row: row[1].name, 20, icon=_icon),
+        Column(
+            "name",
+            "Name",
+            lambda _, row: row[1].name,
+            20,
+            icon=lambda view, row: ("device-floppy", _access_tint(view, row)),
+        ),
         Column("slot", "Location", lambda _, row: row[1].slot, 11, slot_text, bus_order),
         Column("kind", "Type", _kind, 21),
         Number("size", "Size", lambda _, row: row[1].size_bytes, 9, format_bytes),

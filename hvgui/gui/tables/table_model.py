@@ -11,25 +11,26 @@ from __future__ import annotations
 from collections.abc import Callable, Container, Hashable, Iterable
 from functools import partial
 from itertools import count
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import msgspec
 from PySide6.QtCore import QMimeData, QModelIndex, QObject, QPersistentModelIndex, QSignalBlocker, Qt
-from PySide6.QtGui import QColor, QStandardItemModel
+from PySide6.QtGui import QStandardItemModel
 
+from hvgui.gui.model.labels.states import metric_value
 from hvgui.gui.style.icons import icon
-from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.cells import Cell
 
+if TYPE_CHECKING:
+    from hvgui.gui.model.cluster_view import ClusterView
 Index = QModelIndex | QPersistentModelIndex
 
 _DISPLAY = int(Qt.ItemDataRole.DisplayRole)
 _DECORATION = int(Qt.ItemDataRole.DecorationRole)
 _ALIGNMENT = int(Qt.ItemDataRole.TextAlignmentRole)
-_FOREGROUND = int(Qt.ItemDataRole.ForegroundRole)
 _TOOL_TIP = int(Qt.ItemDataRole.ToolTipRole)
-_CELL_ROLES = frozenset((_DISPLAY, _DECORATION, _ALIGNMENT, _FOREGROUND, _TOOL_TIP))
+_CELL_ROLES = frozenset((_DISPLAY, _DECORATION, _TOOL_TIP))
 _RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
 
 Drawing = tuple[str, str]
@@ -37,7 +38,10 @@ Drawing = tuple[str, str]
 
 
 class TableModel(QStandardItemModel):
-    """Shows rows that were added (`show_rows`, `put`, `append`), or those that a subclass provides (`source`)."""
+    """A table of the rows that were added with `show_rows` or `put`, or of those that a subclass has as its `source`.
+
+    `world` is passed to the functions of the columns, along with each row's record.
+    """
 
     def __init__(self, kind: TableKind, world: Any = None, parent: QObject | None = None) -> None:
         super().__init__(0, len(kind.columns), parent)
@@ -130,14 +134,14 @@ class TableModel(QStandardItemModel):
             self.rearrange()
 
     def notify_rows(self, numbers: Iterable[int], first: int = 0, last: int = -1) -> None:
-        """Notify the views about changed rows and columns."""
+        """Notify the views about changed rows, from the first to the last of these columns."""
         positions = list(numbers)
         if positions:
             end = self.index(max(positions), last % len(self.columns))
             self.dataChanged.emit(self.index(min(positions), first), end)
 
     def notify_all(self, first: int = 0, last: int = -1) -> None:
-        """Notify the views that all rows have changed."""
+        """Notify the views that these columns have changed in all rows."""
         self.notify_rows((0, len(self._rows) - 1) if self._rows else (), first, last)
 
     # Searching
@@ -243,23 +247,16 @@ class TableModel(QStandardItemModel):
         return _RIGHT if role == _ALIGNMENT and column.numeric else None
 
     def data(self, index: Index, role: int = _DISPLAY) -> object:
-        """Return a cell's data for a role. Painting uses `cell` instead."""
+        """Return a cell's data for screen readers and tooltips. Painting uses `cell` instead."""
         cell = self.cell(index) if role in _CELL_ROLES else None
         if cell is None:
             return None
-        if role == _ALIGNMENT:
-            return _RIGHT if cell.is_number else None
         if role == _DECORATION:
             return cell.icon
-        if role == _FOREGROUND:
-            return QColor(getattr(colors(), cell.tint)) if cell.tint else None
-        return self._tip(index, cell) if role == _TOOL_TIP else cell.text
-
-    def _tip(self, index: Index, cell: Cell) -> str:
         tip = self.columns[index.column()].tip
-        if tip is None:
-            return cell.text
-        return tip(self.world, self.record(self.row_at(index)))
+        if role == _TOOL_TIP and tip is not None:
+            return tip(self.world, self.record(self.row_at(index)))
+        return cell.text
 
     def cell(self, index: Index) -> Cell | None:
         """Return the cell at an index, or None if there is no such row."""
@@ -347,13 +344,25 @@ class TableKind(msgspec.Struct, frozen=True):
     can_sort: bool = True
     empty: str = "No items."
     """Text for an empty table."""
-    unmatched: str = "No items match the filter above the tree."
+    unmatched: str = "No items match the filter."
     """Text if the filter hides all rows."""
     key: Callable[[Any], Hashable] | None = None
     """Returns what identifies a row after it has changed. None uses the row itself."""
     one_at_a_time: bool = False
     """Whether only one row can be selected."""
-    is_filled: bool = False
-    """Whether the last column takes the remaining width."""
     can_drag: bool = False
     """Whether rows can be dragged (see `TableModel.dragged`). Otherwise dragging selects rows."""
+
+    def column(self, column_id: str) -> Column:
+        """Return one of the columns, for use in another table."""
+        return next(column for column in self.columns if column.id == column_id)
+
+
+def trouble_tint(tone: str) -> str:
+    """Return the color for a tone. What is in order isn't green, so that trouble stands out."""
+    return "text" if tone == "good" else tone
+
+
+def sampled(view: ClusterView, metric: str, row: int) -> float:
+    """Return one measurement of the latest sample, or -1 if there is none."""
+    return metric_value(getattr(view.sample, metric, None), row)

@@ -1,4 +1,4 @@
-"""The view of every table, and lists that keep the newest row at the top."""
+"""The view of every table: its selection, its painting, and the widths and the order of its columns."""
 
 from __future__ import annotations
 
@@ -21,8 +21,6 @@ from PySide6.QtGui import (
 from PySide6.QtWidgets import (
     QAbstractItemView,
     QHeaderView,
-    QLineEdit,
-    QMenu,
     QStyleOptionViewItem,
     QToolButton,
     QTreeView,
@@ -32,10 +30,19 @@ from PySide6.QtWidgets import (
 from hvgui.gui.style.accessibility import keep_space, paint_focus_line
 from hvgui.gui.style.settings import remember, remembered_bytes, remembered_flag, remembered_number, written_together
 from hvgui.gui.style.theme import colors
-from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.tables.cells import CellDelegate, Index, LargeSelection, drag_many, ink, selected_spans
+from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.cells import (
+    CellDelegate,
+    Index,
+    LargeSelection,
+    drag_many,
+    ink,
+    menu_position,
+    runs_of,
+    selected_spans,
+)
 from hvgui.gui.tables.table_model import Column, TableKind, TableModel
-from hvgui.gui.widgets.controls import hbox
+from hvgui.gui.widgets.controls import filter_field, hbox, popup_menu, with_name
 
 _ASCENDING = Qt.SortOrder.AscendingOrder
 _MAX_MEASURED = 40
@@ -65,8 +72,7 @@ class TableView(QTreeView):
         super().__init__(parent)
         self._model = model
         kind = model.kind
-        self.setObjectName(model.name)
-        self.setAccessibleName(tr(kind.rows))
+        with_name(self, model.name, tr(kind.rows))
         LargeSelection(self, model, model)
         self.setModel(model)
         self.setRootIsDecorated(False)
@@ -86,7 +92,7 @@ class TableView(QTreeView):
         """By how many pixels each column is narrower, in favor of the one that takes the rest."""
         self._prepare_header()
         self._cells = CellDelegate(model, self)
-        self._painted: list[tuple[int, int, int]] | None = None
+        self._painted: list[tuple[int, int, int]] = []
         """The columns that `drawRow` paints."""
         self.setItemDelegate(self._cells)
         self.copy_action = QAction(tr("Copy"), self)
@@ -111,7 +117,7 @@ class TableView(QTreeView):
         selection = QItemSelection()
         indexes = [index for index in map(self._model.index_of, keys) if index.isValid()]
         # Qt compares each range with every other one, so neighbors are joined.
-        for first, last in _runs_of({index.row() for index in indexes}):
+        for first, last in runs_of({index.row() for index in indexes}):
             selection.select(self._model.index(first, 0), self._model.index(last, 0))
         flags = QItemSelectionModel.SelectionFlag
         self.selectionModel().select(selection, flags.ClearAndSelect | flags.Rows)
@@ -179,16 +185,12 @@ class TableView(QTreeView):
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Open the context menu by mouse or keyboard."""
-        position = event.globalPos()
-        if event.reason() is QContextMenuEvent.Reason.Keyboard:
-            position = self.viewport().mapToGlobal(self.visualRect(self.currentIndex()).bottomLeft())
-        self.menu_wanted.emit(position)
+        self.menu_wanted.emit(menu_position(self, event))
 
     def paintEvent(self, event: QPaintEvent) -> None:
         """Paint the rows, or the text for an empty table."""
         self._painted = self._columns_in(event.rect())
         super().paintEvent(event)
-        self._painted = None
         paint_focus_line(self)
         if self._model.rowCount() == 0:
             painter = QPainter(self.viewport())
@@ -197,9 +199,6 @@ class TableView(QTreeView):
 
     def drawRow(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
         """Paint all cells of a row in one call. Qt would consult the style sheet and call Python for each."""
-        if self._painted is None:
-            super().drawRow(painter, option, index)
-            return
         row = index.row()
         top = option.rect.top()
         height = option.rect.height()
@@ -221,11 +220,9 @@ class TableView(QTreeView):
             bottom = self.visualRect(last.sibling(last.row(), 0))
             self.viewport().update(QRect(0, top.top(), self.viewport().width(), bottom.bottom() + 1 - top.top()))
 
-    def _columns_in(self, area: QRect) -> list[tuple[int, int, int]] | None:
-        """Return number, position and width of the columns in an area from the left, or None if one has a delegate."""
+    def _columns_in(self, area: QRect) -> list[tuple[int, int, int]]:
+        """Return number, position and width of the columns in an area, from the left."""
         numbers = [number for number in range(len(self._model.columns)) if not self.isColumnHidden(number)]
-        if self.itemDelegate() is not self._cells or any(map(self.itemDelegateForColumn, numbers)):
-            return None
         self._cells.lettering.use_font(self.font())
         columns = []
         for number in numbers:
@@ -257,11 +254,12 @@ class TableView(QTreeView):
     def keep_settings(self) -> None:
         """Save columns, widths and sort order."""
         self._restore_lent_width()
+        setting = f"tables/{self._model.kind.id}"
         with written_together():
-            remember(f"tables/{self._model.kind.id}/header", self.header().saveState())
-            remember(f"tables/{self._model.kind.id}/letter", self._char_width)
+            remember(f"{setting}/header", self.header().saveState())
+            remember(f"{setting}/letter", self._char_width)
             for number, column in enumerate(self._model.columns):
-                remember(f"tables/{self._model.kind.id}/columns/{column.id}", not self.isColumnHidden(number))
+                remember(f"{setting}/columns/{column.id}", not self.isColumnHidden(number))
         self._lend_width()
 
     def _prepare_header(self) -> None:
@@ -269,7 +267,7 @@ class TableView(QTreeView):
         header = self.header()
         # Otherwise the header would check the selection of every cell before painting a title.
         header.setSelectionModel(QItemSelectionModel(self._model, header))
-        header.setStretchLastSection(kind.is_filled)
+        header.setStretchLastSection(False)
         header.setSectionsMovable(True)
         header.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
         header.customContextMenuRequested.connect(self._choose_columns)
@@ -371,8 +369,7 @@ class TableView(QTreeView):
         return width
 
     def _choose_columns(self, position: QPoint) -> None:
-        menu = QMenu(self)
-        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        menu = popup_menu(self)
         for number, column in enumerate(self._model.columns):
             action = menu.addAction(tr(column.title or column.explanation))
             action.setCheckable(True)
@@ -386,13 +383,6 @@ class TableView(QTreeView):
         self._restore_lent_width()
         self.setColumnHidden(action.data(), not action.isChecked())
         self.keep_settings()
-
-
-def _runs_of(rows: set[int]) -> Iterator[tuple[int, int]]:
-    """Return the first and the last of each run of consecutive rows."""
-    firsts = sorted(row for row in rows if row - 1 not in rows)
-    lasts = sorted(row for row in rows if row + 1 not in rows)
-    return zip(firsts, lasts, strict=True)
 
 
 class NewestFirst(TableModel):
@@ -481,11 +471,7 @@ class ListTools(QWidget):
         self.news.clicked.connect(self.show_newest)
         self.news.hide()
         keep_space(self.news)
-        self.search = QLineEdit(self)
-        self.search.setObjectName(f"{name} filter")
-        self.search.setPlaceholderText(hint)
-        self.search.setAccessibleName(hint)
-        self.search.setClearButtonEnabled(True)
+        self.search = filter_field(f"{name} filter", hint, self)
         self.search.setFixedWidth(_FILTER_CHARS * self.search.fontMetrics().averageCharWidth() + 24)
         self.row = hbox(self.news, self.search, margins=(0, 3, 0, 3), spacing=8)
         self.setLayout(self.row)
@@ -510,5 +496,5 @@ class ListTools(QWidget):
         self._model.hold(self._is_pointed_at or self._view.verticalScrollBar().value() > 0)
 
     def _show_waiting(self) -> None:
-        self.news.setText(counted(self._model.waiting, "{count} new", "{count} new"))
+        self.news.setText(tr("{count} new", count=f"{self._model.waiting:,}"))
         self.news.setVisible(self._model.waiting > 0)

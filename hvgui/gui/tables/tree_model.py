@@ -22,7 +22,7 @@ from PySide6.QtCore import (
     Qt,
     Signal,
 )
-from PySide6.QtGui import QColor, QStandardItem, QStandardItemModel
+from PySide6.QtGui import QStandardItem, QStandardItemModel
 
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.quorum import places
@@ -44,7 +44,6 @@ from hvgui.gui.model.objects import (
 from hvgui.gui.model.tree import Branches, Inventory
 from hvgui.gui.model.tree_text import cell_icon, cell_text, in_place_of_state, tool_tip
 from hvgui.gui.style.icons import icon
-from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.cells import Cell
 
@@ -53,15 +52,11 @@ FOLDERS_MIME = "application/x-hvgui-folders"
 """Numbers of dragged folders, separated by commas."""
 VMS_MIME = "application/x-hvgui-vms"
 """IDs of dragged VMs, separated by commas."""
-REF_ROLE = int(Qt.ItemDataRole.UserRole)
-"""Returns the Ref of a row."""
 MAX_MOVES = 8
 """If more VMs have moved, the tree is built again, which is quicker than finding their places."""
 
 _DISPLAY = int(Qt.ItemDataRole.DisplayRole)
-_DECORATION = int(Qt.ItemDataRole.DecorationRole)
 _TOOL_TIP = int(Qt.ItemDataRole.ToolTipRole)
-_FOREGROUND = int(Qt.ItemDataRole.ForegroundRole)
 _ACCESSIBLE = int(Qt.ItemDataRole.AccessibleTextRole)
 _FLAGS = Qt.ItemFlag.ItemIsEnabled | Qt.ItemFlag.ItemIsSelectable
 _FLAGS_BY_KIND = {
@@ -72,6 +67,7 @@ _FLAGS_BY_KIND = {
 }
 _MAX_SINGLE_VMS = 500
 """If more VMs have changed, repainting all rows is quicker than finding theirs."""
+_HARDWARE_KINDS = (Kind.STORAGE, Kind.SAN, Kind.POOL, Kind.VOLUMES, Kind.NETWORKS, Kind.NETWORK, Kind.SWITCHES)
 _ROOT = tree_key(Ref(Kind.CLUSTER))
 
 
@@ -85,7 +81,7 @@ class TreeModel(QStandardItemModel):
 
     def __init__(self, cluster_view: ClusterView, parent: QObject | None = None) -> None:
         super().__init__(0, 2, parent)
-        self._cluster_view = cluster_view
+        self.cluster_view = cluster_view
         self._inventory = Inventory(cluster_view)
         self._branches: Branches = self._inventory.branches()
         self._items: dict[int, QStandardItem] = {}
@@ -163,8 +159,7 @@ class TreeModel(QStandardItemModel):
         """Show the number of unseen events beside Cluster Events."""
         if (text, tint) != self._unseen:
             self._unseen = (text, tint)
-            events = self.index_of_ref(Ref(Kind.EVENTS))
-            self.dataChanged.emit(events, events.siblingAtColumn(1))
+            self._notify_row(tree_key(Ref(Kind.EVENTS)))
 
     @property
     def vms_shown(self) -> int:
@@ -184,16 +179,22 @@ class TreeModel(QStandardItemModel):
         return None
 
     def data(self, index: Index, role: int = _DISPLAY) -> object:
-        if role not in (_DISPLAY, _DECORATION, _FOREGROUND, _TOOL_TIP, _ACCESSIBLE, REF_ROLE):
+        """Return the texts for screen readers and tooltips. Painting uses `row_cells` instead."""
+        if role not in (_DISPLAY, _TOOL_TIP, _ACCESSIBLE):
             return None
         ref = self.ref_at(index)
-        if ref is None or not exists(self._cluster_view.cluster, ref):
+        if ref is None or not exists(self.cluster_view.cluster, ref):
             return None
-        return self._cell(ref, index.column(), role)
+        if role == _TOOL_TIP:
+            return tool_tip(self.cluster_view, ref)
+        if role == _ACCESSIBLE and index.column() == 0:
+            # The tree paints both in one cell.
+            return ", ".join(filter(None, (self._text(ref, 0), self._text(ref, 1))))
+        return self._text(ref, index.column())
 
     def row_cells(self, index: Index) -> tuple[Cell, Cell] | None:
         """Return name and state of a row, or None if the index is no longer valid."""
-        cluster_view = self._cluster_view
+        cluster_view = self.cluster_view
         ref = self.ref_at(index)
         if ref is None or not exists(cluster_view.cluster, ref):
             return None
@@ -211,34 +212,15 @@ class TreeModel(QStandardItemModel):
             return self._unseen[0]
         if column == 1 and ref.kind is Kind.SERVICES and self.filter_text:
             return f"{self.vms_shown:,}"
-        text = cell_text(self._cluster_view, ref, column)
+        text = cell_text(self.cluster_view, ref, column)
         if column == 1 and not text and ref.kind in BRANCHES:
             return f"{len(self._branches.children(tree_key(ref))):,}"
         return text
-
-    def _cell(self, ref: Ref, column: int, role: int) -> object:
-        if role == _DISPLAY or (role == _ACCESSIBLE and column == 1):
-            return self._text(ref, column)
-        if role == _ACCESSIBLE:
-            # The tree paints both in one cell.
-            return ", ".join(filter(None, (self._text(ref, part) for part in (0, 1))))
-        if role == _DECORATION:
-            return icon(*cell_icon(self._cluster_view, ref)) if column == 0 else None
-        if role == _FOREGROUND:
-            return QColor(colors().muted) if column == 1 else None
-        return tool_tip(self._cluster_view, ref) if role == _TOOL_TIP else ref
 
     # Drag and drop
 
     def mimeTypes(self) -> list[str]:
         return [VMS_MIME, FOLDERS_MIME]
-
-    def mimeData(self, indexes: list[QModelIndex]) -> QMimeData:  # type: ignore[override]  # Qt's stub says Sequence
-        """Return the IDs of the VMs and the numbers of the folders in these rows."""
-        return refs_as_mime(filter(None, (self.ref_at(index) for index in indexes if index.column() == 0)))
-
-    def supportedDragActions(self) -> Qt.DropAction:
-        return Qt.DropAction.MoveAction | Qt.DropAction.CopyAction
 
     def supportedDropActions(self) -> Qt.DropAction:
         return Qt.DropAction.MoveAction | Qt.DropAction.CopyAction
@@ -264,7 +246,7 @@ class TreeModel(QStandardItemModel):
             self.vms_dropped.emit(vms, node)
         folder = self._folder_at(parent)
         if folder is not None:
-            folders = self._cluster_view.folders
+            folders = self.cluster_view.folders
             if vms:
                 folders.put(self._vms_to_put_in_folder(data, folder), folder)
             for number in _folders_of_mime(data):
@@ -276,7 +258,7 @@ class TreeModel(QStandardItemModel):
         ref = self.ref_at(index)
         if ref is None or ref.kind is not Kind.VOLUME:
             return ()
-        vms = filter(None, map(self._cluster_view.cluster.vms.get, vms_of_mime(data)))
+        vms = filter(None, map(self.cluster_view.cluster.vms.get, vms_of_mime(data)))
         return tuple(vm.id for vm in vms if any(disk.volume != ref.number for disk in vm.disks))
 
     def _folder_at(self, index: Index) -> int | None:
@@ -293,25 +275,20 @@ class TreeModel(QStandardItemModel):
 
     def _vms_to_put_in_folder(self, data: QMimeData, folder: int) -> list[VirtualMachine]:
         """Return the dragged VMs that aren't in this folder yet."""
-        vms = self._cluster_view.cluster.vms
-        folder_of = self._cluster_view.folders.folder_of
+        vms = self.cluster_view.cluster.vms
+        folder_of = self.cluster_view.folders.folder_of
         return [vms[vm] for vm in vms_of_mime(data) if vm in vms and folder_of(vms[vm]) != folder]
 
     def dragged_over(self, data: QMimeData, index: Index) -> tuple[tuple[VmId, ...], NodeId | None]:
         """Return the dragged VMs and the node under the pointer, or None."""
         return vms_of_mime(data), self._node_at(index)
 
-    @property
-    def cluster_view(self) -> ClusterView:
-        """The view of the cluster that the tree shows."""
-        return self._cluster_view
-
     def _node_at(self, index: Index) -> NodeId | None:
         ref = self.ref_at(index)
         if ref is None:
             return None
         if ref.kind is Kind.VM and is_on_node(self.key_at(index)):
-            vm = self._cluster_view.cluster.vms.get(ref.vm)
+            vm = self.cluster_view.cluster.vms.get(ref.vm)
             return vm.owner if vm is not None else None
         return ref.node if ref.kind is Kind.NODE else None
 
@@ -341,7 +318,7 @@ class TreeModel(QStandardItemModel):
         for vm in vms:
             key = tree_key(vm_ref(vm), on_node=True)
             source = self._branches.parent_of(key)
-            target = tree_key(node_ref(self._cluster_view.cluster.vms[vm].owner))
+            target = tree_key(node_ref(self.cluster_view.cluster.vms[vm].owner))
             self._inventory.note_owner(vm)
             if source is not None and source != target:
                 moves.append((vm, key, source, target))
@@ -425,7 +402,7 @@ class TreeModel(QStandardItemModel):
 
     def _read_volume_uses(self) -> dict[VolumeId, int]:
         """Return how many thousandths of each volume are used. Finer changes aren't worth a repaint."""
-        volumes = self._cluster_view.cluster.volumes.values()
+        volumes = self.cluster_view.cluster.volumes.values()
         return {volume.id: 1000 * volume.used_bytes // max(1, volume.size_bytes) for volume in volumes}
 
     def _keys_of_changed_volumes(self) -> list[int]:
@@ -444,8 +421,8 @@ class TreeModel(QStandardItemModel):
         keys += [tree_key(vm_ref(vm), on_node=True) for vm in refresh.vms]
         keys += [tree_key(node_ref(node)) for node in refresh.nodes]
         if refresh.nodes or refresh.things:
-            keys += [tree_key(place_ref(place)) for place in places(self._cluster_view.cluster)]
-        keys += [key_in_search(vm, search) for search in self._cluster_view.folders.searches for vm in refresh.vms]
+            keys += [tree_key(place_ref(place)) for place in places(self.cluster_view.cluster)]
+        keys += [key_in_search(vm, search) for search in self.cluster_view.folders.searches for vm in refresh.vms]
         spans: dict[int, tuple[int, int]] = {}
         for key in keys:
             row = self._branches.row_of(key)
@@ -455,33 +432,32 @@ class TreeModel(QStandardItemModel):
             low, high = spans.get(parent, (row, row))
             spans[parent] = (min(low, row), max(high, row))
         if refresh.things:
-            spans.update(self._spans_of_things())
+            parents = (key for key in self._branches.parents() if ref_of(key).kind in _HARDWARE_KINDS)
+            spans.update(self._whole_spans(parents))
         if spans:
-            spans[_ROOT] = (0, len(self._branches.children(_ROOT)) - 1)
+            spans.update(self._whole_spans([_ROOT]))
         if refresh.things:
             # Recommendations are counted in the cluster's row.
-            root = self.index_of(_ROOT)
-            self.dataChanged.emit(root, root.siblingAtColumn(1))
+            self._notify_row(_ROOT)
+        self._notify_spans(spans)
+
+    def _notify_all(self) -> None:
+        self._notify_row(_ROOT)
+        self._notify_spans(self._whole_spans(self._branches.parents()))
+
+    def _notify_row(self, key: int) -> None:
+        index = self.index_of(key)
+        self.dataChanged.emit(index, index.siblingAtColumn(1))
+
+    def _notify_spans(self, spans: dict[int, tuple[int, int]]) -> None:
         for parent, (low, high) in spans.items():
             parent_index = self.index_of(parent)
             if parent_index.isValid():
                 self.dataChanged.emit(self.index(low, 0, parent_index), self.index(high, 1, parent_index))
 
-    def _notify_all(self) -> None:
-        root = self.index_of(_ROOT)
-        self.dataChanged.emit(root, root.siblingAtColumn(1))
-        for parent in self._branches.parents():
-            parent_index = self.index_of(parent)
-            rows = len(self._branches.children(parent))
-            if parent_index.isValid() and rows:
-                self.dataChanged.emit(self.index(0, 0, parent_index), self.index(rows - 1, 1, parent_index))
-
-    def _spans_of_things(self) -> dict[int, tuple[int, int]]:
-        kinds = (Kind.STORAGE, Kind.SAN, Kind.POOL, Kind.VOLUMES, Kind.NETWORKS, Kind.NETWORK, Kind.SWITCHES)
-        children_by_key = {
-            key: self._branches.children(key) for key in self._branches.parents() if ref_of(key).kind in kinds
-        }
-        return {key: (0, len(children) - 1) for key, children in children_by_key.items() if children}
+    def _whole_spans(self, parents: Iterable[int]) -> dict[int, tuple[int, int]]:
+        """Return the first and the last row below each of these parents that has any."""
+        return {key: (0, len(children) - 1) for key in parents if (children := self._branches.children(key))}
 
 
 def vms_as_mime(vms: tuple[VmId, ...]) -> QMimeData:
@@ -501,12 +477,15 @@ def refs_as_mime(refs: Iterable[Ref]) -> QMimeData:
     return data
 
 
+def _numbers_of_mime(data: QMimeData, mime_type: str) -> list[int]:
+    text = bytes(data.data(mime_type).data()).decode("ascii", "replace")
+    return [int(number) for number in text.split(",") if number.isdecimal()]
+
+
 def _folders_of_mime(data: QMimeData) -> set[int]:
-    text = bytes(data.data(FOLDERS_MIME).data()).decode("ascii", "replace")
-    return {int(number) for number in text.split(",") if number.isdecimal()}
+    return set(_numbers_of_mime(data, FOLDERS_MIME))
 
 
 def vms_of_mime(data: QMimeData) -> tuple[VmId, ...]:
     """Return the dragged VMs, or none if the data isn't valid."""
-    text = bytes(data.data(VMS_MIME).data()).decode("ascii", "replace")
-    return tuple(VmId(int(number)) for number in text.split(",") if number.isdecimal())
+    return tuple(map(VmId, _numbers_of_mime(data, VMS_MIME)))

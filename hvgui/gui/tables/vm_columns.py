@@ -10,7 +10,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.failover import priority_of, site_text, vm_on_isolated_node
 from hvgui.gui.model.labels.network import connections_of
 from hvgui.gui.model.labels.releases import version_text
-from hvgui.gui.model.labels.states import MEMORY_STATES, metric_value, percent, size_or_dash
+from hvgui.gui.model.labels.states import MEMORY_STATES, percent, size_or_dash
 from hvgui.gui.model.labels.vms import (
     conflict_in_short,
     is_last_known,
@@ -25,7 +25,7 @@ from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.vm_facts import VM_FACTS, FactValue
 from hvgui.gui.style.translate import tr
-from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
+from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind, sampled
 
 _RATING_OF_MEMORY_STATUS = {MemoryStatus.LOW: Rating.WARNING, MemoryStatus.WARNING: Rating.BAD}
 
@@ -43,7 +43,7 @@ def _state_tint(view: ClusterView, vm: VirtualMachine) -> str:
 def _sampled(view: ClusterView, vm: VirtualMachine, column: str) -> float | None:
     """Return a measurement from the latest sample, or None if the VM isn't running."""
     if vm.state.holds_memory:
-        return metric_value(getattr(view.sample, column, None), vm.id)
+        return sampled(view, column, vm.id)
     return None
 
 

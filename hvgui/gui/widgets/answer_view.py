@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Sequence
 from functools import partial
 
-from PySide6.QtCore import QCoreApplication, QEvent, QObject, Qt, Signal
+from PySide6.QtCore import QCoreApplication, QEvent, QObject, Signal
 from PySide6.QtGui import QResizeEvent
-from PySide6.QtWidgets import QFrame, QPushButton, QScrollArea, QWidget
+from PySide6.QtWidgets import QPushButton, QWidget
 
 from hvgui.cluster.results.brief import Brief, Detail, GroupedDetail
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, spring, vbox
+from hvgui.gui.widgets.controls import ScrollArea, WrappedLabel, hbox, link_button, selectable, show_first, spring, vbox
 from hvgui.gui.widgets.finding_list import FindingList, lines_of
 from hvgui.gui.widgets.message_banner import MessageBanner
 
@@ -25,22 +25,16 @@ MAX_LINES = 9
 _LINK_GAP = 24
 
 
-class FittedArea(QScrollArea):
-    """As tall as its contents, up to a limit. Then they scroll."""
+class FittedArea(ScrollArea):
+    """A scroll area that is as tall as its contents, up to a number of lines. More than that scrolls."""
 
     def __init__(self, contents: QWidget, parent: QWidget, max_lines: int = MAX_LINES) -> None:
-        super().__init__(parent)
+        super().__init__(parent, scrolls_sideways=False)
         self._contents = contents
         self._max_lines = max_lines
-        self.setFrameShape(QFrame.Shape.NoFrame)
-        self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
-        self.setWidgetResizable(True)
         holder = QWidget(self)
         holder.setLayout(vbox(contents, spring(0), margins=0, spacing=0))
-        self.setWidget(holder)
-        for part in (holder, self.viewport()):
-            part.setAutoFillBackground(False)
+        self.set_content(holder)
         self.setFixedHeight(0)
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
@@ -67,21 +61,20 @@ class DetailLinks(QWidget):
         self._links = hbox(spacing=_LINK_GAP)
         self._wrapped_links = hbox(spring(0), spacing=_LINK_GAP)
         self.row = hbox(self._links, spring(0), spacing=_LINK_GAP)
-        self.lines = WrappedLabel(parent=self, name="answer details")
-        self.lines.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self.lines = selectable(WrappedLabel(parent=self, name="answer details"))
         self._area = FittedArea(self.lines, self)
         self._area.hide()
         self.setLayout(vbox(self.row, self._wrapped_links, self._area, margins=0, spacing=4))
 
     def show_details(self, details: Sequence[Detail]) -> None:
-        """Offer other details. What is open stays open if it's still offered."""
+        """Show a link for each detail. The open one stays open if it's still among them."""
         self._details = tuple(details)
         while len(self.links) < len(details):
             self.links.append(link_button("", "answer link", partial(self._toggle, len(self.links))))
             self._links.addWidget(self.links[-1])
-        for number, link in enumerate(self.links):
-            link.setText(escape_mnemonic(tr(details[number].link)) if number < len(details) else "")
-            link.setVisible(number < len(details))
+        for link, detail in zip(self.links, details, strict=False):
+            link.setText(escape_mnemonic(tr(detail.link)))
+        show_first(self.links, len(details))
         self._wrap_links()
         self._show_open()
 
@@ -130,7 +123,10 @@ def _as_list(detail: Detail) -> str:
 
 
 class AnswerView(QWidget):
-    """Shows a `Brief`. `name` is the object name of its sentence."""
+    """The widget for a `Brief`: a colored sentence, a gray outcome, a picture, findings and links to details.
+
+    `name` is the object name of the sentence.
+    """
 
     changed = Signal()
     """Emitted when another answer is shown."""
@@ -141,7 +137,7 @@ class AnswerView(QWidget):
         super().__init__(parent)
         self.brief = Brief("")
         self._is_steady = False
-        self.banner = MessageBanner(self, "object band", name)
+        self.banner = MessageBanner(self, name)
         self.outcome = WrappedLabel(parent=self, role="muted", name=f"{name} outcome")
         self.outcome.hide()
         self.findings = FindingList("", f"{name} findings")

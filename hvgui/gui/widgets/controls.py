@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from typing import TypeVar
 
@@ -11,6 +11,7 @@ from PySide6.QtGui import QAction, QFontDatabase, QFontMetrics, QKeyEvent, QResi
 from PySide6.QtWidgets import (
     QBoxLayout,
     QFrame,
+    QGridLayout,
     QHBoxLayout,
     QLabel,
     QLayout,
@@ -95,6 +96,17 @@ def _add_parts(box: B, parts: tuple[Part, ...], spacing: int | None, margins: Ma
         else:
             box.addWidget(item, factor)
     return box
+
+
+def grid_layout(
+    parent: QWidget, *, across: int, down: int, margins: tuple[int, int, int, int] = (0, 0, 0, 0)
+) -> QGridLayout:
+    """Give a widget an empty grid, with these spaces between its columns and between its rows."""
+    grid = QGridLayout(parent)
+    grid.setContentsMargins(*margins)
+    grid.setHorizontalSpacing(across)
+    grid.setVerticalSpacing(down)
+    return grid
 
 
 def with_name(widget: W, name: str, accessible_name: str = "") -> W:
@@ -187,6 +199,12 @@ def read_only_text(name: str, accessible_name: str, *, is_code: bool = True) -> 
     if is_code:
         box.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
     return box
+
+
+def show_first(widgets: Sequence[QWidget], count: int) -> None:
+    """Show this number of widgets, and hide the rest."""
+    for number, widget in enumerate(widgets):
+        widget.setVisible(number < count)
 
 
 def discard(*widgets: QWidget) -> None:

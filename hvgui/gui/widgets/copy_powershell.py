@@ -20,9 +20,9 @@ _NOTHING = "There are no commands yet."
 
 @dataclass(frozen=True)
 class LazyCommands:
-    """PowerShell commands that are written on demand.
+    """The PowerShell commands of requests, which are only generated when they are read.
 
-    Only writes the commands that are read. A tooltip shows three, and those of 8,000 VMs take half a second.
+    A tooltip shows three of them, and those of 8,000 VMs take half a second.
     """
 
     cluster: Cluster

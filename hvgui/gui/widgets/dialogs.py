@@ -10,7 +10,7 @@ from PySide6.QtWidgets import QDialog, QFrame, QPushButton, QWidget
 from hvgui.gui.style.screen_fit import STAYS_IN_VIEW
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, vbox
+from hvgui.gui.widgets.controls import WrappedLabel, enable_unless, hbox, push_button, vbox
 
 _WIDTH, _HEIGHT = 80, 32
 
@@ -26,7 +26,7 @@ def anyway(verb: str) -> str:
 
 
 class SecondaryWindow(QDialog):
-    """Deletes itself when closed."""
+    """The base class of all dialogs. It deletes itself when closed."""
 
     is_final = False
     """Whether the action can't be undone. If so, the dialog opens with the focus on Cancel."""
@@ -69,7 +69,10 @@ class SecondaryWindow(QDialog):
 
 
 class BottomRow(QFrame):
-    """Enter presses the focused button, or else the main one. Read-only dialogs have only Close."""
+    """A dialog's row of buttons: Cancel and the main button, or only Close.
+
+    Enter presses the focused button, or else the main one.
+    """
 
     def __init__(self, dialog: QDialog, *, only_close: bool = False) -> None:
         super().__init__(dialog)
@@ -98,10 +101,9 @@ class BottomRow(QFrame):
         self._row.insertWidget(self._row.indexOf(self.reason), widget)
 
     def set_main_button(self, text: str, reason: str, *, is_waiting: bool = False) -> None:
-        """Set the main button's text and the reason why it is disabled. An empty reason enables it."""
+        """Set the main button's text, and show beside it why it is disabled. An empty reason enables it."""
         self.main.setText(text)
-        self.main.setEnabled(not reason)
-        self.main.setToolTip(reason)
+        enable_unless(self.main, reason)
         self.reason.setText(reason)
         # Not red: an incomplete form isn't an error. Invalid values are marked at their fields.
         set_tone(self.reason, "muted" if is_waiting else "")
@@ -123,7 +125,11 @@ class BottomRow(QFrame):
 
 
 class Page(QWidget):
-    """Subclasses add widgets to `column`, emit `changed` when the user changes something, and report errors."""
+    """The contents of a dialog, apart from its buttons and its answer.
+
+    Subclasses add widgets to `column`, and emit `changed` when the user changes something. The dialog calls the
+    methods below.
+    """
 
     changed = Signal()
     """Emitted when the values or the availability of the main button have changed."""

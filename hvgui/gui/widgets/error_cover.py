@@ -3,10 +3,10 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QEvent, QObject, Qt
-from PySide6.QtWidgets import QLabel, QPushButton, QWidget
+from PySide6.QtWidgets import QPushButton, QWidget
 
-from hvgui.gui.style.icons import pixmap
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 _ICON_PIXELS = 32
 
@@ -18,13 +18,11 @@ class ErrorCover(QWidget):
         super().__init__(parent)
         self.setObjectName("error cover")
         self.setAutoFillBackground(True)
-        sign = QLabel(self)
-        sign.setPixmap(pixmap("alert-triangle", "warning", _ICON_PIXELS))
+        sign = ToneIcon(self, "alert-triangle", "warning", _ICON_PIXELS)
         self.words = WrappedLabel(sentence, self, name="error cover text")
-        for label in (sign, self.words):
-            label.setAlignment(Qt.AlignmentFlag.AlignHCenter)
+        self.words.setAlignment(Qt.AlignmentFlag.AlignHCenter)
         row = hbox(spring(), *buttons, spring(), spacing=8)
-        self.setLayout(vbox(spring(), sign, self.words, row, spring(), margins=24, spacing=12))
+        self.setLayout(vbox(spring(), hbox(sign), self.words, row, spring(), margins=24, spacing=12))
         self.setFocusProxy(buttons[0])
         parent.installEventFilter(self)
         self.setGeometry(parent.rect())

@@ -18,7 +18,7 @@ from hvgui.gui.style.screen_fit import keep_on_screen
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
 
-Use = Callable[[str], object]
+OnPath = Callable[[str], object]
 """Called with the path."""
 _FOLDER = "folder"
 
@@ -31,7 +31,7 @@ Fields = Mapping[str, Callable[[Any, Any], str]]
 
 
 def ask_new_file(
-    parent: QWidget, title: str, kinds: Sequence[str], use: Use, *, name: str = "save file", proposed: str = ""
+    parent: QWidget, title: str, kinds: Sequence[str], on_path: OnPath, *, name: str = "save file", proposed: str = ""
 ) -> None:
     """Ask for a file to write.
 
@@ -43,35 +43,36 @@ def ask_new_file(
     dialog.setDefaultSuffix(re.findall(r"\*\.(\w+)", kinds[0])[0])
     if proposed:
         dialog.selectFile(proposed)
-    on_name_accepted(dialog, lambda path: _remember_and_use(path, use))
+    on_name_accepted(dialog, partial(_remember_and_call, on_path))
     dialog.open()
 
 
 def ask_file(
-    parent: QWidget, title: str, kinds: Sequence[str], use: Use, *, name: str = "open file", start: str = ""
+    parent: QWidget, title: str, kinds: Sequence[str], on_path: OnPath, *, name: str = "open file", start: str = ""
 ) -> None:
     """Ask for an existing file."""
     dialog = _dialog(parent, title, name, start)
     dialog.setFileMode(QFileDialog.FileMode.ExistingFile)
     dialog.setNameFilters([*kinds, tr("All files (*)")])
-    dialog.fileSelected.connect(lambda path: _remember_and_use(path, use))
+    dialog.fileSelected.connect(partial(_remember_and_call, on_path))
     dialog.open()
 
 
-def ask_files(parent: QWidget, title: str, kinds: Sequence[str], use: Callable[[list[str]], object]) -> None:
+def ask_files(parent: QWidget, title: str, kinds: Sequence[str], on_path: Callable[[list[str]], object]) -> None:
     """Ask for one or more existing files."""
     dialog = _dialog(parent, title, "open files")
     dialog.setFileMode(QFileDialog.FileMode.ExistingFiles)
     dialog.setNameFilters([*kinds, tr("All files (*)")])
-    dialog.filesSelected.connect(lambda paths: _remember_and_use(paths[0], lambda _: use(paths)))
+    dialog.filesSelected.connect(lambda paths: remember_folder(Path(paths[0])))
+    dialog.filesSelected.connect(on_path)
     dialog.open()
 
 
-def ask_folder(parent: QWidget, title: str, use: Use, *, start: str = "") -> None:
+def ask_folder(parent: QWidget, title: str, on_path: OnPath, *, start: str = "") -> None:
     """Ask for a folder."""
     dialog = _dialog(parent, title, "choose folder", start)
     dialog.setFileMode(QFileDialog.FileMode.Directory)
-    dialog.fileSelected.connect(use)
+    dialog.fileSelected.connect(on_path)
     dialog.open()
 
 
@@ -94,42 +95,39 @@ def remember_folder(file: Path) -> None:
     remember(_FOLDER, str(file.parent))
 
 
-def _remember_and_use(path: str, use: Use) -> None:
+def _remember_and_call(on_path: OnPath, path: str) -> None:
     remember_folder(Path(path))
-    use(path)
+    on_path(path)
 
 
-def on_name_accepted(dialog: QFileDialog, use: Callable[[str], object]) -> None:
-    """Call `use` with the path that the user enters in a save dialog.
+def on_name_accepted(dialog: QFileDialog, on_path: OnPath) -> None:
+    """Call `on_path` with the path that the user enters in a save dialog.
 
     Qt adds the default extension only to names without a dot, and checks only the name as typed. This function adds the
     extension to `report 1.5` as well, and asks if that file exists.
     """
-    dialog.fileSelected.connect(partial(_accept_name, dialog, use))
+    dialog.fileSelected.connect(partial(_accept_name, dialog, on_path))
 
 
 def with_extension(dialog: QFileDialog, typed: str) -> str:
     """Return the name with the extension of the selected file type, unless it has one of the dialog's."""
-    chosen = _extensions([dialog.selectedNameFilter()])
-    offered = _extensions(dialog.nameFilters())
-    endings = [*chosen, *offered]
+    endings = _extensions([dialog.selectedNameFilter(), *dialog.nameFilters()])
     if endings:
         return str(atomic_write.with_extension(Path(typed), *endings))
     return typed
 
 
-def _accept_name(dialog: QFileDialog, use: Callable[[str], object], typed: str) -> None:
+def _accept_name(dialog: QFileDialog, on_path: OnPath, typed: str) -> None:
     path = with_extension(dialog, typed)
     if path == typed or not Path(path).exists():
-        use(path)
+        on_path(path)
         return
     from hvgui.gui.widgets.question import QuestionDialog  # noqa: PLC0415  the start page doesn't need it
 
     sentence = tr("{file} already exists. Do you want to replace it?", file=Path(path).name)
     title = dialog.windowTitle()
     question = QuestionDialog(dialog.parentWidget(), sentence, name="replace file", verb=tr("Replace"), title=title)
-    question.buttons.main.setObjectName("replace")
-    question.accepted.connect(partial(use, path))
+    question.accepted.connect(partial(on_path, path))
     question.prefer_cancel()
     question.open()
 

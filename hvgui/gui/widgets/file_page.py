@@ -8,15 +8,15 @@ from pathlib import Path
 from typing import NamedTuple
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QFormLayout, QLabel, QProgressBar, QWidget
+from PySide6.QtWidgets import QFormLayout, QWidget
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.vhd.errors import StoppedError, VhdError
-from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import ElidedLabel, WrappedLabel, hbox, spring, vbox, with_name
+from hvgui.gui.widgets.controls import ElidedLabel, WrappedLabel, hbox, progress_bar, show_first, spring, vbox
 from hvgui.gui.widgets.form_dialog import SMALL_SIZE, AnswerPage
-from hvgui.gui.widgets.worker_thread import BackgroundWork, FileJob, error_sentence
+from hvgui.gui.widgets.icon_widgets import ToneIcon
+from hvgui.gui.widgets.worker_thread import FileJob, FileWork, error_sentence
 
 _BAR_STEPS = 1000
 _BAR_HEIGHT = 8
@@ -40,7 +40,7 @@ class FileCard(QWidget):
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
-        self._icon = QLabel(self)
+        self._icon = ToneIcon(self, pixels=_ICON_PIXELS)
         self._name = WrappedLabel(parent=self, role="strong", name="file name")
         self._contents = WrappedLabel(parent=self)
         self._folder = ElidedLabel(self)
@@ -50,16 +50,19 @@ class FileCard(QWidget):
     def show_file(self, file: WrittenFile, *, is_saved: bool) -> None:
         """Show a file before or after it's written."""
         if is_saved:
-            self._icon.setPixmap(pixmap("circle-check", "good", _ICON_PIXELS))
+            self._icon.show_tone("good")
         else:
-            self._icon.setPixmap(pixmap("file-plus", "accent", _ICON_PIXELS))
+            self._icon.show_tone("accent", "file-plus")
         self._name.setText(file.path.name)
         self._contents.setText(file.contents)
         self._folder.show_message(tr("In {folder}", folder=file.path.parent))
 
 
 class FilePage(AnswerPage):
-    """A subclass defines `planned_work`, and calls `recheck` once it's complete."""
+    """A page whose main button runs work on files in a thread, and shows its progress and the files that it writes.
+
+    A subclass defines `planned_work`, and calls `recheck` at the end of its constructor.
+    """
 
     form_width = 400
     opening_size = SMALL_SIZE
@@ -75,9 +78,8 @@ class FilePage(AnswerPage):
         self.next_text = verb
         self.about = about
         self._reason = ""
-        self.bar = with_name(QProgressBar(result), "progress", tr("Progress"))
+        self.bar = progress_bar(result)
         self.bar.setRange(0, _BAR_STEPS)
-        self.bar.setTextVisible(False)
         self.bar.setFixedHeight(_BAR_HEIGHT)
         self.bar.hide()
         self._cards = [FileCard(result) for _ in range(_MAX_FILES)]
@@ -85,8 +87,8 @@ class FilePage(AnswerPage):
             result.setLayout(vbox(self.bar, *self._cards, spring(), margins=0, spacing=10))
         else:
             result.setLayout(vbox(self.bar, (picture, 1), *self._cards, margins=0, spacing=10))
-        self.work = BackgroundWork(self, "disk-work", max_news=1)
-        self.work.heard.connect(self.on_progress)
+        self.work = FileWork(self)
+        self.work.progressed.connect(self.on_progress)
         self.work.succeeded.connect(self._on_result)
         self.work.raised.connect(self._on_error)
 
@@ -142,14 +144,13 @@ class FilePage(AnswerPage):
 
     def _show_files(self, *, is_saved: bool) -> None:
         files = self.written_files()
-        for number, card in enumerate(self._cards):
-            card.setVisible(number < len(files))
+        show_first(self._cards, len(files))
         for card, file in zip(self._cards, files, strict=False):
             card.show_file(file, is_saved=is_saved)
 
     def begin(self, job: FileJob, sentence: str) -> None:
         """Run a job in the background, and say what it does."""
-        self.work.begin_work(lambda channel: job(lambda done, total: channel.report(done / total if total else 0.0)))
+        self.work.begin(job)
         self.answer.show_sentence(sentence)
         self.bar.setValue(0)
         self._set_busy(is_busy=True)

@@ -1,4 +1,4 @@
-"""The findings below an answer: the worst three, each with its way out, and the rest behind a link."""
+"""The findings below an answer: the worst three, each with buttons that remedy it, and the rest behind a link."""
 
 from __future__ import annotations
 
@@ -8,31 +8,41 @@ from typing import Protocol
 
 import msgspec
 from PySide6.QtCore import QEvent, Qt, Signal
-from PySide6.QtGui import QColor, QPainter, QPaintEvent
-from PySide6.QtWidgets import QLabel, QPushButton, QWidget
+from PySide6.QtGui import QPainter, QPaintEvent
+from PySide6.QtWidgets import QPushButton, QWidget
 
 from hvgui.cluster.results.brief import Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.model.scheduling import Slices
-from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors, set_tone
-from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, link_button, push_button, spring, vbox
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import (
+    Label,
+    WrappedLabel,
+    discard,
+    hbox,
+    link_button,
+    push_button,
+    selectable,
+    spring,
+    vbox,
+)
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 
-_SIGNS = {
-    Rating.GOOD: ("circle-check", "OK"),
-    Rating.UNKNOWN: ("help", "Not known"),
-    Rating.IN_PROGRESS: ("info-circle", "Information"),
-    Rating.WARNING: ("alert-triangle", "Warning"),
-    Rating.BAD: ("circle-x", "Error"),
+_RATING_NAMES = {
+    Rating.GOOD: "OK",
+    Rating.UNKNOWN: "Not known",
+    Rating.IN_PROGRESS: "Information",
+    Rating.WARNING: "Warning",
+    Rating.BAD: "Error",
 }
-"""The icon of each rating, and its name for screen readers."""
+"""What screen readers say in place of the icon."""
 _ROW_HEIGHT = 40
 _BUTTON_HEIGHT = 28
 _BUTTON_WIDTH = 132
 _BUTTON_COLUMN = 190
-"""Kept free for a way out, so that a text doesn't wrap anew when one is found."""
+"""The width that is kept free for a button, so that a text doesn't wrap anew when a remedy is found."""
 _WIDEST_COLUMN, _BUTTON_PADDING = 260, 32
 """The column grows for a longer label, such as one with a date."""
 AT_FIRST = 3
@@ -40,7 +50,7 @@ AT_FIRST = 3
 
 
 class Way(Protocol):
-    """A way out of a finding."""
+    """A remedy for a finding, which is shown as a button. The guide calls it a way out."""
 
     @property
     def label(self) -> str:
@@ -81,15 +91,13 @@ class FindingRow(QWidget):
         self._is_ruled = is_ruled
         self.line = FindingLine(None, Rating.UNKNOWN, "")
         self.buttons: list[QPushButton] = []
-        self._sign = QLabel(self)
-        self._words = WrappedLabel(parent=self)
-        self._words.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self._sign = ToneIcon(self, pixels=16)
+        self._words = selectable(WrappedLabel(parent=self))
         self._links = hbox(spring(), spacing=16)
-        self._end = hbox(spring())
+        self._end = hbox(spring(), margins=0)
         self._column = QWidget(self)
         self._column.setFixedWidth(_BUTTON_COLUMN)
         self._column.setLayout(self._end)
-        self._end.setContentsMargins(0, 0, 0, 0)
         text_column = vbox(spring(), self._words, self._links, spring(), spacing=0)
         margins = (2, 6, 0, 5) if is_ruled else (0, 3, 0, 3)
         self.setLayout(hbox(self._sign, (text_column, 1), self._column, margins=margins, spacing=10))
@@ -104,7 +112,8 @@ class FindingRow(QWidget):
         self._words.setToolTip(line.tip)
         is_muted = line.rating is Rating.UNKNOWN or line.is_muted
         set_tone(self._words, "muted" if is_muted else "")
-        self._draw_sign()
+        self._sign.show_tone(line.rating.value, line.drawing)
+        self._sign.setAccessibleName(tr(_RATING_NAMES[line.rating]))
         if line.ways != before.ways:
             self._show_ways(line.ways)
         if self.buttons:
@@ -114,15 +123,8 @@ class FindingRow(QWidget):
         else:
             self._column.setFixedWidth(0)
 
-    def _draw_sign(self) -> None:
-        drawing, spoken = _SIGNS[self.line.rating]
-        self._sign.setPixmap(pixmap(self.line.drawing or drawing, self.line.rating.value, 16))
-        self._sign.setAccessibleName(tr(spoken))
-
     def _show_ways(self, ways: tuple[Way, ...]) -> None:
-        for button in self.buttons:
-            button.hide()
-            button.deleteLater()
+        discard(*self.buttons)
         self.buttons = []
         for way in ways:
             label = self.fontMetrics().elidedText(
@@ -146,22 +148,15 @@ class FindingRow(QWidget):
             button.setAccessibleDescription(self.line.text)
             self.buttons.append(button)
 
-    def changeEvent(self, event: QEvent) -> None:
-        """Redraw the icon when the color scheme changes."""
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.PaletteChange and self.line.text:
-            self._draw_sign()
-
     def paintEvent(self, _event: QPaintEvent) -> None:
         """Draw the line above the row."""
         if self._is_ruled:
-            painter = QPainter(self)
-            painter.fillRect(0, 0, self.width(), 1, QColor(colors().border))
-            painter.end()
+            with QPainter(self) as painter:
+                painter.fillRect(0, 0, self.width(), 1, colors().border)
 
 
 class FindingList(QWidget):
-    """Rows, with lines between them if they have a heading.
+    """A list of `FindingRow`s. If it has a heading, there are lines between the rows.
 
     While the pointer is on the list, rows keep their places and new ones are added at the end.
     """
@@ -197,7 +192,7 @@ class FindingList(QWidget):
         self._lines = {}
         for line in lines:
             key = line.key
-            while key in self._lines:
+            while key in self._lines:  # Two lines with one key both get a row.
                 key = (key,)
             self._lines[key] = line
         self._slices.begin(self._arrange(in_order=is_new or not self.underMouse()))
@@ -216,8 +211,7 @@ class FindingList(QWidget):
         for key in self._rows.keys() - set(shown):
             removed = self._rows.pop(key)
             self._column.removeWidget(removed)
-            removed.hide()
-            removed.deleteLater()
+            discard(removed)
         for index, key in enumerate(shown):
             row = self._rows.get(key)
             if row is None:
@@ -233,7 +227,7 @@ class FindingList(QWidget):
                 yield
         hidden_count = len(keys) - len(shown)
         if hidden_count:
-            self.more.setText(counted(hidden_count, "{count} more", "{count} more"))
+            self.more.setText(tr("{count} more", count=f"{hidden_count:,}"))
         else:
             self.more.setText(tr("Show less"))
         self.more.setVisible(bool(hidden_count) or (self._shows_all and len(keys) > self._at_first))

@@ -5,13 +5,13 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, QSize, Qt
-from PySide6.QtWidgets import QFrame, QLabel, QWidget
+from PySide6.QtWidgets import QFrame, QWidget
 
 from hvgui.gui.model.labels.following import following_text
-from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import ElidedLabel, Label, hbox, vbox, with_name
+from hvgui.gui.widgets.controls import ElidedLabel, Label, hbox, vbox
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -20,7 +20,7 @@ _SIGN_PIXELS = 16
 
 
 class FollowingBand(QFrame):
-    """Lives as long as its bridge. Its height never changes: the status line has all of a trouble's sentences."""
+    """The band, which is deleted with its bridge. It always has one line, and the status line tells the rest."""
 
     def __init__(self, bridge: Bridge, parent: QWidget, *, is_in_dialog: bool = False) -> None:
         super().__init__(parent)
@@ -32,8 +32,8 @@ class FollowingBand(QFrame):
         strip.setProperty("role", "following")
         strip.setProperty("practice", is_practice)
         self.kind = Label("", strip, role="strong", name="following kind")
-        self.sentences = with_name(ElidedLabel(strip), "following text")
-        self._sign = QLabel(strip)
+        self.sentences = ElidedLabel(strip, name="following text")
+        self._sign = ToneIcon(strip, pixels=_SIGN_PIXELS)
         self.row = hbox(self.kind, self._sign, (self.sentences, 1), margins=(12, 3, 12, 3), spacing=14)
         self.row.addStrut(self.fontMetrics().height() + 8)
         strip.setLayout(self.row)
@@ -67,7 +67,7 @@ class FollowingBand(QFrame):
     def _draw_sign(self) -> None:
         # The strip is dark in every scheme.
         light = "text" if colors().is_dark else "base"
-        self._sign.setPixmap(pixmap("alert-triangle", light, _SIGN_PIXELS))
+        self._sign.show_tone(light, "alert-triangle")
 
     def changeEvent(self, event: QEvent) -> None:
         """Redraw the icon when the color scheme changes."""

@@ -1,4 +1,4 @@
-"""The job's layout for windows that have no phases: Create lab, Compare, lists, and whatever reads or writes files."""
+"""Dialogs that look like a job but run none: Create lab, Compare, lists, and whatever reads or writes files."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ class AnswerPage(FormPage):
 
 
 class FormDialog(GraphDialog):
-    """The page defines what the main button does, and whether the dialog closes."""
+    """The dialog around an `AnswerPage`. The page defines what the main button does, and whether the dialog closes."""
 
     page: AnswerPage
 
@@ -60,9 +60,7 @@ class FormDialog(GraphDialog):
             self.buttons.put_left(button)
         self.lay_out(self.buttons, header)
         self.prepare()
-        page.changed.connect(self.update_buttons)
-        page.entered()
-        self.update_buttons()
+        self._enter_page()
         self.focus_first_field()
 
     @property
@@ -74,8 +72,11 @@ class FormDialog(GraphDialog):
         """Show another form with its answer. The previous one is only hidden."""
         self.page.changed.disconnect(self.update_buttons)
         self.replace_contents(page, page.answer)
-        page.changed.connect(self.update_buttons)
-        page.entered()
+        self._enter_page()
+
+    def _enter_page(self) -> None:
+        self.page.changed.connect(self.update_buttons)
+        self.page.entered()
         self.update_buttons()
 
     def focus_first_field(self) -> None:
@@ -91,7 +92,7 @@ class FormDialog(GraphDialog):
             self.buttons.offer(self.page.next_text, is_enabled=not reason, why_not=reason)
 
     def redraw(self) -> None:
-        """The page keeps its own answer up to date."""
+        """Do nothing, because the page keeps its own answer up to date."""
 
     def accept(self) -> None:
         """Let the page perform its action."""

@@ -1,4 +1,4 @@
-"""The job's layout: a page at the left, and an answer around its picture at the right."""
+"""The layout that jobs and most other dialogs share: a form at the left, and an answer with a picture at the right."""
 
 from __future__ import annotations
 
@@ -11,7 +11,8 @@ from PySide6.QtWidgets import QFrame, QWidget
 from shiboken6 import isValid
 
 from hvgui.gui.model.scheduling import DeferredCall, Pacing
-from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
+from hvgui.gui.style.application_style import grow_on_screen
+from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import ScrollArea, hbox, vbox
@@ -28,7 +29,7 @@ _LINES_IN_A_FORM = 16
 
 
 class PictureArea(ScrollArea):
-    """Scrolls a picture that findings or details leave too little room. Or the dialog would grow, and buttons move."""
+    """Scrolls a picture if findings or details leave it too little room. Otherwise the dialog would grow."""
 
     def __init__(self, picture: QWidget | None = None) -> None:
         super().__init__()
@@ -37,7 +38,10 @@ class PictureArea(ScrollArea):
 
 
 class GraphDialog(SecondaryWindow):
-    """Opens beside the window, so that the clock can be paused or sped up."""
+    """A dialog with a `Page` at the left and an `AnswerView` at the right.
+
+    A subclass calls `lay_out` with its buttons, and defines `redraw`.
+    """
 
     def __init__(
         self,
@@ -79,7 +83,7 @@ class GraphDialog(SecondaryWindow):
         sides = hbox(left_side, (self._right_side, 1), margins=0, spacing=0)
         self.setLayout(vbox((sides, 1), buttons, margins=0, spacing=0))
         self.resize(self.opening_size)
-        fit_on_screen(self)
+        shrink_to_screen(self)
 
     def replace_contents(self, page: Page, answer: AnswerView) -> None:
         """Show another page with its answer. The previous ones stay hidden children of the dialog."""

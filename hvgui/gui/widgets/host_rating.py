@@ -1,13 +1,9 @@
-"""Host rating: lists and menus of target nodes with their stars, and the reasons for each rating.
-
-The reasons are available as a table for the tooltip, and as sentences for keyboard users and screen readers.
-"""
+"""The list of target nodes in a dialog, each with its stars, its free memory and its first problem."""
 
 from __future__ import annotations
 
 import math
 from dataclasses import dataclass
-from functools import partial
 from html import escape
 
 from PySide6.QtCore import (
@@ -25,14 +21,11 @@ from PySide6.QtCore import (
 )
 from PySide6.QtGui import (
     QColor,
-    QFont,
     QFontMetrics,
     QHelpEvent,
     QKeyEvent,
     QPainter,
-    QPainterPath,
     QPaintEvent,
-    QPen,
     QResizeEvent,
 )
 from PySide6.QtWidgets import (
@@ -54,26 +47,20 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.commands.command import MenuEntry
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.request_commands import sends
 from hvgui.gui.model.labels.states import metric_value
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.accessibility import paint_focus_line
+from hvgui.gui.style.painting import draw_line, line_pen, semibold
 from hvgui.gui.style.rich_tooltip import RichTip
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import with_name
 from hvgui.requests.balancing.host_rating import HostRatings, Left, Resource, Target
 from hvgui.requests.core.problems import Problem, Severity, blockers
-from hvgui.requests.core.request import Request
 from hvgui.requests.migration.quick_migration import start_request
 
-_NODE_ROLE = Qt.ItemDataRole.UserRole
-_BEST = -1
-_WHY_ROLE = Qt.ItemDataRole.UserRole + 100
-"""Returns the explanation of a node's rating as HTML."""
-
 Index = QModelIndex | QPersistentModelIndex
-
-NAME, RATING, FREE, NOTES = range(4)
-IS_BLOCKED_ROLE = Qt.ItemDataRole.UserRole + 101
 _LEFT = 34
 _AIR = 7
 _TEXT_GAP = 3
@@ -83,7 +70,6 @@ _BESIDE_NAME = 14
 _ONE_LINE = int(Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
 _WRAPPED = int(Qt.AlignmentFlag.AlignTop | Qt.TextFlag.TextWordWrap)
 
-STARS_ROLE = Qt.ItemDataRole.UserRole + 1
 _SIZE = 13.0
 _STAR_GAP = 3.0
 
@@ -138,7 +124,7 @@ def target_row(cluster: Cluster, target: Target) -> TargetRow:
 
 
 class TargetList(QTreeWidget):
-    """Rows may change while the list is open. The selection is kept."""
+    """The list of `TargetRow`s. They may change while it is open, and the selection is kept."""
 
     target_chosen = Signal(object)
     """Emitted with a node's ID or None."""
@@ -147,41 +133,33 @@ class TargetList(QTreeWidget):
         super().__init__(parent)
         self.setRootIsDecorated(False)
         self.setSelectionMode(QAbstractItemView.SelectionMode.SingleSelection)
-        self.setHeaderLabels([tr("Node"), tr("Rating"), tr("Free memory"), tr("Notes")])
         self.setItemDelegate(TargetDelegate(self))
-        self.setObjectName("targets")
+        with_name(self, "targets", tr("Target node"))
         self.setProperty("role", "choices")
-        self.setAccessibleName(tr("Target node"))
         self.setMinimumHeight(110)
         self.setHeaderHidden(True)
-        for column in (RATING, FREE, NOTES):
-            self.setColumnHidden(column, True)
         self.setAccessibleDescription(tr("Press Shift+F1 for an explanation of the selected node's rating."))
-        self._rows: list[TargetRow] = []
+        self.rows: list[TargetRow] = []
         self.tip = RichTip(self)
         self.currentItemChanged.connect(self._on_current_changed)
-
-    @property
-    def rows(self) -> list[TargetRow]:
-        """The rows in the list."""
-        return self._rows
 
     def show_rows(self, rows: list[TargetRow], chosen: NodeId | None) -> None:
         """Show these rows and select one of them, without a signal."""
         self.blockSignals(True)
-        if [row.node for row in rows] != [row.node for row in self._rows]:
+        old_rows = self.rows
+        if [row.node for row in rows] != [row.node for row in old_rows]:
             self.clear()
-            self.addTopLevelItems([QTreeWidgetItem() for _ in rows])
+            old_rows = []
+        self.rows = rows
         for number, row in enumerate(rows):
-            item = self.topLevelItem(number)
-            if item is not None and (number >= len(self._rows) or row != self._rows[number] or not item.text(NAME)):
+            item = self.topLevelItem(number) or QTreeWidgetItem(self)
+            if not old_rows or row != old_rows[number]:
                 # One signal, because the list measures the row after each.
                 with QSignalBlocker(self.model()):
-                    _fill(item, row)
+                    _describe(item, row)
                 item.emitDataChanged()
-            if item is not None and row.node == chosen and item is not self.currentItem():
+            if row.node == chosen and item is not self.currentItem():
                 self.setCurrentItem(item)
-        self._rows = rows
         self.blockSignals(False)
 
     def event(self, event: QEvent) -> bool:
@@ -196,19 +174,18 @@ class TargetList(QTreeWidget):
         if not _is_explanation_key(event):
             super().keyPressEvent(event)
             return
-        item = self.currentItem()
-        if item is not None:
-            place = self.visualItemRect(item).bottomLeft()
-            self.tip.show_at(self.viewport().mapToGlobal(place), str(item.data(NAME, _WHY_ROLE)))
+        index = self.currentIndex()
+        if index.isValid():
+            place = self.visualRect(index).bottomLeft()
+            self.tip.show_at(self.viewport().mapToGlobal(place), self.rows[index.row()].why)
 
     def viewportEvent(self, event: QEvent) -> bool:
         """Show the explanation as a table. The row for the best node has an ordinary tooltip."""
         if isinstance(event, QHelpEvent) and event.type() is QEvent.Type.ToolTip:
-            item = self.itemAt(event.pos())
-            why = "" if item is None else str(item.data(NAME, _WHY_ROLE))
-            if item is not None and why:
-                row = self.visualItemRect(item)
-                self.tip.show_at(event.globalPos(), why, row.translated(self.viewport().mapToGlobal(QPoint())))
+            index = self.indexAt(event.pos())
+            if index.isValid() and (why := self.rows[index.row()].why):
+                row_area = self.visualRect(index).translated(self.viewport().mapToGlobal(QPoint()))
+                self.tip.show_at(event.globalPos(), why, row_area)
                 return True
         return super().viewportEvent(event)
 
@@ -221,38 +198,29 @@ class TargetList(QTreeWidget):
         super().paintEvent(event)
         paint_focus_line(self)
 
-    def dress(self) -> None:
-        """Use the colors of the current scheme."""
-        self.viewport().update()
-
-    def _on_current_changed(self, item: QTreeWidgetItem | None, _before: QTreeWidgetItem | None) -> None:
-        if item is None:
-            return
-        node = item.data(NAME, _NODE_ROLE)
-        self.target_chosen.emit(None if node == _BEST else NodeId(int(node)))
+    def _on_current_changed(self, item: QTreeWidgetItem | None) -> None:
+        if item is not None:
+            self.target_chosen.emit(self.rows[self.indexOfTopLevelItem(item)].node)
 
 
 def _is_explanation_key(event: QKeyEvent) -> bool:
     return event.key() == Qt.Key.Key_F1 and event.modifiers() == Qt.KeyboardModifier.ShiftModifier
 
 
-def _fill(item: QTreeWidgetItem, row: TargetRow) -> None:
+def _describe(item: QTreeWidgetItem, row: TargetRow) -> None:
+    """Give an item the texts for the tooltip, for screen readers and for finding it by typing."""
     rating = stars_text(row.stars) if row.node is not None else ""
-    item.setData(NAME, _NODE_ROLE, _BEST if row.node is None else int(row.node))
-    item.setData(NAME, _WHY_ROLE, row.why)
-    item.setData(NAME, STARS_ROLE, float(row.stars))
-    item.setData(NAME, IS_BLOCKED_ROLE, row.tone == "bad")
-    for column, text in ((NAME, row.name), (RATING, rating), (FREE, row.free), (NOTES, row.note)):
-        item.setText(column, text)
-        item.setToolTip(column, row.spoken or row.note)
-    item.setData(NAME, Qt.ItemDataRole.AccessibleTextRole, ", ".join(filter(None, (row.name, rating, row.free))))
-    item.setData(NAME, Qt.ItemDataRole.AccessibleDescriptionRole, row.spoken or row.note)
+    description = row.spoken or row.note
+    item.setText(0, row.name)
+    item.setToolTip(0, description)
+    item.setData(0, Qt.ItemDataRole.AccessibleTextRole, ", ".join(filter(None, (row.name, rating, row.free))))
+    item.setData(0, Qt.ItemDataRole.AccessibleDescriptionRole, description)
 
 
 class TargetDelegate(QStyledItemDelegate):
-    """Paints the whole row. The other columns contain the texts for screen readers."""
+    """Paints a `TargetRow`: an option button, a line with name, stars and free memory, and the note below it."""
 
-    def __init__(self, parent: QTreeWidget) -> None:
+    def __init__(self, parent: TargetList) -> None:
         super().__init__(parent)
         self._view = parent
         self._heights: dict[tuple[str, int, int], int] = {}
@@ -264,7 +232,7 @@ class TargetDelegate(QStyledItemDelegate):
 
     def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
         """Return the height that the sentence needs."""
-        note = _text(index, NOTES)
+        note = self._view.rows[index.row()].note
         width = self._text_width
         metrics = option.fontMetrics
         key = (note, width, metrics.height())
@@ -278,62 +246,47 @@ class TargetDelegate(QStyledItemDelegate):
         return QSize(width, self._heights[key])
 
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
+        row = self._view.rows[index.row()]
         scheme = colors()
         area = QRect(option.rect)
         area.setRight(self._view.viewport().width() - 1)
         is_chosen = bool(option.state & QStyle.StateFlag.State_Selected)
-        is_blocked = bool(index.data(IS_BLOCKED_ROLE))
+        is_blocked = row.tone == "bad"
         painter.save()
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         if is_chosen:
-            painter.fillRect(area, QColor(scheme.selected))
+            painter.fillRect(area, scheme.selected)
         elif index.row():
-            painter.setPen(QColor(scheme.border))
-            painter.drawLine(_LEFT, area.top(), area.right() - _AIR, area.top())
+            draw_line(painter, scheme.border, _LEFT, area.top(), area.right() - _AIR, area.top())
         _paint_choice(painter, QPointF(18, area.center().y() + 0.5), is_chosen=is_chosen, is_blocked=is_blocked)
         line = QRect(_LEFT, area.top() + _AIR, self._text_width, option.fontMetrics.height())
-        quiet = QColor(scheme.on_selected if is_chosen else scheme.muted)
-        text = quiet if is_chosen or is_blocked else QColor(scheme.text)
-        bold = QFont(option.font)
-        bold.setWeight(QFont.Weight.DemiBold)
-        self._paint_first_line(painter, line, index, (bold, text), quiet)
+        quiet = scheme.on_selected if is_chosen else scheme.muted
         painter.setFont(option.font)
         painter.setPen(quiet)
-        painter.drawText(
-            QRect(_LEFT, line.bottom() + _TEXT_GAP, line.width(), area.height()), _WRAPPED, _text(index, NOTES)
-        )
+        painter.drawText(QRect(_LEFT, line.bottom() + _TEXT_GAP, line.width(), area.height()), _WRAPPED, row.note)
+        _paint_first_line(painter, line, row, quiet if is_chosen or is_blocked else scheme.text)
         painter.restore()
 
-    def _paint_first_line(
-        self, painter: QPainter, line: QRect, index: Index, name_look: tuple[QFont, QColor], quiet: QColor
-    ) -> None:
-        free = _text(index, FREE)
-        plain = QFont(name_look[0])
-        plain.setWeight(QFont.Weight.Normal)
-        stars = index.data(STARS_ROLE)
-        has_stars = isinstance(stars, float) and stars > 0
-        stars_width = _STARS + _BESIDE_NAME if has_stars else 0
-        metrics = QFontMetrics(name_look[0])
-        name = _text(index, NAME)
-        room = line.width() - stars_width
-        beside = QFontMetrics(plain).horizontalAdvance(free) + _BESIDE_NAME
-        if metrics.horizontalAdvance(name) + beside <= room:
-            # In a narrow list, the sentence below says enough about the node's memory.
-            room -= beside
-            painter.setFont(plain)
-            painter.setPen(quiet)
-            painter.drawText(line, _ONE_LINE | int(Qt.AlignmentFlag.AlignRight), free)
-        name = metrics.elidedText(name, Qt.TextElideMode.ElideMiddle, room)
-        painter.setFont(name_look[0])
-        painter.setPen(name_look[1])
-        painter.drawText(line, _ONE_LINE | int(Qt.AlignmentFlag.AlignLeft), name)
-        if has_stars:
-            left = min(max(_STARS_AT, metrics.horizontalAdvance(name) + _BESIDE_NAME), room + _BESIDE_NAME)
-            draw_stars(painter, QPointF(_LEFT + left, line.center().y()), stars, QColor(colors().accent))
 
-
-def _text(index: Index, column: int) -> str:
-    return str(index.sibling(index.row(), column).data(Qt.ItemDataRole.DisplayRole) or "")
+def _paint_first_line(painter: QPainter, line: QRect, row: TargetRow, name_color: str) -> None:
+    """Paint the free memory with the painter's font and pen, and then the name in bold and the stars."""
+    bold = semibold(painter.font())
+    metrics = QFontMetrics(bold)
+    room = line.width()
+    if row.stars > 0:
+        room -= _STARS + _BESIDE_NAME
+    free_width = painter.fontMetrics().horizontalAdvance(row.free) + _BESIDE_NAME
+    # A narrow list leaves out the free memory. The note says enough about it.
+    if metrics.horizontalAdvance(row.name) + free_width <= room:
+        room -= free_width
+        painter.drawText(line, _ONE_LINE | Qt.AlignmentFlag.AlignRight, row.free)
+    name = metrics.elidedText(row.name, Qt.TextElideMode.ElideMiddle, room)
+    painter.setFont(bold)
+    painter.setPen(name_color)
+    painter.drawText(line, _ONE_LINE, name)
+    if row.stars > 0:
+        left = min(max(_STARS_AT, metrics.horizontalAdvance(name) + _BESIDE_NAME), room + _BESIDE_NAME)
+        _paint_stars(painter, _LEFT + left, line.center().y(), row.stars)
 
 
 def _paint_choice(painter: QPainter, center: QPointF, *, is_chosen: bool, is_blocked: bool) -> None:
@@ -344,13 +297,13 @@ def _paint_choice(painter: QPainter, center: QPointF, *, is_chosen: bool, is_blo
         edge = scheme.accent
     elif is_blocked:
         edge = scheme.border
-    painter.setPen(QPen(QColor(edge), 1.3))
+    painter.setPen(line_pen(edge, 1.3))
     painter.setBrush(QColor(scheme.base))
-    painter.drawEllipse(QRectF(center.x() - 6, center.y() - 6, 12, 12))
+    painter.drawEllipse(center, 6, 6)
     if is_chosen:
         painter.setPen(Qt.PenStyle.NoPen)
         painter.setBrush(QColor(scheme.accent))
-        painter.drawEllipse(QRectF(center.x() - 3, center.y() - 3, 6, 6))
+        painter.drawEllipse(center, 3, 3)
 
 
 def stars_text(stars: float) -> str:
@@ -360,42 +313,29 @@ def stars_text(stars: float) -> str:
     return tr("not suitable")
 
 
-def draw_stars(painter: QPainter, at: QPointF, stars: float, colour: QColor) -> None:
-    """Draw five stars from this position, vertically centered."""
-    painter.save()
-    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-    for number in range(5):
-        place = QPointF(at.x() + number * (_SIZE + _STAR_GAP), at.y() - _SIZE / 2)
-        _draw_star(painter, place, max(0.0, min(1.0, stars - number)), colour)
-    painter.restore()
-
-
-def _draw_star(painter: QPainter, at: QPointF, share: float, colour: QColor) -> None:
-    """Draw a star's outline, and fill it up to a share."""
-    star = _star().translated(at)
+def _paint_stars(painter: QPainter, left: float, center_y: float, stars: float) -> None:
+    """Paint the outlines of five stars, and fill them up to the rating."""
+    color = QColor(colors().accent)
+    painter.setPen(color)
     painter.setBrush(Qt.BrushStyle.NoBrush)
-    painter.setPen(QPen(colour, 1.0))
-    painter.drawPath(star)
-    if share > 0:
-        painter.save()
-        painter.setClipRect(QRectF(at.x(), at.y(), _SIZE * share, _SIZE))
-        painter.fillPath(star, colour)
-        painter.restore()
+    outlines = [_star(left + number * (_SIZE + _STAR_GAP) + _SIZE / 2, center_y) for number in range(5)]
+    for outline in outlines:
+        painter.drawPolygon(outline)
+    filled_width = stars * _SIZE + int(stars) * _STAR_GAP
+    painter.setClipRect(QRectF(left, center_y - _SIZE, filled_width, 2 * _SIZE), Qt.ClipOperation.IntersectClip)
+    painter.setPen(Qt.PenStyle.NoPen)
+    painter.setBrush(color)
+    for outline in outlines:
+        painter.drawPolygon(outline)
 
 
-def _star() -> QPainterPath:
-    middle, outer = _SIZE / 2, _SIZE / 2
-    path = QPainterPath()
+def _star(center_x: float, center_y: float) -> list[QPointF]:
+    corners = []
     for corner in range(10):
-        radius = outer if corner % 2 == 0 else 0.42 * outer
+        radius = _SIZE * (0.21 if corner % 2 else 0.5)
         angle = math.pi * (corner / 5 - 0.5)
-        point = QPointF(middle + radius * math.cos(angle), middle + radius * math.sin(angle))
-        if corner:
-            path.lineTo(point)
-        else:
-            path.moveTo(point)
-    path.closeSubpath()
-    return path
+        corners.append(QPointF(center_x + radius * math.cos(angle), center_y + radius * math.sin(angle)))
+    return corners
 
 
 def why_text(cluster: Cluster, target: Target) -> str:
@@ -489,7 +429,7 @@ def _problem_html(problem: Problem) -> str:
     return f"<p><span style='color:{tint}'>{sign}</span> {escape(str(problem))}</p>"
 
 
-def stars(number: float) -> str:
+def _star_symbols(number: float) -> str:
     """Return a rating as five stars. A half star is `½`."""
     full_stars = int(number)
     half = "½" if number - full_stars >= 0.5 else ""
@@ -497,28 +437,20 @@ def stars(number: float) -> str:
 
 
 def start_choices(context: CommandContext) -> tuple[MenuEntry, ...]:
-    """Return the nodes where a VM can start, the best first."""
-    vms = context.vms()
-    if not context.has_lab or len(vms) != 1 or vms[0] not in context.cluster.vms:
+    """Return the menu of the nodes where the selected VM can start, the best first."""
+    if context.one_vm is None:
         return ()
-    vm = context.cluster.vms[vms[0]]
-    return tuple(
-        _start_choice(context, vm, target)
-        for target in HostRatings(context.cluster, _node_loads(context)).for_start(vm)
-    )
+    vm = context.cluster.vms[context.one_vm]
+    ratings = HostRatings(context.cluster, _node_loads(context))
+    return tuple(_start_choice(context, vm, target) for target in ratings.for_start(vm))
 
 
 def _start_choice(context: CommandContext, vm: VirtualMachine, target: Target) -> MenuEntry:
     node = context.cluster.nodes[target.node].name
     here = tr("{node} (current node)", node=node) if target.node == vm.owner else node
-    title = tr("{node}    {stars}", node=here, stars=stars(target.stars))
-    run = partial(_submit, request=start_request(vm, target.node))
+    title = tr("{node}    {stars}", node=here, stars=_star_symbols(target.stars))
     reason = "" if target.is_suitable else target.explanation
-    return MenuEntry(title, run, reason=reason, explanation=why_text(context.cluster, target))
-
-
-def _submit(context: CommandContext, request: Request) -> None:
-    context.submit((request,))
+    return MenuEntry(title, sends(start_request(vm, target.node)), reason, why_text(context.cluster, target))
 
 
 def _node_loads(context: CommandContext) -> dict[NodeId, float] | None:

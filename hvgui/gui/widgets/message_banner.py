@@ -1,39 +1,28 @@
-"""Banners with an icon for forecasts, warnings and errors."""
+"""The colored band that shows the sentence of an answer."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 
-from PySide6.QtCore import QEvent, Qt
-from PySide6.QtWidgets import QFrame, QLabel, QPushButton, QWidget
+from PySide6.QtWidgets import QFrame, QPushButton, QWidget
 
-from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import set_tone
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, spring, vbox
-
-_SIGNS = {
-    "good": "circle-check",
-    "warning": "alert-triangle",
-    "bad": "circle-x",
-    "accent": "info-circle",
-    "muted": "hourglass",
-}
-_SIGN_PIXELS = 16
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, selectable, spring, vbox
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 
 class MessageBanner(QFrame):
-    """`role` is `band` or `notice`; `name` is the object name of its label."""
+    """An icon and a sentence on the color of its tone, with a button for a remedy. `name` is that of its label."""
 
-    def __init__(self, parent: QWidget, role: str, name: str = "") -> None:
+    def __init__(self, parent: QWidget, name: str) -> None:
         super().__init__(parent)
-        self.setProperty("role", role)
-        self._sign, self.words = QLabel(self), WrappedLabel(parent=self, name=name)
-        self.words.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self.setProperty("role", "object band")
+        self._sign = ToneIcon(self, pixels=16)
+        self.words = selectable(WrappedLabel(parent=self, name=name))
         row = hbox(vbox(self._sign, spring()), (vbox(self.words, spring()), 1), spacing=8)
         # Center the text vertically in a band that is taller than the text.
-        parts = (spring(), row, spring()) if role == "object band" else (row,)
-        self._row = hbox((vbox(*parts, spacing=0), 1), margins=(10, 6, 10, 6), spacing=10)
+        self._row = hbox((vbox(spring(), row, spring(), spacing=0), 1), margins=(10, 6, 10, 6), spacing=10)
         self.setLayout(self._row)
         self.remedy_button: QPushButton | None = None
         self._apply_remedy: Callable[[], object] | None = None
@@ -57,29 +46,16 @@ class MessageBanner(QFrame):
         if self._apply_remedy is not None:
             self._apply_remedy()
 
-    def show_message(self, words: str, tone: str = "muted", basis: str = "", *, is_answer: bool = False) -> None:
-        """Set the text and its tone: `good`, `warning`, `bad`, `accent` (a plain fact) or `muted` (not known).
+    def show_message(self, text: str, tone: str = "muted", *, is_answer: bool = False) -> None:
+        """Set the text and its tone: `good`, `warning`, `bad`, `accent` (a plain fact) or `muted`.
 
-        `basis`: what a verdict assumed and didn't check, for the tooltip. `is_answer`: a muted text isn't one that
-        waits for a result.
+        A muted text says that hvgui is waiting for a result. With `is_answer`, it says that the result isn't known.
         """
-        self.setToolTip(basis)
         is_unknown = is_answer and tone == "muted"
         if is_unknown != bool(self.property("unknown")):
             self.setProperty("unknown", is_unknown)
             self.setProperty("tone", "")  # so that the style is applied again
-        if words == self.words.text() and self.property("tone") == tone:
-            return
-        self.words.setText(words)
+        self.words.setText(text)
         set_tone(self, tone)
-        self._draw_sign()
-
-    def _draw_sign(self) -> None:
-        if tone := self.property("tone"):
-            self._sign.setPixmap(pixmap("help" if self.property("unknown") else _SIGNS[tone], tone, _SIGN_PIXELS))
-
-    def changeEvent(self, event: QEvent) -> None:
-        """Redraw the icon when the color scheme changes."""
-        super().changeEvent(event)
-        if event.type() in (QEvent.Type.PaletteChange, QEvent.Type.StyleChange):
-            self._draw_sign()
+        is_waiting = tone == "muted" and not is_answer
+        self._sign.show_tone(tone, "hourglass" if is_waiting else "")

@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRect, QSize, Qt, Signal
-from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter
+from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QSize, Qt, Signal
+from PySide6.QtGui import QColor, QFontMetrics, QPainter
 from PySide6.QtWidgets import (
     QListWidget,
     QListWidgetItem,
@@ -14,10 +14,12 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.gui.style.icons import icon
+from hvgui.gui.style.painting import semibold
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import with_name
 
-_LINE, _DRAWING, _CHANGED, _ID = (int(Qt.ItemDataRole.UserRole) + number for number in range(4))
+_LINE, _DRAWING, _CHANGED, _ID = (Qt.ItemDataRole.UserRole + number for number in range(4))
 _LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
 _WIDTH = 256
 _ICON = 16
@@ -28,15 +30,14 @@ _AROUND_TITLE = 2 * _EDGE + _MARGIN + _ICON + 20
 
 
 class RowList(QListWidget):
-    """The arrow keys move between pages."""
+    """The list of pages, in groups with headings. The arrow keys move between pages."""
 
     chosen = Signal(str)
     """Emitted with the ID of a page."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
-        self.setObjectName("settings pages")
-        self.setAccessibleName(tr("Settings"))
+        with_name(self, "settings pages", tr("Settings"))
         self.setFixedWidth(_WIDTH)
         self.setItemDelegate(_RowDelegate(self))
         self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
@@ -56,9 +57,8 @@ class RowList(QListWidget):
         item.setData(_ID, name)
         item.setData(_DRAWING, drawing)
         # The title is bold while it's selected.
-        bold = QFont(self.font())
-        bold.setWeight(QFont.Weight.DemiBold)
-        self.setFixedWidth(max(self.width(), QFontMetrics(bold).horizontalAdvance(title) + _AROUND_TITLE))
+        title_width = QFontMetrics(semibold(self.font())).horizontalAdvance(title)
+        self.setFixedWidth(max(self.width(), title_width + _AROUND_TITLE))
 
     def show_message(self, name: str, line: str, *, is_changed: bool) -> None:
         """Show the current values of a page, and whether it has changes."""
@@ -69,7 +69,7 @@ class RowList(QListWidget):
         item.setData(_CHANGED, is_changed)
         item.setToolTip(line)
         spoken = tr("{title}: {line}, changed") if is_changed else "{title}: {line}"
-        item.setData(int(Qt.ItemDataRole.AccessibleTextRole), spoken.format(title=item.text(), line=line))
+        item.setData(Qt.ItemDataRole.AccessibleTextRole, spoken.format(title=item.text(), line=line))
 
     def line(self, name: str) -> str:
         """Return the line below a page's title."""
@@ -102,38 +102,37 @@ class _RowDelegate(QStyledItemDelegate):
         """Paint one row."""
         scheme = colors()
         area = option.rect.adjusted(_EDGE, 0, -_EDGE, 0)
-        bold = QFont(option.font)
-        bold.setWeight(QFont.Weight.DemiBold)
+        bold = semibold(option.font)
         painter.save()
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         if not index.data(_ID):
             painter.setFont(bold)
-            painter.setPen(QColor(scheme.muted))
+            painter.setPen(scheme.muted)
             painter.drawText(area.adjusted(_EDGE, 0, 0, 0), _LEFT, index.data())
             painter.restore()
             return
         chosen = bool(option.state & QStyle.StateFlag.State_Selected)
+        painter.setPen(Qt.PenStyle.NoPen)
         if chosen:
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.setPen(Qt.PenStyle.NoPen)
             painter.setBrush(QColor(scheme.selected))
             painter.drawRoundedRect(area, 5, 5)
-            painter.fillRect(QRect(area.left(), area.top() + 8, 3, area.height() - 16), QColor(scheme.accent))
+            painter.fillRect(area.left(), area.top() + 8, 3, area.height() - 16, scheme.accent)
+        half = area.height() // 2
+        right = area.right()
+        if index.data(_CHANGED):
+            right -= _DOT + _EDGE
+            painter.setBrush(QColor(scheme.accent))
+            painter.drawEllipse(right, area.top() + half // 2, _DOT, _DOT)
         left = area.left() + _MARGIN
         icon(index.data(_DRAWING), "muted").paint(painter, left, area.center().y() - _ICON // 2, _ICON, _ICON)
         left += _ICON + 10
-        width = area.right() - left - (_DOT + _EDGE if index.data(_CHANGED) else 0) - 4
-        half = area.height() // 2
-        for text, top, font, tint in (
-            (index.data(), area.top() + 2, bold if chosen else option.font, "text"),
-            (index.data(_LINE) or "", area.top() + half - 1, option.font, "muted"),
+        width = right - left - 4
+        for text, top, font, color in (
+            (index.data(), area.top() + 2, bold if chosen else option.font, scheme.text),
+            (index.data(_LINE) or "", area.top() + half - 1, option.font, scheme.muted),
         ):
             painter.setFont(font)
-            painter.setPen(QColor(scheme.on_selected if chosen else getattr(scheme, tint)))
+            painter.setPen(scheme.on_selected if chosen else color)
             elided = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideRight, width)
-            painter.drawText(QRect(left, top, width, half), _LEFT, elided)
-        if index.data(_CHANGED):
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            painter.setPen(Qt.PenStyle.NoPen)
-            painter.setBrush(QColor(scheme.accent))
-            painter.drawEllipse(area.right() - _EDGE - _DOT, area.top() + half // 2, _DOT, _DOT)
+            painter.drawText(left, top, width, half, _LEFT, elided)
         painter.restore()

@@ -1,9 +1,9 @@
-"""The Question: a sentence, at most one field, and two buttons."""
+"""The Question, which is the smallest of the three kinds of dialog: a sentence, at most one field, and two buttons."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any
+from typing import Any, cast
 
 from msgspec.structs import replace
 from PySide6.QtCore import QEvent, Qt
@@ -22,6 +22,7 @@ from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.answer_view import AnswerView
 from hvgui.gui.widgets.controls import WrappedLabel, vbox
 from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.forecast_panel import ForecastPanel
 from hvgui.gui.widgets.forms.fields import Field, check_box
 from hvgui.gui.widgets.forms.form_page import form_of
 from hvgui.gui.widgets.request_review import RequestReview, Requests
@@ -32,7 +33,7 @@ _WIDTH = 520
 
 
 class QuestionDialog(SecondaryWindow):
-    """Modal but not blocking. `accepted` is emitted for the main button."""
+    """A Question. It's modal but doesn't block, and emits `accepted` when the main button is pressed."""
 
     def __init__(
         self,
@@ -45,6 +46,7 @@ class QuestionDialog(SecondaryWindow):
         note: str = "",
         field: Field[Any] | None = None,
         answer: AnswerView | None = None,
+        on_accept: Callable[[], object] | None = None,
     ) -> None:
         """`verb`: the main button, and the title if there is none.
 
@@ -62,6 +64,8 @@ class QuestionDialog(SecondaryWindow):
         self.buttons.setProperty("role", "bottom row")
         self.buttons.offer(verb)
         self.buttons.main.clicked.connect(self.accept)
+        if on_accept is not None:
+            self.accepted.connect(on_accept)
         self._lay_out()
         self._hide_empty_answer()
         if field is None:
@@ -113,7 +117,7 @@ class QuestionDialog(SecondaryWindow):
 
 
 class RequestQuestion(QuestionDialog):
-    """Checks its requests after every change of its field, and sends them itself."""
+    """A Question about requests. It checks them after every change of its field, and sends them itself."""
 
     def __init__(
         self,
@@ -168,20 +172,14 @@ class RequestQuestion(QuestionDialog):
         super().done(result)
 
 
-def confirmation(
-    command: Command, plan: CommandPlan, context: CommandContext, parent: QWidget, answer: AnswerView | None = None
-) -> RequestQuestion:
+def confirmation(command: Command, plan: CommandPlan, context: CommandContext, parent: QWidget) -> RequestQuestion:
     """Return the question before a command is carried out on the selected objects that allow it."""
-    question: RequestQuestion = built(building_confirmation(command, plan, context, parent, answer))
+    question: RequestQuestion = built(building_confirmation(command, plan, context, parent))
     return question
 
 
 def building_confirmation(
-    command: Command,
-    plan: CommandPlan,
-    context: CommandContext,
-    parent: QWidget | None = None,
-    answer: AnswerView | None = None,
+    command: Command, plan: CommandPlan, context: CommandContext, parent: QWidget | None = None
 ) -> Steps:
     """Build a `confirmation`. Summing up thousands of warnings is a step of its own."""
     refs = chosen(command, context)
@@ -196,8 +194,7 @@ def building_confirmation(
         if request_of is not None:
             yield from requests_for(request_of, context.cluster, refs)
 
-    if answer is None and context.is_following:
-        answer = _forecast_panel(context)
+    answer = _forecast_panel(context) if context.is_following else None
     verb = tr(command.title).removesuffix("...")
     sentence = _sentence(verb, plan, context.cluster)
     question = RequestQuestion(
@@ -233,16 +230,11 @@ def _forecast_panel(context: CommandContext) -> AnswerView:
 
 
 def _forecast_if_followed(question: RequestQuestion) -> None:
-    """In a lab, the user would simply try it, and undo it."""
-    if not question.context.is_following:
-        return
-    from hvgui.gui.widgets.forecast_panel import ForecastPanel  # noqa: PLC0415  see above
-
-    if isinstance(question.answer, ForecastPanel):
-        question.answer.keeps_known = True
-        question.review.forecast = question.answer
-    question.note.setText(tr("You can copy its PowerShell, or rehearse it in a lab of this moment."))
-    question.note.show()
+    """Show a forecast on a followed cluster. In a lab, the user would simply try the requests, and undo them."""
+    if question.context.is_following:
+        question.review.use_forecast(cast("ForecastPanel", question.answer))
+        question.note.setText(tr("You can copy its PowerShell, or rehearse it in a lab of this moment."))
+        question.note.show()
 
 
 def _sentence(verb: str, plan: CommandPlan, cluster: Cluster) -> str:

@@ -19,7 +19,7 @@ from hvgui.gui.widgets.request_review import RequestReview, Requests
 
 
 class RequestForm(GraphDialog):
-    """The fields are at the left, and the answer with a picture at the right. It closes when it sends its requests."""
+    """A dialog with fields at the left, and their answer at the right. It closes when it sends its requests."""
 
     def __init__(
         self,

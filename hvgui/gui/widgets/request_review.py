@@ -34,7 +34,9 @@ _MAX_REMARKS = 8
 
 
 class RequestReview(QObject):
-    """The Question, Settings and the forms that create something all answer through this.
+    """Checks a dialog's requests, fills its answer and its buttons, and sends them.
+
+    Questions, Settings and the forms that create something all use it.
 
     On a followed cluster, the main button rehearses the requests in a lab.
     """
@@ -73,6 +75,11 @@ class RequestReview(QObject):
         self._checking = Slices("check a draft", self)
         self._is_outdated = False
         answer.changed.connect(self._update_buttons)
+
+    def use_forecast(self, forecast: ForecastPanel) -> None:
+        """Let the answer forecast the requests, beside what their checks say."""
+        self.forecast = forecast
+        forecast.keeps_known = True
 
     def follow_cluster(self) -> None:
         """Check again whenever the cluster changes."""
@@ -125,10 +132,11 @@ class RequestReview(QObject):
 
     def _refuse_unreadable(self, unreadable: Sequence[Field[Any]]) -> None:
         self._mark_fields({field: field.why_unread() for field in unreadable})
-        reason = unreadable[0].why_unread()
         if len(self.fields) > 1:
             names = ", ".join(without_mnemonic(field.caption) or field.control.accessibleName() for field in unreadable)
             reason = tr("Correct these fields first: {fields}.", fields=names)
+        else:
+            reason = unreadable[0].why_unread()
         self._refuse(CommandPlan(), Brief(reason, Rating.BAD))
 
     def _refuse_incomplete(self, reason: str) -> None:
@@ -186,10 +194,7 @@ class RequestReview(QObject):
 
     def _ask_for_forecast(self, forecast: ForecastPanel, remarks: Sequence[Remark]) -> None:
         advice = [remark.text for remark in remarks]
-        if len(self.ready) == 1:
-            forecast.ask(self.ready[0], remarks, advice)
-        else:
-            forecast.ask(self.ready, remarks, advice)
+        forecast.ask(self.ready[0] if len(self.ready) == 1 else self.ready, remarks, advice)
         self._update_buttons()
         self.checked.emit()
 
@@ -254,9 +259,8 @@ def _sentences_about(field: Field[Any], refusals: Iterable[Problem]) -> str:
 
 
 def _remark_of(warning: Problem) -> Remark:
-    if does_damage(warning):
-        return Remark(Rating.BAD, str(warning))
-    return Remark(Rating.WARNING, str(warning))
+    rating = Rating.BAD if does_damage(warning) else Rating.WARNING
+    return Remark(rating, str(warning))
 
 
 def _summed_up(remarks: Iterable[Remark]) -> list[Remark]:

@@ -22,6 +22,7 @@ from hvgui.gui.model.labels.validation import view_report
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
     Explanation,
+    enable_unless,
     push_button,
     vbox,
 )
@@ -38,7 +39,7 @@ from hvgui.lab.messages.errors import LabError
 
 
 class RunbookPage(FilePage):
-    """Finds the steps first, with `read` on a worker thread, and can then write the runbook."""
+    """The page that saves a runbook. It first finds the steps, by calling `read` on a worker thread."""
 
     form_width = 340
     opening_size = WIDE_SIZE
@@ -62,8 +63,7 @@ class RunbookPage(FilePage):
         rows = (self.file, Explanation(about))
         super().__init__(tr("Save runbook"), "runbook", rows, verb=tr("&Save"), about="", picture=picture)
         self.view = push_button(tr("&View steps"), "view report", self._view_report)
-        self.view.setEnabled(False)
-        self.view.setToolTip(tr("Save the runbook first."))
+        enable_unless(self.view, tr("Save the runbook first."))
         self.own_buttons.append(self.view)
 
     def entered(self) -> None:
@@ -84,8 +84,7 @@ class RunbookPage(FilePage):
             return
         super().on_success(sentence)
         remember_folder(self._report)
-        self.view.setEnabled(True)
-        self.view.setToolTip(tr("Opens the list of steps in the browser."))
+        enable_unless(self.view, "", tr("Opens the list of steps in the browser."))
 
     def _list_steps(self) -> None:
         if self._runbook is None:

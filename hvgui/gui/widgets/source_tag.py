@@ -14,7 +14,7 @@ from hvgui.gui.widgets.controls import Button
 
 
 class SourceTag(Button):
-    """Quiet for what is known, and amber for a guess."""
+    """A small button that names a source, such as "assumed". It's gray for what is known, and amber for a guess."""
 
     chosen = Signal(object)
     """Emitted with the mark whose dialog is wanted."""

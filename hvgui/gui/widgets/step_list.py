@@ -6,12 +6,13 @@ import enum
 from dataclasses import dataclass
 
 from PySide6.QtCore import QRectF, QSize, Qt
-from PySide6.QtGui import QAccessible, QColor, QFont, QPainter, QPaintEvent, QPen
+from PySide6.QtGui import QAccessible, QColor, QPainter, QPaintEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.painting import line_pen, semibold, smooth_painter
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 
@@ -105,16 +106,14 @@ class StepList(QWidget):
         return (self.fontMetrics().height() + 2 * _GAP) * self._compares
 
     def paintEvent(self, _event: QPaintEvent) -> None:
-        painter = QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        if self._compares:
-            titles = QRectF(0, 0, self.width() - _PADDING, self._head)
-            self._write(painter, titles, tr("Measured"), colors().muted, _RIGHT)
-            self._write(painter, self._forecast_column(titles), tr("Forecast"), colors().muted, _RIGHT)
-        for place, step in enumerate(self.steps):
-            height = (self.height() - self._head) // len(self.steps)
-            self._paint_step(painter, QRectF(0, self._head + place * height, self.width(), height), place + 1, step)
-        painter.end()
+        with smooth_painter(self) as painter:
+            if self._compares:
+                titles = QRectF(0, 0, self.width() - _PADDING, self._head)
+                self._write(painter, titles, tr("Measured"), colors().muted, _RIGHT)
+                self._write(painter, self._forecast_column(titles), tr("Forecast"), colors().muted, _RIGHT)
+            for place, step in enumerate(self.steps):
+                height = (self.height() - self._head) // len(self.steps)
+                self._paint_step(painter, QRectF(0, self._head + place * height, self.width(), height), place + 1, step)
 
     def _forecast_column(self, row: QRectF) -> QRectF:
         return row.adjusted(0, 0, -self.fontMetrics().horizontalAdvance("00 min 00 s") - 2 * _GAP, 0)
@@ -155,7 +154,7 @@ class StepList(QWidget):
         if state in _SIGNS:
             painter.drawPixmap(area.adjusted(-2, -2, 0, 0).topLeft(), pixmap(*_SIGNS[state], round(area.width()) + 4))
             return
-        painter.setPen(QPen(QColor(scheme.accent), 1.3))
+        painter.setPen(line_pen(scheme.accent, 1.3))
         painter.setBrush(QColor(scheme.accent if is_current else scheme.base))
         painter.drawEllipse(area.adjusted(0.5, 0.5, -0.5, -0.5))
         ink = scheme.on_accent if is_current else scheme.accent
@@ -164,9 +163,7 @@ class StepList(QWidget):
     def _write(
         self, painter: QPainter, area: QRectF, text: str, ink: str, align: Qt.AlignmentFlag, *, is_bold: bool = False
     ) -> None:
-        font = QFont(self.font())
-        font.setWeight(QFont.Weight.DemiBold if is_bold else QFont.Weight.Normal)
-        painter.setFont(font)
-        painter.setPen(QColor(ink))
-        shown = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideRight, round(area.width()))
-        painter.drawText(area, align, shown)
+        painter.setFont(semibold(self.font()) if is_bold else self.font())
+        painter.setPen(ink)
+        elided = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideRight, round(area.width()))
+        painter.drawText(area, align, elided)

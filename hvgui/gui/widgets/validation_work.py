@@ -61,7 +61,7 @@ class ValidationWork(BackgroundWork):
 
     def __init__(self, parent: QObject) -> None:
         super().__init__(parent, "validation")
-        self.heard.connect(self._on_progress)
+        self.progressed.connect(self._on_progress)
         self.succeeded.connect(self.ended)
         self.raised.connect(self._on_error)
 

@@ -9,11 +9,10 @@ from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.style.translate import tr
-from hvgui.lab.messages.frames import Opening
 
 
 class VmWatch(QObject):
-    """Belongs to a dialog.
+    """Watches the VMs of a dialog, whose child it is.
 
     It checks whenever the cluster has changed, so that the dialog's VMs always exist when a button is pressed.
     """
@@ -25,14 +24,11 @@ class VmWatch(QObject):
         self._is_over = False
         if context.bridge is not None:
             context.bridge.cluster_changed.connect(self._on_changes)
-            context.bridge.world_replaced.connect(self._on_world_replaced)
+            context.bridge.world_replaced.connect(self._close_if_gone)
 
     def _on_changes(self, changed: Changes) -> None:
         if changed.removed_vms:
             self._close_if_gone()
-
-    def _on_world_replaced(self, _opening: Opening) -> None:
-        self._close_if_gone()
 
     def _close_if_gone(self) -> None:
         gone = [vm.name for vm in self._records if vm.id not in self._context.cluster.vms]

@@ -8,10 +8,12 @@ from collections.abc import Callable
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, Any
 
-from PySide6.QtCore import QObject, QTimer, Signal
+from PySide6.QtCore import QObject, Signal
 
 from hvgui.exchange.vhd.errors import StoppedError, VhdError
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.translate import tr
+from hvgui.requests.core.problems import capitalized
 
 if TYPE_CHECKING:
     from hvgui.exchange.vhd.writing import Watch
@@ -43,7 +45,7 @@ Work = Callable[[Channel], object]
 class BackgroundWork(QObject):
     """Runs one background job at a time."""
 
-    heard = Signal(object)
+    progressed = Signal(object)
     """Emitted with progress from the thread."""
     succeeded = Signal(object)
     """Emitted with the result."""
@@ -59,10 +61,7 @@ class BackgroundWork(QObject):
         self._channel: Channel | None = None
         self._thread: threading.Thread | None = None
         self._abandoned: list[threading.Thread] = []
-        self._timer = QTimer(self)
-        self._timer.setObjectName(name)
-        self._timer.setInterval(poll_ms)
-        self._timer.timeout.connect(self._poll)
+        self._timer = timer(name, self, self._poll, poll_ms, repeats=True)
 
     @property
     def is_busy(self) -> bool:
@@ -94,8 +93,7 @@ class BackgroundWork(QObject):
         self.stop()
         if self._thread is not None:
             self._thread.join()
-        self._timer.stop()
-        self._channel = self._thread = None
+        self._forget_work()
 
     def abandon(self, discard: Callable[[Any], object]) -> None:
         """Cancel the work without waiting, and emit no more signals. `discard` gets a late result."""
@@ -103,6 +101,9 @@ class BackgroundWork(QObject):
         if self._channel is not None and self._thread is not None:
             self._channel.answer.add_done_callback(lambda answer: answer.exception() or discard(answer.result()))
             self._abandoned = [*(thread for thread in self._abandoned if thread.is_alive()), self._thread]
+        self._forget_work()
+
+    def _forget_work(self) -> None:
         self._timer.stop()
         self._channel = self._thread = None
 
@@ -117,7 +118,7 @@ class BackgroundWork(QObject):
             return
         is_over = channel.answer.done()
         while channel.news:
-            self.heard.emit(channel.news.popleft())
+            self.progressed.emit(channel.news.popleft())
         if channel is not self._channel:
             return
         if not is_over:
@@ -132,25 +133,19 @@ class BackgroundWork(QObject):
 
 
 class FileWork(BackgroundWork):
-    """Background work that writes a file. If canceled, the unfinished file is deleted."""
+    """Background work that writes a file, and reports its progress from 0 to 1. If canceled, it deletes the file."""
 
-    progressed = Signal(float)
-    """0..1."""
     ended = Signal(str, bool)
     """Emitted with the result as a sentence, and whether it succeeded."""
 
     def __init__(self, parent: QObject) -> None:
         super().__init__(parent, "disk-work", max_news=1)
-        self.heard.connect(self._emit_progress)
         self.succeeded.connect(self._succeeded)
         self.raised.connect(self._raised)
 
     def begin(self, work: FileJob) -> None:
         """Run `work` on a thread and report its result."""
         self.begin_work(lambda channel: work(lambda done, whole: channel.report(done / whole if whole else 0.0)))
-
-    def _emit_progress(self, share: float) -> None:
-        self.progressed.emit(share)
 
     def _succeeded(self, sentence: str) -> None:
         self.ended.emit(sentence, True)
@@ -167,5 +162,5 @@ def error_sentence(error: BaseException) -> str:
         return tr("Can't process the file: {why}.", why=(error.strerror or str(error)).lower())
     text = str(error)
     if isinstance(error, VhdError | ValueError):
-        return f"{text[:1].upper()}{text[1:]}."
+        return f"{capitalized(text)}."
     return tr("Unexpected error: {why}.", why=text or type(error).__name__)

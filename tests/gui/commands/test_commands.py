@@ -9,7 +9,7 @@ from pathlib import Path
 import msgspec
 import pytest
 from PySide6.QtCore import QObject, Qt
-from PySide6.QtWidgets import QApplication, QCheckBox, QLabel, QLineEdit, QPushButton
+from PySide6.QtWidgets import QApplication, QCheckBox, QFileDialog, QLabel, QLineEdit, QPushButton
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.nodes import NodeState
@@ -18,7 +18,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from hvgui.gui.commands.command import plan, verdict
+from hvgui.gui.commands.command import Planning, requests_for, verdict
 from hvgui.gui.commands.opens import Calls, Opens, import_named
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref, switch_ref, vm_ref
@@ -177,7 +177,10 @@ def test_command_on_several_vms_names_those_it_skips_first(
 ) -> None:
     running, off = _of_state(office_bridge, VmState.RUNNING), _of_state(office_bridge, VmState.OFF)
     _choose(window, running, off)
-    made = plan(BY_ID["vm.shut-down"].request, office_bridge.cluster, window.context.refs)  # type: ignore[arg-type]
+    planning = Planning()
+    for request in requests_for(BY_ID["vm.shut-down"].request, office_bridge.cluster, window.context.refs):
+        planning.add(request, office_bridge.cluster)
+    made = planning.plan
     assert [request.vm for request, _ in made.going] == [running.vm]  # type: ignore[attr-defined]
     assert [request.vm for request, _ in made.staying] == [off.vm]  # type: ignore[attr-defined]
     window.registry.give(BY_ID["vm.shut-down"])
@@ -344,13 +347,16 @@ def test_visible_list_is_sorted_and_exported_by_keyboard(window: MainWindow, tmp
     assert not actions["view.export-list"].isEnabled()
     panes.reveal(Ref(Kind.SERVICES))
     window.registry.refresh()
-    (number,) = (number for number, title, _ in window.services.sorts() if title == "Name")
+    (by_name,) = (entry for entry in BY_ID["view.sort"].choices(window.context) if entry.title == "Name")
     names = []
     for _ in range(2):
-        window.services.sort_by(number)
-        view = panes.details.tables["vms"]
+        by_name.run(window.context)
         path = tmp_path / "vms.csv"
-        window.services._save_list(view.written(), str(path))
+        path.unlink(missing_ok=True)
+        window.services.run_command("view.export-list")
+        dialog = next(dialog for dialog in window.findChildren(QFileDialog, "export list") if dialog.isVisible())
+        dialog.fileSelected.emit(str(path))
+        dialog.reject()
         rows = list(csv.DictReader(path.read_text(encoding="utf-8-sig").splitlines()))
         names.append([row["Name"] for row in rows])
     assert len(names[0]) == 25

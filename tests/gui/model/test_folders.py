@@ -19,7 +19,7 @@ from hvgui.gui.model.folders import Folders
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.command_palette import CommandPalette, ObjectEntry, PaletteModel, entries
-from hvgui.gui.tables.tree_model import TreeModel, vms_as_mime
+from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_as_mime
 from stand_in import StandInSession
 
 SERVICES = Ref(Kind.SERVICES)
@@ -139,7 +139,7 @@ def test_folders_are_dragged_into_folders_and_never_into_themselves(window: Main
     outer, inner = folders.add_folder("Databases"), folders.add_folder("Test")
     model = _model(window)
     move = Qt.DropAction.MoveAction
-    data = model.mimeData([model.index_of_ref(inner)])
+    data = refs_as_mime([inner])
     assert model.canDropMimeData(data, move, -1, -1, model.index_of_ref(outer))
     model.dropMimeData(data, move, -1, -1, model.index_of_ref(outer))
     assert _below(window, outer) == ["Test"]

@@ -24,7 +24,7 @@ from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.menus.command_menus import OPPOSITES, ChoiceMenu, ReasonRow
 from hvgui.gui.shell.menus.command_palette import CommandPalette, Entry, PaletteModel, entries
-from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, LINE, MAX_ENTRIES, MENU_BAR, Layout, Submenu, commands_in
+from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, LINE, MAX_ENTRIES, MENU_BAR, FirstOf, Layout, Submenu
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import use_terms_of
 from hvgui.shipped import shipped_file
@@ -33,6 +33,16 @@ from stand_in import StandInSession
 _ELSEWHERE = {"view.menu"}  # only a key
 """Commands that aren't in any menu because they are offered elsewhere."""
 _CLUSTER, _VOLUME = Ref(Kind.CLUSTER), Ref(Kind.VOLUME, 0)
+
+
+def commands_in(layout: Layout) -> Iterator[str]:
+    for entry in layout:
+        if isinstance(entry, Submenu):
+            yield from commands_in(entry.entries)
+        elif isinstance(entry, FirstOf):
+            yield from entry.commands
+        elif entry != LINE:
+            yield entry
 
 
 @pytest.fixture

@@ -31,8 +31,9 @@ def test_without_a_lab_every_sample_and_a_file_are_one_click_away(qtbot: QtBot) 
         with qtbot.waitSignal(page.first.sample_wanted) as asked:
             qtbot.mouseClick(_button(page, f"welcome {name}"), Qt.MouseButton.LeftButton)
         assert asked.args == [name]
-    with qtbot.waitSignal(page.first.open_wanted):
+    with qtbot.waitSignal(page.first.command_wanted) as asked:
         qtbot.mouseClick(_button(page, "welcome open"), Qt.MouseButton.LeftButton)
+    assert asked.args == ["file.open"]
 
 
 def test_card_previews_its_sample_after_the_first_paint(qtbot: QtBot) -> None:

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 import cProfile
+from functools import partial
 
 import msgspec
 import numpy as np
 import pytest
 from PySide6.QtCore import QPersistentModelIndex, QPoint, Qt
 from PySide6.QtTest import QAbstractItemModelTester
-from PySide6.QtWidgets import QApplication
+from PySide6.QtWidgets import QApplication, QStyle, QTreeView
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.storage import DetachedDisk, VirtualDisk
@@ -20,13 +21,15 @@ from hvgui.cluster.rules.pool_capacity import node_drives
 from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.details.pane import PAGES, scope
+from hvgui.gui.details.pane import PAGES
 from hvgui.gui.details.properties import properties
 from hvgui.gui.details.state_line import state_line
 from hvgui.gui.details.tiles import tiles
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import OF_PEOPLE, Kind, Ref, link_ref, node_ref, place_ref, switch_ref, vm_ref
+from hvgui.gui.style.theme import colors
+from hvgui.gui.tables.cells import CellDelegate
 from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.stored_files import table_for
@@ -60,7 +63,7 @@ def _vm_table(cluster_view: ClusterView) -> RecordTable:
     table = RecordTable(VM_TABLE, cluster_view)
     QAbstractItemModelTester(table, QAbstractItemModelTester.FailureReportingMode.Fatal, table)
     kind = Ref(Kind.SERVICES)
-    table.show_scope(scope(PAGES[Kind.SERVICES].tables[0][1], kind))
+    table.show_scope(partial(PAGES[Kind.SERVICES].tables[0][1], kind))
     table.set_shown(True)
     return table
 
@@ -90,7 +93,7 @@ def test_every_table_shows_and_sorts_every_column(office_facts, kind, table, row
     made = table_for(table, office_facts)
     QAbstractItemModelTester(made, QAbstractItemModelTester.FailureReportingMode.Fatal, made)
     refs = {Kind.SWITCH: switch_ref("Client"), Kind.PLACE: place_ref(FaultDomain("North"))}
-    made.show_scope(scope(rows, refs.get(kind, Ref(kind))))
+    made.show_scope(partial(rows, refs.get(kind, Ref(kind))))
     made.set_shown(True)
     assert made.rowCount() > 0
     before = set(made.rows)
@@ -124,13 +127,13 @@ def test_selection_survives_reordering(office_facts: ClusterView) -> None:
     table.set_filter(str(name).lower())
     assert index.data() == name
     table.set_filter("nothing has this name")
-    assert table.nothing == "No items match the filter above the tree."
+    assert table.nothing == "No items match the filter."
     assert not index.isValid()
 
 
 def test_node_table_follows_its_vms(office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession) -> None:
     table = RecordTable(VM_TABLE, office_facts)
-    table.show_scope(scope(PAGES[Kind.NODE].tables[0][1], node_ref(0)))
+    table.show_scope(partial(PAGES[Kind.NODE].tables[0][1], node_ref(0)))
     table.set_shown(True)
     vm = stand_in.cluster.vms[stand_in.cluster.vms_on(NodeId(1))[0]]
     stand_in.put(msgspec.structs.replace(vm, owner=NodeId(0)))
@@ -227,22 +230,11 @@ def test_nothing_acts_on_rows_that_a_filter_hides(qtbot: QtBot, office_facts: Cl
     assert set(told.args[0]) == set(table.rows)
 
 
-def test_filter_keeps_a_node_that_has_a_matching_vm(office_facts: ClusterView) -> None:
-    """As in the tree, a search for a VM finds only the node that hosts it."""
-    table = RecordTable(NODE_TABLE, office_facts)
-    table.show_scope(scope(PAGES[Kind.NODES].tables[0][1], Ref(Kind.NODES)))
-    table.set_shown(True)
-    vm = office_facts.cluster.vms[VmId(3)]
-    assert table.rowCount() == len(office_facts.cluster.nodes) > 1
-    table.set_filter(vm.name.upper())
-    assert _texts(table, "name") == [office_facts.cluster.nodes[vm.owner].name]
-
-
 def test_selected_rows_are_copied_as_shown(qtbot: QtBot, office_facts: ClusterView) -> None:
     table = RecordTable(NODE_TABLE, office_facts)
     view = TableView(table)
     qtbot.addWidget(view)
-    table.show_scope(scope(PAGES[Kind.NODES].tables[0][1], Ref(Kind.NODES)))
+    table.show_scope(partial(PAGES[Kind.NODES].tables[0][1], Ref(Kind.NODES)))
     table.set_shown(True)
     for number in range(2, table.columnCount()):
         view.setColumnHidden(number, True)
@@ -305,16 +297,34 @@ def test_vm_is_dragged_out_of_its_table_with_the_mouse(
     assert dragged == ["1 virtual machine"]
 
 
-def test_rows_painted_in_one_call_look_as_if_qt_had_painted_each_cell(
-    qtbot: QtBot, office_facts: ClusterView, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    view = TableView(_vm_table(office_facts))
-    qtbot.addWidget(view)
-    view.resize(500, 400)
-    view.show()
-    view.header().moveSection(1, 3)
-    view.choose((vm_ref(2), vm_ref(5)))
-    view.horizontalScrollBar().setValue(40)
-    own = view.grab().toImage()
-    monkeypatch.setattr(view, "_columns_in", lambda _area: None)
-    assert view.grab().toImage() == own
+class _PaintedByQt(TableView):
+    def __init__(self, model: RecordTable) -> None:
+        super().__init__(model)
+        self.setItemDelegate(_SingleCells(model, self))
+
+    def drawRow(self, painter, option, index) -> None:
+        QTreeView.drawRow(self, painter, option, index)
+
+
+class _SingleCells(CellDelegate):
+    def paint(self, painter, option, index) -> None:
+        chosen = bool(option.state & QStyle.StateFlag.State_Selected)
+        self.lettering.use_font(option.font)
+        if chosen:
+            painter.fillRect(option.rect, colors().selected)
+        self.paint_cell(painter, index, option.rect.getRect(), chosen=chosen)
+
+
+def test_rows_painted_in_one_call_look_as_if_qt_had_painted_each_cell(qtbot: QtBot, office_facts: ClusterView) -> None:
+    pictures = []
+    for kind in (TableView, _PaintedByQt):
+        view = kind(_vm_table(office_facts))
+        qtbot.addWidget(view)
+        view.resize(500, 400)
+        view.show()
+        view.header().moveSection(1, 3)
+        view.choose((vm_ref(2), vm_ref(5)))
+        view.horizontalScrollBar().setValue(40)
+        view.clearFocus()
+        pictures.append(view.grab().toImage())
+    assert pictures[0] == pictures[1]

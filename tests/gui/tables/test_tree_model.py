@@ -19,7 +19,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, ref_of, tree
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.model.tree_text import cell_icon, state_text
 from hvgui.gui.shell.panes.tree_view import Tree
-from hvgui.gui.tables.tree_model import TreeModel, vms_of_mime
+from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_of_mime
 from hvgui.requests.nodes.servers import NewServer
 from stand_in import StandInSession
 
@@ -154,9 +154,8 @@ def test_vms_are_dragged_onto_nodes_only(model: TreeModel) -> None:
 
     ear = Ear()
     model.vms_dropped.connect(ear.hear)
-    vm = model.index_of_ref(vm_ref(3))
     node, services = model.index_of_ref(node_ref(1)), model.index_of_ref(Ref(Kind.SERVICES))
-    data = model.mimeData([vm, vm.siblingAtColumn(1)])
+    data = refs_as_mime([vm_ref(3), vm_ref(3)])
     assert vms_of_mime(data) == (VmId(3),)
     move = Qt.DropAction.MoveAction
     assert model.canDropMimeData(data, move, -1, -1, node)

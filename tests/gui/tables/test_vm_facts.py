@@ -12,6 +12,7 @@ from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.gui.details.properties import properties
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.menus.command_palette import PaletteModel
 from hvgui.gui.tables.record_table import RecordTable
@@ -48,7 +49,8 @@ def office(inventory: Path) -> ClusterRecord:
 
 def table_of(view: ClusterView, wanted: str) -> RecordTable:
     table = RecordTable(VM_TABLE, view)
-    table.show_scope(lambda view: map(vm_ref, view.cluster.vms), wanted)
+    search = SearchFilter.read(wanted.casefold())
+    table.show_scope(lambda view: [vm_ref(vm) for vm in view.cluster.vms if search.fits_vm(view, vm)])
     table.set_shown(True)
     return table
 

@@ -25,7 +25,7 @@ from every_dialog import every_object
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.commands.command import Command, plan, verdict
+from hvgui.gui.commands.command import Command, requests_for, verdict
 from hvgui.gui.commands.opens import is_assembling
 from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.health.what_if.panel import WhatIfPanel
@@ -213,7 +213,8 @@ class Tour:
         context.refs = (ref := self._chance.choice(allowing),)
         self._step = f"{command.id} on {ref}"
         if command.request is not None:
-            for request, _ in plan(command.request, self.cluster, tuple(allowing)).going:
+            requests = requests_for(command.request, self.cluster, tuple(allowing))
+            for request in [request for request in requests if not request.refusals(self.cluster)]:
                 assert request.title(self.cluster)
                 request.powershell(self.cluster)
         if command.choices is not None:

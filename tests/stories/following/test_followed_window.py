@@ -244,7 +244,7 @@ def test_every_command_does_something_or_says_why_not_and_none_changes_the_clust
         said = verdict(command, context)
         assert said.enabled or said.reason, command.id
         assert (said.reason == ONLY_IN_A_LAB) is (
-            command.is_only_for_labs and not missing_feature_reason(command, context)
+            command.followed is False and not missing_feature_reason(command, context)
         )
         is_of_window = command.id.startswith(("view.", "help.", "disk-file.", "edit.")) or command.id in _LEAVES
         if not said.enabled or command.choices or is_of_window or command.id == "time.go-on":

@@ -85,7 +85,7 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
     order = page.findChild(CheckList)
     assert order is not None
     assert [cluster.networks[NetworkId(one)].name for one in order.chosen()] == ["Live Migration", "Cluster", "Client"]
-    order.tick(order.chosen()[2], ticked=False)
+    order.show_ticks(order.chosen()[:2])
     order.down.click()
     main_button(page).click()
     qtbot.waitUntil(lambda: cluster_of(app).migration.transport is Transport.SMB)

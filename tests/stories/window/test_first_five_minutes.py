@@ -76,7 +76,7 @@ def test_first_five_minutes_from_the_first_click_to_the_last(newcomer: Newcomer)
     assert cards.isVisible()
     failed_ns = user.bridge.time_ns
     user.until(lambda: panes.page.status_line.can_skip)
-    window.services.skip_ahead()
+    window.services.run_command("time.skip")
     user.until(lambda: user.bridge.time_ns > failed_ns + NANOSECONDS)
     user.skips_until(
         lambda: all(user.cluster.vms[vm].owner != host1 and user.cluster.vms[vm].is_running for vm in hosted)

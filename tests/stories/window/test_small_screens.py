@@ -13,8 +13,7 @@ from shiboken6 import Shiboken
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.style.application_style import fit_on_screen
-from hvgui.gui.style.screen_fit import ScreenFit, ScrolledWindow
+from hvgui.gui.style.screen_fit import ScreenFit, ScrolledWindow, shrink_to_screen
 from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
 from hvgui.gui.widgets.file_dialogs import ask_file
@@ -50,7 +49,7 @@ def test_dialog_that_outgrows_the_screen_scrolls_above_its_buttons(
     dialog = SecondaryWindow(None, "long dialog")
     dialog.buttons = BottomRow(dialog)
     dialog.setLayout(vbox((page, 1), dialog.buttons, margins=0))
-    fit_on_screen(dialog)
+    shrink_to_screen(dialog)
     dialog.show()
     first.setFocus()
     assert dialog.findChild(ScrolledWindow) is None

@@ -59,7 +59,7 @@ class RecoverDialog(FormDialog):
         self._lost = text_listing("recover report", tr("Lost data"), self, wraps=True)
         self._lost.hide()
         self._work = BackgroundWork(self, "recover", max_news=1)
-        self._work.heard.connect(self._show_progress)
+        self._work.progressed.connect(self._show_progress)
         self._work.ticked.connect(self._show_time)
         self._work.succeeded.connect(self._on_recovered)
         self._work.raised.connect(self._show_error)

@@ -98,7 +98,7 @@ class MigrationComparison(AnswerPage):
         for side in self.sides:
             side.forecast = None
             request = self._request(side)
-            side.spinner.turn(request is not None)
+            side.busy_bar.setVisible(request is not None)
             if request is not None:
                 side.show_message(tr("Computing..."))
                 self._pending.append((side, request, imagined_owner))
@@ -137,14 +137,14 @@ class MigrationComparison(AnswerPage):
     def _on_forecast(self, forecast: Forecast) -> None:
         side, _, _ = self._pending.pop(0)
         side.forecast = forecast
-        side.spinner.turn(False)
+        side.busy_bar.setVisible(False)
         if forecast.result != "succeeded":
             side.show_message(forecast.message, "bad")
         self._ask_next()
 
     def _on_failure(self, why: str) -> None:
         side, _, _ = self._pending.pop(0)
-        side.spinner.turn(False)
+        side.busy_bar.setVisible(False)
         side.show_message(no_forecast(why), "bad")
         self._ask_next()
 

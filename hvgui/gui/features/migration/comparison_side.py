@@ -32,9 +32,8 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Label, hbox, vbox
+from hvgui.gui.widgets.controls import Label, hbox, progress_bar, vbox
 from hvgui.gui.widgets.message_banner import MessageBanner
-from hvgui.gui.widgets.progress import Spinner
 from hvgui.lab.messages.frames import Forecast
 
 if TYPE_CHECKING:
@@ -160,9 +159,12 @@ class ComparisonSide(QFrame):
         self.forecast: Forecast | None = None
         self.source = QComboBox(self)
         self.source.setAccessibleName(tr("Migration"))
-        self.spinner = Spinner(self)
+        self.busy_bar = progress_bar(self)
+        self.busy_bar.setRange(0, 0)
+        self.busy_bar.setFixedSize(48, 6)
+        self.busy_bar.hide()
         self.title = Label(tr(TASK_KINDS[kind]), self, role="heading")
-        self._banner = MessageBanner(self, "object band", "side verdict")
+        self._banner = MessageBanner(self, "side verdict")
         # Room for two lines, so that the charts of both sides stay level.
         self._banner.setMinimumHeight(2 * self.fontMetrics().lineSpacing() + 16)
         self.verdict = self._banner.words
@@ -171,7 +173,7 @@ class ComparisonSide(QFrame):
         self.memory = CourseChart(tr("Memory left"), Quantity.BYTES, ColorRole.MAIN, self)
         self.stream = CourseChart(tr("Client's buffer"), Quantity.SECONDS, ColorRole.THIRD, self)
         self.figures = MigrationFigures(self)
-        head = hbox((self.title, 1), (self.source, 1), self.spinner)
+        head = hbox((self.title, 1), (self.source, 1), self.busy_bar)
         parts = (head, self._banner, self.figures, (self.memory, 3), (self.stream, 2))
         self.setLayout(vbox(*parts, margins=(16, 12, 16, 12), spacing=10))
         self.stream.setVisible(has_video)

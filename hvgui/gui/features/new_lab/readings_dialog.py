@@ -131,7 +131,7 @@ class ReadingsPage(AnswerPage):
         picture.setLayout(vbox((self.list, 2), (self.changes, 5), margins=0, spacing=10))
         self.answer.show_sentence(tr("Loading the readings..."))
         self.work = BackgroundWork(self, "readings", max_news=1)
-        self.work.heard.connect(self._show_progress)
+        self.work.progressed.connect(self._show_progress)
         self.work.succeeded.connect(self._on_loaded)
         self.work.raised.connect(self._on_error)
         stored = bridge.cluster.readings

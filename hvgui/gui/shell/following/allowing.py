@@ -73,13 +73,8 @@ def allow_or_forbid(context: CommandContext) -> None:
     if bridge.takes_changes:
         bridge.gate.forbid()
         bridge.look_at_steps()
-        return
-    ask_to_allow(context.parent, bridge, bridge.gate)
-
-
-def ask_to_allow(parent: QWidget | None, bridge: Bridge, gate: ChangeGate) -> None:
-    """Open the dialog that asks for the cluster's name."""
-    AllowChanges(parent, bridge, gate).open()
+    else:
+        AllowChanges(context.parent, bridge, bridge.gate).open()
 
 
 def ask_before_leaving(
@@ -95,12 +90,12 @@ def ask_before_leaving(
         )
     sentence = tr("Leave {cluster}?", cluster=bridge.name)
     title = tr("Steps in progress")
-    question = QuestionDialog(window, sentence, name="leaving steps", verb=tr("Leave"), title=title, note=note)
+    question = QuestionDialog(
+        window, sentence, name="leaving steps", verb=tr("Leave"), title=title, note=note, on_accept=leave
+    )
     templates = ("This step on {cluster} hasn't ended:", "These {count} steps on {cluster} haven't ended:")
     titles = tuple(Remark(Rating.IN_PROGRESS, step.sent.title) for step in steps)
     question.answer.show_brief(Brief(counted(len(steps), *templates, cluster=bridge.name), Rating.WARNING, titles))
-    question.buttons.main.setObjectName("leave steps")
     question.buttons.cancel.setText(tr("Stay"))
-    question.accepted.connect(leave)
     question.prefer_cancel()
     question.open()

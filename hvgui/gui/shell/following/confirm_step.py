@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QSize, Qt
 from PySide6.QtGui import QKeyEvent
-from PySide6.QtWidgets import QProgressBar, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, extended, rests_on
@@ -17,14 +17,15 @@ from hvgui.cluster.results.verdict import StatedVerdict
 from hvgui.gui.features.migration.migrate.sentences import several_before, verdict_before
 from hvgui.gui.model.labels.following import age_text
 from hvgui.gui.model.scheduling import DeferredCall
-from hvgui.gui.shell.following.allowing import ask_to_allow
+from hvgui.gui.shell.following.allowing import AllowChanges
 from hvgui.gui.shell.following.step_commands import StepCommands, own_functions_text
-from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
+from hvgui.gui.style.application_style import grow_on_screen
 from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.answer_view import AnswerView
-from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox, with_name
+from hvgui.gui.widgets.controls import Label, WrappedLabel, progress_bar, vbox
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.finding_list import FindingLine, FindingRow
 from hvgui.gui.widgets.forms.fields import text
@@ -94,8 +95,7 @@ class ConfirmStep(QuestionDialog):
             self.line.setParent(self)
             self.line.hide()
             self.prefer_cancel()
-        self._progress = with_name(QProgressBar(self), "progress", tr("Progress"))
-        self._progress.setTextVisible(False)
+        self._progress = progress_bar(self)
         self._facts = self._make_facts()
         self._progress.setFixedHeight(_PROGRESS_PIXELS)
         for part, stretch in ((self._progress, 0), (self._facts, 100)):
@@ -109,7 +109,7 @@ class ConfirmStep(QuestionDialog):
         # As large as it will be, so that no button moves under the pointer when the forecast arrives.
         lines = 38 if self.field or self._wanted.companions else 31
         self.resize(round(_WIDTH * text_scale(self)), lines * self.fontMetrics().lineSpacing())
-        fit_on_screen(self)
+        shrink_to_screen(self)
 
     def _make_facts(self) -> QWidget:
         facts = QWidget(self)
@@ -248,7 +248,7 @@ class ConfirmStep(QuestionDialog):
         """Do what the main button says. The dialog closes when the step has been sent."""
         self.buttons.cancel.setFocus()
         if self._is_preview and self.proposal is not None:
-            ask_to_allow(self, self._bridge, self._gate)
+            AllowChanges(self, self._bridge, self._gate).open()
             return
         proposal = self.proposal
         self.proposal = None

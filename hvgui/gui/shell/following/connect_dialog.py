@@ -19,6 +19,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
     Label,
     WrappedLabel,
+    enable_unless,
     hbox,
     link_button,
     push_button,
@@ -55,8 +56,7 @@ class ConnectPage(AnswerPage):
         self.next_text = tr("Try again") if failure else tr("Connect")
         self.cancel_text = tr("Cancel")
         preview = tr("This hasn't run on real servers yet. If it fails, please send the anonymized check.")
-        self.name = with_name(QComboBox(self), "cluster", tr("Cluster"))
-        self.name.setEditable(True)
+        self.name = with_name(QComboBox(self, editable=True), "cluster", tr("Cluster"))
         self.name.setInsertPolicy(QComboBox.InsertPolicy.NoInsert)
         self.name.addItems(recent_clusters())
         self.name.setEditText(cluster or self.name.currentText())
@@ -64,8 +64,6 @@ class ConnectPage(AnswerPage):
             line.setPlaceholderText(tr("Name of the cluster or of one of its nodes"))
             line.selectAll()
         self.name.editTextChanged.connect(self.changed)
-        caption = Label(tr("&Cluster"), self)
-        caption.setBuddy(self.name)
         self.practice = link_button(tr("Try the practice cluster instead"), "practice", self._practice)
         self.practice.setToolTip(tr("It's simulated, and needs neither Windows nor PowerShell."))
         self.check_practice = link_button(tr("Check the practice cluster"), "check practice", self._open_practice_check)
@@ -73,7 +71,7 @@ class ConnectPage(AnswerPage):
         self.check = push_button(tr("Chec&k the connection"), "check connection", self._open_check, self)
         self.changed.connect(self._update_check)
         self._update_check()
-        self.form.addRow(caption, self.name)
+        self.form.addRow(tr("&Cluster"), self.name)
         for index, button in enumerate((self.check, self.practice, self.check_practice), start=1):
             add_layout(self.column, hbox(button, spring()), index=index)
         tag = (Label(tr("Preview"), self, role="new"), 0, Qt.AlignmentFlag.AlignTop)
@@ -97,8 +95,7 @@ class ConnectPage(AnswerPage):
 
     def _update_check(self) -> None:
         reason = self.why_not()
-        self.check.setEnabled(not reason)
-        self.check.setToolTip(reason or tr("Sends each query once, and lists what each node answers."))
+        enable_unless(self.check, reason, tr("Sends each query once, and lists what each node answers."))
         is_untouched = self._has_powershell and not self.name.currentText()
         if reason:
             self.answer.show_sentence(reason, Rating.IN_PROGRESS if is_untouched else Rating.BAD)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Sequence
 from pathlib import Path
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QComboBox, QPlainTextEdit, QProgressBar, QTreeWidgetItem, QWidget
+from PySide6.QtWidgets import QComboBox, QTreeWidgetItem, QWidget
 
 from hvgui.exchange.files.atomic_write import write_files_atomically
 from hvgui.gui.style.icons import icon
@@ -15,6 +15,9 @@ from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
     Label,
+    enable_unless,
+    progress_bar,
+    read_only_text,
     vbox,
     with_name,
 )
@@ -30,7 +33,7 @@ _EXPLANATION_ROLE = Qt.ItemDataRole.UserRole
 
 
 class ConnectionCheckWindow(FormDialog):
-    """The check begins when the window is created. Closing it cancels the check."""
+    """The window of a connection check. The check begins when it is created, and is canceled when it closes."""
 
     is_about_cluster = False
 
@@ -42,15 +45,12 @@ class ConnectionCheckWindow(FormDialog):
         self.setObjectName("connection check")
         self.report: ConnectionReport | None = None
         self._check = check
-        self._progress = with_name(QProgressBar(self), "check progress", tr("Progress"))
-        self._progress.setTextVisible(False)
+        self._progress = progress_bar(self, "check progress")
         titles = (tr("Check"), tr("Time"), tr("Result"))
         widths = [round(width * text_scale(self)) for width in _COLUMN_WIDTHS]
         self.list = tree_listing("connection checks", tr("Checks"), titles, self, widths=widths)
         self.list.currentItemChanged.connect(self._explain)
-        self.explanation = with_name(QPlainTextEdit(self), "check explanation", tr("Selected check"))
-        self.explanation.setReadOnly(True)
-        self.explanation.setTabChangesFocus(True)
+        self.explanation = read_only_text("check explanation", tr("Selected check"), is_code=False)
         self.explanation.setPlaceholderText(tr("Select a check to see its whole result."))
         self.explanation.setFixedHeight(_EXPLANATION_LINES * self.fontMetrics().lineSpacing())
         self.again_button = self.buttons.add(tr("Check &again"), "check again", self._begin, left=True)
@@ -58,7 +58,7 @@ class ConnectionCheckWindow(FormDialog):
         picture.setLayout(vbox(self._progress, (self.list, 1), margins=0, spacing=10))
         page.add_rows((Label(tr("Selected check"), role="section"), self.explanation))
         self._work = BackgroundWork(self, "connection-check", max_news=1)
-        self._work.heard.connect(self._show_progress)
+        self._work.progressed.connect(self._show_progress)
         self._work.succeeded.connect(self._show_report)
         self._work.raised.connect(self._show_error)
         self._begin()
@@ -69,9 +69,7 @@ class ConnectionCheckWindow(FormDialog):
         self.variant.addItems(list(checks))
         self._variants = checks
         self.variant.currentTextChanged.connect(self._choose_variant)
-        caption = Label(tr("Simulated &failure"), self)
-        caption.setBuddy(self.variant)
-        self.page.form.insertRow(0, caption, self.variant)
+        self.page.form.insertRow(0, tr("Simulated &failure"), self.variant)
 
     def _choose_variant(self, title: str) -> None:
         self._check = self._variants[title]
@@ -112,15 +110,11 @@ class ConnectionCheckWindow(FormDialog):
         is_busy = self._work.is_busy
         self._progress.setVisible(is_busy)
         self.buttons.cancel.setText(tr("Cancel" if is_busy else "Close"))
-        self.again_button.setEnabled(not is_busy)
-        self.again_button.setToolTip(tr("The check is still running." if is_busy else "Sends each query once more."))
-        self.save_button.setEnabled(self.report is not None)
-        if self.report is None:
-            self.save_button.setToolTip(tr("There is no result yet."))
-        else:
-            self.save_button.setToolTip(
-                tr("Saves the result without names, and with numbers instead of Windows' words.")
-            )
+        still_running = tr("The check is still running.") if is_busy else ""
+        enable_unless(self.again_button, still_running, tr("Sends each query once more."))
+        no_result = tr("There is no result yet.") if self.report is None else ""
+        tip = tr("Saves the result without names, and with numbers instead of Windows' words.")
+        enable_unless(self.save_button, no_result, tip)
 
     def _show_progress(self, news: tuple[str, float]) -> None:
         text, done_share = news

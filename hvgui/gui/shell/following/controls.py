@@ -6,7 +6,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, QObject, Qt, QTimer
-from PySide6.QtGui import QColor, QPainter, QPaintEvent
+from PySide6.QtGui import QPainter, QPaintEvent
 from PySide6.QtWidgets import QApplication, QPushButton, QWidget
 
 from hvgui.gui.model.labels.following import kind_text
@@ -17,7 +17,7 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, push_button
+from hvgui.gui.widgets.controls import Label, discard, push_button
 from hvgui.gui.widgets.dialogs import BAND_PROPERTY
 from hvgui.gui.widgets.following_band import FollowingBand, add_band
 from hvgui.gui.widgets.question import rehearsal_question
@@ -35,7 +35,7 @@ _VEIL_OPACITY = 0.45
 
 
 class FollowingControls(QObject):
-    """Created when the panes of a followed cluster are shown, and disposed of with them."""
+    """The parts that a followed cluster adds to the main window. It's created and disposed of with the panes."""
 
     def __init__(self, window: MainWindow, panes: LabPanes, past: UndoController) -> None:
         super().__init__(window)
@@ -113,8 +113,7 @@ class FollowingControls(QObject):
     def dispose(self) -> None:
         """Remove everything from the window."""
         self._window.setProperty(BAND_PROPERTY, None)
-        self.band.hide()
-        self.band.deleteLater()
+        discard(self.band)
         self.deleteLater()
 
     def _dim_if_cut_off(self) -> None:
@@ -165,11 +164,9 @@ class Veil(QWidget):
         return False
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        color = QColor(colors().window)
-        painter = QPainter(self)
-        color.setAlphaF(_VEIL_OPACITY)
-        painter.fillRect(event.rect(), color)
-        painter.end()
+        with QPainter(self) as painter:
+            painter.setOpacity(_VEIL_OPACITY)
+            painter.fillRect(event.rect(), colors().window)
 
 
 def read_fully(context: CommandContext) -> None:

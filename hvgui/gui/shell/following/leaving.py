@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import partial
 from typing import TYPE_CHECKING
 
 from PySide6.QtWidgets import QWidget
@@ -29,18 +30,15 @@ def ask_where_to_open(
         loss = "This window follows {cluster}. If you disconnect, you won't see what happens there."
     note = tr(loss, cluster=bridge.name)
     title = tr("Keep following?")
+    ask = partial(QuestionDialog, window, name=_NAME, title=title, note=note)
     if wanted.is_followed:
         sentence = tr("Disconnect from {cluster}, and follow {other}?", cluster=bridge.name, other=wanted.title)
-        question = QuestionDialog(
-            window, sentence, name=_NAME, verb=tr("Disconnect and follow"), title=title, note=note
-        )
+        question = ask(sentence, verb=tr("Disconnect and follow"), on_accept=here)
         question.buttons.main.setObjectName("open here")
-        question.accepted.connect(here)
         question.prefer_cancel()
     else:
         sentence = tr("Open {what} in a new window?", what=wanted.title)
-        question = QuestionDialog(window, sentence, name=_NAME, verb=tr("Open in new window"), title=title, note=note)
+        question = ask(sentence, verb=tr("Open in new window"), on_accept=beside)
         question.buttons.main.setObjectName("open beside")
-        question.accepted.connect(beside)
         question.add_alternative(tr("Disconnect and open here"), "open here", here)
     question.open()

@@ -31,7 +31,7 @@ _FORGOTTEN_NS = 60 * MINUTE_NS
 
 
 class News:
-    """Decides what is worth a notification."""
+    """Decides which outages and findings are worth a notification, and remembers those that had one."""
 
     def __init__(self, since_ns: int = 0) -> None:
         """`since_ns`: an outage that began before isn't news, even if it only turns up in a log later."""

@@ -11,7 +11,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from PySide6.QtWidgets import QProgressBar, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.results.rating import Rating
@@ -22,7 +22,7 @@ from hvgui.gui.model.bridge import WantedRehearsal, why_refused
 from hvgui.gui.model.terms import local_ns
 from hvgui.gui.shell.other_window import start_window
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import with_name
+from hvgui.gui.widgets.controls import progress_bar
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, options
 from hvgui.gui.widgets.question import QuestionDialog
@@ -38,7 +38,7 @@ if TYPE_CHECKING:
 
 
 class RehearsalQuestion(QuestionDialog):
-    """Shows the progress. It asks first if the user wants a later change, or must say what became of a node."""
+    """The dialog that creates the lab. It asks first if the user wants a later change, or a node's fate is unknown."""
 
     def __init__(self, parent: QWidget, bridge: Bridge, session: FollowedSession, rehearsal: WantedRehearsal) -> None:
         self._bridge = bridge
@@ -54,8 +54,7 @@ class RehearsalQuestion(QuestionDialog):
         if rehearsal.asks_first:
             note = tr("hvgui never schedules a change on {name}. A lab shows how it would go then.", name=bridge.name)
         super().__init__(parent, sentence, name="rehearse", verb=tr("Rehearse from here"), note=note, field=self.fate)
-        self._bar = with_name(QProgressBar(self), "progress", tr("Progress"))
-        self._bar.setTextVisible(False)
+        self._bar = progress_bar(self)
         self._bar.hide()
         self.column.addWidget(self._bar)
         self._work = BackgroundWork(self, "rehearsal")

@@ -32,14 +32,12 @@ def own_functions_text(commands: Sequence[str]) -> str:
 
 
 class StepCommands(QPlainTextEdit):
-    """Breaks long commands itself, because Qt would break them at the hyphen of a cmdlet or a parameter."""
+    """A box for PowerShell commands. It breaks long ones itself, because Qt would break them at a hyphen."""
 
     def __init__(self, parent: QWidget) -> None:
-        super().__init__(parent)
+        super().__init__(parent, readOnly=True, tabChangesFocus=True)
         self._commands: Sequence[str] = ()
         with_name(self, "step commands", tr("PowerShell commands"))
-        self.setReadOnly(True)
-        self.setTabChangesFocus(True)
         self.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
         self.setMinimumHeight(_MIN_LINES * self.fontMetrics().lineSpacing() + 14)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Ignored)

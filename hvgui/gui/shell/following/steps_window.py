@@ -6,17 +6,18 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QTreeWidgetItem
 
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.files.csv_files import write_csv
 from hvgui.gui.model.labels.real_steps import step_state, step_text
-from hvgui.gui.style.icons import icon
+from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
     Label,
     WrappedLabel,
+    enable_unless,
+    selectable,
 )
 from hvgui.gui.widgets.copy_powershell import CopyPowerShellButton
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
@@ -29,11 +30,10 @@ if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
 
 _MAX_LISTED = 500
-_SIGNS = {"good": "circle-check", "bad": "circle-x", "warning": "alert-triangle", "accent": "hourglass"}
 
 
 class StepsWindow(FormDialog):
-    """Shows the newest step first, and above the list how the selected one has ended."""
+    """The list of steps, the newest first. The answer above it says how the selected one has ended."""
 
     def __init__(self, context: CommandContext) -> None:
         bridge = context.bridge
@@ -46,8 +46,7 @@ class StepsWindow(FormDialog):
         self._listed: list[CarriedStep] = []
         titles = (tr("State"), tr("Sent"), tr("User"), tr("Step"))
         self.list = listing("steps", tr("Steps carried out"), titles)
-        self.commands = WrappedLabel(name="sent commands")
-        self.commands.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self.commands = selectable(WrappedLabel(name="sent commands"))
         rows = (Label(tr("What was sent"), role="section"), self.commands)
         page = AnswerPage(tr("Steps carried out"), "steps carried out", rows, self.list)
         page.opening_size = WIDE_SIZE
@@ -81,11 +80,12 @@ class StepsWindow(FormDialog):
             state, rating = step_state(step)
             sent = f"{self._clock.moment(step.sent.time_ms):%Y-%m-%d %H:%M:%S}"
             item = QTreeWidgetItem(self.list, [state, sent, step.sent.user, step.sent.title])
-            item.setIcon(0, icon(_SIGNS[rating.value], rating.value))
+            drawing = "hourglass" if rating is Rating.IN_PROGRESS else TONE_ICONS[rating.value]
+            item.setIcon(0, icon(drawing, rating.value))
             if step is self._listed[0] or (selected is not None and step.sent.id == selected.sent.id):
                 self.list.setCurrentItem(item)
-        self.export_button.setEnabled(bool(self._listed))
-        self.export_button.setToolTip(tr("Saves all steps as a table." if self._listed else "There are no steps yet."))
+        no_steps = "" if self._listed else tr("There are no steps yet.")
+        enable_unless(self.export_button, no_steps, tr("Saves all steps as a table."))
         hint = ""
         if len(self.steps) > _MAX_LISTED:
             hint = tr("The newest {count} are listed. The export has all.", count=_MAX_LISTED)
@@ -103,13 +103,9 @@ class StepsWindow(FormDialog):
             self.answer.show_sentence(step_text(step), step_state(step)[1])
             self.commands.setText(step.sent.commands)
             self.powershell.show_commands((step.sent.pasted or step.sent.commands,))
-        is_open = step is not None and step.is_open
-        self.stop_button.setEnabled(is_open)
-        if is_open:
-            tip = "Records the step as unknown, so that its VM or node takes other steps again. It cancels nothing."
-        else:
-            tip = "Select a step that hasn't been settled."
-        self.stop_button.setToolTip(tr(tip))
+        reason = "" if step is not None and step.is_open else tr("Select a step that hasn't been settled.")
+        tip = tr("Records the step as unknown, so that its VM or node takes other steps again. It cancels nothing.")
+        enable_unless(self.stop_button, reason, tip)
 
     def _stop_waiting(self) -> None:
         step = self._selected()

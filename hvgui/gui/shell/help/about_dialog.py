@@ -10,9 +10,9 @@ from collections.abc import Callable, Mapping
 from importlib import metadata
 from xml.parsers import expat
 
-from PySide6.QtCore import qVersion
-from PySide6.QtGui import QFontDatabase, QGuiApplication
-from PySide6.QtWidgets import QHeaderView, QPlainTextEdit, QSplitter, QTreeWidgetItem, QWidget
+from PySide6.QtCore import Qt, qVersion
+from PySide6.QtGui import QGuiApplication
+from PySide6.QtWidgets import QHeaderView, QSplitter, QTreeWidgetItem, QWidget
 
 from hvgui import __version__
 from hvgui.cluster.results.rating import Rating
@@ -21,6 +21,7 @@ from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
     Explanation,
     Label,
+    read_only_text,
 )
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 from hvgui.gui.widgets.forms.lists import listing
@@ -54,14 +55,8 @@ class AboutDialog(FormDialog):
             self._table.addTopLevelItem(QTreeWidgetItem(cells))
         for column in range(3):
             self._table.header().setSectionResizeMode(column, QHeaderView.ResizeMode.ResizeToContents)
-        self._text = QPlainTextEdit()
-        self._text.setObjectName("about licence")
-        self._text.setAccessibleName(tr("License"))
-        self._text.setReadOnly(True)
-        self._text.setTabChangesFocus(True)
-        self._text.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
-        splitter = QSplitter()
-        splitter.setOrientation(splitter.orientation().Vertical)
+        self._text = read_only_text("about licence", tr("License"))
+        splitter = QSplitter(Qt.Orientation.Vertical)
         splitter.addWidget(self._table)
         splitter.addWidget(self._text)
         rows = (Label(f"hvgui {__version__}", role="title"), Explanation(about, role=""))

@@ -178,7 +178,7 @@ def _topic_of(module: str) -> str:
 
 
 class DialogHelp(QObject):
-    """The main window's shortcuts don't reach dialogs, so each gets its own when it first has the focus."""
+    """Gives each dialog the key F1 when it first has the focus. The main window's shortcuts don't reach dialogs."""
 
     wanted = Signal(object)
     """Emitted with the dialog in which F1 was pressed."""

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from pathlib import Path
 
-from PySide6.QtCore import QEvent, QModelIndex, QObject, Qt, QTimer, QUrl
+from PySide6.QtCore import QEvent, QModelIndex, QObject, Qt, QUrl
 from PySide6.QtGui import (
     QDesktopServices,
     QImage,
@@ -24,16 +24,16 @@ from PySide6.QtGui import (
 )
 from PySide6.QtWidgets import (
     QDialog,
-    QLineEdit,
     QTextBrowser,
     QTreeWidgetItem,
     QWidget,
 )
 
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.shell.help.spelling import Vocabulary
-from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, vbox
+from hvgui.gui.widgets.controls import WrappedLabel, enable_unless, filter_field, hbox, push_button, vbox, with_name
 from hvgui.gui.widgets.forms.lists import tree_listing
 from hvgui.shipped import shipped_file
 
@@ -85,11 +85,7 @@ class GuidePage(QTextBrowser):
         super().__init__(parent)
         self.path: Path | None = None
         self._heading = ""
-        self._reload_timer = QTimer(self)
-        self._reload_timer.setObjectName("guide page")
-        self._reload_timer.setSingleShot(True)
-        self._reload_timer.setInterval(_RELOAD_MS)
-        self._reload_timer.timeout.connect(self._reload)
+        self._reload_timer = timer("guide page", self, self._reload, _RELOAD_MS)
         # A scroll bar that appears and disappears would change the width, and with it the pictures.
         self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOn)
 
@@ -242,14 +238,8 @@ class GuideWindow(QDialog):
         self._items = [QTreeWidgetItem(self._part(page.part), [page.title]) for page in self._pages]
         self._tree.expandAll()
         self._tree.setFixedWidth(self._tree.sizeHintForColumn(0) + _LIST_FRAME)
-        self._search = QLineEdit(self)
-        self._search.setObjectName("guide search")
-        self._search.setPlaceholderText(tr("Search the guide"))
-        self._search.setAccessibleName(tr("Search the guide"))
-        self._search.setClearButtonEnabled(True)
-        self._text = GuidePage(self)
-        self._text.setObjectName("guide text")
-        self._text.setAccessibleName(tr("Page"))
+        self._search = filter_field("guide search", tr("Search the guide"), self)
+        self._text = with_name(GuidePage(self), "guide text", tr("Page"))
         self._text.setOpenLinks(False)
         self._index = GuideSearch()
         self._wanted = ""
@@ -274,7 +264,7 @@ class GuideWindow(QDialog):
         for part in (self, self._text.viewport(), self._tree.viewport(), self._search):
             part.installEventFilter(self)
         self.resize(1080, 720)
-        fit_on_screen(self)
+        shrink_to_screen(self)
         self.read(self._pages[0].name)
         self._search.setFocus()
 
@@ -302,8 +292,8 @@ class GuideWindow(QDialog):
         self._enable_back()
 
     def _enable_back(self) -> None:
-        self._back.setEnabled(bool(self._visited))
-        self._back.setToolTip(tr("Returns to the previous page (Alt+Left)." if self._visited else "No previous page."))
+        reason = "" if self._visited else tr("No previous page.")
+        enable_unless(self._back, reason, tr("Returns to the previous page (Alt+Left)."))
 
     def _part(self, title: str) -> QTreeWidgetItem:
         """Return the heading of a part, which is created when it's first needed."""

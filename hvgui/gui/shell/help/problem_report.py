@@ -10,7 +10,7 @@ from pathlib import Path
 
 import PySide6
 from PySide6.QtCore import QUrl, qVersion
-from PySide6.QtGui import QDesktopServices, QFontDatabase, QGuiApplication
+from PySide6.QtGui import QDesktopServices, QGuiApplication
 from PySide6.QtWidgets import QPlainTextEdit, QWidget
 
 from hvgui import __version__
@@ -18,6 +18,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (
     Explanation,
+    enable_unless,
+    read_only_text,
 )
 from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 
@@ -25,15 +27,15 @@ from hvgui.gui.widgets.form_dialog import AnswerPage, FormDialog
 class ProblemReportDialog(FormDialog):
     """Shows the report so that it can be read and copied."""
 
-    def __init__(self, heading: str, report: str, log: Path | None, parent: QWidget) -> None:
+    def __init__(self, report: str, log: Path | None, parent: QWidget) -> None:
         self._log = log
-        self._text = QPlainTextEdit(report)
-        self._text.setObjectName("fault text")
-        self._text.setAccessibleName(tr("Report"))
-        self._text.setReadOnly(True)
+        self._text = read_only_text("fault text", tr("Report"))
+        self._text.setPlainText(report)
         self._text.setLineWrapMode(QPlainTextEdit.LineWrapMode.NoWrap)
-        self._text.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
-        self._text.setTabChangesFocus(True)
+        heading = tr(
+            "Nothing is sent automatically. To report the problem, copy this text, and remove anything "
+            "confidential: it contains names of files and machines."
+        )
         contents = tr("The report has the errors, the versions, the last events of the lab and the end of the log.")
         page = AnswerPage(tr("Problem report"), "fault report", (Explanation(contents),), self._text)
         page.form_width = 260
@@ -42,11 +44,8 @@ class ProblemReportDialog(FormDialog):
         self.setObjectName("fault report")
         self.buttons.add(tr("Copy"), "copy report", self._copy, left=True)
         folder = self.buttons.add(tr("Open log folder"), "open log folder", self._open_folder, left=True)
-        folder.setEnabled(log is not None)
-        if log is None:
-            folder.setToolTip(tr("The log couldn't be written. Its last lines are in the report."))
-        else:
-            folder.setToolTip(str(log))
+        reason = tr("The log couldn't be written. Its last lines are in the report.") if log is None else ""
+        enable_unless(folder, reason, str(log))
 
     def show_message(self, report: str) -> None:
         """Show a new report after another problem has occurred."""

@@ -15,7 +15,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QAction
-from PySide6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
+from PySide6.QtWidgets import QMenu, QWidget, QWidgetAction
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
@@ -26,10 +26,11 @@ from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.menu_layout import LINE, MAX_ENTRIES, FirstOf, Layout, Submenu
 from hvgui.gui.shell.menus.obvious_reasons import is_reason_obvious
 from hvgui.gui.style.accessibility import CommandMenu
-from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic, without_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox
+from hvgui.gui.widgets.controls import Label, hbox, spring
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.availability import AvailabilityChecker
@@ -210,20 +211,14 @@ class ReasonRow(QWidgetAction):
         self.setEnabled(False)
         text = tr("{subject}: {reason}", subject=subject, reason=reason) if subject else reason
         row = QWidget(menu)
-        label = QLabel(text, row)
-        label.setObjectName("reason" if subject else "common reason")
-        label.setTextFormat(Qt.TextFormat.PlainText)
+        label = Label(text, row, role="reason", name="reason" if subject else "common reason")
         label.setWordWrap(True)
-        label.setProperty("role", "reason")
         label.ensurePolished()
         # A menu asks for a row's size only once and doesn't support wrapping.
         width = min(_MAX_REASON_WIDTH, label.fontMetrics().horizontalAdvance(text) + 4)
         label.setFixedSize(width, label.heightForWidth(width))
-        sign = QLabel(row)
-        sign.setPixmap(pixmap("info-circle", "muted" if subject else "accent", 16))
-        line = hbox((sign, 0, Qt.AlignmentFlag.AlignTop), label, margins=(10, 4, 12, 4), spacing=10)
-        line.addStretch(1)
-        row.setLayout(line)
+        sign = ToneIcon(row, "info-circle", "muted" if subject else "accent", 16)
+        row.setLayout(hbox((sign, 0, Qt.AlignmentFlag.AlignTop), label, spring(), margins=(10, 4, 12, 4), spacing=10))
         if not subject:
             row.setProperty("role", "common reason")
             row.setAttribute(Qt.WidgetAttribute.WA_StyledBackground)

@@ -1,6 +1,6 @@
-"""The command palette: finds commands, submenu entries, objects and pages of the guide from a few typed letters.
+"""The command palette (Ctrl+K): a popup with a search field and the list of what it finds.
 
-If nothing is selected that the command acts on, the palette then asks for the object.
+`palette_model.py` finds the entries. If nothing is selected that a command acts on, the palette asks for the object.
 """
 
 from __future__ import annotations
@@ -14,9 +14,9 @@ from itertools import islice
 from operator import itemgetter
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QAbstractListModel, QEvent, QModelIndex, QObject, QPersistentModelIndex, QSize, Qt
+from PySide6.QtCore import QAbstractListModel, QEvent, QModelIndex, QObject, QPersistentModelIndex, QPoint, QSize, Qt
 from PySide6.QtGui import QColor, QHideEvent, QIcon, QKeyEvent
-from PySide6.QtWidgets import QFrame, QLabel, QLineEdit, QListView, QWidget
+from PySide6.QtWidgets import QFrame, QLineEdit, QListView, QWidget
 
 from hvgui.cluster.rules.pool_health import drive_name
 from hvgui.cluster.rules.quorum import places
@@ -40,7 +40,7 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, vbox
+from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox, with_name
 from hvgui.requests.core.problems import capitalized
 
 if TYPE_CHECKING:
@@ -350,15 +350,14 @@ class CommandPalette(QFrame):
         """`only`: the commands to list for a menu, in place of all commands and objects."""
         super().__init__(parent, Qt.WindowType.Popup)
         self._registry = registry
-        self.setObjectName("palette")
+        with_name(self, "palette", tr("Command palette"))
         self.setProperty("role", "card")
         self.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
-        self.setAccessibleName(tr("Command palette"))
         self._is_list = bool(only)
         self._listing = Slices("list choices", self, steps=1)
         context = registry.context
         if only:
-            self._model = PaletteModel(_listed(only, registry), None, self)
+            self._model = PaletteModel(listed_entries(only, registry), None, self)
         elif context.has_lab and len(context.cluster.vms) > _FEW_VMS:
             self._model = PaletteModel(entries(registry, with_choices=False), context.cluster_view, self)
             self._listing.begin(self._add_choices(), at_once=False)
@@ -366,30 +365,20 @@ class CommandPalette(QFrame):
             self._model = PaletteModel(entries(registry), context.cluster_view, self)
         self._model.guide = None if only else GuideSearch()
         self._question = tr(only[0].title) if len(only) == 1 else tr("Find a command")
-        self._line = QLineEdit(self)
-        self._line.setObjectName("palette line")
-        self._line.setAccessibleName(tr("Command"))
-        self._list = QListView(self)
-        self._list.setObjectName("palette list")
-        self._list.setAccessibleName(tr("Commands"))
-        self._list.setUniformItemSizes(True)
+        self._line = with_name(QLineEdit(self), "palette line", tr("Command"))
+        self._list = with_name(QListView(self, uniformItemSizes=True, spacing=1), "palette list", tr("Commands"))
         self._list.setIconSize(QSize(16, 16))
-        self._list.setSpacing(1)
         self._list.setModel(self._model)
         self._list.setFocusPolicy(Qt.FocusPolicy.NoFocus)
         self._list.setFrameShape(QFrame.Shape.NoFrame)
-        self._list.setTextElideMode(Qt.TextElideMode.ElideRight)
         self._list.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self._message = WrappedLabel(parent=self, name="palette words")
         self._about = WrappedLabel(parent=self, name="palette about")
-        hint = QLabel(tr("↑ ↓ to select, Enter to run, Esc to close"), self)
-        hint.setProperty("role", "muted")
-        column = vbox(margins=(10, 10, 10, 8), spacing=8)
-        self.setLayout(column)
-        for widget in (self._line, self._message, self._list, self._about, hint):
-            column.addWidget(widget, int(widget is self._list))
+        hint = Label(tr("↑ ↓ to select, Enter to run, Esc to close"), self, role="muted")
+        parts = (self._line, self._message, (self._list, 1), self._about, hint)
+        self.setLayout(vbox(*parts, margins=(10, 10, 10, 8), spacing=8))
         self._line.textChanged.connect(self._search)
-        self._list.clicked.connect(self._on_clicked)
+        self._list.clicked.connect(self._run)
         self._list.selectionModel().currentChanged.connect(self._explain)
         self._line.installEventFilter(self)
         self._ask_for(None)
@@ -398,9 +387,7 @@ class CommandPalette(QFrame):
         """Open at the top of the window."""
         width = min(_WIDTH, window.width() - 40)
         self.resize(width, min(_HEIGHT, window.height() - 80))
-        self.move(window.mapToGlobal(window.rect().topLeft()))
-        left = (window.width() - width) // 2
-        self.move(window.mapToGlobal(window.rect().topLeft()).x() + left, self.y() + 60)
+        self.move(window.mapToGlobal(QPoint((window.width() - width) // 2, 60)))
         self.show()
         self._line.setFocus()
 
@@ -426,7 +413,7 @@ class CommandPalette(QFrame):
         """List one submenu per step, because rating the nodes of a large cluster takes a while."""
         listed: list[Entry] = []
         for command in COMMANDS:
-            listed += _entries(command, self._registry)
+            listed += entries_of(command, self._registry)
             if command.choices is not None:
                 yield
         self._model.offer(tuple(listed))
@@ -475,9 +462,6 @@ class CommandPalette(QFrame):
         row = max(0, min(row, self._model.rowCount() - 1))
         self._list.setCurrentIndex(self._model.index(row, 0))
 
-    def _on_clicked(self, _index: QModelIndex) -> None:
-        self._run()
-
     def _run(self) -> None:
         entry = self._model.entry(self._list.currentIndex().row())
         if entry is None or entry.reason:
@@ -504,7 +488,7 @@ class CommandPalette(QFrame):
         elif command.choices is None:
             self._carry_out(entry)
         else:
-            self._model.offer(_entries(command, registry))
+            self._model.offer(entries_of(command, registry))
             self._model.guide = None
             self._ask_for(None)
 
@@ -536,9 +520,9 @@ class CommandPalette(QFrame):
             verb=tr("Open"),
             title=tr("Open another lab"),
             note=tr("{now} will be closed. All changes are saved in its file.", now=now),
+            on_accept=partial(choice.run, context),
         )
         question.buttons.main.setObjectName("open the other lab")
-        question.accepted.connect(partial(choice.run, context))
         question.open()
 
 
@@ -546,18 +530,18 @@ def entries(registry: CommandRegistry, *, with_choices: bool = True) -> tuple[En
     """Return all commands with the reason if unavailable, and the submenu entries of the available ones."""
     registry.checker.renew()
     commands = (command for command in COMMANDS if with_choices or command.choices is None)
-    return tuple(entry for command in commands for entry in _entries(command, registry))
+    return tuple(entry for command in commands for entry in entries_of(command, registry))
 
 
-def _listed(commands: tuple[Command, ...], registry: CommandRegistry) -> tuple[Entry, ...]:
+def listed_entries(commands: tuple[Command, ...], registry: CommandRegistry) -> tuple[Entry, ...]:
     """Return the entries of some commands without the name of their menu, which the user has just opened."""
-    listed = [entry for command in commands for entry in _entries(command, registry)]
+    listed = [entry for command in commands for entry in entries_of(command, registry)]
     if len(commands) == 1:
         return tuple(replace(entry, title=entry.name) for entry in listed)
     return tuple(replace(entry, title=entry.title.partition(": ")[2]) for entry in listed)
 
 
-def _entries(command: Command, registry: CommandRegistry) -> tuple[Entry, ...]:
+def entries_of(command: Command, registry: CommandRegistry) -> tuple[Entry, ...]:
     """Return the entry of a command and those of its pages, or those of its choices."""
     context = registry.context
     availability = registry.checker.verdict(command)

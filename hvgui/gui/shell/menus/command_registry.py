@@ -9,7 +9,16 @@ from PySide6.QtGui import QAction, QKeySequence
 from PySide6.QtWidgets import QMenu, QMenuBar, QWidget
 
 from hvgui.gui.commands.availability import AvailabilityChecker
-from hvgui.gui.commands.command import Availability, Command, CommandPlan, Planning, chosen, does_damage
+from hvgui.gui.commands.command import (
+    Availability,
+    Command,
+    CommandPlan,
+    Planning,
+    RequestOf,
+    chosen,
+    does_damage,
+    requests_for,
+)
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, import_named, is_assembling, open_in_steps
 from hvgui.gui.model.labels.consequences import stops_nodes
@@ -237,13 +246,15 @@ class CommandRegistry(QObject):
             else:
                 self.refresh()
             return
-        self._planning.begin(self._plan(command))
+        self._planning.begin(self._plan(command, command.request))
 
-    def _plan(self, command: Command) -> Iterator[None]:
+    def _plan(self, command: Command, request_of: RequestOf) -> Iterator[None]:
         """Check all selected objects, however long that takes, and then ask or send the requests."""
+        cluster = self.context.cluster
         planning = Planning()
-        if command.request is not None:
-            yield from planning.steps(command.request, self.context.cluster, chosen(command, self.context))
+        for request in requests_for(request_of, cluster, chosen(command, self.context)):
+            planning.add(request, cluster)
+            yield
         self._carry_out(command, planning.plan)
 
     def _carry_out(self, command: Command, plan: CommandPlan) -> None:

@@ -6,8 +6,6 @@ command open as a list in the palette. For a pair of opposite commands, only the
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-
 import msgspec
 
 from hvgui.gui.commands import command
@@ -202,14 +200,3 @@ MENU_BAR: dict[str, Layout] = {
     command.HELP_MENU: ("help.guide", "help.tour", "help.shortcuts", LINE, "file.recover", "help.report", "help.about"),
 }
 """From left to right."""
-
-
-def commands_in(layout: Layout) -> Iterator[str]:
-    """Yield the IDs of all commands in a menu and its submenus."""
-    for entry in layout:
-        if isinstance(entry, Submenu):
-            yield from commands_in(entry.entries)
-        elif isinstance(entry, FirstOf):
-            yield from entry.commands
-        elif entry != LINE:
-            yield entry

@@ -8,6 +8,7 @@ from functools import partial
 from hvgui.gui.commands.command import TIME_MENU, Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.request_commands import no_lab
+from hvgui.gui.shell.menus.window_access import main_window_of, with_panes
 from hvgui.gui.style.translate import tr
 
 SPEEDS = (1.0, 2.0, 10.0, 60.0, 600.0, math.inf)
@@ -15,47 +16,35 @@ SPEEDS = (1.0, 2.0, 10.0, 60.0, 600.0, math.inf)
 
 
 def speed_text(speed: float) -> str:
-    """Return a speed as text."""
+    """Return `10×`, or `Max` for as fast as possible."""
     if math.isinf(speed):
-        return tr("As fast as possible")
+        return tr("Max")
     return tr("{speed}×", speed=f"{speed:g}")
 
 
-def short_speed_text(speed: float) -> str:
-    """Return a speed as short text."""
-    return tr("Max") if math.isinf(speed) else speed_text(speed)
-
-
 def _toggle(context: CommandContext) -> None:
-    if context.bridge is None:
-        return
-    if context.bridge.pace.playing:
-        context.bridge.pause(cause="")
+    bridge = context.required_bridge
+    if bridge.pace.playing:
+        bridge.pause(cause="")
     else:
-        context.bridge.session.play()
+        bridge.session.play()
 
 
 def _step(context: CommandContext) -> None:
-    if context.bridge is not None:
-        context.bridge.expect_pause(tr("after a step"))
-        context.bridge.session.step()
+    context.required_bridge.expect_pause(tr("after a step"))
+    context.required_bridge.session.step()
 
 
 def _why_no_skip(context: CommandContext) -> str:
-    if not context.has_lab or context.window.can_skip_ahead():
+    panes = main_window_of(context).panes
+    if panes is None or panes.can_skip_ahead:
         return no_lab(context)
     return tr("No job is running, and this page shows nothing to wait for.")
 
 
-def _wanted_speed(context: CommandContext) -> float:
-    if context.bridge is not None:
-        return context.bridge.pace.wanted_speed
-    return 1.0
-
-
 def _next_speed(context: CommandContext, steps: int) -> float | None:
     """Return the next higher or lower speed, or None at the end."""
-    now = _wanted_speed(context)
+    now = context.required_bridge.pace.wanted_speed
     if steps > 0:
         return min((speed for speed in SPEEDS if speed > now), default=None)
     return max((speed for speed in SPEEDS if speed < now), default=None)
@@ -64,7 +53,7 @@ def _next_speed(context: CommandContext, steps: int) -> float | None:
 def _change_speed(steps: int, context: CommandContext) -> None:
     speed = _next_speed(context, steps)
     if speed is not None:
-        set_speed(context, speed)
+        context.required_bridge.session.set_speed(speed)
 
 
 def _why_no_other_speed(steps: int, context: CommandContext) -> str:
@@ -73,12 +62,6 @@ def _why_no_other_speed(steps: int, context: CommandContext) -> str:
     if steps > 0:
         return tr("The simulation is running at the highest speed.")
     return tr("The simulation is running at the lowest speed.")
-
-
-def set_speed(context: CommandContext, speed: float) -> None:
-    """Set the speed of the simulation."""
-    if context.bridge is not None:
-        context.bridge.session.set_speed(speed)
 
 
 COMMANDS = (
@@ -111,7 +94,7 @@ COMMANDS = (
         "Skip ahead",
         TIME_MENU,
         icon="player-track-next",
-        run=lambda context: context.window.skip_ahead(),
+        run=with_panes(lambda panes: panes.skip_ahead()),
         reason=_why_no_skip,
         explanation="Runs the simulation as fast as possible until the wait is over.",
         changes=True,

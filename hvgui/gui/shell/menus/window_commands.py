@@ -1,8 +1,11 @@
-"""Commands for files, the window and help."""
+"""The commands of the File, Edit and Help menus that belong to no feature."""
 
 from __future__ import annotations
 
 from functools import partial
+from typing import TYPE_CHECKING
+
+from PySide6.QtGui import QGuiApplication
 
 from hvgui.exchange.building.sample_catalog import sample_infos
 from hvgui.gui.commands.command import (
@@ -14,13 +17,18 @@ from hvgui.gui.commands.command import (
     MenuEntry,
 )
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.opens import OpenMode, calls, opens
+from hvgui.gui.commands.opens import OpenMode, calls, import_named, opens
 from hvgui.gui.commands.request_commands import no_lab
+from hvgui.gui.shell.menus.window_access import main_window_of, services_of, with_panes
 from hvgui.gui.shell.opening import recent_labs
 from hvgui.gui.style.settings import recent_files
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 from hvgui.requests.core.cmdlet_modules import qualified
 
+if TYPE_CHECKING:
+    from hvgui.gui.shell.panes.lab_panes import LabPanes
+    from hvgui.gui.tables.table_view import TableView
 _NOT_FOLLOWING = "Connect to a cluster first."
 _THEMES = (("system", "Use system setting"), ("light", "Light"), ("dark", "Dark"), ("contrast", "High contrast"))
 
@@ -30,7 +38,7 @@ def _open_path(path: str, context: CommandContext) -> None:
 
 
 def _open_sample(name: str, context: CommandContext) -> None:
-    context.window.open_sample(name)
+    services_of(context).open_sample(name)
 
 
 def _samples(context: CommandContext) -> tuple[MenuEntry, ...]:
@@ -92,13 +100,24 @@ def _nothing_sent(context: CommandContext) -> str:
 
 
 def _copy_last(context: CommandContext) -> None:
-    commands = qualified(context.sent_powershell[-1])
-    context.window.copy_text(commands, tr("The PowerShell command for the last action was copied."))
+    QGuiApplication.clipboard().setText(qualified(context.sent_powershell[-1]))
+    context.window.show_message(tr("The PowerShell command for the last action was copied."))
 
 
 def _copy_all(context: CommandContext) -> None:
-    confirmation = tr("The PowerShell commands for {count} actions were copied.", count=len(context.sent_powershell))
-    context.window.copy_text(qualified("\n".join(context.sent_powershell)), confirmation)
+    commands = context.sent_powershell
+    QGuiApplication.clipboard().setText(qualified("\n".join(commands)))
+    context.window.show_message(tr("The PowerShell commands for {count} actions were copied.", count=len(commands)))
+
+
+def _focus_filter(panes: LabPanes) -> None:
+    panes.area.show_tree()
+    panes.inventory.line.setFocus()
+    panes.inventory.line.selectAll()
+
+
+def _open_help_dialog(name: str, context: CommandContext) -> None:
+    import_named(name)(context.parent).open()
 
 
 def _themes(context: CommandContext) -> tuple[MenuEntry, ...]:
@@ -123,35 +142,60 @@ def _no_text_size(steps: int, context: CommandContext) -> str:
 
 
 def _panes(context: CommandContext) -> tuple[MenuEntry, ...]:
-    return tuple(
-        MenuEntry(title, partial(_toggle_pane, pane), checked=is_visible)
-        for pane, title, is_visible in context.window.panes()
+    panes = main_window_of(context).panes
+    if panes is None:
+        return ()
+    return (
+        MenuEntry(tr("Tree"), lambda _: panes.area.toggle_tree(), checked=not panes.inventory.isHidden()),
+        MenuEntry(tr("Tasks and events"), lambda _: panes.activity.toggle(), checked=not panes.activity.is_folded),
     )
 
 
-def _toggle_pane(pane: str, context: CommandContext) -> None:
-    context.window.toggle_pane(pane)
+def _collapse_tree(panes: LabPanes) -> None:
+    panes.inventory.tree.collapseAll()
+    panes.inventory.tree.expandToDepth(0)
+
+
+def _visible_list(context: CommandContext) -> TableView | None:
+    window = main_window_of(context)
+    if window.panes is None:
+        return None
+    return window.panes.list_in_sight(window.focusWidget())
 
 
 def _sorts(context: CommandContext) -> tuple[MenuEntry, ...]:
+    table = _visible_list(context)
+    if table is None:
+        return ()
     return tuple(
-        MenuEntry(title, partial(_sort_by, number), checked=is_current)
-        for number, title, is_current in context.window.sorts()
+        MenuEntry(title, partial(_sort_by, table, number), checked=is_current)
+        for number, title, is_current in table.sorts()
     )
 
 
-def _sort_by(number: int, context: CommandContext) -> None:
-    context.window.sort_by(number)
+def _sort_by(table: TableView, number: int, _context: CommandContext) -> None:
+    table.sort_by(number)
 
 
 def _no_sort(context: CommandContext) -> str:
-    if context.window.sorts():
-        return ""
-    return tr("Open a list that can be sorted first.")
+    return "" if _sorts(context) else tr("Open a list that can be sorted first.")
 
 
 def _no_list(context: CommandContext) -> str:
-    return "" if context.window.has_list() else tr("Open a list first.")
+    return tr("Open a list first.") if _visible_list(context) is None else ""
+
+
+def _export_list(context: CommandContext) -> None:
+    from hvgui.exchange.files.csv_files import write_csv  # noqa: PLC0415  not before it is wanted
+
+    table = _visible_list(context)
+    if table is not None:
+        write = partial(write_csv, rows=table.written())
+        save = partial(save_at, write=write, show_message=context.window.show_message)
+        name = f"{table.accessibleName()}.csv"
+        ask_new_file(
+            context.parent, tr("Export list"), (tr("Tables (*.csv)"),), save, name="export list", proposed=name
+        )
 
 
 FILE_COMMANDS = (
@@ -161,7 +205,7 @@ FILE_COMMANDS = (
         FILE_MENU,
         icon="folder-open",
         shortcut="Ctrl+O",
-        run=lambda context: context.window.open_dialog(),
+        run=lambda context: services_of(context).open_dialog(),
         explanation="Opens a lab, a recording, a cluster's inventory, or a table of VMs such as an RVTools export.",
     ),
     Command(
@@ -169,7 +213,7 @@ FILE_COMMANDS = (
         "Connect to a cluster (Preview)...",
         FILE_MENU,
         icon="plug-connected",
-        run=lambda context: context.window.connect_dialog(),
+        run=lambda context: services_of(context).connect_dialog(),
         explanation="Follows a real cluster as it runs, and records it. Nothing is changed.",
     ),
     Command(
@@ -233,7 +277,7 @@ FILE_COMMANDS = (
         FILE_MENU,
         icon="sitemap",
         shortcut="Ctrl+N",
-        run=lambda context: context.window.create_lab(),
+        run=lambda context: services_of(context).create_lab(),
         explanation="Creates the two-node test lab, or a cluster of any size with the hardware that you select.",
     ),
     Command(
@@ -241,7 +285,7 @@ FILE_COMMANDS = (
         "Plan a cluster from RVTools...",
         FILE_MENU,
         icon="columns-3",
-        run=lambda context: context.window.table_dialog(),
+        run=lambda context: services_of(context).table_dialog(),
         explanation="Reads the VMs from an RVTools export or another table, and shows whether they fit.",
     ),
     Command("file.sample", "New lab from sample", FILE_MENU, icon="file-plus", choices=_samples),
@@ -252,7 +296,7 @@ FILE_COMMANDS = (
         FILE_MENU,
         icon="device-floppy",
         shortcut="Ctrl+Shift+S",
-        run=lambda context: context.window.save_as_dialog(),
+        run=lambda context: services_of(context).save_as_dialog(),
         reason=no_lab,
         explanation="Saves the lab under a new name. Labs are also saved automatically.",
         followed=Command(
@@ -271,7 +315,7 @@ FILE_COMMANDS = (
         EDIT_MENU,
         icon="rotate",
         run=lambda context: context.window.start_over(),
-        reason=lambda context: context.window.why_no_start_over(),
+        reason=lambda context: services_of(context).why_no_start_over(),
         explanation="Creates the lab again as it began. The current one stays in its file.",
         followed=False,
     ),
@@ -281,7 +325,7 @@ FILE_COMMANDS = (
         FILE_MENU,
         icon="x",
         shortcut="Ctrl+W",
-        run=lambda context: context.window.close_lab(),
+        run=lambda context: services_of(context).close_lab(),
         reason=no_lab,
         explanation="Returns to the start page. The lab stays in its file.",
         followed=Command(
@@ -289,7 +333,7 @@ FILE_COMMANDS = (
             "Disconnect",
             FILE_MENU,
             icon="plug-off",
-            run=lambda context: context.window.close_lab(),
+            run=lambda context: services_of(context).close_lab(),
             naming=lambda context: tr("Close recording" if _is_recording(context) else "Disconnect"),
             explanation="Returns to the start page. The recording stays in its file.",
         ),
@@ -299,7 +343,7 @@ FILE_COMMANDS = (
         "Recover damaged lab...",
         HELP_MENU,
         icon="lifebuoy",
-        run=lambda context: context.window.recover_dialog(),
+        run=lambda context: services_of(context).recover_dialog(),
         explanation="Copies the readable part of a damaged lab to a new one. The damaged file isn't changed.",
     ),
 )
@@ -312,7 +356,7 @@ QUIT_COMMANDS = (
         FILE_MENU,
         icon="logout",
         shortcut="Ctrl+Q",
-        run=lambda context: context.window.close_window(),
+        run=lambda context: context.parent.close(),
     ),
 )
 """The last command of the File menu."""
@@ -324,7 +368,7 @@ EDIT_COMMANDS = (
         EDIT_MENU,
         icon="search",
         shortcut="Ctrl+F",
-        run=lambda context: context.window.focus_filter(),
+        run=with_panes(_focus_filter),
     ),
     Command(
         "edit.palette",
@@ -391,7 +435,7 @@ VIEW_COMMANDS = (
         VIEW_MENU,
         icon="list-check",
         shortcut="Ctrl+J",
-        run=lambda context: context.window.show_tasks(),
+        run=with_panes(lambda panes: panes.activity.open_at("tasks")),
         reason=no_lab,
         explanation="Opens the list of tasks.",
     ),
@@ -400,7 +444,7 @@ VIEW_COMMANDS = (
         "Next pane",
         VIEW_MENU,
         shortcut="F6",
-        run=lambda context: context.window.next_pane(),
+        run=lambda context: main_window_of(context).controls.next_pane(),
         explanation="Moves the focus to the next pane.",
     ),
     Command(
@@ -408,14 +452,14 @@ VIEW_COMMANDS = (
         "Previous pane",
         VIEW_MENU,
         shortcut="Shift+F6",
-        run=lambda context: context.window.next_pane(-1),
+        run=lambda context: main_window_of(context).controls.next_pane(-1),
     ),
     Command(
         "view.menu",
         "Open context menu",
         VIEW_MENU,
         shortcut="Shift+F10",
-        run=lambda context: context.window.open_menu(),
+        run=lambda context: services_of(context).open_menu(),
         explanation="Same as the menu key.",
     ),
     Command(
@@ -431,23 +475,13 @@ VIEW_COMMANDS = (
         "Export list...",
         VIEW_MENU,
         icon="download",
-        run=lambda context: context.window.export_list(),
+        run=_export_list,
         reason=_no_list,
         explanation="Saves the visible list as a file for spreadsheets.",
     ),
-    Command("view.reset", "Reset layout", VIEW_MENU, run=lambda context: context.window.reset_layout()),
-    Command(
-        "view.expand",
-        "Expand all",
-        VIEW_MENU,
-        run=lambda context: context.window.expand_tree(True),
-    ),
-    Command(
-        "view.collapse",
-        "Collapse all",
-        VIEW_MENU,
-        run=lambda context: context.window.expand_tree(False),
-    ),
+    Command("view.reset", "Reset layout", VIEW_MENU, run=with_panes(lambda panes: panes.area.reset())),
+    Command("view.expand", "Expand all", VIEW_MENU, run=with_panes(lambda panes: panes.inventory.tree.expandAll())),
+    Command("view.collapse", "Collapse all", VIEW_MENU, run=with_panes(_collapse_tree)),
 )
 """The View menu."""
 
@@ -458,14 +492,14 @@ HELP_COMMANDS = (
         HELP_MENU,
         icon="help",
         shortcut="F1",
-        run=lambda context: context.window.show_guide(),
+        run=lambda context: services_of(context).show_guide(),
     ),
     Command(
         "help.tour",
         "Tour of Hyper-V...",
         HELP_MENU,
         icon="present",
-        run=lambda context: context.window.show_tour(),
+        run=lambda context: services_of(context).show_tour(),
         explanation="Opens another lab that teaches live migration, shared volumes and failover, topic by topic.",
     ),
     Command(
@@ -474,7 +508,7 @@ HELP_COMMANDS = (
         HELP_MENU,
         icon="keyboard",
         shortcut="Ctrl+F1",
-        run=lambda context: context.window.show_shortcuts(),
+        run=partial(_open_help_dialog, "shell.help.text_dialogs:ShortcutsDialog"),
     ),
     Command(
         "help.report",
@@ -487,7 +521,11 @@ HELP_COMMANDS = (
         ),
     ),
     Command(
-        "help.about", "About hvgui", HELP_MENU, icon="info-circle", run=lambda context: context.window.show_about()
+        "help.about",
+        "About hvgui",
+        HELP_MENU,
+        icon="info-circle",
+        run=partial(_open_help_dialog, "shell.help.about_dialog:AboutDialog"),
     ),
 )
 """The Help menu."""

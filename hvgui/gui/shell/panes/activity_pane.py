@@ -5,9 +5,9 @@ from __future__ import annotations
 from functools import partial
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QEvent, QObject, QSize, Qt, Signal
+from PySide6.QtCore import QEvent, QObject, Signal
 from PySide6.QtGui import QResizeEvent
-from PySide6.QtWidgets import QSizePolicy, QSplitter, QTabBar, QToolButton, QWidget
+from PySide6.QtWidgets import QSizePolicy, QSplitter, QTabBar, QWidget
 
 from hvgui.cluster.records.events import Event, Level
 from hvgui.gui.features.history.event_log import EventArea
@@ -15,11 +15,11 @@ from hvgui.gui.features.history.event_model import KEPT
 from hvgui.gui.features.history.task_list import TaskModel, TaskView
 from hvgui.gui.shell.panes.job_chips import JobChips
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.icons import icon
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import hbox, spring, vbox
+from hvgui.gui.widgets.controls import hbox, spring, vbox, with_name
+from hvgui.gui.widgets.icon_widgets import IconButton
 
 if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
@@ -43,10 +43,7 @@ class ActivityColumn(QWidget):
     def __init__(self, name: str, parent: QWidget) -> None:
         super().__init__(parent)
         self.name = name
-        self.tabs = QTabBar(self)
-        self.tabs.setObjectName(f"{name} tabs")
-        self.tabs.setDrawBase(False)
-        self.tabs.setExpanding(False)
+        self.tabs = with_name(QTabBar(self, drawBase=False, expanding=False), f"{name} tabs")
         self.row = hbox(self.tabs, spring(0), margins=(8, 0, 8, 0), spacing=8)
         self._column = vbox(self.row, margins=0, spacing=0)
         self.setLayout(self._column)
@@ -60,7 +57,7 @@ class ActivityColumn(QWidget):
 
 
 class ActivityPane(QWidget):
-    """Remembers which list is shown. It is a bar with the running jobs until the user opens it."""
+    """The lists of tasks and events. Until the user opens it, it's only a bar with their tabs and the running jobs."""
 
     closed = Signal(bool)
     """Whether the pane is collapsed to its tabs."""
@@ -69,9 +66,7 @@ class ActivityPane(QWidget):
         super().__init__(parent)
         self.setObjectName("activity")
         self._titles = [tr("Tasks"), tr("Events")]
-        self._split = QSplitter(Qt.Orientation.Horizontal, self)
-        self._split.setObjectName("tasks and events")
-        self._split.setChildrenCollapsible(False)
+        self._split = with_name(QSplitter(self, childrenCollapsible=False), "tasks and events")
         self.setLayout(vbox(self._split, margins=0))
         for_tasks = ActivityColumn("tasks", self._split)
         for_events = ActivityColumn("events", self._split)
@@ -82,10 +77,8 @@ class ActivityPane(QWidget):
         for_events.hold(self.event_area, self.event_area.pane.tools)
         self.chips = JobChips(view, self)
         self.chips.list_wanted.connect(partial(self.open_at, "tasks"))
-        self._fold = QToolButton(self)
-        self._fold.setObjectName("fold activity")
+        self._fold = IconButton("chevron-up", "fold activity", self)
         self._fold.setAutoRaise(True)
-        self._fold.setIconSize(QSize(16, 16))
         self._fold.clicked.connect(self.toggle)
         keep_space(self._fold)
         for column in self._columns:
@@ -135,10 +128,6 @@ class ActivityPane(QWidget):
             return tuple(self.chips.chips[:1])
         return tuple(column.view for column in self._columns if not column.isHidden())
 
-    def redraw(self) -> None:
-        """Redraw in the colors of the new scheme."""
-        self._fold.setIcon(icon("chevron-up" if self._is_folded else "chevron-down"))
-
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Show both lists or one of them."""
         super().resizeEvent(event)
@@ -184,13 +173,11 @@ class ActivityPane(QWidget):
         if self._is_wide and not were_both_shown:
             tasks_width = round(_SHARE_OF_TASKS * self.width())
             self._split.setSizes([tasks_width, self.width() - tasks_width])
-        tip = tr("Expand") if self._is_folded else tr("Collapse")
-        self._fold.setToolTip(tip)
-        self._fold.setAccessibleName(tip)
+        self._fold.describe(tr("Expand") if self._is_folded else tr("Collapse"))
+        self._fold.show_icon("chevron-up" if self._is_folded else "chevron-down")
         policy = QSizePolicy.Policy.Fixed if self._is_folded else QSizePolicy.Policy.Preferred
         self.setSizePolicy(QSizePolicy.Policy.Preferred, policy)
         self.setMaximumHeight(self._columns[0].tabs.sizeHint().height() if self._is_folded else _NO_MAXIMUM)
-        self.redraw()
 
 
 class UnseenEvents(QObject):

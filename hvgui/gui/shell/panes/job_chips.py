@@ -5,7 +5,7 @@ from __future__ import annotations
 from functools import partial
 
 from PySide6.QtCore import QRectF, QSize, Qt, Signal
-from PySide6.QtGui import QColor, QKeyEvent, QPainter, QPaintEvent, QResizeEvent
+from PySide6.QtGui import QKeyEvent, QPaintEvent, QResizeEvent
 from PySide6.QtWidgets import QAbstractButton, QSizePolicy, QWidget
 
 from hvgui.gui.cards.card_style import LEFT, RIGHT, CardStyle, box, current_style, text_width, write
@@ -16,8 +16,9 @@ from hvgui.gui.model.labels.jobs import format_time_left
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.undo import reason_of
 from hvgui.gui.style.accessibility import keep_space
-from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import link_button
+from hvgui.gui.style.painting import smooth_painter
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import enable_unless, link_button
 
 _MAX_CHIPS = 6
 _GAP = 8
@@ -84,9 +85,8 @@ class JobChip(QAbstractButton):
         bar_left = row.left() + title_width + _GAP
         bar = QRectF(bar_left, area.center().y() - _BAR_HEIGHT / 2, bar_right - bar_left, _BAR_HEIGHT)
         edge = inks.accent if self.hasFocus() or self.underMouse() else inks.border
-        with QPainter(self) as painter:
-            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-            box(painter, area, area.height() / 2, QColor(inks.scheme.blue_band), edge, 1 + self.hasFocus())
+        with smooth_painter(self) as painter:
+            box(painter, area, area.height() / 2, inks.scheme.blue_band, edge, 1 + self.hasFocus())
             title_area = QRectF(row.left(), 0, title_width, area.height())
             write(painter, title_area, self.job.title, inks.small, inks.text, LEFT)
             write(painter, row, self.time_left, inks.small, inks.muted, RIGHT)
@@ -159,8 +159,9 @@ class JobChips(QWidget):
         for chip, job in zip(self._chips, jobs, strict=False):
             chip.show_job(job)
         why_frozen = reason_of(self._view.bridge.timeline)
-        self._skip.setEnabled(not why_frozen)
-        self._skip.setToolTip(why_frozen or tr("Runs the simulation as fast as possible until the next job has ended."))
+        enable_unless(
+            self._skip, why_frozen, tr("Runs the simulation as fast as possible until the next job has ended.")
+        )
         self._arrange()
 
     def _open(self, index: int) -> None:
@@ -174,7 +175,7 @@ class JobChips(QWidget):
 
     def _arrange(self) -> None:
         widths = self._chip_widths()
-        self._more.setText(counted(len(self.jobs) - len(widths), "{count} more", "{count} more"))
+        self._more.setText(tr("{count} more", count=f"{len(self.jobs) - len(widths):,}"))
         parts: list[tuple[QWidget, int]] = list(zip(self._chips, widths, strict=False))
         if len(widths) < len(self.jobs):
             parts.append((self._more, self._more.sizeHint().width()))

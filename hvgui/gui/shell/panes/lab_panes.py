@@ -21,7 +21,6 @@ from hvgui.gui.features.storage.disks.tab import DisksTab
 from hvgui.gui.jobs.finding import latest_drain
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, existing_refs, exists, vm_ref
-from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.panes.activity_pane import ActivityPane, UnseenEvents
 from hvgui.gui.shell.panes.object_pane import ObjectPage
 from hvgui.gui.shell.panes.tree_pane import TreePane
@@ -30,10 +29,9 @@ from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.tree_model import TreeModel
-from hvgui.gui.widgets.controls import vbox
+from hvgui.gui.widgets.controls import discard, vbox, with_name
 
 if TYPE_CHECKING:
-    from hvgui.gui.commands.command import Command
     from hvgui.gui.commands.context import CommandContext
     from hvgui.requests.health.report import HealthFix
 
@@ -50,26 +48,12 @@ _TREE_SETTING = "layout/tree"
 
 
 class LabPanes(QObject):
-    """Created when a lab is opened, and deleted when another one replaces it."""
+    """The tree, the object's page, and tasks and events. It's created when a lab is opened, and deleted with it."""
 
     chosen = Signal(object)
     """Emitted with the objects that commands act on."""
     menu_wanted = Signal(object)
     """Emitted with the position on the screen."""
-    snapshot_wanted = Signal(object)
-    """Forwards `wanted` of the snapshots tab."""
-    command_wanted = Signal(object)
-    """Emitted with a command to run on the selection."""
-    action_chosen = Signal(object)
-    """See StatusLine.action_chosen."""
-    dropped = Signal(object, object)
-    """Emitted with the VMs and the node that they were dropped on."""
-    dropped_on_volume = Signal(object, object)
-    """Emitted with the VMs and the Ref of the volume that they were dropped on."""
-    message_wanted = Signal(str, str)
-    """Emitted with a message for the window and its tone."""
-    cancel_wanted = Signal(object)
-    """Emitted with the Ref of a task."""
     time_wanted = Signal(object)
     """Emitted with a moment to show, in ns."""
 
@@ -80,12 +64,12 @@ class LabPanes(QObject):
         self.cluster_view = cluster_view
         self._context = context
         self.model = TreeModel(cluster_view, self)
-        self.area = WorkArea(home)
-        self.inventory = TreePane(self.model, self.area.across)
+        self.area: WorkArea = WorkArea(home)
+        self.inventory: TreePane = TreePane(self.model, self.area.across)
         self.page = ObjectPage(context, cluster_view, self.area.down)
         self.details = self.page.details
         self.task_model = TaskModel(cluster_view, self)
-        self.activity = ActivityPane(self.task_model, cluster_view, self.area.down)
+        self.activity: ActivityPane = ActivityPane(self.task_model, cluster_view, self.area.down)
         self.tasks = self.activity.tasks
         self.event_area = self.activity.event_area
         self.events = self.event_area.pane
@@ -123,7 +107,6 @@ class LabPanes(QObject):
         self.page.redraw()
         self.details.redraw()
         self.badge.redraw()
-        self.activity.redraw()
         self.event_area.dress()
 
     def stops(self) -> list[tuple[QWidget, QWidget | None]]:
@@ -160,9 +143,7 @@ class LabPanes(QObject):
     def dispose(self) -> None:
         """Stop following the lab and delete the widgets."""
         self.cluster_view.stop()
-        for widget in (self.area, self.badge):
-            widget.hide()
-            widget.deleteLater()
+        discard(self.area, self.badge)
         self.cluster_view.deleteLater()
         self.deleteLater()
 
@@ -207,31 +188,21 @@ class LabPanes(QObject):
         self.inventory.tree.chosen.connect(self._on_tree_selection)
         self.details.chosen.connect(self._on_table_selection)
         self.details.opened.connect(self._open)
-        self.details.tab_wanted.connect(self.show_tab)
         self.details.time_wanted.connect(self.time_wanted)
-        self.details.message_wanted.connect(self.message_wanted)
-        self.details.what_if_wanted.connect(self._open_what_if)
-        self.details.health.command_wanted.connect(self._run_by_id)
+        self.details.command_wanted.connect(self._run_on_page)
         self.inventory.line.textChanged.connect(self.details.overview.show_filter)
-        self.details.snapshot_wanted.connect(self.snapshot_wanted)
-        self.details.source_chosen.connect(self._correct)
         self.badge.clicked.connect(self._show_tips)
         self.tasks.chosen.connect(self._on_task_selection)
         self.tasks.opened.connect(self._open_task)
         self.activity.chips.opened.connect(self._open_task)
         self.activity.chips.job_opened.connect(self._open_job)
-        self.tasks.cancel_wanted.connect(self.cancel_wanted)
         self.events.opened.connect(self.reveal)
         self._connect_events(self.event_area)
         self.details.event_area_built.connect(self._connect_events)
-        self.model.dropped_on_volume.connect(self.dropped_on_volume)
-        self.details.overview.cards.dropped_on_volume.connect(self.dropped_on_volume)
-        self.model.vms_dropped.connect(self.dropped)
-        self.details.overview.cards.migration_wanted.connect(self.dropped)
         for view in (self.inventory.tree, self.details, self.tasks):
             view.menu_wanted.connect(self.menu_wanted)
-        self.page.command_wanted.connect(self._run_on_page)
-        self.page.more_wanted.connect(self._open_menu_of_page)
+        self.page.header.commands.command_wanted.connect(self._run_on_page)
+        self.page.header.commands.more_wanted.connect(self._open_menu_of_page)
         self.page.status_line.action_chosen.connect(self._on_status_action)
         self.cluster_view.refreshed.connect(self._count_tasks)
         self._unseen.changed.connect(self._show_counts)
@@ -240,7 +211,7 @@ class LabPanes(QObject):
     def _connect_events(self, area: EventArea) -> None:
         area.pane.show_chosen(self.refs)
         self.chosen.connect(area.pane.show_chosen)
-        area.pane.message_wanted.connect(self.message_wanted)
+        area.pane.message_wanted.connect(self._context.window.show_message)
         area.time_wanted.connect(self.time_wanted)
         area.task_wanted.connect(self._open_task)
 
@@ -260,21 +231,12 @@ class LabPanes(QObject):
             self._operations = operations
             self._show_counts()
 
-    def _correct(self, mark: object) -> None:
-        import_named("details.corrections:open_correction")(self._context, mark)
-
     def _show_tips(self) -> None:
         self._context.window.run_command("cluster.balance", "tips")
 
-    def _open_what_if(self) -> None:
-        self._run_on_page(BY_ID["cluster.what-if"])
-
-    def _run_by_id(self, command: str) -> None:
-        self._run_on_page(BY_ID[command])
-
-    def _run_on_page(self, command: Command) -> None:
+    def _run_on_page(self, command_id: str) -> None:
         self._select_page_object()
-        self.command_wanted.emit(command)
+        self._context.window.run_command(command_id)
 
     def _open_menu_of_page(self, position: QPoint) -> None:
         self._select_page_object()
@@ -332,8 +294,10 @@ class LabPanes(QObject):
             self.details.show_finding(action.finding_key)
         elif action.fix is not None:
             self._fix(action.fix)
+        elif action.requests:
+            self._context.submit(action.requests)
         else:
-            self.action_chosen.emit(action)
+            self._context.window.run_command(action.command, refs=action.refs)
 
     def _fix(self, fix: HealthFix) -> None:
         submit = partial(self._context.submit, fix.requests, starts_clock=True)
@@ -382,7 +346,7 @@ class LabPanes(QObject):
 
 
 class WorkArea(QWidget):
-    """Created for one lab. Sizes are remembered. At first, the tree is as wide as its longest name.
+    """The splitters that hold the panes. Their sizes are remembered. At first, the tree is as wide as its longest name.
 
     The panes are created inside `across` and `down`, and then passed to `hold`, because reparenting a widget makes Qt
     reapply the style sheet to all its children.
@@ -394,40 +358,36 @@ class WorkArea(QWidget):
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("work area")
-        self.across = self._across = QSplitter(Qt.Orientation.Horizontal, self)
-        self._across.setObjectName("tree and page")
-        self.down = self._down = QSplitter(Qt.Orientation.Vertical, self._across)
-        self._down.setObjectName("page and activity")
+        self.across = with_name(QSplitter(Qt.Orientation.Horizontal, self), "tree and page")
+        self.down = with_name(QSplitter(Qt.Orientation.Vertical, self.across), "page and activity")
 
     def hold(self, inventory: TreePane, page: ObjectPage, activity: ActivityPane) -> None:
         """Arrange the panes."""
         self._inventory = inventory
         self._activity = activity
-        for splitter, first, second in ((self._down, page, activity), (self._across, inventory, self._down)):
+        for splitter, first, second in ((self.down, page, activity), (self.across, inventory, self.down)):
             splitter.setChildrenCollapsible(False)
             splitter.setHandleWidth(1)
             splitter.insertWidget(0, first)
             splitter.insertWidget(1, second)
-        self._down.setStretchFactor(0, 1)
-        self._down.setStretchFactor(1, 0)
-        self._across.setStretchFactor(0, 0)
-        self._across.setStretchFactor(1, 1)
-        self.setLayout(vbox(self._across, margins=0))
+        self.down.setStretchFactor(0, 1)
+        self.across.setStretchFactor(1, 1)
+        self.setLayout(vbox(self.across, margins=0))
         self._is_laid_out = False
         self._is_fitted = True
         """Whether the user hasn't changed the width of the tree."""
-        self._across.splitterMoved.connect(self._note_width)
+        self.across.splitterMoved.connect(self._note_width)
         self._open_height = round(remembered_number(_HEIGHT_SETTING, _ACTIVITY_HEIGHT))
         activity.closed.connect(self._share_height)
         inventory.setVisible(remembered_flag(_TREE_SETTING, True))
         # Double-clicking the edge of the tree fits it to its names again.
-        self._across.handle(1).installEventFilter(self)
+        self.across.handle(1).installEventFilter(self)
 
     def keep_settings(self) -> None:
         """Save the sizes."""
         if self._is_laid_out:
-            remember(_WIDTHS_SETTING, QByteArray() if self._is_fitted else self._across.saveState())
-            remember(_HEIGHT_SETTING, self._open_height if self._activity.is_folded else self._down.sizes()[1])
+            remember(_WIDTHS_SETTING, QByteArray() if self._is_fitted else self.across.saveState())
+            remember(_HEIGHT_SETTING, self._open_height if self._activity.is_folded else self.down.sizes()[1])
 
     def reset(self) -> None:
         """Restore the default layout."""
@@ -449,7 +409,7 @@ class WorkArea(QWidget):
     def fit_tree(self) -> None:
         """Fit the tree to its longest name, within limits."""
         width = min(_MAX_TREE_WIDTH, max(round(_MIN_TREE_WIDTH * text_scale(self)), self._inventory.wanted_width()))
-        self._across.setSizes([width, max(1, self._across.width() - width)])
+        self.across.setSizes([width, max(1, self.across.width() - width)])
         self._is_fitted = True
 
     def follow_text_size(self) -> None:
@@ -464,11 +424,11 @@ class WorkArea(QWidget):
             return
         self._is_laid_out = True
         self._first_sizes()
-        self._is_fitted = not self._across.restoreState(remembered_bytes(_WIDTHS_SETTING))
+        self._is_fitted = not self.across.restoreState(remembered_bytes(_WIDTHS_SETTING))
 
     def minimumSizeHint(self) -> QSize:
         """Return the size that the panes need."""
-        return self._across.minimumSizeHint()
+        return self.across.minimumSizeHint()
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         if event.type() is QEvent.Type.MouseButtonDblClick:
@@ -481,11 +441,11 @@ class WorkArea(QWidget):
 
         The splitter would leave it empty.
         """
-        below = self._down.sizes()[1]
+        below = self.down.sizes()[1]
         if is_folded:
             self._open_height = max(below, self._activity.minimumSizeHint().height())
         below = self._activity.maximumHeight() if is_folded else max(below, self._open_height)
-        self._down.setSizes([max(1, self._down.height() - below), below])
+        self.down.setSizes([max(1, self.down.height() - below), below])
 
     def _note_width(self) -> None:
         self._is_fitted = False
@@ -493,4 +453,4 @@ class WorkArea(QWidget):
     def _first_sizes(self) -> None:
         self.fit_tree()
         below = self._activity.maximumHeight() if self._activity.is_folded else self._open_height
-        self._down.setSizes([max(1, self._down.height() - below), below])
+        self.down.setSizes([max(1, self.down.height() - below), below])

@@ -4,23 +4,25 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, NamedTuple
 
-from PySide6.QtCore import QPoint, QSize, Qt, QTimer, Signal
+from PySide6.QtCore import QPoint, QSize, Qt, Signal
 from PySide6.QtGui import QResizeEvent
-from PySide6.QtWidgets import QLabel, QSizePolicy, QToolButton, QWidget
+from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.gui.commands.availability import AvailabilityChecker
 from hvgui.gui.details.pane import DetailsPane
 from hvgui.gui.details.state_line import StateLine, state_line
 from hvgui.gui.details.status_line import StatusLine
 from hvgui.gui.model.objects import Kind, Ref, existing_refs
+from hvgui.gui.model.scheduling import timer
 from hvgui.gui.model.tree_text import cell_icon, cell_text
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.command_menus import is_relevant
 from hvgui.gui.style.accessibility import SingleTabStop, keep_space
-from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
-from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import ElidedLabel, hbox, vbox
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import counted, tr, vm_count_text
+from hvgui.gui.widgets.controls import ElidedLabel, Label, discard, enable_unless, hbox, vbox
+from hvgui.gui.widgets.icon_widgets import IconButton, ToneIcon
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -36,11 +38,6 @@ _SPACING = 12
 class ObjectPage(QWidget):
     """Shows the object that is selected in the tree. The commands in the header always act on it."""
 
-    command_wanted = Signal(object)
-    """Emitted with a command for the object in the header."""
-    more_wanted = Signal(object)
-    """Emitted with the position for the menu of the object in the header."""
-
     def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("object page")
@@ -52,15 +49,9 @@ class ObjectPage(QWidget):
         self.status_line = StatusLine(cluster_view, self)
         self.details.put_below_tabs(self.status_line)
         self.status_line.verdicts.followed.connect(self.details.follow_verdict)
-        self._update_timer = QTimer(self)
-        self._update_timer.setObjectName("update header")
-        self._update_timer.setSingleShot(True)
-        self._update_timer.setInterval(0)
-        self._update_timer.timeout.connect(self._update_commands)
+        self._update_timer = timer("update header", self, self._update_commands)
         self.setLayout(vbox(self.header, (self.details, 1), margins=0, spacing=0))
         self._checker.changed.connect(self.header.commands.update_state)
-        self.header.commands.given.connect(self.command_wanted)
-        self.header.commands.more_wanted.connect(self.more_wanted)
         cluster_view.refreshed.connect(self.follow)
         cluster_view.happened_changed.connect(self._count_news)
 
@@ -120,24 +111,21 @@ class ObjectPage(QWidget):
         self.header.commands.update_state()
 
 
-class CommandButton(QToolButton):
+class CommandButton(IconButton):
     """A button for one command, or for the available one of two opposites."""
 
     def __init__(
         self, data: HeaderButton, context: CommandContext, checker: AvailabilityChecker, parent: QWidget
     ) -> None:
-        super().__init__(parent)
+        first = BY_ID[data.commands[0]].as_offered(context)
+        super().__init__(first.icon, f"header {first.id}", parent, text=tr(data.titles[0]))
         self.data = data
         self._context = context
         self._checker = checker
         self._shown = 0
-        self._drawn = ""
-        self.setObjectName(f"header {data.commands[0]}")
         self.setProperty("role", "command")
-        self.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
-        self.setIconSize(QSize(16, 16))
         keep_space(self)
-        self.dress()
+        self.fit_to_font()
 
     @property
     def command(self) -> str:
@@ -157,32 +145,25 @@ class CommandButton(QToolButton):
         if title != self.accessibleName():
             self.setText(_beside_icon(title))
             self.setAccessibleName(title)
-        if self._drawn != command.icon:
-            self._drawn = command.icon
-            self.setIcon(icon(command.icon))
-        if availability.enabled != self.isEnabled():
-            self.setEnabled(availability.enabled)
-        explanation = tr(command.explanation) if command.explanation else title
-        self.setToolTip(explanation if availability.enabled else availability.reason)
+            self.show_icon(command.icon)
+        enable_unless(self, availability.reason, tr(command.explanation) or title)
 
-    def dress(self) -> None:
-        """Draw the icon in the colors of the scheme, and make room for each title in the current size of text."""
+    def fit_to_font(self) -> None:
+        """Make room for each title in the current size of text."""
         self.ensurePolished()  # Without its style sheet, the button would compute its size for another style.
         self.setMinimumWidth(max(map(self._width_of, self.data.titles)))
         self.setText(_beside_icon(tr(self.data.titles[self._shown])))
-        self.setIcon(icon(BY_ID[self.command].as_offered(self._context).icon))
 
     def _width_of(self, title: str) -> int:
         self.setText(_beside_icon(tr(title)))
-        self.setIcon(icon("circle"))
         return self.sizeHint().width()
 
 
 class CommandRow(QWidget):
     """The buttons side by side, followed by More. Buttons that don't fit are only in More."""
 
-    given = Signal(object)
-    """Emitted with a command."""
+    command_wanted = Signal(str)
+    """Emitted with the ID of a command."""
     more_wanted = Signal(object)
     """Emitted with the position for the object's menu."""
 
@@ -192,13 +173,10 @@ class CommandRow(QWidget):
         self._checker = checker
         self._wanted: tuple[HeaderButton, ...] = ()
         self.buttons: tuple[CommandButton, ...] = ()
-        self.more = QToolButton(self)
-        self.more.setObjectName("header more")
+        self.more = IconButton("chevron-down", "header more", self, text=tr("More"))
         self.more.setProperty("role", "command")
         self.more.setProperty("opens", True)
-        self.more.setText(tr("More"))
         self.more.setToolTip(tr("All commands for this object"))
-        self.more.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
         self.more.setLayoutDirection(Qt.LayoutDirection.RightToLeft)
         self.more.setIconSize(QSize(12, 12))
         self.more.clicked.connect(self.ask_for_more)
@@ -208,16 +186,13 @@ class CommandRow(QWidget):
         self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
         self._one_stop = SingleTabStop(self)
         self._one_stop.hold((self.more,))
-        self.dress()
 
     def show_buttons(self, wanted: tuple[HeaderButton, ...]) -> None:
         """Show the buttons for another kind of object."""
         if wanted == self._wanted:
             return
         self._wanted = wanted
-        for button in self.buttons:
-            button.hide()
-            button.deleteLater()
+        discard(*self.buttons)
         self.buttons = tuple(self._new_button(button) for button in wanted)
         for index, button in enumerate(self.buttons):
             self._row.insertWidget(index, button)
@@ -231,19 +206,13 @@ class CommandRow(QWidget):
     def _on_clicked(self) -> None:
         button = self.sender()
         if isinstance(button, CommandButton):
-            self.given.emit(BY_ID[button.command])
+            self.command_wanted.emit(button.command)
 
     def update_state(self) -> None:
         """Update all buttons."""
         for button in self.buttons:
             button.update_state()
         self._one_stop.refresh()
-
-    def dress(self) -> None:
-        """Draw icons in the colors of the scheme."""
-        self.more.setIcon(icon("chevron-down"))
-        for button in self.buttons:
-            button.dress()
 
     def ask_for_more(self) -> None:
         """Open the object's menu."""
@@ -273,20 +242,11 @@ class ObjectHeader(QWidget):
     def __init__(self, context: CommandContext, checker: AvailabilityChecker, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.setObjectName("header")
-        self._icon = QLabel(self)
-        self._icon.setFixedSize(_ICON_SIZE, _ICON_SIZE)
-        self._name = ElidedLabel(self)
-        self._name.setObjectName("header name")
-        self._name.setProperty("role", "title")
-        self._state = QLabel(self)
-        self._state.setObjectName("header state")
-        self._state.setProperty("role", "strong")
-        self._line = ElidedLabel(self)
-        self._line.setObjectName("header line")
-        self._state.setTextFormat(Qt.TextFormat.PlainText)
+        self._icon = ToneIcon(self, pixels=_ICON_SIZE)
+        self._name = ElidedLabel(self, role="title", name="header name")
+        self._state = Label(parent=self, role="strong", name="header state")
+        self._line = ElidedLabel(self, name="header line")
         self.commands = CommandRow(context, checker, self)
-        self._drawn: tuple[str, str] | None = None
-        self._state_line: StateLine | None = None
         self._refs: tuple[Ref, ...] = ()
         self._text_width = 0
         """The greatest width that this object's text has needed, so that buttons don't come and go with its state."""
@@ -294,7 +254,8 @@ class ObjectHeader(QWidget):
 
     def show_ref(self, cluster_view: ClusterView, ref: Ref) -> None:
         """Update the header for an object."""
-        self._draw(cell_icon(cluster_view, ref))
+        drawing, tint = cell_icon(cluster_view, ref)
+        self._icon.show_tone(tint, drawing)
         self._name.show_message(cell_text(cluster_view, ref, 0))
         self._show_state_line(state_line(cluster_view, ref))
         self.commands.show_buttons(_buttons_of(cluster_view, ref.kind))
@@ -304,10 +265,10 @@ class ObjectHeader(QWidget):
         """Show several selected objects."""
         are_vms = all(ref.kind is Kind.VM for ref in refs)
         if are_vms:
-            self._draw(("device-desktop", "accent"))
-            self._name.show_message(counted(len(refs), "{count} virtual machine", "{count} virtual machines"))
+            self._icon.show_tone("accent", "device-desktop")
+            self._name.show_message(vm_count_text(len(refs)))
         else:
-            self._draw(("list-check", "accent"))
+            self._icon.show_tone("accent", "list-check")
             self._name.show_message(counted(len(refs), "{count} object", "{count} objects"))
         name = cell_text(cluster_view, refs[0], 0)
         self._show_state_line(StateLine(tr("The details below are for {name}.", name=name)))
@@ -315,13 +276,10 @@ class ObjectHeader(QWidget):
         self._make_room(refs)
 
     def redraw(self) -> None:
-        """Redraw in the colors of the new scheme."""
-        drawn = self._drawn
-        self._drawn = None
-        if drawn is not None:
-            self._draw(drawn)
-        self.commands.dress()
-        self._text_width = 0  # The size of text may have changed.
+        """Measure everything again, because the size of text may have changed."""
+        for button in self.commands.buttons:
+            button.fit_to_font()
+        self._text_width = 0
         self._make_room(self._refs)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
@@ -345,19 +303,8 @@ class ObjectHeader(QWidget):
         self.commands.fit(self.width() - 2 * (_MARGIN + _SPACING) - _ICON_SIZE - self._text_width)
         self._row.activate()
 
-    def _draw(self, drawn: tuple[str, str]) -> None:
-        if drawn != self._drawn:
-            self._icon.setPixmap(pixmap(*drawn, _ICON_SIZE))
-            self._drawn = drawn
-
     def _show_state_line(self, line: StateLine) -> None:
-        if line == self._state_line:
-            return
-        if self._state_line is None or line.tone != self._state_line.tone:
-            self._state.setProperty("tone", line.tone)
-            self._state.style().unpolish(self._state)
-            self._state.style().polish(self._state)
-        self._state_line = line
+        set_tone(self._state, line.tone)
         self._state.setText(line.state)
         self._state.setVisible(bool(line.state))
         self._line.show_message(line.rest)

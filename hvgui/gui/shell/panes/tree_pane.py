@@ -4,10 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping
 
-from PySide6.QtCore import QEvent, QModelIndex, QSize, Qt, Signal
+from PySide6.QtCore import QEvent, QModelIndex, Qt, Signal
 from PySide6.QtGui import QAction, QKeyEvent, QResizeEvent
 from PySide6.QtWidgets import (
-    QLabel,
     QLineEdit,
     QMenu,
     QPushButton,
@@ -25,7 +24,8 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.settings import remember, remembered_list, remembered_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.tree_model import TreeModel
-from hvgui.gui.widgets.controls import hbox, vbox
+from hvgui.gui.widgets.controls import Label, hbox, push_button, vbox, with_name
+from hvgui.gui.widgets.icon_widgets import IconButton
 
 _MIN_WIDTH = 240
 _BESIDE_NAME = 92
@@ -44,16 +44,14 @@ _START_COMMANDS = ("file.create-lab", "file.open")
 
 
 class FilterLine(QLineEdit):
-    """Escape clears the filter. The down arrow moves to the tree."""
+    """The filter above the tree. Escape clears it, and the down arrow moves to the tree."""
 
     left = Signal()
     """Emitted when the focus should move to the tree."""
 
     def __init__(self, parent: QWidget) -> None:
-        super().__init__(parent)
-        self.setObjectName("filter")
-        self.setAccessibleName(tr("Filter the tree"))
-        self.setClearButtonEnabled(True)
+        super().__init__(parent, clearButtonEnabled=True)
+        with_name(self, "filter", tr("Filter the tree"))
         self.save = QAction(tr("Save search"), self)
         self.save.setObjectName("save search")
         self.setToolTip(
@@ -109,12 +107,9 @@ class TreePane(QWidget):
         self.new_vm = self._new_vm_button()
         self._empty_panel = QWidget(self)
         self._empty_panel.hide()
-        self._empty_label = QLabel(self._empty_panel)
-        self._empty_label.setObjectName("nothing in the tree")
-        self._empty_label.setProperty("role", "muted")
+        self._empty_label = Label(parent=self._empty_panel, role="muted", name="nothing in the tree")
         self._empty_buttons = vbox()
-        self._clear = self._add_empty_button(tr("Clear filter"), "clear filter")
-        self._clear.clicked.connect(self.line.clear)
+        self._clear = self._add_empty_button(tr("Clear filter"), "clear filter", self.line.clear)
         self._start_buttons: list[QPushButton] = []
         self.tree = Tree(model, self)
         self._lay_out()
@@ -123,24 +118,19 @@ class TreePane(QWidget):
         model.layoutChanged.connect(self._show_empty_text)
 
     def _new_vm_button(self) -> QToolButton:
-        button = QToolButton(self)
-        button.setObjectName("new vm")
+        button = IconButton("circle-plus", "new vm", self, text=f" {tr('New VM')}")
         button.setProperty("role", "command")
         button.setProperty("drops", True)
-        button.setText(f" {tr('New VM')}")
         button.setAccessibleName(tr("New VM"))
         button.setToolTip(tr("Creates, copies or imports a virtual machine."))
-        button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
         button.setPopupMode(QToolButton.ToolButtonPopupMode.InstantPopup)
-        button.setIconSize(QSize(16, 16))
         button.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Preferred)
         keep_space(button)
         button.hide()
         return button
 
-    def _add_empty_button(self, title: str, name: str) -> QPushButton:
-        button = QPushButton(title, self._empty_panel)
-        button.setObjectName(name)
+    def _add_empty_button(self, title: str, name: str, run: Callable[[], object]) -> QPushButton:
+        button = push_button(title, name, run, self._empty_panel)
         button.hide()
         self._empty_buttons.addWidget(button, 0, Qt.AlignmentFlag.AlignLeft)
         return button
@@ -152,23 +142,19 @@ class TreePane(QWidget):
 
     def offer(self, actions: Mapping[str, QAction], is_offered: Callable[[str], bool]) -> None:
         """Add commands to the New VM menu and below an empty tree."""
-        menu = QMenu(self.new_vm)
-        menu.setObjectName("menu new vm")
-        menu.setToolTipsVisible(True)
+        menu = with_name(QMenu(self.new_vm, toolTipsVisible=True), "menu new vm")
         menu.addActions([actions[name] for name in _NEW_VM_COMMANDS if is_offered(name)])
         self.new_vm.setMenu(menu)
         self.line.save.triggered.connect(actions["search.save"].trigger)
         self.new_vm.show()
         for name in _START_COMMANDS:
-            button = self._add_empty_button(actions[name].text(), f"begin {name}")
-            button.clicked.connect(actions[name].trigger)
-            self._start_buttons.append(button)
+            action = actions[name]
+            self._start_buttons.append(self._add_empty_button(action.text(), f"begin {name}", action.trigger))
         self.redraw()
         self._show_empty_text()
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
-        self.new_vm.setIcon(icon("circle-plus"))
         self.line.save.setIcon(icon("device-floppy", "muted"))
         self.tree.viewport().update()
 
@@ -189,7 +175,7 @@ class TreePane(QWidget):
         # In another lab, the same number refers to a different object.
         is_same = remembered_text("tree/lab") == self._model.cluster_view.bridge.name
         remembered = [int(key) for key in remembered_list("tree/open") if key.isdecimal() and is_same]
-        around = [tree_key(place_ref(place)) for place in places(self._model.cluster_view.cluster)]
+        around = self._place_keys()
         groups = _keys((Kind.NODES, Kind.VOLUMES, Kind.SERVICES))
         wanted = remembered or [*_keys((Kind.CLUSTER,)), *groups, *around]
         self.tree.open_at([key for key in wanted if key not in groups])
@@ -205,6 +191,9 @@ class TreePane(QWidget):
         chosen = remembered_text("tree/chosen") if is_same else ""
         index = self._model.index_of(int(chosen)) if chosen.isdecimal() else QModelIndex()
         self.tree.setCurrentIndex(index if index.isValid() else self._model.index(0, 0))
+
+    def _place_keys(self) -> list[int]:
+        return [tree_key(place_ref(place)) for place in places(self._model.cluster_view.cluster)]
 
     def _rows_below(self, index: QModelIndex, open_keys: frozenset[int]) -> int:
         """Return how many rows an expanded row shows below itself."""
@@ -232,8 +221,7 @@ class TreePane(QWidget):
             # Show the matches below Virtual machines, and below the nodes if there are few.
             folders = [tree_key(Ref(Kind.FOLDER, number)) for number in self._model.cluster_view.folders.folders]
             kinds = (Kind.CLUSTER, Kind.SERVICES, Kind.NODES, Kind.STORAGE, Kind.VOLUMES)
-            around = [tree_key(place_ref(place)) for place in places(self._model.cluster_view.cluster)]
-            self.tree.open_at([*_keys(kinds), *folders, *around])
+            self.tree.open_at([*_keys(kinds), *folders, *self._place_keys()])
         elif self._open_before is not None:
             self._leave_filter(self._open_before)
         self._show_empty_text()

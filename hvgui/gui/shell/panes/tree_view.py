@@ -15,7 +15,6 @@ from PySide6.QtCore import (
     QItemSelection,
     QItemSelectionModel,
     QModelIndex,
-    QPersistentModelIndex,
     QRect,
     QSize,
     Qt,
@@ -50,9 +49,10 @@ from hvgui.gui.model.tree_text import cell_text
 from hvgui.gui.style.accessibility import paint_focus_line
 from hvgui.gui.style.rich_tooltip import RichTip
 from hvgui.gui.style.theme import colors
-from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.tables.cells import Area, Index, LargeSelection, Lettering, drag_many, ink, selected_spans
+from hvgui.gui.style.translate import counted, tr, vm_count_text
+from hvgui.gui.tables.cells import Area, Index, LargeSelection, Lettering, drag_many, ink, menu_position, selected_spans
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime
+from hvgui.gui.widgets.controls import with_name
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -74,7 +74,7 @@ _MIN_STATE = 48
 
 
 class Tree(QTreeView):
-    """The view. Expanded and selected rows are remembered by key."""
+    """The view of the tree. Expanded and selected rows are remembered by key."""
 
     chosen = Signal(object)
     """Emitted with the selected objects, the current one first."""
@@ -86,19 +86,14 @@ class Tree(QTreeView):
     def __init__(self, model: TreeModel, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._model = model
-        self.setObjectName("tree")
-        self.setAccessibleName(tr("Inventory"))
+        with_name(self, "tree", tr("Inventory"))
         LargeSelection(self, model, model)
         self.setModel(model)
         self.setUniformRowHeights(True)
         self.setHeaderHidden(True)
         self.setIndentation(12)
-        self.setIconSize(QSize(16, 16))
         self.setSelectionMode(QAbstractItemView.SelectionMode.ExtendedSelection)
         self.setEditTriggers(QAbstractItemView.EditTrigger.NoEditTriggers)
-        self.setDragEnabled(True)
-        self.setAcceptDrops(True)
-        self.setDropIndicatorShown(True)
         # Rows are always sorted, so objects can be dropped on a row but not between two.
         self.setDragDropOverwriteMode(True)
         self.setDragDropMode(QAbstractItemView.DragDropMode.DragDrop)
@@ -140,12 +135,7 @@ class Tree(QTreeView):
             self.selectionModel().setCurrentIndex(index, flag.ClearAndSelect | flag.Rows)
             self.scrollTo(self.currentIndex())
 
-    def dataChanged(
-        self,
-        first: QModelIndex | QPersistentModelIndex,
-        last: QModelIndex | QPersistentModelIndex,
-        roles: Sequence[int] = (),
-    ) -> None:
+    def dataChanged(self, first: Index, last: Index, roles: Sequence[int] = ()) -> None:
         """Only repaint after a change of several rows.
 
         Qt would ask each of them whether it now has children, and also the thousands of rows that may be expanded
@@ -156,9 +146,7 @@ class Tree(QTreeView):
         else:
             super().dataChanged(first, last, list(roles))
 
-    def selectionCommand(
-        self, index: QModelIndex | QPersistentModelIndex, event: QEvent | None = None
-    ) -> QItemSelectionModel.SelectionFlag:
+    def selectionCommand(self, index: Index, event: QEvent | None = None) -> QItemSelectionModel.SelectionFlag:
         """Keep the selection on a click outside the rows, so that the page doesn't change."""
         if not index.isValid():
             return QItemSelectionModel.SelectionFlag.NoUpdate
@@ -208,7 +196,7 @@ class Tree(QTreeView):
         if len(refs) == 1:
             label = cell_text(self._model.cluster_view, refs[0], 0)
         elif all(ref.kind is Kind.VM for ref in refs):
-            label = counted(len(refs), "{count} virtual machine", "{count} virtual machines")
+            label = vm_count_text(len(refs))
         else:
             label = counted(len(refs), "{count} object", "{count} objects")
         drag_many(self, refs_as_mime(refs), label)
@@ -227,21 +215,17 @@ class Tree(QTreeView):
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
         """Open the context menu for the row at this position, or for the selection if it was opened by keyboard."""
-        position = event.globalPos()
-        if event.reason() is QContextMenuEvent.Reason.Keyboard:
-            position = self.viewport().mapToGlobal(self.visualRect(self.currentIndex()).bottomLeft())
-        else:
+        if event.reason() is not QContextMenuEvent.Reason.Keyboard:
             # Qt selects nothing beside a row's arrow or below the last row.
             index = self.indexAt(event.pos())
             index = index if index.isValid() else self._model.index(0, 0)
             if not self.selectionModel().isSelected(index):
                 self.setCurrentIndex(index)
         self.emit_selection()
-        self.menu_wanted.emit(position)
+        self.menu_wanted.emit(menu_position(self, event))
 
     def mousePressEvent(self, event: QMouseEvent) -> None:
-        """Emit the selection again when a selected row is clicked, because a table row may have been selected
-        meanwhile."""
+        """Emit the selection again after a click on a selected row. A table's row may have been selected meanwhile."""
         super().mousePressEvent(event)
         if event.button() is Qt.MouseButton.LeftButton:
             self.emit_selection()

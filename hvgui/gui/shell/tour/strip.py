@@ -28,7 +28,16 @@ from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.settings import remembered_flag
 from hvgui.gui.style.theme import set_role, set_tone, text_scale
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, hbox, link_button, push_button, spring, vbox, with_name
+from hvgui.gui.widgets.controls import (
+    WrappedLabel,
+    enable_unless,
+    hbox,
+    link_button,
+    push_button,
+    spring,
+    vbox,
+    with_name,
+)
 from hvgui.gui.widgets.icon_widgets import tool_button
 
 if TYPE_CHECKING:
@@ -41,7 +50,7 @@ _MAX_STEPS = max(len(topic.steps) for topic in TOPICS)
 
 
 class TourStrip(QFrame):
-    """Every button works in any order. If the lab isn't ready for it, the strip says why and offers the remedy."""
+    """The strip of the tour. Its buttons work in any order: if the lab isn't ready, it says why and offers a remedy."""
 
     command_wanted = Signal(str, object)
     """Emitted with the ID of a command and the objects to run it on."""
@@ -175,7 +184,6 @@ class TourStrip(QFrame):
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
-        self._close.setIcon(icon("x"))
         self._arrange()
         self._show_buttons()
 
@@ -233,8 +241,7 @@ class TourStrip(QFrame):
             is_done = self._is_over(step)
             button.setIcon(icon("circle-check", "good") if is_done else QIcon())
             button.setAccessibleDescription(tr("Done") if is_done else "")
-            button.setEnabled(not past)
-            button.setToolTip(past)
+            enable_unless(button, past)
             set_role(button, "main" if step is next_step else "")
         had_focus = any(button.hasFocus() for button in (*self.steps, self.remedy))
         for number, button in enumerate(self.steps):
@@ -257,8 +264,7 @@ class TourStrip(QFrame):
         ):
             if is_end and button.hasFocus():
                 self.chooser.setFocus()
-            button.setEnabled(not is_end)
-            button.setToolTip(reason if is_end else "")
+            enable_unless(button, reason if is_end else "")
         self._show_note()
 
     def _is_over(self, step: TourStep) -> bool:

@@ -13,7 +13,6 @@ from PySide6.QtGui import QHelpEvent, QPaintEvent, QStandardItemModel
 from PySide6.QtWidgets import (
     QButtonGroup,
     QComboBox,
-    QGridLayout,
     QListView,
     QRadioButton,
     QStyle,
@@ -24,7 +23,7 @@ from PySide6.QtWidgets import (
 )
 
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.controls import WrappedLabel, enable_unless, grid_layout
 
 T = TypeVar("T", bound=Hashable | None)
 _MANY_CHOICES = 200
@@ -78,7 +77,7 @@ class ChoiceBox(QComboBox, Generic[T]):
             raise ValueError("there is nothing to select")
         return self.choices[self.currentIndex()].value
 
-    def choose(self, value: T) -> None:
+    def choose(self, value: T | None) -> None:
         """Select a value, or the first one if it isn't in the list."""
         row = next((row for row, choice in enumerate(self.choices) if choice.value == value), 0)
         self.setCurrentIndex(row if self.choices else -1)
@@ -87,7 +86,7 @@ class ChoiceBox(QComboBox, Generic[T]):
         """Replace the choices and keep the selection, without a signal."""
         if choices == self.choices:
             return
-        before = self.choices[self.currentIndex()].value if self.currentIndex() >= 0 else None
+        before = self.chosen if self.currentIndex() >= 0 else None
         blocker = QSignalBlocker(self)
         self.clear()
         self.choices = choices
@@ -101,8 +100,7 @@ class ChoiceBox(QComboBox, Generic[T]):
                 item.setEnabled(False)
                 shiboken6.invalidate(item)  # `clear` deletes it without telling PySide: see `layout_items`.
                 self.setItemData(row, choice.reason, Qt.ItemDataRole.ToolTipRole)
-        row = next((row for row, choice in enumerate(choices) if choice.value == before), 0)
-        self.setCurrentIndex(row if choices else -1)
+        self.choose(before)
         blocker.unblock()
 
     def _shortened(self, option: QStyleOptionComboBox) -> str:
@@ -121,10 +119,10 @@ class ChoiceBox(QComboBox, Generic[T]):
 
     def paintEvent(self, _event: QPaintEvent) -> None:
         """Elide long text, which Qt would just clip."""
-        painter = QStylePainter(self)
         option = QStyleOptionComboBox()
         self.initStyleOption(option)
         option.currentText = self._shortened(option)
+        painter = QStylePainter(self)
         painter.drawComplexControl(QStyle.ComplexControl.CC_ComboBox, option)
         painter.drawControl(QStyle.ControlElement.CE_ComboBoxLabel, option)
         painter.end()
@@ -146,7 +144,7 @@ class ChoiceBox(QComboBox, Generic[T]):
 
 
 class ChoiceButtons(QWidget, Generic[T]):
-    """A button for each value."""
+    """A group of option buttons, one for each value, with their explanations."""
 
     toggled = Signal()
 
@@ -155,10 +153,7 @@ class ChoiceButtons(QWidget, Generic[T]):
         super().__init__()
         self.buttons: dict[T, QRadioButton] = {}
         self._group = QButtonGroup(self)
-        grid = QGridLayout(self)
-        grid.setContentsMargins(0, 0, 0, 0)
-        grid.setHorizontalSpacing(16)
-        grid.setVerticalSpacing(6)
+        grid = grid_layout(self, across=16, down=6)
         grid.setColumnStretch(1, 1)
         is_beside = beside or all(len(choice.explanation) <= _MAX_LETTERS_BESIDE for choice in choices)
         for choice in choices:
@@ -166,8 +161,7 @@ class ChoiceButtons(QWidget, Generic[T]):
             button.setObjectName(f"{name} {getattr(choice.value, 'value', choice.value)}".lower())
             button.setAccessibleDescription(choice.explanation)
             button.setChecked(choice.value == value)
-            button.setEnabled(not choice.reason)
-            button.setToolTip(choice.reason)
+            enable_unless(button, choice.reason)
             self._group.addButton(button)
             row = grid.rowCount()
             grid.addWidget(button, row, 0, 1, 1 if is_beside and choice.explanation else 2)

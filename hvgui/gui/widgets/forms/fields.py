@@ -27,6 +27,7 @@ from hvgui.gui.style.theme import set_tone
 from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox, ChoiceButtons, choices_of
 from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE, Measure, QuantityField
+from hvgui.requests.core.problems import capitalized
 
 T = TypeVar("T")
 _NUMBER_LETTERS, _MEMORY_LETTERS = 11, 17
@@ -83,14 +84,12 @@ class Field(QWidget, Generic[T]):
         if spoken:
             control.setAccessibleName(spoken)
         self.setFocusProxy(control)
-        self._error_label = WrappedLabel(name=f"{name} problem")
-        self._error_label.setProperty("tone", "bad")
+        self._error_label = WrappedLabel(name=f"{name} problem", tone="bad")
         self._error_label.hide()
         row = self._row = hbox(control, spacing=8)
         for note in (details.get("unit", ""), details.get("hint", "")):
             if note:
-                label = Label(note, self, role="muted")
-                row.addWidget(label)
+                row.addWidget(Label(note, self, role="muted"))
         if control.sizePolicy().horizontalPolicy() is QSizePolicy.Policy.Fixed:
             row.addStretch(1)
         self._column = vbox(row, self._error_label, margins=0, spacing=3)
@@ -177,8 +176,7 @@ class Field(QWidget, Generic[T]):
 
 def sentence(error: Exception) -> str:
     """Return an error's text as a sentence: capitalized, with a period."""
-    text = str(error).rstrip(".")
-    return f"{text[:1].upper()}{text[1:]}."
+    return f"{capitalized(str(error).rstrip('.'))}."
 
 
 def _narrow_field(control: QWidget, special_text: str = "") -> QWidget:
@@ -191,33 +189,35 @@ def _narrow_field(control: QWidget, special_text: str = "") -> QWidget:
     return control
 
 
-def slider(
-    name: str, caption: str, value: int, span: tuple[int, int], *, step: int = 1, **details: Unpack[FieldOptions]
-) -> Field[int]:
+def slider(name: str, caption: str, value: int, span: tuple[int, int], **details: Unpack[FieldOptions]) -> Field[int]:
     """Create a slider for a value whose exact number doesn't matter. A line below describes it."""
     control = QSlider(Qt.Orientation.Horizontal)
     control.setRange(*span)
-    control.setPageStep(step)
+    control.setPageStep(1)
     control.setValue(value)
     return Field(name, caption, control, (control.value, control.setValue), (control.valueChanged,), **details)
 
 
 def hour_of_day(name: str, caption: str, value: float, **details: Unpack[FieldOptions]) -> Field[float]:
     """Create a field for an hour of the lab's day, 0 to 24, with minutes."""
-    control = QTimeEdit(QTime(0, 0).addSecs(round(value * 3600) % 86_400))
+    control = QTimeEdit(_time_of_hour(value))
     control.setDisplayFormat("HH:mm")
     control.setWrapping(True)
-    shown = control.time()
+    first_time = control.time()
 
     def read() -> float:
-        if control.time() == shown:
-            return value
+        if control.time() == first_time:
+            return value  # The field has rounded it.
         return control.time().msecsSinceStartOfDay() / 3_600_000.0
 
     def show(hour: float) -> None:
-        control.setTime(QTime(0, 0).addSecs(round(hour * 3600) % 86_400))
+        control.setTime(_time_of_hour(hour))
 
     return Field(name, caption, _narrow_field(control), (read, show), (control.timeChanged,), **details)
+
+
+def _time_of_hour(hour: float) -> QTime:
+    return QTime(0, 0).addSecs(round(hour * 3600))
 
 
 def number(
@@ -293,9 +293,7 @@ def text(
     name: str, caption: str, value: str, *, example: str = "", most: int = 32_767, **details: Unpack[FieldOptions]
 ) -> Field[str]:
     """Create a text field. Spaces at both ends are ignored."""
-    line = QLineEdit(value)
-    line.setPlaceholderText(example)
-    line.setMaxLength(most)
+    line = QLineEdit(value, placeholderText=example, maxLength=most)
     return Field(name, caption, line, (lambda: line.text().strip(), line.setText), (line.textChanged,), **details)
 
 
@@ -329,7 +327,10 @@ def options(
 
 
 class ExactNumber(QDoubleSpinBox):
-    """Shows a number in its own unit. `factor` converts the unit to the number."""
+    """A field for a decimal number that keeps the exact value until the user changes it.
+
+    The number is `factor` times what is shown.
+    """
 
     def __init__(
         self,

@@ -12,7 +12,6 @@ from PySide6.QtWidgets import (
     QCheckBox,
     QComboBox,
     QFormLayout,
-    QGridLayout,
     QLabel,
     QLineEdit,
     QScrollArea,
@@ -22,7 +21,7 @@ from PySide6.QtWidgets import (
 
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.plain_text import without_mnemonic
-from hvgui.gui.widgets.controls import Explanation, hbox, spring, vbox
+from hvgui.gui.widgets.controls import Explanation, ScrollArea, grid_layout, hbox, spring, vbox
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.forms.choices import ChoiceButtons
 from hvgui.gui.widgets.forms.fields import Field
@@ -36,7 +35,7 @@ _ONE_LINE = 32
 
 
 class FormPage(Page):
-    """The rows are fields, several fields as `FieldRow`, an `Explanation`, or any widget.
+    """A page with a form. Its rows are fields, several fields as `FieldRow`, an `Explanation`, or any widget.
 
     `changed` is emitted when the user changes a value, not when the form is filled. Fields with `sets` can be filled
     from a record and written back to it.
@@ -64,7 +63,7 @@ class FormPage(Page):
         """Treat the fields and explanations in a widget as the page's own, wherever it stands."""
         for field in _of_kind(part, Field):
             self.fields += (field,)
-            field.changed.connect(self._on_field_changed)
+            field.changed.connect(self.emit_changed)
         self._explanations += _of_kind(part, Explanation)
 
     def replace_rows(self, rows: Sequence[QWidget]) -> None:
@@ -109,13 +108,10 @@ class FormPage(Page):
         finally:
             self._is_filling = was_filling
 
-    def _on_field_changed(self) -> None:
+    def emit_changed(self, *_: object) -> None:
+        """Report that the user has changed something. This is ignored while the form is being filled."""
         if not self._is_filling:
             self.recheck()
-
-    def emit_changed(self, *_: object) -> None:
-        """Emit `changed` for something other than a field."""
-        self._on_field_changed()
 
     def recheck(self) -> None:
         """Update everything that depends on the fields."""
@@ -219,10 +215,7 @@ class _RowCaption(QLabel):
 def in_columns(rows: Iterable[Sequence[QWidget]]) -> QWidget:
     """Arrange several rows of fields so that their columns are aligned."""
     holder = QWidget()
-    grid = QGridLayout(holder)
-    grid.setContentsMargins(0, 0, 0, 0)
-    grid.setHorizontalSpacing(8)
-    grid.setVerticalSpacing(8)
+    grid = grid_layout(holder, across=8, down=8)
     for row, parts in enumerate(rows):
         cells: list[QWidget] = []
         for part in parts:
@@ -261,13 +254,9 @@ def scrolled(widget: QWidget | None, parent: QWidget | None = None) -> QScrollAr
 
     Give the final `parent` if you can: whenever a widget gets another one, Qt styles everything in it again.
     """
-    area = QScrollArea(parent)
+    area = ScrollArea(parent, scrolls_sideways=False)
     if widget is not None:
         area.setWidget(widget)
-    area.setWidgetResizable(True)
-    area.setFrameShape(QScrollArea.Shape.NoFrame)
-    area.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-    area.setFocusPolicy(Qt.FocusPolicy.NoFocus)
     fit_scrolled(area)
     return area
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from itertools import islice
 from typing import TypeVar
 
@@ -14,10 +15,8 @@ from PySide6.QtWidgets import (
     QLineEdit,
     QListWidget,
     QListWidgetItem,
-    QPushButton,
     QTreeWidget,
     QTreeWidgetItem,
-    QVBoxLayout,
     QWidget,
 )
 
@@ -30,7 +29,7 @@ from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, vbox, with_name
+from hvgui.gui.widgets.controls import hbox, push_button, spring, vbox, with_name
 from hvgui.gui.widgets.forms.fields import Field
 
 K = TypeVar("K", bound=Hashable)
@@ -60,17 +59,22 @@ class ListedRow:
 
 
 def listing(
-    name: str, spoken: str, titles: Sequence[str], parent: QWidget | None = None, *, widths: Sequence[int] | None = ()
+    name: str,
+    accessible_name: str,
+    titles: Sequence[str],
+    parent: QWidget | None = None,
+    *,
+    widths: Sequence[int] | None = (),
 ) -> QTreeWidget:
     """Return an empty list with columns. See `set_up_listing`."""
-    return set_up_listing(QTreeWidget(parent), name, spoken, titles, widths=widths)
+    return set_up_listing(QTreeWidget(parent), name, accessible_name, titles, widths=widths)
 
 
 def set_up_listing(
-    tree: QTreeWidget, name: str, spoken: str, titles: Sequence[str], *, widths: Sequence[int] | None = ()
+    tree: QTreeWidget, name: str, accessible_name: str, titles: Sequence[str], *, widths: Sequence[int] | None = ()
 ) -> QTreeWidget:
     """Give a list its names and columns. Without widths, the columns fit their contents. None leaves them unsized."""
-    with_name(tree, name, spoken)
+    with_name(tree, name, accessible_name)
     tree.setHeaderLabels(list(titles))
     tree.setRootIsDecorated(False)
     tree.setUniformRowHeights(True)
@@ -85,28 +89,28 @@ def set_up_listing(
 
 
 def tree_listing(
-    name: str, spoken: str, titles: Sequence[str], parent: QWidget, *, widths: Sequence[int] | None = None
+    name: str, accessible_name: str, titles: Sequence[str], parent: QWidget, *, widths: Sequence[int] | None = None
 ) -> QTreeWidget:
     """Return an empty list whose rows can be expanded. Without titles, it has no header."""
-    tree = listing(name, spoken, titles, parent, widths=widths)
+    tree = listing(name, accessible_name, titles, parent, widths=widths)
     tree.setRootIsDecorated(True)
     tree.setHeaderHidden(not titles)
     return tree
 
 
-def text_listing(name: str, spoken: str, parent: QWidget | None = None, *, wraps: bool = False) -> QListWidget:
+def text_listing(name: str, accessible_name: str, parent: QWidget | None = None, *, wraps: bool = False) -> QListWidget:
     """Return an empty list with one text per row."""
-    rows = with_name(QListWidget(parent), name, spoken)
+    rows = with_name(QListWidget(parent), name, accessible_name)
     rows.setProperty("role", "ticks")  # where rows have check boxes
     rows.setWordWrap(wraps)
     return rows
 
 
 def row_choice(
-    name: str, spoken: str, titles: Sequence[str], rows: Mapping[K, ListedRow], value: K | None
+    name: str, accessible_name: str, titles: Sequence[str], rows: Mapping[K, ListedRow], value: K | None
 ) -> Field[K | None]:
     """Create a field for selecting one row."""
-    tree, items = _list_of_rows(name, spoken, titles, rows)
+    tree, items = _list_of_rows(name, accessible_name, titles, rows)
 
     def read() -> K | None:
         return next((key for key, item in items.items() if item is tree.currentItem()), None)
@@ -118,14 +122,14 @@ def row_choice(
             tree.clearSelection()
 
     show(value)
-    return Field(name, "", tree, (read, show), (tree.currentItemChanged,), spoken=spoken)
+    return Field(name, "", tree, (read, show), (tree.currentItemChanged,))
 
 
 def row_checks(
-    name: str, spoken: str, titles: Sequence[str], rows: Mapping[K, ListedRow], value: tuple[K, ...] = ()
+    name: str, accessible_name: str, titles: Sequence[str], rows: Mapping[K, ListedRow], value: tuple[K, ...] = ()
 ) -> Field[tuple[K, ...]]:
     """Create a field with a check box in each row. A long list has a filter, and gets its rows in steps."""
-    tree, items = _list_of_rows(name, spoken, titles, dict(islice(rows.items(), _ROWS_PER_STEP)))
+    tree, items = _list_of_rows(name, accessible_name, titles, dict(islice(rows.items(), _ROWS_PER_STEP)))
     later_ticks: set[K] = set()  # The selected rows that aren't in the list yet.
 
     def read() -> tuple[K, ...]:
@@ -161,9 +165,9 @@ def row_checks(
         tree.header().setSectionResizeMode(QHeaderView.ResizeMode.Interactive)
         tree.header().resizeSections(QHeaderView.ResizeMode.ResizeToContents)
         Slices("list more rows", tree, steps=1).begin(add_remaining_rows(), at_once=False)
-    field = Field(name, "", tree, (read, show), (tree.itemChanged,), spoken=spoken)
+    field = Field(name, "", tree, (read, show), (tree.itemChanged,))
     if len(items) >= _FILTERED_FROM:
-        row_filter = RowFilter(tree, spoken)
+        row_filter = RowFilter(tree, accessible_name)
         field.put_above(row_filter)
         field.setFocusProxy(row_filter)  # Otherwise the Tab key skips from the field to the list.
     return field
@@ -181,9 +185,9 @@ def _item_of(row: ListedRow) -> QTreeWidgetItem:
 
 
 def _list_of_rows(
-    name: str, spoken: str, titles: Sequence[str], rows: Mapping[K, ListedRow]
+    name: str, accessible_name: str, titles: Sequence[str], rows: Mapping[K, ListedRow]
 ) -> tuple[QTreeWidget, dict[K, QTreeWidgetItem]]:
-    tree = listing(name, spoken, titles)
+    tree = listing(name, accessible_name, titles)
     tree.setMinimumHeight(_MIN_HEIGHT)
     items = {key: _item_of(row) for key, row in rows.items()}
     tree.addTopLevelItems(list(items.values()))
@@ -195,17 +199,14 @@ def _list_of_rows(
 
 
 class RowFilter(QLineEdit):
-    """Hides the rows that don't contain all the words. Hidden rows keep their check marks."""
+    """A search field above a list. It hides the rows that lack one of its words, and they keep their check marks."""
 
-    def __init__(self, tree: QTreeWidget, spoken: str) -> None:
-        """`spoken`: what the list contains, for screen readers."""
-        super().__init__()
+    def __init__(self, tree: QTreeWidget, accessible_name: str) -> None:
+        """`accessible_name`: what the list contains, for screen readers."""
+        super().__init__(placeholderText=tr("Filter"), clearButtonEnabled=True)
         self._tree = tree
         self._texts: list[str] = []
-        self.setObjectName(f"{tree.objectName()} filter")
-        self.setPlaceholderText(tr("Filter"))
-        self.setAccessibleName(tr("Filter: {what}", what=spoken))
-        self.setClearButtonEnabled(True)
+        with_name(self, f"{tree.objectName()} filter", tr("Filter: {what}", what=accessible_name))
         self.textChanged.connect(self._filter)
         tree.model().rowsInserted.connect(self._on_rows_inserted)
 
@@ -243,21 +244,21 @@ class RowFilter(QLineEdit):
 
 
 def node_check_list(
-    name: str, spoken: str, cluster: Cluster, ticked: tuple[NodeId, ...], *, ordered: bool = False
+    name: str, accessible_name: str, cluster: Cluster, ticked: tuple[NodeId, ...], *, ordered: bool = False
 ) -> Field[tuple[NodeId, ...]]:
     """Create a field for selecting nodes."""
     owners = OwnerList(cluster, ticked, f"{name} list", None, ordered=ordered)
-    owners.list.setAccessibleName(spoken)
+    owners.list.setAccessibleName(accessible_name)
     return Field(name, "", owners, (owners.nodes, owners.show_ticks), (owners.changed,))
 
 
 def network_check_list(
-    name: str, spoken: str, networks: Iterable[Network], ticked: tuple[NetworkId, ...]
+    name: str, accessible_name: str, networks: Iterable[Network], ticked: tuple[NetworkId, ...]
 ) -> Field[tuple[NetworkId, ...]]:
     """Create a field for selecting and ordering networks. They are listed in the given order."""
     rows = [(network.id, icon("network"), network.name) for network in networks]
     check_list = CheckList(rows, ticked, f"{name} list", None, ordered=True)
-    check_list.list.setAccessibleName(spoken)
+    check_list.list.setAccessibleName(accessible_name)
     check_list.list.setToolTip(tr("If no network is selected, all are used in the usual order."))
     check_list.list.setFixedHeight(_FEW_ROWS)
 
@@ -287,13 +288,17 @@ class CheckList(QWidget):
         self.show_rows(rows, ticked)
         row = hbox((self.list, 1), margins=0)
         self.setLayout(row)
-        self.up = QPushButton(tr("Up"), self)
-        self.down = QPushButton(tr("Down"), self)
+        self.up = push_button(tr("Up"), f"{name} up", partial(self._move, -1), self)
+        self.down = push_button(tr("Down"), f"{name} down", partial(self._move, +1), self)
+        for button, keys in ((self.up, "Alt+Up"), (self.down, "Alt+Down")):
+            button.setShortcut(keys)
+            button.setToolTip(f"{button.text()} ({keys})")
+            if not ordered:
+                button.hide()
         if ordered:
-            add_layout(row, self._buttons(name))
-        else:
-            self.up.hide()
-            self.down.hide()
+            add_layout(row, vbox(self.up, self.down, spring(0)))
+        self.list.currentRowChanged.connect(self._update_buttons)
+        self._update_buttons(self.list.currentRow())
         self.list.itemChanged.connect(self.changed)
 
     def show_rows(self, rows: Iterable[tuple[int, QIcon, str]], ticked: tuple[int, ...]) -> None:
@@ -310,13 +315,7 @@ class CheckList(QWidget):
     def chosen(self) -> tuple[int, ...]:
         """The selected rows in their order."""
         items = (self.list.item(row) for row in range(self.list.count()))
-        return tuple(int(item.data(_KEY)) for item in items if item.checkState() is Qt.CheckState.Checked)
-
-    def tick(self, key: int, ticked: bool = True) -> None:
-        """Select or clear a row."""
-        for row in range(self.list.count()):
-            if self.list.item(row).data(_KEY) == int(key):
-                self.list.item(row).setCheckState(_CHECKED if ticked else _UNCHECKED)
+        return tuple(int(item.data(_KEY)) for item in items if item.checkState() is _CHECKED)
 
     def show_ticks(self, keys: tuple[int, ...]) -> None:
         """Select only these rows."""
@@ -324,29 +323,9 @@ class CheckList(QWidget):
             item = self.list.item(row)
             item.setCheckState(_CHECKED if item.data(_KEY) in keys else _UNCHECKED)
 
-    def _buttons(self, name: str) -> QVBoxLayout:
-        column = vbox()
-        for button, keys, slot in ((self.up, "Alt+Up", self._go_up), (self.down, "Alt+Down", self._go_down)):
-            button.setObjectName(f"{name} {button.text().lower()}")
-            button.setShortcut(keys)
-            button.setToolTip(f"{button.text()} ({keys})")
-            button.setAutoDefault(False)
-            button.clicked.connect(slot)
-            column.addWidget(button)
-        column.addStretch()
-        self.list.currentRowChanged.connect(self._update_buttons)
-        self._update_buttons(self.list.currentRow())
-        return column
-
     def _update_buttons(self, row: int) -> None:
         self.up.setEnabled(row > 0)
         self.down.setEnabled(0 <= row < self.list.count() - 1)
-
-    def _go_up(self) -> None:
-        self._move(-1)
-
-    def _go_down(self) -> None:
-        self._move(+1)
 
     def _move(self, step: int) -> None:
         row = self.list.currentRow()

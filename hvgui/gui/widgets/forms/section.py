@@ -4,12 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from PySide6.QtCore import QEvent, Qt, QTimer
-from PySide6.QtWidgets import QApplication, QScrollArea, QToolButton, QWidget
+from PySide6.QtCore import QEvent, QTimer
+from PySide6.QtWidgets import QApplication, QScrollArea, QWidget
 
-from hvgui.gui.style.icons import icon
-from hvgui.gui.widgets.controls import vbox, with_name
+from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.forms.form_page import form_of
+from hvgui.gui.widgets.icon_widgets import IconButton
 
 
 class Section(QWidget):
@@ -17,10 +17,8 @@ class Section(QWidget):
 
     def __init__(self, title: str, name: str, rows: Sequence[QWidget]) -> None:
         super().__init__()
-        self.button = with_name(QToolButton(self), name)
-        self.button.setText(title)
+        self.button = IconButton("chevron-down", name, self, text=title, tint="accent")
         self.button.setProperty("role", "section")
-        self.button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
         self.button.setCheckable(True)
         self.button.toggled.connect(self.set_open)
         self.button.clicked.connect(lambda: QTimer.singleShot(0, self, self._scroll_into_view))
@@ -36,11 +34,8 @@ class Section(QWidget):
     def set_open(self, is_open: bool) -> None:
         """Show or hide the rows, for example because one of them has a problem."""
         self.button.setChecked(is_open)
-        self._draw_icon()
+        self.button.show_icon("chevron-up" if is_open else "chevron-down")
         self._rows.setVisible(is_open)
-
-    def _draw_icon(self) -> None:
-        self.button.setIcon(icon("chevron-up" if self.is_open else "chevron-down", "accent"))
 
     def _scroll_into_view(self) -> None:
         """Rows expanded at the bottom of a full form would otherwise stay out of sight."""
@@ -50,9 +45,3 @@ class Section(QWidget):
                 for _ in range(3):
                     QApplication.sendPostedEvents(None, QEvent.Type.LayoutRequest)
                 area.ensureWidgetVisible(self, 0, 0)
-
-    def changeEvent(self, event: QEvent) -> None:
-        """Redraw the icon when the color scheme changes."""
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.PaletteChange:
-            self._draw_icon()

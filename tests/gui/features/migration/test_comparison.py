@@ -131,7 +131,7 @@ def test_blockers_are_shown_on_each_side(context: tuple[ScriptedSession, Bridge,
     play(bridge, session, [Frame(0, Pace(), Changes(tuple(nodes)))])
     dialog = opened(context)
     assert all("because it is paused" in side.verdict.text() for side in dialog.sides)
-    assert not any(side.spinner.is_turning for side in dialog.sides)
+    assert all(side.busy_bar.isHidden() for side in dialog.sides)
 
 
 def test_deleted_vm_is_reported(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:

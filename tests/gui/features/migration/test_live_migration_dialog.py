@@ -25,7 +25,7 @@ from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.migrate.target_notes import steady_order
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.widgets.following_band import add_band
 from hvgui.gui.widgets.step_list import StepState
 from hvgui.lab.forecasts.preview import Preview
@@ -512,12 +512,12 @@ def test_closing_leaves_nothing_behind_and_the_size_is_remembered(context: OpenD
 def test_a_window_is_no_larger_than_its_screen(qapp: QApplication) -> None:
     window = QWidget()
     window.resize(5_000, 4_000)
-    fit_on_screen(window)
+    shrink_to_screen(window)
     there = window.screen().availableSize()
     assert window.width() < there.width()
     assert window.height() < there.height()
     window.resize(300, 200)
-    fit_on_screen(window)
+    shrink_to_screen(window)
     assert (window.width(), window.height()) == (300, 200)
 
 
@@ -533,7 +533,7 @@ def test_every_control_has_an_accessible_name(context: OpenDialogs) -> None:
     page = dialog.page
     for widget in (page.form.targets, page.form.network.control, dialog.graphs.passes, dialog.graphs.route):
         assert widget.accessibleName()
-    assert page.form.targets.topLevelItem(0).text(1).endswith("of 5 stars")
+    assert "of 5 stars" in page.form.targets.topLevelItem(0).data(0, Qt.ItemDataRole.AccessibleTextRole)
 
 
 def test_a_warning_doesnt_wait_for_the_forecast(context: OpenDialogs, monkeypatch: pytest.MonkeyPatch) -> None:

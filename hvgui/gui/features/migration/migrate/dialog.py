@@ -36,8 +36,8 @@ from hvgui.gui.model.migration import Migration, SlowMotion
 from hvgui.gui.moves.move import VmMove
 from hvgui.gui.moves.move_list import MoveList
 from hvgui.gui.moves.view import MovesView
-from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.style.settings import remember, remembered_bytes
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import hbox, link_button, push_button, spring, with_name
@@ -335,7 +335,7 @@ class MigrateDialog(JobDialog[MigrateJob]):
         share_of_screen = self.screen().availableSize() * _SHARE_OF_SCREEN
         self.resize(share_of_screen.boundedTo(_LARGEST_AT_FIRST).expandedTo(SIZE))
         self.restoreGeometry(remembered_bytes(_GEOMETRY_KEY))
-        fit_on_screen(self)
+        shrink_to_screen(self)
         self._first_size = self.size()
 
     def resizeEvent(self, event: QResizeEvent) -> None:

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from PySide6.QtCore import QEvent
 from PySide6.QtWidgets import QLabel, QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -84,12 +83,6 @@ class MigratePage(Page):
 
     def first_field(self) -> QWidget:
         return self.form.targets
-
-    def changeEvent(self, event: QEvent) -> None:
-        """Update icons and colors after a change of the theme."""
-        super().changeEvent(event)
-        if event.type() is QEvent.Type.PaletteChange:
-            self.form.targets.dress()
 
     # Keeping the draft up to date
 

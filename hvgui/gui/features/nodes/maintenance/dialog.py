@@ -36,7 +36,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.running_jobs import PLAN_REQUESTS
-from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.screen_fit import shrink_to_screen
 from hvgui.gui.style.settings import remember, remembered_bytes
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
@@ -140,7 +140,7 @@ class MaintenanceDialog(JobDialog[MaintenanceJob]):
         self._connect()
         self.resize(_SIZE)
         self.restoreGeometry(remembered_bytes(_GEOMETRY_KEY))
-        fit_on_screen(self)
+        shrink_to_screen(self)
 
     def _add_buttons(self) -> None:
         self.save_runbook = push_button("", "save runbook", self._save_runbook, self)

@@ -152,7 +152,7 @@ class SourceField(QWidget):
             line.textEdited.connect(self._wait_for_typing)
         self.box.activated.connect(self._on_entry_chosen)
         self.contents.itemChanged.connect(self._announce)
-        self._reader.heard.connect(self._show_progress)
+        self._reader.progressed.connect(self._show_progress)
         self._reader.succeeded.connect(self._on_scanned)
         self._reader.refused.connect(self._show_refusal)
 
