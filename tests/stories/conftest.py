@@ -17,7 +17,7 @@ from followed_window import FollowedWindow
 from fonts import OTHER_FAMILIES, OWN_FAMILY, use_font
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.shell.application import Application, prepare
-from hvgui.gui.shell.error_handling import GarbageCollector
+from hvgui.gui.shell.garbage_collector import GarbageCollector
 from hvgui.lab.file.connection import LabWriter
 from hvgui.lab.running.session import Session
 from hvgui.real_cluster.practice.simulated_cluster import SimulatedCluster

@@ -17,8 +17,8 @@ from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId, VolumeId
 from hvgui.cluster.values.units import format_percent
 from hvgui.gui.details.failure_forecast import FailureForecast
+from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.details.outage_repairs import node_troubles
-from hvgui.gui.details.pane import PAGES
 from hvgui.gui.details.status import SHOW_OBJECT, Status, StatusAction, calm, joined, sentence
 from hvgui.gui.details.volume_status import VolumeStatus
 from hvgui.gui.model.cluster_view import ClusterView, Refresh

@@ -2,21 +2,18 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 from functools import partial
 from typing import TYPE_CHECKING
 
-import msgspec
 from PySide6.QtCore import QObject, Signal
 from PySide6.QtWidgets import QStackedWidget, QTabBar, QTabWidget, QWidget
 
-from hvgui.cluster.records.network import VirtualSwitch
-from hvgui.cluster.rules.quorum import nodes_in, sans_in
-from hvgui.cluster.rules.switches import every_switch, vms_on_switch
 from hvgui.gui.cards.panels import PageGround
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
 from hvgui.gui.details.lazy_tab import LazyTab
+from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.features.capacity.tab import CapacityTab
 from hvgui.gui.features.health.parts import HealthPart
 from hvgui.gui.features.health.tab import BadgeLook, HealthBadge, HealthTab, badge_of
@@ -27,32 +24,17 @@ from hvgui.gui.model.health import Depth
 from hvgui.gui.model.objects import (
     Kind,
     Ref,
-    disk_ref,
-    drive_ref,
     exists,
-    file_ref,
-    link_ref,
-    node_ref,
-    place_at,
-    record_of,
-    switch_ref,
-    vm_ref,
 )
 from hvgui.gui.model.scheduling import importing
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
-from hvgui.gui.tables.network_columns import CONNECTED_VM_TABLE, LINK_TABLE, NETWORK_TABLE, SWITCH_TABLE
-from hvgui.gui.tables.node_columns import NODE_TABLE
 from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.storage_columns import (
     DISK_TABLE,
     DRIVE_TABLE,
-    FILE_TABLE,
-    LUN_TABLE,
-    POOL_VOLUME_TABLE,
-    VOLUME_TABLE,
 )
-from hvgui.gui.tables.stored_files import STORED_FILE_TABLE, StoredFileTable, stored_file_rows, table_for
+from hvgui.gui.tables.stored_files import StoredFileTable, table_for
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.vm_columns import VM_TABLE
@@ -61,6 +43,7 @@ from hvgui.gui.widgets.error_cover import ErrorCover, is_part_of
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.details.object_tabs import ObjectTabs
     from hvgui.gui.details.summary_tab import SummaryTab
     from hvgui.gui.features.history.all_events import AllEventsPage
     from hvgui.gui.features.history.incidents.page import WhatHappenedPage
@@ -72,7 +55,6 @@ if TYPE_CHECKING:
     from hvgui.gui.features.storage.volume.tab import VolumeTab
     from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
 
-Rows = Callable[[Ref, ClusterView], Iterable[Ref]]
 _WITH_OWN_EVENTS = (Kind.VM, Kind.NODE, Kind.VOLUME)
 
 
@@ -572,147 +554,3 @@ class DetailsPane(QWidget):
         if page.health or page.volume or is_imported:
             return Depth.FIRST_LOOK
         return Depth.NONE
-
-
-class ObjectTabs(msgspec.Struct, frozen=True):
-    """The tabs that a kind of object has. `DetailsPane` decides on their order."""
-
-    tables: tuple[tuple[TableKind, Rows], ...] = ()
-    own_tables: tuple[tuple[TableKind, Rows], ...] = ()
-    """Tables of objects that belong to this one. They follow the graphs."""
-    overview: bool = False
-    health: bool = False
-    capacity: bool = False
-    pool: bool = False
-    """Whether the first tab is the overview of the pool."""
-    volume: bool = False
-    """Whether the first tab is the picture of a volume or LUN."""
-    summary: bool = False
-    properties: bool = False
-    """Whether the summary is the last tab instead, named Properties."""
-    graphs: bool = False
-    memory: bool = False
-    snapshots: bool = False
-    map: bool = False
-    """Whether there is a tab with the network map."""
-    events: bool = False
-
-
-def _all_vms(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return map(vm_ref, cluster_view.cluster.vms)
-
-
-def _vms_in(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return map(vm_ref, sorted(vm for vm in cluster_view.vms_in(ref) if vm in cluster_view.cluster.vms))
-
-
-def _vms_on(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return map(vm_ref, cluster_view.cluster.vms_on(ref.node))
-
-
-def _disks(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    vm = cluster_view.cluster.vms.get(ref.vm)
-    if vm is None:
-        return ()
-    return (disk_ref(vm.id, disk.slot) for disk in vm.disks)
-
-
-def _files(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return map(file_ref, cluster_view.cluster.detached_disks)
-
-
-def _all_nodes(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return map(node_ref, cluster_view.cluster.nodes)
-
-
-def _luns(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    luns = cluster_view.cluster.luns.values()
-    return (Ref(Kind.LUN, lun.id) for lun in luns if ref.kind is not Kind.SAN or lun.san == ref.number)
-
-
-def _volumes(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return (Ref(Kind.VOLUME, volume) for volume in cluster_view.cluster.volumes)
-
-
-def _drives(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return (drive_ref(drive.key) for drive in cluster_view.cluster.pool.drives)
-
-
-def _pool_volumes(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    cluster = cluster_view.cluster
-    volumes = cluster.volumes.values()
-    return (Ref(Kind.VOLUME, volume.id) for volume in volumes if cluster.luns[volume.lun].san == ref.number)
-
-
-def _networks(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return (Ref(Kind.NETWORK, network) for network in cluster_view.cluster.networks)
-
-
-def _links(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return (link_ref(node, network) for node, network in cluster_view.cluster.links if network == ref.network)
-
-
-def _switches(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return (switch_ref(switch.name) for switch in every_switch(cluster_view.cluster))
-
-
-def _vms_on_switch(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    switch = record_of(cluster_view.cluster, ref)
-    if not isinstance(switch, VirtualSwitch):
-        return ()
-    return map(vm_ref, vms_on_switch(cluster_view.cluster, switch.name))
-
-
-def _nodes_with_switch(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    switch = record_of(cluster_view.cluster, ref)
-    nodes = cluster_view.cluster.nodes
-    return (node_ref(node) for node in nodes if isinstance(switch, VirtualSwitch) and switch.is_on(node))
-
-
-def _nodes_in(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    place = place_at(cluster_view.cluster, ref)
-    if place is None:
-        return ()
-    return map(node_ref, nodes_in(cluster_view.cluster, place))
-
-
-def _vms_in_place(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    return (vm_ref(vm) for node in _nodes_in(ref, cluster_view) for vm in cluster_view.cluster.vms_on(node.node))
-
-
-def _luns_in(ref: Ref, cluster_view: ClusterView) -> Iterable[Ref]:
-    cluster = cluster_view.cluster
-    place = place_at(cluster_view.cluster, ref)
-    sans = () if place is None else sans_in(cluster, place)
-    return (Ref(Kind.LUN, lun.id) for lun in cluster.luns.values() if lun.san in sans)
-
-
-_STORAGE_TABS = ObjectTabs(((STORED_FILE_TABLE, stored_file_rows),), volume=True, graphs=True, properties=True)
-PAGES: dict[Kind, ObjectTabs] = {
-    Kind.CLUSTER: ObjectTabs(
-        overview=True,
-        health=True,
-        capacity=True,
-        properties=True,
-    ),
-    Kind.SERVICES: ObjectTabs(((VM_TABLE, _all_vms),)),
-    Kind.FOLDER: ObjectTabs(((VM_TABLE, _vms_in),)),
-    Kind.SEARCH: ObjectTabs(((VM_TABLE, _vms_in),)),
-    Kind.NODES: ObjectTabs(((NODE_TABLE, _all_nodes),)),
-    Kind.PLACE: ObjectTabs(((NODE_TABLE, _nodes_in), (VM_TABLE, _vms_in_place), (LUN_TABLE, _luns_in))),
-    Kind.STORAGE: ObjectTabs(((LUN_TABLE, _luns), (FILE_TABLE, _files))),
-    Kind.SAN: ObjectTabs(((LUN_TABLE, _luns),), summary=True, graphs=True),
-    Kind.POOL: ObjectTabs(((DRIVE_TABLE, _drives), (POOL_VOLUME_TABLE, _pool_volumes)), pool=True, graphs=True),
-    Kind.LUN: _STORAGE_TABS,
-    Kind.VOLUMES: ObjectTabs(((VOLUME_TABLE, _volumes),)),
-    Kind.VOLUME: _STORAGE_TABS,
-    Kind.NETWORKS: ObjectTabs(((NETWORK_TABLE, _networks),), map=True),
-    Kind.NETWORK: ObjectTabs(((LINK_TABLE, _links),), map=True),
-    Kind.SWITCHES: ObjectTabs(((SWITCH_TABLE, _switches),)),
-    Kind.SWITCH: ObjectTabs(((CONNECTED_VM_TABLE, _vms_on_switch), (NODE_TABLE, _nodes_with_switch)), summary=True),
-    Kind.LINK: ObjectTabs(summary=True),
-    Kind.EVENTS: ObjectTabs(events=True),
-    Kind.NODE: ObjectTabs(((VM_TABLE, _vms_on),), overview=True, properties=True, graphs=True, memory=True),
-    Kind.VM: ObjectTabs(own_tables=((DISK_TABLE, _disks),), summary=True, graphs=True, snapshots=True),
-}
-"""The tabs of every kind of object in the tree."""

@@ -3,26 +3,23 @@
 from __future__ import annotations
 
 import contextlib
-import gc
-import importlib
 import os
 import signal
 import sys
-import threading
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
-from itertools import chain
 from types import FrameType
 from typing import TYPE_CHECKING
 
-from PySide6 import QtCore, QtGui, QtWidgets
 from PySide6.QtCore import QEvent, QObject, QSocketNotifier, QTimer, Signal
 from PySide6.QtGui import QFileOpenEvent
 from PySide6.QtWidgets import QApplication, QDialog
 
 from hvgui.cluster.values.units import format_clock, nanoseconds
-from hvgui.gui.model.scheduling import DeferredCall, Pacing, Slices, importing, importing_in_parts, timer
-from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log, UncaughtError
+from hvgui.gui.model.scheduling import DeferredCall, timer
+from hvgui.gui.shell.error_handling import ErrorReporter, UncaughtError
+from hvgui.gui.shell.garbage_collector import GarbageCollector
+from hvgui.gui.shell.log_file import Log
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.opening import (
     LAB_SUFFIX,
@@ -32,13 +29,13 @@ from hvgui.gui.shell.opening import (
     Opener,
     WhatToOpen,
     origin_of,
-    remember_cluster,
-    remember_size,
     what_to_open,
 )
+from hvgui.gui.shell.preloader import Preloader
+from hvgui.gui.shell.recent_labs import remember_cluster, remember_size
 from hvgui.gui.shell.start_page import SHOWN_AT_START, StartPage
 from hvgui.gui.style.application_style import ApplicationStyle
-from hvgui.gui.style.icons import forget_icons, icon, program_icon
+from hvgui.gui.style.icons import forget_icons, program_icon
 from hvgui.gui.style.settings import recent_files, remember_file, remembered_flag, written_together
 from hvgui.gui.style.theme import Theme
 from hvgui.gui.style.translate import tr
@@ -53,63 +50,9 @@ if TYPE_CHECKING:
 
 _REPORTED_EVENTS = 30
 _NO_STEP = object()
-_PRELOADED_GRAPHS = (
-    "hvgui.gui.graphs.graph_panel",
-    "hvgui.gui.graphs.metric_panels",
-    "hvgui.gui.graphs.migration_drawing",
-    "hvgui.gui.graphs.node_memory",
-)
-_PRELOADED_QUESTIONS = (
-    "hvgui.lab.workers.process_pool",
-    "hvgui.lab.forecasts.nodes",
-    "hvgui.lab.forecasts.forecast",
-    "hvgui.lab.forecasts.preview",
-    "hvgui.lab.capacity.report",
-    "hvgui.lab.maintenance.night",
-    "hvgui.lab.validation.running",
-    "hvgui.lab.what_if.background",
-    "hvgui.lab.maintenance.risks",
-    "hvgui.lab.maintenance.background",
-    "hvgui.exchange.inventory.comparing.changes",
-    "hvgui.lab.health.check",
-)
-_PRELOADED_DIALOGS = (
-    "hvgui.gui.features.migration.migrate.dialog",
-    "hvgui.gui.features.storage.disks.add_disk.dialog",
-    "hvgui.gui.features.vms.memory.dialog",
-    "hvgui.gui.features.vms.import_vm.dialog",
-    "hvgui.gui.features.balancing.balance.dialog",
-    "hvgui.gui.features.nodes.maintenance.dialog",
-    "hvgui.gui.settings.window",
-    "hvgui.gui.settings.vm_pages.memory_page",
-    "hvgui.gui.settings.vm_pages.boot_pages",
-    "hvgui.gui.settings.vm_pages.checkpoints_page",
-    "hvgui.gui.settings.vm_pages.disks_page",
-    "hvgui.gui.settings.vm_pages.failover_page",
-    "hvgui.gui.settings.cluster_pages.quorum_pages",
-    "hvgui.gui.settings.cluster_pages.balancing_page",
-    "hvgui.gui.shell.menus.command_palette",
-    "hvgui.gui.widgets.question",
-    "hvgui.gui.features.new_lab.create_lab.dialog",
-)
-"""The main dialogs, and those that no command names. The dialogs of all other commands follow."""
-_PRELOADED_TABS = (
-    "hvgui.gui.features.vms.checkpoints.tab",
-    "hvgui.gui.features.health.page",
-    "hvgui.gui.features.health.votes_panel",
-    "hvgui.gui.features.capacity.page",
-    "hvgui.gui.features.history.incidents.page",
-    "hvgui.gui.features.network.map_tab",
-    "hvgui.gui.features.health.what_if.panel",
-    "hvgui.gui.features.health.validation_panel",
-    "hvgui.exchange.runbook.steps",
-)
 _AFTER_PAINT_MS = 50
 """A sample warms up this much later, so that the engine doesn't compete with its first paint."""
 _AFTER_START_MS = 1_000
-_QT_NAMES_PER_STEP = 30
-_ICONS_PER_STEP = 8
-_PRELOAD_DELAY_MS = 5
 
 
 class QtApplication(QApplication):
@@ -545,75 +488,6 @@ def _failure_text(error: BaseException) -> str:
     if isinstance(error, MemoryError):
         return tr("There isn't enough free memory to open it. Close other programs, and try again.")
     return str(error) or type(error).__name__
-
-
-class Preloader(QObject):
-    """Imports what the first graph, the dialogs and the tabs need, so that those clicks don't wait for it."""
-
-    def __init__(self, parent: QObject) -> None:
-        super().__init__(parent)
-        self._slices = Slices("preload", self, steps=1, delay_ms=_PRELOAD_DELAY_MS)
-        self._thread: threading.Thread | None = None
-
-    def start(self, first: Iterable[None] = (), last: Iterable[None] = ()) -> None:
-        """Begin in small steps, unless pyqtgraph is there or on its way. `first` and `last` are further steps."""
-        if self._thread is None and "pyqtgraph" not in sys.modules:
-            Pacing.is_preloading = True
-            self._slices.begin(chain(first, self._steps(), last), at_once=False)
-
-    def stop(self) -> None:
-        """Skip the remaining steps, and wait for an import that has begun."""
-        self._slices.stop()
-        Pacing.is_preloading = False
-        if self._thread is not None:
-            self._thread.join()
-
-    def _steps(self) -> Iterator[None]:
-        # PySide builds each class when it is first named, and pyqtgraph names them all. That is half of its import
-        # time, and it must happen on this thread, which could otherwise meet a class that is half built.
-        for module in (QtCore, QtGui, QtWidgets):
-            for number, name in enumerate(dir(module), start=1):
-                getattr(module, name)
-                if number % _QT_NAMES_PER_STEP == 0:
-                    yield
-        # The rest can't be divided into steps. It defines classes, but creates no QObject.
-        self._thread = threading.Thread(target=_import_pyqtgraph, name="hvgui-preload")
-        self._thread.start()
-        while self._thread.is_alive():
-            yield
-        try:
-            yield from importing(*_PRELOADED_GRAPHS)
-        finally:
-            Pacing.is_preloading = False
-        for name in (*_PRELOADED_QUESTIONS, *_PRELOADED_DIALOGS, *_PRELOADED_TABS, *_modules_of_commands()):
-            yield from importing_in_parts(name)
-        yield from _drawing_command_icons()
-        # The modules stay, and the garbage collector would take 40 ms to go through them.
-        if not gc.isenabled():
-            gc.freeze()
-
-
-def _modules_of_commands() -> list[str]:
-    from hvgui.gui.commands.opens import Opens  # noqa: PLC0415  not before the first paint
-    from hvgui.gui.shell.menus.all_commands import COMMANDS  # noqa: PLC0415
-
-    modules = [command.run.module for command in COMMANDS if isinstance(command.run, Opens)]
-    return [*modules, "hvgui.gui.shell.job_dialogs"]
-
-
-def _drawing_command_icons() -> Iterator[None]:
-    """Fill the cache of icons, so that the first menu doesn't have to draw them."""
-    from hvgui.gui.shell.menus.all_commands import COMMANDS  # noqa: PLC0415  not before the first paint
-
-    for number, name in enumerate({command.icon for command in COMMANDS if command.icon}, start=1):
-        icon(name)
-        if number % _ICONS_PER_STEP == 0:
-            yield
-
-
-def _import_pyqtgraph() -> None:
-    with contextlib.suppress(ImportError):  # The first graph tries again and reports it.
-        importlib.import_module("pyqtgraph")
 
 
 class ClosingGuard(QObject):

@@ -7,14 +7,15 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.gui.commands.command import Command, chosen, first_verdict
+from hvgui.gui.commands.availability import first_verdict
+from hvgui.gui.commands.command import Command, chosen
 from hvgui.gui.model.objects import existing_refs
 from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.model.bridge import Bridge, Refusal
-    from hvgui.gui.shell.main_window import NoticeBar
+    from hvgui.gui.shell.notice_bar import NoticeBar
 
 _MAX_WATCHED = 20
 """Of a flood of refusals, the notice shows only the first few."""

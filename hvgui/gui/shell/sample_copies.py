@@ -9,7 +9,8 @@ from pathlib import Path
 from PySide6.QtWidgets import QWidget
 
 from hvgui.exchange.building.sample_editions import released_name
-from hvgui.gui.shell.opening import WhatToOpen, last_saved_text
+from hvgui.gui.shell.opening import WhatToOpen
+from hvgui.gui.shell.recent_labs import last_saved_text
 from hvgui.gui.style.settings import forget_file, remember, remembered_list
 from hvgui.gui.style.translate import tr
 

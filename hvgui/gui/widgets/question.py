@@ -13,9 +13,10 @@ from PySide6.QtWidgets import QFrame, QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.cluster.values.ids import VmId
-from hvgui.gui.commands.command import Command, CommandPlan, chosen, requests_for
+from hvgui.gui.commands.command import Command, chosen
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps, built
+from hvgui.gui.commands.planning import CommandPlan, requests_for
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import text_scale
 from hvgui.gui.style.translate import counted, tr

@@ -9,8 +9,8 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.results.brief import Brief, Remark, brief_of
 from hvgui.cluster.results.rating import Rating
-from hvgui.gui.commands.command import CommandPlan, Planning, does_damage
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.planning import CommandPlan, Planning, does_damage
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.labels.consequences import rated_consequences
 from hvgui.gui.model.scheduling import Slices

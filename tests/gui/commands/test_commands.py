@@ -18,23 +18,19 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
-from hvgui.gui.commands.command import Planning, requests_for, verdict
+from hvgui.gui.commands.availability import verdict
 from hvgui.gui.commands.opens import Calls, Opens, import_named
+from hvgui.gui.commands.planning import Planning, requests_for
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref, switch_ref, vm_ref
 from hvgui.gui.shell.help.guide import GuidePage, GuideWindow
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.menus.command_menus import ChoiceMenu
-from hvgui.gui.shell.menus.command_palette import (
-    KEYWORDS,
-    CommandPalette,
-    Entry,
-    ObjectEntry,
-    PaletteModel,
-    entries,
-    score,
-)
+from hvgui.gui.shell.menus.command_palette import CommandPalette, entries
+from hvgui.gui.shell.menus.keywords import KEYWORDS
+from hvgui.gui.shell.menus.palette_model import Entry, ObjectEntry, PaletteModel
+from hvgui.gui.shell.menus.text_matching import score
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.server_hardware import processor_titles
 from hvgui.requests.catalogue import REQUEST_TYPES

@@ -8,7 +8,8 @@ import pytest
 
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID
-from hvgui.gui.shell.menus.command_palette import Entry, PaletteModel, entries
+from hvgui.gui.shell.menus.command_palette import entries
+from hvgui.gui.shell.menus.palette_model import Entry, PaletteModel
 
 _RELEASED = Path(__file__).parents[2] / "data" / "released_commands.txt"
 _ROWS_IN_SIGHT = 12

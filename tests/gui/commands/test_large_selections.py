@@ -28,8 +28,7 @@ from hvgui.cluster.rules.release_change import on_release
 from hvgui.cluster.values.ids import VmId
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.commands import availability
-from hvgui.gui.commands.availability import FEW
-from hvgui.gui.commands.command import verdict
+from hvgui.gui.commands.availability import FEW, verdict
 from hvgui.gui.features.migration.migrate import draft as migrate_draft
 from hvgui.gui.features.migration.migrate import form as migrate_form
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog

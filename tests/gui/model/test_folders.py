@@ -18,7 +18,8 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.folders import Folders
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
-from hvgui.gui.shell.menus.command_palette import CommandPalette, ObjectEntry, PaletteModel, entries
+from hvgui.gui.shell.menus.command_palette import CommandPalette, entries
+from hvgui.gui.shell.menus.palette_model import ObjectEntry, PaletteModel
 from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime, vms_as_mime
 from stand_in import StandInSession
 

@@ -16,7 +16,8 @@ from pytestqt.qtbot import QtBot
 from hvgui.cluster.records.events import Event, Level
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector
+from hvgui.gui.shell.error_handling import ErrorReporter
+from hvgui.gui.shell.garbage_collector import GarbageCollector
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.style.theme import Theme
 from hvgui.requests.vms.lifecycle import StartVm

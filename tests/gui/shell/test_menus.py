@@ -23,8 +23,9 @@ from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.menus.command_menus import OPPOSITES, ChoiceMenu, ReasonRow
-from hvgui.gui.shell.menus.command_palette import CommandPalette, Entry, PaletteModel, entries
+from hvgui.gui.shell.menus.command_palette import CommandPalette, entries
 from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, LINE, MAX_ENTRIES, MENU_BAR, FirstOf, Layout, Submenu
+from hvgui.gui.shell.menus.palette_model import Entry, PaletteModel
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.translate import use_terms_of
 from hvgui.shipped import shipped_file

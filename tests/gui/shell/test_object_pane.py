@@ -21,7 +21,8 @@ from hvgui.gui.graphs.metric_panels import SummaryGraphs
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.main_window import MainWindow
-from hvgui.gui.shell.panes.object_pane import BUTTONS, CommandButton, ObjectPage
+from hvgui.gui.shell.panes.header_buttons import BUTTONS
+from hvgui.gui.shell.panes.object_pane import CommandButton, ObjectPage
 from stand_in import StandInSession
 
 

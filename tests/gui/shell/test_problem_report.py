@@ -15,10 +15,10 @@ from pytestqt.qtbot import QtBot
 
 import hvgui
 from hvgui.cluster.records.events import Event, Level
-from hvgui.gui.shell import error_handling
+from hvgui.gui.shell import log_file
 from hvgui.gui.shell.application import Application, prepare
-from hvgui.gui.shell.error_handling import Log
 from hvgui.gui.shell.help.problem_report import ProblemReportDialog, report_text
+from hvgui.gui.shell.log_file import Log
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 
@@ -48,7 +48,7 @@ def app(qtbot: QtBot, qapp: QApplication, log: Log) -> Iterator[Application]:
 
 def test_log_is_rotated_when_it_gets_long(log: Log, monkeypatch: pytest.MonkeyPatch) -> None:
     log.close()
-    monkeypatch.setattr(error_handling, "FILE_BYTES", 2_000)
+    monkeypatch.setattr(log_file, "FILE_BYTES", 2_000)
     small = Log(log.path.parent)
     for number in range(300):
         logging.getLogger("hvgui.lab.file.autosave").info("line %d of many", number)

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from hvgui.gui.shell.opening import ago, distinct_name, name_of, recent_labs
+from hvgui.gui.shell.recent_labs import ago, distinct_name, name_of, recent_labs
 from hvgui.gui.style.settings import remember_file
 
 

@@ -7,7 +7,7 @@ from PySide6.QtWidgets import QPushButton
 from pytestqt.qtbot import QtBot
 
 from hvgui.exchange.building.sample_catalog import sample_names
-from hvgui.gui.shell.start_page import OpeningPage
+from hvgui.gui.shell.opening_page import OpeningPage
 
 
 def _button(page: OpeningPage, name: str) -> QPushButton:

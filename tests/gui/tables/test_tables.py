@@ -21,7 +21,7 @@ from hvgui.cluster.rules.pool_capacity import node_drives
 from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.details.pane import PAGES
+from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.details.properties import properties
 from hvgui.gui.details.state_line import state_line
 from hvgui.gui.details.tiles import tiles

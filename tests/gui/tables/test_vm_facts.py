@@ -14,7 +14,7 @@ from hvgui.gui.details.properties import properties
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.folders import SearchFilter
 from hvgui.gui.model.objects import vm_ref
-from hvgui.gui.shell.menus.command_palette import PaletteModel
+from hvgui.gui.shell.menus.palette_model import PaletteModel
 from hvgui.gui.tables.record_table import RecordTable
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from realistic_inventory import realistic_inventory, vm_entry, write_realistic_inventory

@@ -26,7 +26,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.quorum import places
 from hvgui.cluster.rules.switches import every_switch
 from hvgui.gui.cards.painted_chart import PaintedChart
-from hvgui.gui.commands.command import Command, verdict
+from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.command import Command
 from hvgui.gui.model import objects
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application

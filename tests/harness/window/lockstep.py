@@ -28,7 +28,7 @@ from hvgui.gui.commands import opens
 from hvgui.gui.model import health, scheduling
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.scheduling import DeferredCall, Pacing, SleepingTimer
-from hvgui.gui.shell import main_window
+from hvgui.gui.shell import notice_bar
 from hvgui.gui.widgets.worker_thread import BackgroundWork
 from hvgui.lab.running import engine_loop, session
 from hvgui.lab.running.engine_loop import EngineLoop
@@ -68,7 +68,7 @@ def keep_in_step(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     # Health rests in proportion to its last look, which on a busy machine is longer than a story waits.
     monkeypatch.setattr(health, "_PAUSE_FACTOR", 0)
     # A notice doesn't go away before the story has read it.
-    monkeypatch.setattr(main_window, "_INFO_MS", _HOUR_MS)
+    monkeypatch.setattr(notice_bar, "_INFO_MS", _HOUR_MS)
     monkeypatch.setattr(session, "EngineLoop", SteppedLoop)
     _before(monkeypatch, QTimer, "start", lambda timer: _timers.setdefault(id(timer), timer))
     _before(monkeypatch, BackgroundWork, "begin_work", lambda work: _threads.setdefault(id(work), work))

@@ -25,8 +25,10 @@ from every_dialog import every_object
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.commands.command import Command, requests_for, verdict
+from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.opens import is_assembling
+from hvgui.gui.commands.planning import requests_for
 from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.features.health.what_if.panel import WhatIfPanel
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog

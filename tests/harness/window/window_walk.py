@@ -45,7 +45,8 @@ from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.exchange.building.lab_plan import HYPERCONVERGED, LARGER, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
-from hvgui.gui.commands.command import Command, verdict
+from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.opens import finish_assemblies
 from hvgui.gui.model import objects
 from hvgui.gui.model.objects import Kind, Ref

@@ -18,7 +18,6 @@ from hvgui.gui.features.balancing.balance.dialog import BalanceDialog
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
@@ -50,7 +49,7 @@ def _record(watch: LoadWatch = LoadWatch()) -> ClusterRecord:  # noqa: B008  a f
 
 
 def _play(app: Application, speed: float = AS_FAST_AS_POSSIBLE) -> None:
-    set_speed(app.window.context, speed)
+    app.session.set_speed(speed)
     assert app.bridge is not None
     app.bridge.session.play()
 

@@ -26,7 +26,6 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.command_menus import ChoiceMenu
-from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.tables.tree_model import vms_as_mime
 from hvgui.gui.widgets.host_rating import TargetList
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
@@ -53,7 +52,7 @@ def quiet_record(watch: LoadWatch = LoadWatch()) -> ClusterRecord:  # noqa: B008
 
 
 def _play_until(qtbot: QtBot, app: Application, done: Callable[[], bool]) -> None:
-    set_speed(app.window.context, AS_FAST_AS_POSSIBLE)
+    app.session.set_speed(AS_FAST_AS_POSSIBLE)
     assert app.bridge is not None
     app.bridge.session.play()
     qtbot.waitUntil(done)

@@ -25,7 +25,6 @@ from hvgui.gui.features.health.votes_panel import VotesPanel
 from hvgui.gui.model.labels.failover import heartbeat_rows
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
@@ -55,7 +54,7 @@ def _record(nodes: int = 3) -> ClusterRecord:
 
 def _play(app: Application) -> None:
     """Run at maximum speed."""
-    set_speed(app.window.context, AS_FAST_AS_POSSIBLE)
+    app.session.set_speed(AS_FAST_AS_POSSIBLE)
     assert app.bridge is not None
     app.bridge.session.play()
 
@@ -88,7 +87,7 @@ def test_a_crash_is_seen_in_the_votes_and_its_vm_starts_elsewhere(qtbot: QtBot, 
     assert app.window.context.refs == (node_ref(2),)
     dialog = open_failure(app)
     assert "2 of 3 votes, and will stop if one more is lost" in forecast_text(qtbot, dialog)
-    set_speed(app.window.context, 0.01)  # The dialog starts the clock, and the crash is soon detected.
+    app.session.set_speed(0.01)  # The dialog starts the clock, and the crash is soon detected.
     press(qtbot, dialog)
     dialog.reject()
     qtbot.waitUntil(lambda: "if one more is lost" in tab.sentence.text())
@@ -215,7 +214,7 @@ def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: Q
     send_job(qtbot, app)
     qtbot.waitUntil(lambda: cluster.nodes[node].state is NodeState.UP)
     _pause(qtbot, app)
-    set_speed(app.window.context, 0.01)  # The dialog starts the clock, and a service doesn't hang for long.
+    app.session.set_speed(0.01)  # The dialog starts the clock, and a service doesn't hang for long.
     select_object(app, node_ref(2))
     simulate_failure(app, "hang")
     qtbot.waitUntil(lambda: cluster.nodes[node].service is ServiceState.HUNG)

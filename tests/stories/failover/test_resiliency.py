@@ -22,7 +22,6 @@ from hvgui.gui.model.labels.nodes import node_state, short_node_state
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.model.tree_text import state_text
 from hvgui.gui.shell.application import Application
-from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.requests.failover.resiliency import SetVmResiliency
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
@@ -93,7 +92,7 @@ def test_window_shows_a_node_being_isolated_and_quarantined(qtbot: QtBot, furnis
     cluster, view, bridge = cluster_of(app), app.window.context.cluster_view, app.bridge
     assert view is not None
     assert bridge is not None
-    set_speed(app.window.context, 20.0)
+    app.session.set_speed(20.0)
     app.bridge.session.play()
     bridge.session.submit(PartitionNetwork(groups=((NodeId(2),),)))
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(2)].isolated_since_ns is not None)
@@ -147,7 +146,7 @@ def test_a_crashed_service_and_a_full_volume_are_seen_everywhere(qtbot: QtBot, f
     said = status_of(view, node_ref(2))
     assert said is not None
     assert "restarts automatically" in said.words
-    set_speed(app.window.context, 60.0)
+    app.session.set_speed(60.0)
     app.bridge.session.play()
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(2)].is_up and cluster.vms[VmId(0)].lacks_room)
     assert state_text(view, vm_ref(3)) == "Running"

@@ -10,7 +10,7 @@ from failure_dialog import simulate_failure
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.cluster.values.ids import SanId
-from hvgui.gui.details.pane import PAGES
+from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.details.properties import properties
 from hvgui.gui.details.state_line import state_line
 from hvgui.gui.features.health.what_if.panel import WhatIfPanel

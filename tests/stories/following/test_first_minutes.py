@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from followed_window import FollowedWindow
-from hvgui.gui.commands.command import verdict
+from hvgui.gui.commands.availability import verdict
 from hvgui.gui.features.vms import vmconnect
 from hvgui.gui.model.objects import vm_ref
 from hvgui.real_cluster.practice.practice import SimulatedCluster

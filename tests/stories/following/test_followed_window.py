@@ -21,7 +21,8 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.recording.source import ConnectionTrouble, TroubleKind
-from hvgui.gui.commands.command import ONLY_IN_A_LAB, missing_feature_reason, verdict
+from hvgui.gui.commands.availability import missing_feature_reason, verdict
+from hvgui.gui.commands.command import ONLY_IN_A_LAB
 from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.vms.memory.dialog import DynamicMemoryDialog
 from hvgui.gui.graphs.history import history_of
@@ -33,7 +34,7 @@ from hvgui.gui.shell.following import connect_dialog, connecting, rehearsing
 from hvgui.gui.shell.following.connect_dialog import ConnectPage
 from hvgui.gui.shell.following.notifications import News, Notifier
 from hvgui.gui.shell.menus.all_commands import COMMANDS
-from hvgui.gui.shell.opening import recent_clusters
+from hvgui.gui.shell.recent_labs import recent_clusters
 from hvgui.gui.widgets.dialogs import BottomRow
 from hvgui.gui.widgets.following_band import FollowingBand
 from hvgui.lab.running.session import Session

@@ -21,7 +21,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
-from hvgui.gui.commands.command import verdict
+from hvgui.gui.commands.availability import verdict
 from hvgui.gui.features.history.branch_dialogs import BranchesDialog, BranchNameDialog
 from hvgui.gui.features.history.recover_dialog import RecoverDialog
 from hvgui.gui.features.history.timeline import TimelineStrip

@@ -11,7 +11,7 @@ from pytestqt.qtbot import QtBot
 from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, VM, guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
-from hvgui.gui.details.pane import PAGES
+from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.model.objects import Kind, Ref, node_ref, switch_ref, vm_ref
 from hvgui.gui.model.tree_text import cell_text
 from hvgui.gui.shell.application import Application

@@ -19,7 +19,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
-from hvgui.gui.commands.command import verdict
+from hvgui.gui.commands.availability import verdict
 from hvgui.gui.graphs.history import history_of
 from hvgui.gui.jobs.request_dialog import RequestDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref

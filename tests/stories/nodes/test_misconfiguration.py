@@ -17,7 +17,6 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.model.labels.nodes import misconfiguration_text, node_look, node_state, virtualization_text
 from hvgui.gui.model.objects import node_ref
 from hvgui.gui.shell.application import Application
-from hvgui.gui.shell.menus.time_commands import set_speed
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
@@ -73,7 +72,7 @@ def test_a_firewall_cuts_a_node_off_and_is_opened_again(qtbot: QtBot, furnished:
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(1)].blocks_cluster_traffic)
     assert node_state(cluster.nodes[NodeId(1)]) == "Up, firewall blocks cluster traffic"
     assert _verdict(app, "network.firewall") is Verdict.FAILED
-    set_speed(app.window.context, AS_FAST_AS_POSSIBLE)
+    app.session.set_speed(AS_FAST_AS_POSSIBLE)
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(1)].state is NodeState.ISOLATED)
     assert node_state(cluster.nodes[NodeId(1)]) == "Isolated by its firewall"
     _choose(app, 1)

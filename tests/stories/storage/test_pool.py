@@ -21,7 +21,7 @@ from hvgui.cluster.records.storage_pool import DriveState, RepairSpeed, Resilien
 from hvgui.cluster.rules.pool_capacity import capacity
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
-from hvgui.gui.commands.command import verdict
+from hvgui.gui.commands.availability import verdict
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.features.overview.verdicts import assess
 from hvgui.gui.features.storage.pool.capacity_bar import capacity_parts, room_text

@@ -14,7 +14,7 @@ from hvgui.cluster.values.units import NANOSECONDS, in_seconds
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.cards import painting
 from hvgui.gui.cards.card_style import text_width
-from hvgui.gui.details.pane import PAGES
+from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.features.history.task_list import status_of, what_of
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.labels.jobs import format_time_left

@@ -18,7 +18,7 @@ from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.help.context_help import topic_of_dialog
 from hvgui.gui.shell.menus.command_palette import CommandPalette
-from hvgui.gui.shell.opening import recent_labs
+from hvgui.gui.shell.recent_labs import recent_labs
 from hvgui.gui.style.theme import Theme
 from hvgui.shipped import shipped_file
 from newcomer import Newcomer

@@ -15,7 +15,7 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.model.tree_text import cell_text
 from hvgui.gui.shell.menus.all_commands import BY_ID
-from hvgui.gui.shell.menus.command_palette import ObjectFinder
+from hvgui.gui.shell.menus.palette_model import ObjectFinder
 from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.gui.widgets.runbook_dialog import RunbookPage

@@ -28,7 +28,8 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import TIB
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.commands.command import Command, verdict
+from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.command import Command
 from hvgui.gui.features.new_lab.import_table import TableDialog
 from hvgui.gui.model.objects import Kind, Ref, disk_ref, link_ref, node_ref, vm_ref
 from hvgui.gui.settings.window import SettingsWindow

@@ -27,7 +27,8 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic, shortened
 from hvgui.gui.style.translate import tr
-from hvgui.gui.tables.table_view import ListTools, TableView
+from hvgui.gui.tables.newest_first import ListTools
+from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.widgets.controls import (
     Label,
     enable_unless,

@@ -21,8 +21,8 @@ from hvgui.gui.model.terms import clock_text
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.cells import Cell
+from hvgui.gui.tables.newest_first import NewestFirst
 from hvgui.gui.tables.table_model import Column, Index, Number, TableKind
-from hvgui.gui.tables.table_view import NewestFirst
 from hvgui.lab.incidents.tracked import Incident
 from hvgui.lab.messages.old_events import longer_names, mentions
 

@@ -27,8 +27,9 @@ from hvgui.gui.model.migration import share_done
 from hvgui.gui.model.objects import Kind, Ref, exists, node_ref, vm_ref
 from hvgui.gui.model.terms import is_simulated
 from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.tables.newest_first import ListTools, NewestFirst
 from hvgui.gui.tables.table_model import Column, TableKind
-from hvgui.gui.tables.table_view import ListTools, NewestFirst, TableView
+from hvgui.gui.tables.table_view import TableView
 from hvgui.requests.vms.snapshots import CANCELLABLE
 
 KEPT = 1000

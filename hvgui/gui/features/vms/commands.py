@@ -75,7 +75,7 @@ COMMANDS = (
         VM_MENU,
         VM,
         "player-play",
-        choices=calls("widgets.host_rating:start_choices"),
+        choices=calls("widgets.rating_texts:start_choices"),
         reason=_no_start,
         explanation="Starts the virtual machine on a node that you select. Nodes are rated by suitability.",
     ),

@@ -11,8 +11,8 @@ from PySide6.QtWidgets import QFrame, QWidget
 
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.gui.commands.availability import FEW
-from hvgui.gui.commands.command import Command, verdict
+from hvgui.gui.commands.availability import FEW, verdict
+from hvgui.gui.commands.command import Command
 from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.settings.page import Row, SettingsPage
 from hvgui.gui.settings.subject import Subject

@@ -13,7 +13,8 @@ from hvgui.exchange.inventory.collector import checked_name, find_powershell
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.gui.commands.opens import Steps
 from hvgui.gui.shell.following.connection_check import ConnectionCheckWindow
-from hvgui.gui.shell.opening import WhatToOpen, recent_clusters
+from hvgui.gui.shell.opening import WhatToOpen
+from hvgui.gui.shell.recent_labs import recent_clusters
 from hvgui.gui.style.layout_items import add_layout
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import (

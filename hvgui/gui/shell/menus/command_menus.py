@@ -20,7 +20,8 @@ from PySide6.QtWidgets import QMenu, QWidget, QWidgetAction
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
-from hvgui.gui.commands.command import Command, MenuEntry, chosen, missing_feature_reason
+from hvgui.gui.commands.availability import missing_feature_reason
+from hvgui.gui.commands.command import Command, MenuEntry, chosen
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.menu_layout import LINE, MAX_ENTRIES, FirstOf, Layout, Submenu

@@ -8,19 +8,11 @@ from PySide6.QtCore import QObject, Qt
 from PySide6.QtGui import QAction, QKeySequence
 from PySide6.QtWidgets import QMenu, QMenuBar, QWidget
 
-from hvgui.gui.commands.availability import AvailabilityChecker
-from hvgui.gui.commands.command import (
-    Availability,
-    Command,
-    CommandPlan,
-    Planning,
-    RequestOf,
-    chosen,
-    does_damage,
-    requests_for,
-)
+from hvgui.gui.commands.availability import Availability, AvailabilityChecker
+from hvgui.gui.commands.command import Command, RequestOf, chosen
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, import_named, is_assembling, open_in_steps
+from hvgui.gui.commands.planning import CommandPlan, Planning, does_damage, requests_for
 from hvgui.gui.model.labels.consequences import stops_nodes
 from hvgui.gui.model.scheduling import Pacing, Slices, soon
 from hvgui.gui.shell.menus.all_commands import COMMANDS

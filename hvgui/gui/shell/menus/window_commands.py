@@ -20,7 +20,7 @@ from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import OpenMode, calls, import_named, opens
 from hvgui.gui.commands.request_commands import no_lab
 from hvgui.gui.shell.menus.window_access import main_window_of, services_of, with_panes
-from hvgui.gui.shell.opening import recent_labs
+from hvgui.gui.shell.recent_labs import recent_labs
 from hvgui.gui.style.settings import recent_files
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, NamedTuple
+from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QPoint, QSize, Qt, Signal
 from PySide6.QtGui import QResizeEvent
@@ -17,6 +17,7 @@ from hvgui.gui.model.scheduling import timer
 from hvgui.gui.model.tree_text import cell_icon, cell_text
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.command_menus import is_relevant
+from hvgui.gui.shell.panes.header_buttons import buttons_of
 from hvgui.gui.style.accessibility import SingleTabStop, keep_space
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import set_tone
@@ -27,6 +28,7 @@ from hvgui.gui.widgets.icon_widgets import IconButton, ToneIcon
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
     from hvgui.gui.model.cluster_view import ClusterView, Refresh
+    from hvgui.gui.shell.panes.header_buttons import HeaderButton
 
 _GAP = 8
 _HEIGHT = 48
@@ -258,7 +260,7 @@ class ObjectHeader(QWidget):
         self._icon.show_tone(tint, drawing)
         self._name.show_message(cell_text(cluster_view, ref, 0))
         self._show_state_line(state_line(cluster_view, ref))
-        self.commands.show_buttons(_buttons_of(cluster_view, ref.kind))
+        self.commands.show_buttons(buttons_of(cluster_view, ref.kind))
         self._make_room((ref,))
 
     def show_many(self, cluster_view: ClusterView, refs: tuple[Ref, ...]) -> None:
@@ -272,7 +274,7 @@ class ObjectHeader(QWidget):
             self._name.show_message(counted(len(refs), "{count} object", "{count} objects"))
         name = cell_text(cluster_view, refs[0], 0)
         self._show_state_line(StateLine(tr("The details below are for {name}.", name=name)))
-        self.commands.show_buttons(_buttons_of(cluster_view, refs[0].kind, are_several_vms=are_vms))
+        self.commands.show_buttons(buttons_of(cluster_view, refs[0].kind, are_several_vms=are_vms))
         self._make_room(refs)
 
     def redraw(self) -> None:
@@ -324,161 +326,3 @@ class ObjectHeader(QWidget):
 def _beside_icon(title: str) -> str:
     """Add space between icon and text, because Qt's 4 pixels are too few."""
     return f" {escape_mnemonic(title)}"
-
-
-class HeaderButton(NamedTuple):
-    """A button for one command, or for two opposite commands of which it shows the available one."""
-
-    commands: tuple[str, ...]
-    titles: tuple[str, ...]
-    """Short titles, since the object's name is shown next to them."""
-    goes_last: bool = False
-    """Whether it is hidden last in a narrow window."""
-
-
-def _button(command: str, title: str, *, goes_last: bool = False) -> HeaderButton:
-    return HeaderButton((command,), (title,), goes_last)
-
-
-def _either(first: tuple[str, str], second: tuple[str, str]) -> HeaderButton:
-    return HeaderButton((first[0], second[0]), (first[1], second[1]))
-
-
-_FAIL_OR_RESTORE = _either(("failure.simulate", "Simulate failure"), ("failure.restore", "Restore"))
-BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
-    Kind.VM: (
-        _button("vm.live-migrate-ask", "Live migrate"),
-        _either(("vm.shut-down", "Shut down"), ("vm.start", "Start")),
-        _button("vm.snapshot", "Snapshot"),
-        _button("vm.settings", "Settings", goes_last=True),
-    ),
-    Kind.CLUSTER: (
-        _button("cluster.what-if", "What if"),
-        _button("cluster.balance", "Balance"),
-        _button("cluster.maintenance", "Plan maintenance"),
-    ),
-    Kind.NODE: (
-        _either(("node.drain", "Drain"), ("node.resume", "Resume")),
-        _button("cluster.what-if", "What if it fails"),
-        _button("node.settings", "Settings", goes_last=True),
-    ),
-    Kind.SERVICES: (
-        _button("file.import-vm", "Import"),
-        _button("view.export-list", "Export list"),
-    ),
-    Kind.FOLDER: (
-        _button("folder.new", "New folder"),
-        _button("folder.change", "Rename"),
-        _button("folder.delete", "Delete"),
-        _button("view.export-list", "Export list"),
-    ),
-    Kind.SEARCH: (
-        _button("folder.change", "Change"),
-        _button("folder.delete", "Delete"),
-        _button("view.export-list", "Export list"),
-    ),
-    Kind.NODES: (
-        _button("cluster.add-node", "Add node"),
-        _button("cluster.maintenance", "Plan maintenance"),
-        _button("view.export-list", "Export list"),
-    ),
-    Kind.PLACE: (
-        _FAIL_OR_RESTORE,
-        _button("cluster.what-if", "What if it fails"),
-        _button("view.export-list", "Export list"),
-    ),
-    Kind.EVENTS: (_button("cluster.incident-report", "Report...", goes_last=True),),
-    Kind.STORAGE: (_button("csv.add", "Add storage"), _button("lun.create", "New LUN")),
-    Kind.VOLUMES: (_button("csv.add", "Add storage"),),
-    Kind.SAN: (
-        _button("lun.create", "New LUN"),
-        _FAIL_OR_RESTORE,
-        _button("san.settings", "Settings", goes_last=True),
-    ),
-    Kind.POOL: (
-        _button("pool.new-volume", "New volume"),
-        _button("pool.add-drives", "Add drives"),
-        _button("cluster.what-if", "What if"),
-        _button("pool.settings", "Settings", goes_last=True),
-    ),
-    Kind.LUN: (
-        _button("csv.add", "Add to Cluster Shared Volumes"),
-        _FAIL_OR_RESTORE,
-        _button("lun.settings", "Settings", goes_last=True),
-    ),
-    Kind.VOLUME: (
-        _button("volume.extend", "Extend"),
-        _button("volume.move-off", "Move VMs off"),
-        _button("volume.settings", "Settings", goes_last=True),
-    ),
-    Kind.NETWORKS: (_FAIL_OR_RESTORE,),
-    Kind.NETWORK: (
-        _FAIL_OR_RESTORE,
-        _button("network.settings", "Settings", goes_last=True),
-    ),
-    Kind.SWITCHES: (_button("switch.new", "New virtual switch"),),
-    Kind.SWITCH: (
-        _button("switch.connect", "Connect VMs"),
-        _button("switch.settings", "Settings"),
-        _button("switch.delete", "Delete"),
-    ),
-    Kind.LINK: (
-        _FAIL_OR_RESTORE,
-        _button("network.settings", "Settings", goes_last=True),
-    ),
-}
-"""The buttons from left to right. The More menu has all of the object's commands."""
-
-_WITH_POOL = {
-    Kind.STORAGE: (_button("pool.new-volume", "New volume"),),
-    Kind.VOLUMES: (_button("pool.new-volume", "New volume"),),
-    Kind.LUN: (_button("csv.add", "Add to Cluster Shared Volumes"),),
-}
-"""The buttons that differ on a cluster with Storage Spaces Direct."""
-_READ_CLUSTER = (
-    _button("file.read-again", "Read again", goes_last=True),
-    _button("cluster.what-if", "What if"),
-    _button("cluster.maintenance", "Plan maintenance", goes_last=True),
-)
-"""The buttons of a cluster that was read."""
-
-
-_REHEARSE = _button("time.go-on", "Rehearse from here", goes_last=True)
-_FOLLOWED = {
-    Kind.CLUSTER: (_button("cluster.what-if", "What if"), _button("cluster.maintenance", "Plan maintenance")),
-    Kind.VM: (
-        _button("vm.live-migrate-ask", "Live migrate"),
-        _button("vm.add-disk", "Add disk"),
-        _button("vm.memory", "Dynamic Memory"),
-        _button("vm.settings", "Settings"),
-    ),
-}
-"""The buttons on a followed cluster. Other objects keep those of theirs that apply to it."""
-
-
-def _buttons_of(cluster_view: ClusterView, kind: Kind, *, are_several_vms: bool = False) -> tuple[HeaderButton, ...]:
-    buttons = SEVERAL_VMS if are_several_vms else _buttons_in_lab(cluster_view, kind)
-    if cluster_view.bridge.following is None:
-        return buttons
-    if not are_several_vms:
-        buttons = _FOLLOWED.get(kind, buttons)
-    offered = (button for button in buttons if not BY_ID[button.commands[0]].why_withheld(cluster_view.bridge))
-    return (_REHEARSE, *offered)
-
-
-def _buttons_in_lab(cluster_view: ClusterView, kind: Kind) -> tuple[HeaderButton, ...]:
-    if kind is Kind.CLUSTER and cluster_view.cluster.readings.by_date:
-        return _READ_CLUSTER
-    if kind in _WITH_POOL and cluster_view.cluster.pool.exists:
-        return _WITH_POOL[kind]
-    return BUTTONS.get(kind, ())
-
-
-SEVERAL_VMS = (
-    _button("vm.live-migrate-ask", "Live migrate"),
-    _button("vm.shut-down", "Shut down"),
-    _button("vm.start", "Start"),
-    _button("vm.snapshot", "Snapshot"),
-    _button("view.export-list", "Export list"),
-)
-"""Buttons for several selected VMs."""

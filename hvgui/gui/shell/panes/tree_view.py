@@ -332,7 +332,7 @@ class TreeDelegate(QStyledItemDelegate):
 
 def drop_hint(cluster_view: ClusterView, vms: tuple[VmId, ...], node: NodeId | None) -> str:
     """Return the text of the tooltip. Empty if several VMs are dragged, or if the VM is already on the node."""
-    from hvgui.gui.widgets.host_rating import why_html  # noqa: PLC0415  not before it is wanted
+    from hvgui.gui.widgets.rating_texts import why_html  # noqa: PLC0415  not before it is wanted
 
     cluster = cluster_view.cluster
     vm = cluster.vms.get(vms[0]) if len(vms) == 1 else None

@@ -12,7 +12,7 @@ from shiboken6 import isValid
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.tasks import Task, TaskState
-from hvgui.gui.commands.command import verdict
+from hvgui.gui.commands.availability import verdict
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import finish_assemblies
 from hvgui.gui.model.objects import Ref

@@ -16,8 +16,8 @@ from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.cells import Cell
+from hvgui.gui.tables.newest_first import NewestFirst
 from hvgui.gui.tables.table_model import Column, Index, Number, TableKind
-from hvgui.gui.tables.table_view import NewestFirst
 from hvgui.gui.widgets.file_dialogs import Fields
 from hvgui.lab.incidents.from_logs.wording import event_sentence
 

@@ -22,7 +22,8 @@ from hvgui.gui.model.objects import Kind, Ref, exists, node_ref, vm_ref
 from hvgui.gui.model.scheduling import Slices
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.tables.table_view import ListTools, TableView
+from hvgui.gui.tables.newest_first import ListTools
+from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.widgets.controls import ElidedLabel, hbox, popup_menu, vbox, with_name
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at, writing
 from hvgui.gui.widgets.icon_widgets import tool_button

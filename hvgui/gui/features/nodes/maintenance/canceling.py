@@ -9,7 +9,8 @@ from PySide6.QtWidgets import QWidget
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import PlanStep
 from hvgui.cluster.values.names import list_names
-from hvgui.gui.commands.command import CLUSTER_MENU, Command, CommandPlan
+from hvgui.gui.commands.command import CLUSTER_MENU, Command
+from hvgui.gui.commands.planning import CommandPlan
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.question import confirmation

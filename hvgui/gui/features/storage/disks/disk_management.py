@@ -16,8 +16,9 @@ from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import RIGHT
-from hvgui.gui.commands.command import Command, CommandPlan
+from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.planning import CommandPlan
 from hvgui.gui.commands.request_commands import first_refusal
 from hvgui.gui.features.storage.disks.guest_pages import GuestPages
 from hvgui.gui.features.storage.disks.partition_bars import DiskBars, DiskSelection, partition_name, partition_status

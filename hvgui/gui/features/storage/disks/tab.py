@@ -7,7 +7,8 @@ from functools import partial
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QWidget
 
-from hvgui.gui.commands.command import Command, verdict
+from hvgui.gui.commands.availability import verdict
+from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.storage.disks.commands import COMMANDS, DISK_COMMANDS
 from hvgui.gui.model.objects import Kind, Ref, exists

@@ -43,7 +43,7 @@ from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, text
 from hvgui.gui.widgets.forms.form_page import FormPage, add_row, rows_layout
 from hvgui.gui.widgets.forms.section import Section
-from hvgui.gui.widgets.host_rating import stars_text
+from hvgui.gui.widgets.rating_texts import stars_text
 from hvgui.requests.checks.new_vm_checks import LONGEST_NAME
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 
