@@ -1,25 +1,26 @@
 """The loop of the simulation's thread: reads requests, advances time, reports changes and saves the lab.
 
-The loop owns the world, and nothing else touches it. It has no thread of its own and uses only the clock that it is
-given, so a test can run the same turns without waiting.
+Begin with `EngineLoop.turn`, which is one iteration. The loop owns the world, and nothing else touches it. It has no
+thread of its own and uses only the clock that it is given, so a test can run the same turns without waiting.
+
+Terms:
+- A *slice* is the wall time that one turn may spend on simulating, so that messages never wait long.
+- An *instant* is everything that happens at one simulated time. A slice can end in the middle of one.
+- Time passes by *playing* at the chosen speed, or by *stepping*: as fast as possible up to the next event, a given
+  moment (a *skip*), or the end of a stage.
 """
 
 from __future__ import annotations
 
-import datetime
 import logging
-import platform
-import traceback
 from collections import deque
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from pathlib import Path
 from typing import TypeVar
 
-import numpy as np
 from msgspec.structs import replace
 
-from hvgui import __version__
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import NO_DETAILS, Event, Level
 from hvgui.cluster.values.units import NANOSECONDS
@@ -37,6 +38,7 @@ from hvgui.lab.messages.errors import (
     resolve_future,
 )
 from hvgui.lab.messages.frames import GRAPHED_SECONDS, Opening, Receipt
+from hvgui.lab.running.crash_file import write_crash_report
 from hvgui.lab.running.outbox import Outbox, OutboxSink
 from hvgui.lab.running.stages import StagesInProgress
 from hvgui.lab.running.undo import Carrier, UndoHistory, restore_now
@@ -48,9 +50,9 @@ FAR_NS = 7 * 86_400 * NANOSECONDS
 """The time limit of a slice at unlimited speed. The slice's wall time runs out long before."""
 MAX_STREAMS_A_FRAME = 256
 PROGRESS_SHARE = 0.05
-"""Maximum share of the wall time for progress. With a thousand migrations, it isn't calculated for every frame."""
+"""Maximum share of the wall time spent on calculating progress bars. With a thousand migrations, frames go without."""
 RUN_OUT_SECONDS = 600
-"""A long skip that is canceled runs on for so long, because the graphs have nothing of its last minutes."""
+"""A long skip that is canceled runs on for this long, because it has sent the graphs no recent samples."""
 SKIP_FRAME_SECONDS = 0.25
 """Wall time between frames while a long skip is far from its end. The engine has to wait while the window draws."""
 _T = TypeVar("_T")
@@ -75,11 +77,12 @@ class EngineLoop:
         work_clock: Callable[[], float] | None = None,
         others: Callable[[], float] | None = None,
     ) -> None:
-        """`work_clock` returns this thread's processor time, so that waiting for a processor doesn't count as work.
+        """Create a paused loop.
 
-        `others` returns that of the thread that has to stay responsive: see `ProcessorShare`.
-
-        `carrier` replays the past elsewhere, and `wake` is called (on any thread) when its result makes a turn due.
+        `work_clock` returns this thread's processor time, so that waiting for a processor doesn't count as work.
+        `others` returns the processor time of the thread that has to stay responsive: see `ProcessorShare`.
+        `carrier` restores past moments in another process, and `wake` is called (on any thread) when one is ready.
+        `reports` is the folder for crash reports.
         """
         self.world = world
         self.autosave = autosave
@@ -94,22 +97,19 @@ class EngineLoop:
         self._pacer = Pacer()
         self._inbox: deque[Callable[[], None]] = deque()
         self._unsent_receipts: list[tuple[Future[Receipt], Receipt]] = []
-        self._share = ProcessorShare(others)
+        self._processor_share = ProcessorShare(others)
         self._next_messages_at = clock()
         self._next_progress_at = self._next_frame_at = clock()
         self._stepping = False
         self._skip_to_ns: int | None = None
         """While stepping: the moment to reach. None: the next event."""
         self._rehearsal: tuple[tuple[Request, ...], Future[Receipt]] | None = None
-        """The requests to make when that moment is reached, and who waits for them."""
+        """The requests to make when that moment is reached, and the future for their receipt."""
         self._stages: StagesInProgress | None = None
         self._end_of_play: tuple[int, Callable[[Cluster], bool]] | None = None
         """The arguments of `play_until`, while that lasts."""
-        self.is_amid = False
-        """Whether the current instant is unfinished.
-
-        A lot can happen in one instant, and messages are handled in between.
-        """
+        self.is_mid_instant = False
+        """Whether the last slice has ended in the middle of an instant. Messages are handled before it goes on."""
         self.asked_ns = -1
         """The moment of the last request that was accepted."""
         self._has_new_request = False
@@ -126,7 +126,7 @@ class EngineLoop:
         self._inbox.append(message)
 
     def submit(self, request: Request, answer: Future[Receipt], undo_step: object = None) -> None:
-        """See Session.submit. The answer follows when the request has been saved."""
+        """Make a request, as `Session.submit` describes. The answer follows when the request has been saved."""
         problem = self._why_unchangeable()
         if problem is not None:
             resolve_future(answer, Receipt(False, (problem,)))
@@ -136,9 +136,11 @@ class EngineLoop:
         self._unsent_receipts[-1] = (answer, self._apply(request, undo_step))
 
     def rehearse(self, time_ns: int | None, requests: tuple[Request, ...], answer: Future[Receipt]) -> None:
-        """See Session.rehearse."""
+        """Skip to a moment and make requests then, as `Session.rehearse` describes."""
         time_ns = self.world.now_ns if time_ns is None else time_ns
-        problem = self._why_unchangeable() or (TOO_LATE if time_ns < self.world.now_ns else None)
+        problem = self._why_unchangeable()
+        if problem is None and time_ns < self.world.now_ns:
+            problem = TOO_LATE
         if problem is not None:
             resolve_future(answer, Receipt(False, (problem,)))
         elif time_ns == self.world.now_ns:
@@ -149,7 +151,7 @@ class EngineLoop:
             self._rehearsal = (requests, answer)
 
     def submit_stages(self, stages: Sequence[tuple[Request, ...]], answer: Future[Receipt]) -> None:
-        """See Session.submit_stages."""
+        """Make groups of requests one after the other, as `Session.submit_stages` describes."""
         if (problem := self._why_unchangeable()) is not None:
             resolve_future(answer, Receipt(False, (problem,)))
             return
@@ -158,11 +160,12 @@ class EngineLoop:
         self._begin_stage(self._stages)
 
     def _begin_stage(self, stages: StagesInProgress) -> None:
-        receipt = stages.made
+        """Make the next group of requests. If there is none, or it is refused, answer and stop stepping."""
+        receipt = stages.last_receipt
         if stages.waiting:
             receipt = self._make_all(stages.waiting.popleft(), stages)
             if receipt.accepted:
-                stages.made = receipt
+                stages.last_receipt = receipt
                 stages.until_ns = self.world.now_ns + LONGEST_STAGE_NS
                 self._stepping = True
                 self.autosave.commit(self.world.now_ns)
@@ -181,6 +184,7 @@ class EngineLoop:
         self._sink.skips(0, 0)
 
     def _cancel_rehearsal(self) -> None:
+        """Drop the requests that are waiting for a later moment or stage, and refuse their receipt."""
         reason = STOPPED if self.has_crashed else REHEARSAL_CANCELED
         if self._stages is not None:
             stages = self._stages
@@ -217,43 +221,45 @@ class EngineLoop:
             run.advance_to(trial, trial.now_ns, Silent())
         return None
 
-    def _refuse(self, title: str, stopped_by: tuple[Problem, ...]) -> Receipt:
+    def _refuse(self, title: str, refusals: tuple[Problem, ...]) -> Receipt:
         # The world isn't told, because it would record the refusal as an event that no replay could repeat.
-        self._send_session_event("request-refused", f"Refused: {title}. {stopped_by[0]}", Level.WARNING)
-        return Receipt(False, stopped_by)
+        self._send_session_event("request-refused", f"Refused: {title}. {refusals[0]}", Level.WARNING)
+        return Receipt(False, refusals)
 
     def _why_unchangeable(self) -> Problem | None:
         if self.has_crashed:
             return STOPPED
         if self.is_read_only:
             return READ_ONLY
-        if self.past.past is not None:
+        if self.past.viewed_world is not None:
             return IN_THE_PAST
         return None
 
     def _apply(self, request: Request, undo_step: object) -> Receipt:
+        """Check and make one request, and add it to the lab file and the timeline."""
         self.settle()
-        stopped_by = blockers(request.check(self.world.cluster))
-        if stopped_by:
-            return self._refuse(request.title(self.world.cluster), stopped_by)
-        if self._skip_to_ns is not None or self._stages not in (None, undo_step):
+        refusals = blockers(request.check(self.world.cluster))
+        if refusals:
+            return self._refuse(request.title(self.world.cluster), refusals)
+        is_outside_stages = self._stages is not None and self._stages is not undo_step
+        if self._skip_to_ns is not None or is_outside_stages:
             # The request may change what the user is skipping to.
             self._end_step()
         self.past.part_from_undone()
         title = request.title(self.world.cluster)
         self.asked_ns = self.world.now_ns
         self._has_new_request = True
-        joins = undo_step is not None and undo_step is self._undo_step
+        joins_step = undo_step is not None and undo_step is self._undo_step
         self._undo_step = undo_step
-        before = self.autosave.fork_for_undo(self.world, joins=joins)
+        world_before = self.autosave.fork_for_undo(self.world, joins=joins_step)
         deadline = self._clock() + SLICE_SECONDS
         outcome = run.apply(self.world, request, self._sink, lambda: self._clock() >= deadline)
-        number = self.autosave.command(self.world.now_ns, request, title, joins=joins, before=before)
-        self.past.asked(number, self.world.now_ns, request, title, joins=joins)
+        command_number = self.autosave.command(self.world.now_ns, request, title, joins=joins_step, before=world_before)
+        self.past.asked(command_number, self.world.now_ns, request, title, joins=joins_step)
         self._settle_until(deadline)
         is_still_running = outcome.task in self.world.cluster.tasks or outcome.operation is not None
         needs_time = is_still_running or request.acts_over_time
-        return Receipt(True, outcome.problems, outcome.task, number, needs_time, outcome.operation)
+        return Receipt(True, outcome.problems, outcome.task, command_number, needs_time, outcome.operation)
 
     def play(self) -> None:
         """Let time pass."""
@@ -263,12 +269,12 @@ class EngineLoop:
             self._pacer.play(self._clock(), self.world.now_ns)
 
     def play_until(self, latest_ns: int, is_done: Callable[[Cluster], bool]) -> None:
-        """See Session.play_until."""
+        """Let time pass until a condition is met, as `Session.play_until` describes."""
         self.play()
         self._end_of_play = (latest_ns, is_done)
 
     def _play_to_end(self, latest_ns: int, is_done: Callable[[Cluster], bool]) -> None:
-        if self.is_amid:
+        if self.is_mid_instant:
             # Only a finished instant can tell whether the end has come.
             self._advance(self.world.now_ns)
         elif self.world.now_ns >= latest_ns or is_done(self.world.cluster):
@@ -280,7 +286,7 @@ class EngineLoop:
         """Return whether time may pass. Undone requests are first moved to a separate branch."""
         if self.has_crashed:
             return False
-        if self.past.past is not None:
+        if self.past.viewed_world is not None:
             self._send_session_event(IN_THE_PAST.code, str(IN_THE_PAST), Level.WARNING)
             return False
         self.past.part_from_undone()
@@ -296,7 +302,7 @@ class EngineLoop:
         self._pacer.pause()
 
     def pause_with_whole_graphs(self) -> None:
-        """See Session.pause. Far from its end, a skip takes a sample only every few hours of the lab."""
+        """Stop time, but first run on for a few minutes if a long skip is canceled: it only samples every few hours."""
         is_far = self._stepping and (self._skip_to_ns or 0) - self.world.now_ns > GRAPHED_SECONDS * NANOSECONDS
         self.pause()
         if is_far:
@@ -313,13 +319,13 @@ class EngineLoop:
         self._skip_to_ns = None
 
     def skip_to(self, time_ns: int | None) -> None:
-        """See Session.skip_to."""
+        """Continue to a moment as fast as possible, or with None to the next event."""
         self._cancel_rehearsal()
         self._stepping = self._prepare_to_advance()
         self._skip_to_ns = time_ns
 
     def warm_up(self, time_ns: int) -> None:
-        """See Session.warm_up."""
+        """Skip the first minutes of a new lab, and send enough samples of them for detailed graphs."""
         self._sink.warm_at_ns = time_ns
         self.skip_to(time_ns)
 
@@ -346,11 +352,11 @@ class EngineLoop:
             if not self.past.is_under_way:
                 self._let_time_pass(began)
             self._send_skipped_sample()
-            self._acknowledge()
+            self._send_receipts()
             self._publish()
-            if not (self.is_amid or self._has_new_request or self._inbox):
+            if not (self.is_mid_instant or self._has_new_request or self._inbox):
                 self.autosave.store_moments(self.world)
-            if not self.is_amid:
+            if not self.is_mid_instant:
                 self.autosave.keep_up(self.world, is_idle=not (self._pacer.playing or self._stepping))
         except Exception as error:  # noqa: BLE001 - a failure of the engine, whatever it is, must be told
             self._crash(error)
@@ -373,7 +379,7 @@ class EngineLoop:
         self._send_sample()
 
     def show(self, opening: Opening) -> None:
-        """Show another state."""
+        """Tell the window that the world was replaced, for example by an undo."""
         self._undo_step = None
         self._shown_world.cluster.drain_changes()
         self._outbox.replace_world(opening, self.past.news())
@@ -381,7 +387,7 @@ class EngineLoop:
 
     def _send_skipped_sample(self) -> None:
         """Let the graphs reach the moment at which time stops. At a high speed, most seconds aren't sent."""
-        is_stopped = not (self._pacer.playing or self._stepping or self.is_amid)
+        is_stopped = not (self._pacer.playing or self._stepping or self.is_mid_instant)
         if self._sink.has_skipped and is_stopped:
             self._sink.has_skipped = False
             self._outbox.sample(metrics.metrics_sample(self._shown_world))
@@ -392,7 +398,7 @@ class EngineLoop:
 
     @property
     def _shown_world(self) -> World:
-        return self.world if self.past.past is None else self.past.past
+        return self.world if self.past.viewed_world is None else self.past.viewed_world
 
     def close(self) -> None:
         """Save the present state and close the file."""
@@ -415,10 +421,10 @@ class EngineLoop:
             self._inbox.popleft()()
 
     def _let_time_pass(self, began: float) -> None:
-        if self.has_crashed or not self._share.may_work(began):
+        if self.has_crashed or not self._processor_share.may_work(began):
             return
         if self._stepping:
-            self._go_to_next_event()
+            self._continue_stepping()
         elif self._pacer.playing and self._end_of_play is not None:
             self._play_to_end(*self._end_of_play)
         elif self._pacer.playing:
@@ -426,11 +432,12 @@ class EngineLoop:
             due_ns = self._pacer.due_ns(now, self.world.now_ns)
             self._advance(self.world.now_ns + FAR_NS if due_ns is None else due_ns)
             self._pacer.note(self._clock(), self.world.now_ns)
-        elif self.is_amid:
+        elif self.is_mid_instant:
             self._advance(self.world.now_ns)
 
     def _advance(self, until_ns: int, is_done: Callable[[], bool] = lambda: False) -> None:
-        if self.is_amid and self.autosave.awaits_moment:
+        """Simulate towards a moment for at most one slice."""
+        if self.is_mid_instant and self.autosave.awaits_moment:
             until_ns = self.world.now_ns
         elif until_ns > self.world.now_ns:
             self.autosave.keep_moment(self.world)
@@ -441,17 +448,17 @@ class EngineLoop:
         self._settle_until(deadline)
         worked_seconds = work_clock() - started
         self.autosave.worked(worked_seconds)
-        self._share.worked(worked_seconds, clock(), has_more=not has_arrived)
+        self._processor_share.worked(worked_seconds, clock(), has_more=not has_arrived)
 
-    def _go_to_next_event(self) -> None:
-        if self.is_amid:
+    def _continue_stepping(self) -> None:
+        if self.is_mid_instant:
             self._advance(self.world.now_ns)
             return
         if self._stages is not None:
             self._wait_for_stage(self._stages)
             return
         if self._skip_to_ns is not None:
-            self._go_on_skipping(self._skip_to_ns)
+            self._continue_skipping(self._skip_to_ns)
             return
         notable_before = self._sink.notable
         target_ns = run.next_notable_ns(self.world)
@@ -461,7 +468,7 @@ class EngineLoop:
         if self.world.now_ns >= target_ns or self._sink.notable > notable_before:
             self._end_step()
 
-    def _go_on_skipping(self, target_ns: int) -> None:
+    def _continue_skipping(self, target_ns: int) -> None:
         self._sink.skips(self.world.now_ns, target_ns)
         self._advance(max(target_ns, self.world.now_ns))
         self._sink.skips(0, 0)
@@ -484,14 +491,14 @@ class EngineLoop:
     def settle(self) -> None:
         """Finish everything at the present moment, so that the lab can be replayed exactly."""
         run.advance_to(self.world, self.world.now_ns, self._sink)
-        self.is_amid = False
+        self.is_mid_instant = False
 
     def _settle_until(self, deadline: float) -> None:
         """Settle the instant until the deadline. The rest follows in the next turns."""
         clock = self._clock
-        self.is_amid = not run.advance_to(self.world, self.world.now_ns, self._sink, lambda: clock() >= deadline)
+        self.is_mid_instant = not run.advance_to(self.world, self.world.now_ns, self._sink, lambda: clock() >= deadline)
 
-    def _acknowledge(self) -> None:
+    def _send_receipts(self) -> None:
         """Save the requests of this turn, and only then answer them."""
         if not self._unsent_receipts:
             return
@@ -523,15 +530,15 @@ class EngineLoop:
             return None
         if self._inbox:
             return max(0.0, self._next_messages_at - self._clock())
-        has_work = self._pacer.playing or self._stepping or self.is_amid or self.autosave.has_moments_to_store
+        has_work = self._pacer.playing or self._stepping or self.is_mid_instant or self.autosave.has_moments_to_store
         if self.has_crashed or not has_work:
             return None
         now = self._clock()
-        if self._share.is_short:
+        if self._processor_share.is_short:
             # Always pause briefly, whatever was saved and sent since the slice, because other threads have been
             # waiting.
-            return max(GLANCE_SECONDS, self._share.left(now))
-        return max(0.0, self._share.left(now), rest_seconds(0.0) - (now - began))
+            return max(GLANCE_SECONDS, self._processor_share.left(now))
+        return max(0.0, self._processor_share.left(now), rest_seconds(0.0) - (now - began))
 
     def _report_save_failure(self) -> None:
         if self.autosave.failure is not None:
@@ -561,24 +568,3 @@ class EngineLoop:
         self._outbox.event(
             Event(-self._session_event_count, self.world.now_ns, level, code, message, details=NO_DETAILS)
         )
-
-
-def write_crash_report(error: BaseException, folder: Path | None, *, time_ns: int, seed: int) -> Path | None:
-    """Write a report into the folder, and return its path. None: nothing could be written."""
-    if folder is None:
-        return None
-    moment = datetime.datetime.now(datetime.UTC)
-    path = folder / f"hvgui-crash-{moment:%Y%m%d-%H%M%S-%f}.txt"
-    text = "\n".join(
-        (
-            f"hvgui {__version__}, Python {platform.python_version()}, numpy {np.__version__}, {platform.platform()}",
-            f"at {moment.isoformat(timespec='seconds')}; simulated time {time_ns} ns, seed {seed}",
-            "",
-            "".join(traceback.format_exception(error)),
-        )
-    )
-    try:
-        path.write_text(text, encoding="utf-8")
-    except OSError:
-        return None
-    return path

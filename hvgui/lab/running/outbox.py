@@ -1,8 +1,9 @@
-"""Collects what happens in the simulation for the window, and passes it on to autosave.
+"""Passes what happens in the simulation on to the window and to autosave.
 
-Net changes replace each other by record, progress is the newest, samples are thinned; events and ended tasks are all
-kept, however long the outbox isn't drained. The lock is held only for dictionary updates and swaps, never while a frame
-is built, so neither side waits for the other.
+`OutboxSink` receives the engine's output. `Outbox` buffers it until the window drains it as one frame. In between, a
+record keeps only its last change, progress only its newest value, and samples of performance data are thinned. Events
+and ended tasks are all kept. The lock is held only for dictionary updates and swaps, never while a frame is built, so
+neither side waits for the other.
 """
 
 from __future__ import annotations
@@ -52,7 +53,7 @@ class _Pending:
         self.events: list[Event] = []
         self.ended_tasks: list[Task] = []
         self.samples: list[MetricsSample] = []
-        self.most_samples = SAMPLES_A_FRAME
+        self.max_samples = SAMPLES_A_FRAME
         self.stride = 1
         self.skipped = 0
         self.opening: Opening | None = None
@@ -68,13 +69,13 @@ class _Pending:
 
     def add_sample(self, sample: MetricsSample) -> None:
         self.samples.append(sample)
-        if len(self.samples) > self.most_samples:
+        if len(self.samples) > self.max_samples:
             self.samples = self.samples[::2]
             self.stride *= 2
 
 
 class Outbox:
-    """The simulation's thread fills it, and another one empties it."""
+    """The buffer between the simulation's thread, which fills it, and the window's thread, which drains it."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
@@ -97,13 +98,13 @@ class Outbox:
         return self._has_news
 
     def event(self, event: Event) -> None:
-        """Send an event. None is ever lost."""
+        """Send an event. Events are never dropped."""
         with self._lock:
             self._pending.events.append(event)
             self._has_news = True
 
     def task_ended(self, task: Task) -> None:
-        """Send a finished task. None is ever lost."""
+        """Send a finished task. These are never dropped."""
         with self._lock:
             self._pending.ended_tasks.append(task)
             self._has_news = True
@@ -113,6 +114,7 @@ class Outbox:
         with self._lock:
             before = self._pending
             self._pending = _Pending()
+            # Only the session's own events have negative serials.
             self._pending.events = [event for event in before.events if event.serial < 0]
             self._pending.opening = opening
             self._pending.timeline = timeline or before.timeline
@@ -135,8 +137,8 @@ class Outbox:
     def keep_more_samples(self) -> None:
         """Stop thinning the samples of this frame, because the graphs are going to show all of them."""
         with self._lock:
-            if self._pending.most_samples < SAMPLES_AFTER_SKIP:
-                self._pending.most_samples = SAMPLES_AFTER_SKIP
+            if self._pending.max_samples < SAMPLES_AFTER_SKIP:
+                self._pending.max_samples = SAMPLES_AFTER_SKIP
                 self._pending.stride = 1
 
     def sample(self, sample: MetricsSample) -> None:
@@ -194,7 +196,7 @@ class Outbox:
 
 
 class OutboxSink:
-    """Passes everything on to the outbox and to autosave."""
+    """The engine's `Sink` in an open lab. It decides which seconds are sampled, for the window and for the file."""
 
     def __init__(self, outbox: Outbox, autosave: Autosave, clock: Callable[[], float]) -> None:
         self._outbox = outbox
@@ -202,10 +204,11 @@ class OutboxSink:
         self._clock = clock
         self._next_sample_at = 0.0
         self.notable = 0
-        """Events and ended tasks so far."""
+        """The number of events and ended tasks so far."""
         self.has_skipped = False
         """Whether the performance data of the last second wasn't sent to the window."""
-        self._skips_to_ns = self._ticked_ns = 0
+        self._skips_to_ns = 0
+        self._ticked_ns = 0
         self.warm_at_ns: int | None = None
         """The end of the skip that fills the graphs of a new lab."""
 
@@ -214,24 +217,24 @@ class OutboxSink:
         return self._skips_to_ns == self.warm_at_ns
 
     def skips(self, now_ns: int, to_ns: int) -> None:
-        """Say where the lab is skipping to. Values that would be thinned out by then aren't calculated at all."""
+        """Set where the lab is skipping to, or 0 if it isn't. Samples that would be thinned out by then are omitted."""
         self._ticked_ns = now_ns
         self._skips_to_ns = to_ns
 
     def event(self, event: Event) -> None:
-        """See Sink.event."""
+        """Send an event to the window, and save it."""
         self.notable += 1
         self._outbox.event(event)
         self._autosave.event(event)
 
     def task_ended(self, task: Task) -> None:
-        """See Sink.task_ended."""
+        """Send a finished task to the window."""
         self.notable += 1
         self._outbox.task_ended(task)
 
     @property
     def every_seconds(self) -> int:
-        """See Sink. Until the window is ready for another sample, only the seconds that are saved are needed."""
+        """Return the interval between calls of `tick`. While the window needs no sample, it's that of the file."""
         if self._is_warming_up:
             return _WARM_UP_STEP_SECONDS
         if self._clock() >= self._next_sample_at and not self.samples_at_once:
@@ -250,7 +253,7 @@ class OutboxSink:
 
     @property
     def samples_at_once(self) -> int:
-        """See SampleSink. Only a skip takes several, and only as far as their interval stays the same."""
+        """Return how many samples the engine may calculate in one jump. Only in a skip, and all at one interval."""
         ahead_ns = self._ahead_ns
         if not ahead_ns or self._is_warming_up:
             return 0
@@ -259,7 +262,7 @@ class OutboxSink:
         return max(0, min(SKIPPED_AT_ONCE, same_interval_ns // NANOSECONDS // self._saved_interval_seconds() - 1))
 
     def take_skipped(self, samples: list[MetricsSample]) -> None:
-        """See SampleSink."""
+        """Save the samples of a jump, and send the window those that its graphs will show."""
         for sample in samples:
             self._ticked_ns = sample.time_ns
             if self._ahead_ns <= _GRAPHED_NS:
@@ -272,7 +275,7 @@ class OutboxSink:
         self._autosave.sample(sample, is_fine=self._ahead_ns <= FINE_AGE_NS)
 
     def tick(self, world: World) -> None:
-        """See Sink.tick."""
+        """Sample the performance data of this second, if the file or the window needs it."""
         self._ticked_ns = world.now_ns
         is_saved = self._autosave.keeps and is_due(world.now_ns, self._saved_interval_seconds())
         now = self._clock()

@@ -59,24 +59,26 @@ _WorkOn = Callable[[_Data, Callable[[float], None]], _T]
 
 
 class QuestionsOnCopies(ABC):
-    """The part of a session that answers questions which take seconds."""
+    """The part of a session that answers questions which take seconds, by simulating on copies of the world."""
 
     path: Path
 
     def __init__(self, pool: ForecastPool, reader: Executor) -> None:
-        self._pool, self._reader = pool, reader
-        self._studies: StudyRunner | None = None
-        self._nights: PlanRunner | None = None
-        self._plans: LongQuestions[BalancePlan] = LongQuestions(pool, reader)
+        self._pool = pool
+        self._reader = reader
+        self._study_runner: StudyRunner | None = None
+        self._plan_runner: PlanRunner | None = None
+        # One for each kind of question, so that a new question only cancels an older one of its own kind.
+        self._balance_plans: LongQuestions[BalancePlan] = LongQuestions(pool, reader)
         self._rooms: LongQuestions[RoomLeft | None] = LongQuestions(pool, reader)
-        self._pairs: LongQuestions[SideBySide] = LongQuestions(pool, reader)
+        self._side_by_sides: LongQuestions[SideBySide] = LongQuestions(pool, reader)
         self._releases: LongQuestions[tuple[ReleaseCourse, ...]] = LongQuestions(pool, reader)
         self._landings: LongQuestions[dict[VmId, NodeId]] = LongQuestions(pool, reader)
         self._cases: LongQuestions[WhatIfOutcome] = LongQuestions(pool, reader)
         self._milestones: LongQuestions[Milestones] = LongQuestions(pool, reader)
         self._job_ends: LongQuestions[JobEnds] = LongQuestions(pool, reader)
         self._first_looks: LongQuestions[HealthReport] = LongQuestions(pool, reader)
-        self._healths: LongQuestions[HealthReport] = LongQuestions(pool, reader)
+        self._health_checks: LongQuestions[HealthReport] = LongQuestions(pool, reader)
         self._health_pages: LongQuestions[str] = LongQuestions(pool, reader)
         self._fixes: LongQuestions[FixTrial] = LongQuestions(pool, reader)
         self._last_nights: LongQuestions[NightComparison] = LongQuestions(pool, reader)
@@ -100,12 +102,12 @@ class QuestionsOnCopies(ABC):
 
         A newer call cancels an older one. The future may have a LabError.
         """
-        return self._ask_in_process(self._plans, partial(plan_balance_from_state, wish=wish, loads=loads))
+        return self._ask_in_process(self._balance_plans, partial(plan_balance_from_state, wish=wish, loads=loads))
 
     @property
     def plan_fraction(self) -> float | None:
         """Return the progress of the newest plan, 0..1. None: there is none."""
-        return self._plans.fraction
+        return self._balance_plans.fraction
 
     def study(self, cases: Sequence[WhatIfCase], like: VmId | None = None) -> Study:
         """Start a what-if analysis on copies of the simulation.
@@ -114,21 +116,21 @@ class QuestionsOnCopies(ABC):
         """
         from hvgui.lab.what_if.background import StudyRunner  # noqa: PLC0415  a lab opens without it
 
-        self._studies = self._studies or StudyRunner()
-        return self._studies.begin(self._forked(), cases, like)
+        self._study_runner = self._study_runner or StudyRunner()
+        return self._study_runner.begin(self._forked(), cases, like)
 
     def first_look(self) -> Future[HealthReport]:
-        """Return the findings that need no simulated failure. A newer call cancels an older one."""
+        """Return the quick part of the health check, which simulates no failure. A newer call cancels an older one."""
         return self._ask_in_process(self._first_looks, worker_calls.first_look)
 
     def check_health(self) -> Future[HealthReport]:
         """Return the complete health check. Canceling the future ends it, and so does a newer call."""
-        return self._ask_in_process(self._healths, partial(worker_calls.check_health, lab_file=self.path))
+        return self._ask_in_process(self._health_checks, partial(worker_calls.check_health, lab_file=self.path))
 
     @property
     def health_fraction(self) -> float | None:
         """Return the progress of the newest complete health check, 0..1. None: there is none, or it hasn't begun."""
-        return self._healths.fraction
+        return self._health_checks.fraction
 
     def health_page(self) -> Future[str]:
         """Return the Health report as HTML. It has a check of its own, so that it doesn't cancel `check_health`."""
@@ -144,13 +146,19 @@ class QuestionsOnCopies(ABC):
         return self._ask_in_process(self._fixes, partial(worker_calls.try_fix, finding=finding))
 
     def capacity(self, question: CapacityQuestion) -> Future[CapacityReport]:
-        """Return the room and the dates. A newer call cancels an older one. The future may have a CapacityError."""
+        """Return how much room is left, and when it runs out.
+
+        A newer call cancels an older one. The future may have a CapacityError.
+        """
         return self._ask_in_process(self._capacities, partial(worker_calls.capacity, question=question))
 
     def capacity_options(
         self, question: CapacityQuestion, wishes: Sequence[OptionWish] = ()
     ) -> Future[tuple[CapacityOption, ...]]:
-        """Return the cluster as it is, the proposals and the wishes. Canceling the future or a newer call ends it."""
+        """Return the options for growth: no change, hvgui's proposals, and the user's `wishes`.
+
+        Canceling the future ends it, and so does a newer call.
+        """
         return self._ask_in_process(
             self._options, partial(worker_calls.options, question=question, wishes=tuple(wishes))
         )
@@ -164,8 +172,8 @@ class QuestionsOnCopies(ABC):
         """Start planning maintenance on copies of the simulation. A newer plan cancels an older one."""
         from hvgui.lab.maintenance.background import PlanRunner  # noqa: PLC0415  a lab opens without it
 
-        self._nights = self._nights or PlanRunner(forecasts=self._pool)
-        return self._nights.begin(self._forked(), choices)
+        self._plan_runner = self._plan_runner or PlanRunner(forecasts=self._pool)
+        return self._plan_runner.begin(self._forked(), choices)
 
     def compare_last_night(self) -> Future[NightComparison]:
         """Return the last patch night beside its forecast. Canceling the future ends it, and so does a newer call."""
@@ -173,8 +181,8 @@ class QuestionsOnCopies(ABC):
 
     def end_planning(self) -> None:
         """Cancel planning, and end the processes that were kept for the next plan."""
-        if self._nights is not None:
-            self._nights.release()
+        if self._plan_runner is not None:
+            self._plan_runner.release()
 
     def try_case(self, case: WhatIfCase) -> Future[WhatIfOutcome]:
         """Return the result of one case, independently of any analysis. A newer call cancels an older one."""
@@ -218,7 +226,7 @@ class QuestionsOnCopies(ABC):
 
     def side_by_side(self, question: SideQuestion) -> Future[SideBySide]:
         """Compare the next half minute under two conditions, for example with and without SLAT."""
-        return self._ask_in_process(self._pairs, partial(worker_calls.side_by_side, question=question))
+        return self._ask_in_process(self._side_by_sides, partial(worker_calls.side_by_side, question=question))
 
     def preview(self, question: PreviewQuestion) -> Future[Preview]:
         """Return the performance data that requests would lead to.
@@ -263,7 +271,7 @@ class QuestionsOnCopies(ABC):
         return self._replay_labs.fraction or self._replays.fraction or 0.0
 
     def _close_runners(self) -> None:
-        for runner in (self._studies, self._nights):
+        for runner in (self._study_runner, self._plan_runner):
             if runner is not None:
                 runner.close()
 
@@ -277,11 +285,12 @@ class QuestionsOnCopies(ABC):
 
 
 class LongQuestions(Generic[_T]):
-    """Questions of one type. A newer one cancels the one before. Any thread may call it."""
+    """Runs questions of one kind in a worker process. A newer one cancels the one before. Any thread may call it."""
 
     def __init__(self, pool: ForecastPool, encoder: Executor) -> None:
         """`encoder` is the thread that encodes worlds as bytes."""
-        self._pool, self._encoder = pool, encoder
+        self._pool = pool
+        self._encoder = encoder
         self._newest = NewestOnly()
         self._lock = threading.Lock()
         self._running: tuple[Future[_T], RemoteCalculation[_T]] | None = None
@@ -299,7 +308,7 @@ class LongQuestions(Generic[_T]):
         return calculation.fraction()
 
     def ask(self, fork: Future[World], work: Work[_T]) -> Future[_T]:
-        """Ask a question about a state that is passed later.
+        """Run `work` in a process, on the world that `fork` will hold.
 
         The future can be canceled at any time, even while it is running. It may hold a LabError.
         """
@@ -309,7 +318,7 @@ class LongQuestions(Generic[_T]):
         return answer
 
     def ask_about(self, data: Future[_Data], work: _WorkOn[_Data, _T]) -> Future[_T]:
-        """Like `ask`, about something that can be sent to a process as it is."""
+        """Like `ask`, but for data that can be sent to a process without being encoded first."""
         answer: Future[_T] = Future()
         self._newest.offer(answer)
 
@@ -336,13 +345,13 @@ class LongQuestions(Generic[_T]):
 
     def _send(self, world: World, work: Work[_T], answer: Future[_T]) -> None:
         """Encode the world and submit the question. Runs on the encoder's thread."""
-        duty = DutyCycle()
+        yield_processor = DutyCycle()
         data = b""
         try:
             for data in saved_world.in_pieces(world):  # noqa: B007 - the last piece is the whole
                 if answer.done():
                     return
-                duty()
+                yield_processor()
             self._begin(data, work, answer)
         except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
             fail_future(answer, error)

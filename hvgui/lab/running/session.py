@@ -1,11 +1,14 @@
-"""An open lab with its file, as the window and the command line use it."""
+"""`Session`: an open lab with its file, as the window and the command line use it.
+
+The simulation runs in an `EngineLoop` on a thread of its own. Most methods here only post a message to that loop, and
+return a future for the answer.
+"""
 
 from __future__ import annotations
 
 import contextlib
 import logging
 import math
-import sqlite3
 import tempfile
 import threading
 import time
@@ -22,24 +25,18 @@ from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import World
 from hvgui.exchange.files.sqlite_files import real_path
-from hvgui.lab.file.autosave import Autosave, create_lab_file
+from hvgui.lab.file.autosave import Autosave
 from hvgui.lab.file.drafts import remove_abandoned_drafts
-from hvgui.lab.file.lab_file import LabFile
-from hvgui.lab.file.locking import LabLock, lock_for_writing
+from hvgui.lab.file.locking import lock_for_writing
 from hvgui.lab.file.metric_history import PackedMetrics, read_memory_by_vm, read_node_metrics, read_vm_metrics
 from hvgui.lab.file.new_paths import SUFFIX, free_path, labs_folder  # noqa: F401  SUFFIX is a released name here
 from hvgui.lab.file.opening import continue_with_this_version, resume_world
 from hvgui.lab.file.reading import (
-    RestorePoint,
-    as_lab_errors,
     finished_tasks,
-    open_for_reading,
-    read_description,
     read_lab,
 )
 from hvgui.lab.file.salvage import salvage
-from hvgui.lab.file.upgrade import upgrade_file
-from hvgui.lab.messages.errors import CLOSED, DamagedLabError, LabError, UnwritableLabError
+from hvgui.lab.messages.errors import CLOSED, LabError
 from hvgui.lab.messages.frames import (
     BranchComparison,
     FigureHistory,
@@ -51,6 +48,7 @@ from hvgui.lab.messages.frames import (
 )
 from hvgui.lab.running.cluster_session import ClusterSession
 from hvgui.lab.running.engine_loop import EngineLoop
+from hvgui.lab.running.file_access import copy_into_memory, create_locked, open_for_writing, unchanged_since_ns
 from hvgui.lab.workers.pacing import main_thread_clock
 from hvgui.lab.workers.progress import NewestOnly
 from hvgui.requests.core.request import Request
@@ -97,7 +95,7 @@ class Session(ClusterSession):
         ended = finished_tasks(world, events)
         self._opening = Opening(world.cluster.record(), world.now_ns, events, name, ended, earlier)
         self._arrangement = autosave.lab.arrangement if autosave.lab is not None else ""
-        self._is_arrangement_kept = True
+        self._is_arrangement_saved = True
         self._thread: threading.Thread | None = None
         self._is_closed = False
         self._is_stepped_manually = False
@@ -173,7 +171,7 @@ class Session(ClusterSession):
         return self._opening
 
     def must_be_kept(self) -> None:
-        """Make the lab fail if its file can't be written, instead of continuing in memory."""
+        """Stop the lab if its file can't be written, instead of continuing in memory."""
         self._loop.autosave.goes_on_in_memory = False
 
     @property
@@ -295,13 +293,13 @@ class Session(ClusterSession):
         For a read-only lab, they are saved when you save it elsewhere.
         """
         self._arrangement = text
-        self._is_arrangement_kept = False
+        self._is_arrangement_saved = False
         self._post(self._write_arrangement)
 
     def _write_arrangement(self) -> None:
-        if not self._is_arrangement_kept:
+        if not self._is_arrangement_saved:
             text = self._arrangement
-            self._is_arrangement_kept = True
+            self._is_arrangement_saved = True
             self._loop.autosave.record(lambda file: file.keep_arrangement(text))
 
     def _close_loop(self) -> None:
@@ -309,7 +307,7 @@ class Session(ClusterSession):
         self._write_arrangement()
         self._loop.close()
 
-    # The past: see `Timeline` in frames.py, which a Frame carries whenever it has changed.
+    # The history. The window sees it as a `Timeline`, which comes with a frame whenever it has changed.
 
     def undo(self) -> Future[Receipt]:
         """Return to the moment before the last request, or before all of its undo step. Time stops.
@@ -331,7 +329,7 @@ class Session(ClusterSession):
 
         `command`: show the moment just after the request with this number instead. Others may follow at the same time.
 
-        A newer call cancels an older one that has not begun. A moment outside the line is moved to its nearest end.
+        A newer call cancels an older one that has not begun. A moment outside the branch is moved to its nearest end.
         The future may hold a LabError. The present waits meanwhile: see `return_to_present`, `go_on_from_here`.
         """
         answer: Future[None] = Future()
@@ -357,10 +355,9 @@ class Session(ClusterSession):
         return self._post_to_history(self._loop.past.return_to_present)
 
     def go_on_from_here(self, name: str = "") -> Future[Receipt]:
-        """Create a branch at the moment that is shown, and switch to it. Nothing is deleted. Without a name, it gets a
-        default one.
+        """Create a branch at the moment that is shown, and switch to it. Nothing is deleted.
 
-        Refused (`not-in-the-past`, `read-only`).
+        Without a name, it gets a default one. Refused with `not-in-the-past` or `read-only`.
         """
         return self._post_to_history(partial(self._loop.past.go_on_from_here, name))
 
@@ -388,7 +385,7 @@ class Session(ClusterSession):
     def figures(self, from_ns: int, to_ns: int, branch: int | None = None) -> Future[FigureHistory]:
         """Return the performance data between two times (ns) for graphs.
 
-        By default of the line that is shown, up to the moment that is shown.
+        By default, it is that of the branch that is shown, up to the moment that is shown.
         """
         packed = self._post_to_history(partial(self._loop.past.figures, from_ns, to_ns, branch))
         return self._unpack_later(packed, read_node_metrics)
@@ -409,9 +406,7 @@ class Session(ClusterSession):
     def _unpack_later(
         self, packed: Future[list[PackedMetrics]], read: Callable[[list[PackedMetrics]], _T]
     ) -> Future[_T]:
-        answer: Future[_T] = Future()
-        self._waiting.add(answer)
-        answer.add_done_callback(self._waiting.discard)
+        answer: Future[_T] = self._track(Future())
 
         def unpack_on_reader(done: Future[list[PackedMetrics]]) -> None:
             try:
@@ -457,7 +452,7 @@ class Session(ClusterSession):
     def _move_to(self, path: Path, _: World) -> Path:
         world = self._loop.world
         self._loop.autosave.move_to(path, world, name=self.name, seed=world.seed)
-        self._is_arrangement_kept = not self._arrangement
+        self._is_arrangement_saved = not self._arrangement
         self._write_arrangement()
         self.path = path
         self.is_read_only = False
@@ -466,8 +461,7 @@ class Session(ClusterSession):
 
     def _post(self, message: Callable[[], None], answer: Future[Any] | None = None) -> None:
         if answer is not None:
-            self._waiting.add(answer)
-            answer.add_done_callback(self._waiting.discard)
+            self._track(answer)
         if not self._is_closed:
             self._loop.post(message)
             self._wake.set()
@@ -500,49 +494,3 @@ def _unpack(packed: Future[list[PackedMetrics]], read: Callable[[list[PackedMetr
         answer.set_exception(LabError(CLOSED))
     except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
         answer.set_exception(error)
-
-
-def create_locked(path: Path, world: World, *, name: str, seed: int) -> tuple[LabFile, LabLock]:
-    """Create a lab file and lock it. Raises LabError."""
-    with contextlib.suppress(OSError):
-        path.parent.mkdir(parents=True, exist_ok=True)
-    lock = LabLock.taken(path)
-    try:
-        file = create_lab_file(path, world, name=name, seed=seed)
-    except LabError:
-        if lock is not None:
-            lock.release()
-        raise
-    if lock is None:
-        file.close()
-        path.unlink()
-        raise LabError(f"Can't write {path} because no file can be locked in its folder. Use another folder.")
-    return file, lock
-
-
-def open_for_writing(path: Path, kept: RestorePoint) -> LabFile | None:
-    """Open a lab file for writing, and convert an older one. None: it can't be written. Raises LabError for damage."""
-    try:
-        upgrade_file(path)
-        with as_lab_errors(path):
-            return LabFile.attach(path, branch=kept.branch)
-    except (DamagedLabError, UnwritableLabError) as error:
-        if isinstance(error, DamagedLabError) and not isinstance(error.__cause__, sqlite3.OperationalError):
-            raise
-        _log.info("%s opens read-only: %s", path, error)
-        return None
-
-
-def copy_into_memory(path: Path) -> LabFile | None:
-    """Return a copy of a read-only lab in memory."""
-    try:
-        with open_for_reading(path) as connection:
-            return LabFile.in_memory(connection, path, branch=read_description(connection).branch)
-    except LabError as error:
-        _log.warning("can't copy the history of %s: %s", path, error)
-        return None
-
-
-def unchanged_since_ns(kept: RestorePoint) -> int:
-    """Return the time of the last saved state if nothing has happened since. -1: something has."""
-    return kept.checkpoint_ns if kept.is_stored else -1

@@ -1,4 +1,4 @@
-"""The state of groups of requests that wait for each other, such as those that replace all nodes."""
+"""Stages: groups of requests that each wait for the work of the group before, as in replacing all nodes in turn."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ class StagesInProgress(msgspec.Struct, eq=False):
 
     waiting: deque[tuple[Request, ...]]
     answer: Future[Receipt]
-    made: Receipt | None = None
-    """The receipt of the last stage that was made."""
+    last_receipt: Receipt | None = None
+    """That of the last stage whose requests were accepted."""
     until_ns: int = 0
     """When the next stage begins at the latest."""
 
     def stopped_by(self, problems: tuple[Problem, ...]) -> Receipt:
         """Return the receipt for an early end."""
-        last_command = None if self.made is None else self.made.command
+        last_command = None if self.last_receipt is None else self.last_receipt.command
         return Receipt(False, problems, command=last_command)

@@ -1,9 +1,11 @@
 """Undo and redo, branches and viewing the past: restores other moments of an open lab.
 
-Every move in time works the same way. The journal says which saved state and commands lead to the target, and a
-background process replays them. The loop handles no messages in the meantime. It then replaces its own world with the
-result, or keeps both if the past is only being viewed. A moment that another version of hvgui simulated and
-didn't store may come out differently, and the user is then told so.
+Every move in time works the same way. The lab file says which saved state and commands (accepted requests) lead to the
+target, and a background process replays them. The loop handles no messages in the meantime. It then replaces its own
+world with the result, or keeps both if the past is only being viewed. A moment that another version of hvgui simulated
+and didn't store may come out differently, and the user is then told so.
+
+The methods for the user's actions are documented in `Session`, under the same names.
 """
 
 from __future__ import annotations
@@ -111,7 +113,7 @@ class _RestoredWorld(msgspec.Struct, frozen=True):
     is_older: bool
     """Whether it comes from a state that another version of hvgui saved."""
     difference: str
-    """See `RestoredMoment`."""
+    """How it differs from the stored history, as a sentence. Empty: it doesn't."""
 
 
 class UndoHistory:
@@ -123,7 +125,7 @@ class UndoHistory:
         self._wake = wake
         self._restore_in_progress: _Restore | None = None
         self._timeline = TimelineRecorder()
-        self.past: World | None = None
+        self.viewed_world: World | None = None
         """The past world that is being viewed. The loop's own world is the present."""
         self._viewed_moment: PathMoment | None = None
         self._difference = ""
@@ -167,7 +169,7 @@ class UndoHistory:
             return None
         self._has_timeline_changed = False
         timeline = self._timeline.timeline(self._loop.world.now_ns, self._viewed_moment)
-        if self.past is None:
+        if self.viewed_world is None:
             return timeline
         return replace(timeline, calculated_anew=self._difference)
 
@@ -183,7 +185,7 @@ class UndoHistory:
     # Requests from the user
 
     def ask(self, step: Callable[[Future[_T]], None], answer: Future[_T]) -> None:
-        """Do one of the steps below, and answer with the reason if it fails."""
+        """Call one of the methods below with `answer`, and put a LabError that it raises into that future."""
         try:
             with as_lab_errors(self._loop.autosave.path):
                 step(answer)
@@ -191,33 +193,35 @@ class UndoHistory:
             fail_future(answer, error)
 
     def undo(self, answer: Future[Receipt]) -> None:
-        """See Session.undo."""
+        """Return to the moment before the last undo step."""
         self._undo_or_redo(answer, back=True)
 
     def redo(self, answer: Future[Receipt]) -> None:
-        """See Session.redo."""
+        """Restore the next undone step."""
         self._undo_or_redo(answer, back=False)
 
     def _undo_or_redo(self, answer: Future[Receipt], *, back: bool) -> None:
         lab = self._lab_to_change(answer)
         if lab is None:
             return
-        if self.past is not None:
-            send_receipt(answer, Receipt(False, (IN_THE_PAST,)))
+        if self.viewed_world is not None:
+            _refuse(answer, IN_THE_PAST)
             return
-        line = branches.branch_path(lab.connection, lab.branch)
-        undone = _first_undone_after_undo(lab, line) if back else _first_undone_after_redo(lab, line)
-        if undone is None:
-            problem = NOTHING_TO_UNDO if back else NOTHING_TO_REDO
-            send_receipt(answer, Receipt(False, (problem,)))
+        path = branches.branch_path(lab.connection, lab.branch)
+        first_undone = _first_undone_after_undo(lab, path) if back else _first_undone_after_redo(lab, path)
+        if first_undone is None:
+            _refuse(answer, NOTHING_TO_UNDO if back else NOTHING_TO_REDO)
             return
-        place = branches.before_command(lab.connection, line, undone) if undone else _end_of_branch(lab, lab.branch)
+        if first_undone:
+            moment = branches.before_command(lab.connection, path, first_undone)
+        else:
+            moment = _end_of_branch(lab, lab.branch)
         self._leave_present()
-        on_restored = partial(self._make_present, write=lambda file: file.set_undone(undone), answer=answer)
-        self._begin_restore(place, on_restored, partial(_refuse, answer))
+        on_restored = partial(self._make_present, write=lambda file: file.set_undone(first_undone), answer=answer)
+        self._begin_restore(moment, on_restored, partial(_refuse_after_error, answer))
 
     def look_at(self, time_ns: int, branch: int | None, answer: Future[None], *, command: int | None = None) -> None:
-        """See Session.look_at."""
+        """Show a moment of a branch, without changing the present."""
         lab = self._lab
         if lab is None or self._loop.has_crashed:
             problem = STOPPED if self._loop.has_crashed else NOTHING_KEPT
@@ -231,67 +235,71 @@ class UndoHistory:
             fail_future(answer, LabError(f"Command {command} isn't in the history of this branch."))
             return
         self._leave_present()
-        place = self._place_at(lab, time_ns, branch) if command is None else self._place_after(lab, command, branch)
-        if place is None:
+        moment = self._moment_at(lab, time_ns, branch) if command is None else self._moment_after(lab, command, branch)
+        if moment is None:
             self.return_to_present(answer)
             return
-        self._begin_restore(place, partial(self._view_past, place=place, answer=answer), partial(fail_future, answer))
+        self._begin_restore(
+            moment, partial(self._view_past, moment=moment, answer=answer), partial(fail_future, answer)
+        )
 
     def return_to_present(self, answer: Future[None]) -> None:
-        """See Session.return_to_present."""
-        if self.past is not None:
-            self.past = self._viewed_moment = None
+        """Show the present again."""
+        if self.viewed_world is not None:
+            self.viewed_world = self._viewed_moment = None
             self._show(self._loop.world)
         resolve_future(answer, None)
 
     def go_on_from_here(self, name: str, answer: Future[Receipt]) -> None:
-        """See Session.go_on_from_here."""
+        """Create a branch at the moment that is shown, and switch to it."""
         lab = self._lab_to_change(answer)
-        past = self.past
-        place = self._viewed_moment
+        past = self.viewed_world
+        moment = self._viewed_moment
         if lab is None:
             return
-        if past is None or place is None:
-            send_receipt(answer, Receipt(False, (NOT_IN_THE_PAST,)))
+        if past is None or moment is None:
+            _refuse(answer, NOT_IN_THE_PAST)
             return
-        line = branches.clip_path(
-            branches.branch_path(lab.connection, place.branch), last_command=place.last_command, until_ns=place.time_ns
+        path = branches.clip_path(
+            branches.branch_path(lab.connection, moment.branch),
+            last_command=moment.last_command,
+            until_ns=moment.time_ns,
         )
-        if len(line) >= branches.MAX_ANCESTORS or len(branch_marks(lab)) >= branches.MAX_BRANCHES:
-            send_receipt(answer, Receipt(False, (TOO_DEEP,)))
+        if len(path) >= branches.MAX_ANCESTORS or len(branch_marks(lab)) >= branches.MAX_BRANCHES:
+            _refuse(answer, TOO_DEEP)
             return
-        branch_name = name.strip() or f"from {format_clock(place.time_ns)}"
+        branch_name = name.strip() or f"from {format_clock(moment.time_ns)}"
         is_recorded = self._loop.autosave.record(
             lambda file: file.add_branch(
-                parent=line[0].branch, parent_command=place.last_command, start_ns=place.time_ns, name=branch_name
+                parent=path[0].branch, parent_command=moment.last_command, start_ns=moment.time_ns, name=branch_name
             )
         )
         if not is_recorded:
-            send_receipt(answer, Receipt(False, (NOTHING_KEPT,)))
+            _refuse(answer, NOTHING_KEPT)
             return
         self._continue_on_new_branch(past)
         self._show(past)
         send_receipt(answer, Receipt(True, calculated_anew(self._difference)))
 
     def switch_to(self, branch: int, answer: Future[Receipt]) -> None:
-        """See Session.switch_to."""
+        """Make the end of another branch the present."""
         lab = self._lab_to_change(answer)
         if lab is None:
             return
         if not branch_exists(lab, branch):
-            send_receipt(answer, Receipt(False, (no_such_branch(branch),)))
+            _refuse(answer, no_such_branch(branch))
             return
         if branch == lab.branch:
             self.return_to_present(Future())
             send_receipt(answer, Receipt(True))
             return
-        place = branches.present_of(lab.connection, branch)
+        moment = branches.present_of(lab.connection, branch)
         self._leave_present()
         on_restored = partial(self._make_present, write=lambda file: file.live(branch), answer=answer)
-        self._begin_restore(place, on_restored, partial(_refuse, answer))
+        self._begin_restore(moment, on_restored, partial(_refuse_after_error, answer))
 
     def rename_branch(self, branch: int, name: str, answer: Future[Receipt]) -> None:
-        """See Session.rename_branch."""
+        """Rename a branch, unless the name is empty or in use."""
         lab = self._lab_to_change(answer)
         name = name.strip()[: branches.MAX_NAME]
         if lab is None:
@@ -306,7 +314,7 @@ class UndoHistory:
         self._change_branches(answer, problem, lambda file: file.rename_branch(branch, name))
 
     def delete_branch(self, branch: int, answer: Future[Receipt]) -> None:
-        """See Session.delete_branch."""
+        """Delete a branch, unless it is in use or others begin from it."""
         lab = self._lab_to_change(answer)
         if lab is None:
             return
@@ -320,7 +328,7 @@ class UndoHistory:
         self._change_branches(answer, problem, lambda file: file.delete_branch(branch))
 
     def compare(self, asked: tuple[int, int | None, int, int | None], answer: Future[BranchComparison]) -> None:
-        """See Session.compare. `asked`: the first branch and its time, then the second branch and its time."""
+        """Answer with the differences between two branches. `asked`: the first and its time, then the second."""
         lab = self._lab
         if lab is None:
             fail_future(answer, LabError(str(NOTHING_KEPT)))
@@ -351,11 +359,11 @@ class UndoHistory:
         self._loop.autosave.flush_samples()
         if branch is not None:
             check_branch(lab, branch)
-            place = PathMoment(branch, NO_LIMIT, NO_LIMIT)
+            moment = PathMoment(branch, NO_LIMIT, NO_LIMIT)
         else:
-            place = self._viewed_moment or PathMoment(lab.branch, NO_LIMIT, self._loop.world.now_ns)
+            moment = self._viewed_moment or PathMoment(lab.branch, NO_LIMIT, self._loop.world.now_ns)
         resolve_future(
-            answer, packed_up_to(lab, place, from_ns, to_ns, present_ns=self._loop.world.now_ns, table=table)
+            answer, packed_up_to(lab, moment, from_ns, to_ns, present_ns=self._loop.world.now_ns, table=table)
         )
 
     def before_outage(self, question: ReplayQuestion, answer: Future[ReplaySource]) -> None:
@@ -389,7 +397,7 @@ class UndoHistory:
             restoring.on_restored(_RestoredWorld(world, restoring.point.is_older, difference))
 
     def _begin_restore(
-        self, place: PathMoment, on_restored: Callable[[_RestoredWorld], None], fail: Callable[[LabError], None]
+        self, moment: PathMoment, on_restored: Callable[[_RestoredWorld], None], fail: Callable[[LabError], None]
     ) -> None:
         lab = self._lab
         if lab is None:
@@ -398,7 +406,7 @@ class UndoHistory:
         path = self._loop.autosave.path
         try:
             with as_lab_errors(path):
-                point = restore_point_at(lab.connection, place)
+                point = restore_point_at(lab.connection, moment)
             calculation = self._carrier(restored_moment, point, path)
         except (LabError, RuntimeError) as error:
             fail(error if isinstance(error, LabError) else LabError(str(error)))
@@ -412,7 +420,7 @@ class UndoHistory:
         """Make the world the present, if that can be recorded in the lab."""
         world = restored.world
         if not self._loop.autosave.record(write):
-            send_receipt(answer, Receipt(False, (NOTHING_KEPT,)))
+            _refuse(answer, NOTHING_KEPT)
             return
         self._loop.autosave.begin_at(world)
         if restored.is_older:  # what this version goes on to simulate begins at a state of its own
@@ -421,19 +429,19 @@ class UndoHistory:
         self._show(world)
         send_receipt(answer, Receipt(True, calculated_anew(restored.difference)))
 
-    def _view_past(self, restored: _RestoredWorld, *, place: PathMoment, answer: Future[None]) -> None:
+    def _view_past(self, restored: _RestoredWorld, *, moment: PathMoment, answer: Future[None]) -> None:
         world = restored.world
         self._difference = restored.difference
         # If the file needs an unreasonably long replay, the world may have stopped at an earlier time.
-        self.past = world
-        self._viewed_moment = replace(place, time_ns=world.now_ns)
+        self.viewed_world = world
+        self._viewed_moment = replace(moment, time_ns=world.now_ns)
         self._show(world)
         resolve_future(answer, None)
 
     def _replace_world(self, world: World) -> None:
         self._loop.world = world
-        self._loop.is_amid = False
-        self.past = self._viewed_moment = None
+        self._loop.is_mid_instant = False
+        self.viewed_world = self._viewed_moment = None
 
     def _continue_on_new_branch(self, world: World) -> None:
         """Make the world the present, and save it as the first state of the branch that was just begun."""
@@ -457,9 +465,9 @@ class UndoHistory:
         branch = lab.branch if self._viewed_moment is None else self._viewed_moment.branch
         try:
             with as_lab_errors(self._loop.autosave.path):
-                line = branches.clip_path(branches.branch_path(lab.connection, branch), until_ns=world.now_ns)
-                events = last_events(lab.connection, line, last_serial=world.last_event)
-                return events, earlier_events(lab.connection, line, events)
+                path = branches.clip_path(branches.branch_path(lab.connection, branch), until_ns=world.now_ns)
+                events = last_events(lab.connection, path, last_serial=world.last_event)
+                return events, earlier_events(lab.connection, path, events)
         except LabError as error:
             _log.warning("events can't be read: %s", error)
             return (), ()
@@ -480,16 +488,16 @@ class UndoHistory:
             problem = NOTHING_KEPT
         else:
             return self._lab
-        send_receipt(answer, Receipt(False, (problem,)))
+        _refuse(answer, problem)
         return None
 
     def _leave_present(self, *, pause: bool = True) -> None:
         """Save the present, so that it can be returned to."""
         if pause:
             self._loop.pause()
-        if self.past is not None:
+        if self.viewed_world is not None:
             return
-        if pause and self._loop.is_amid and self._loop.world.now_ns > self._loop.asked_ns:
+        if pause and self._loop.is_mid_instant and self._loop.world.now_ns > self._loop.asked_ns:
             # There is no need to finish an instant that is being left: it is simulated again when time continues from
             # there.
             self._loop.autosave.commit(self._loop.world.now_ns - 1)
@@ -497,21 +505,21 @@ class UndoHistory:
         self._loop.settle()
         self._loop.autosave.keep_present(self._loop.world)
 
-    def _place_at(self, lab: LabFile, time_ns: int, branch: int) -> PathMoment | None:
-        """Return the position of a moment on a branch's line, or None for the present."""
+    def _moment_at(self, lab: LabFile, time_ns: int, branch: int) -> PathMoment | None:
+        """Return the position of a time in a branch's history, or None for the present."""
         present_ns = self._loop.world.now_ns
         if branch == lab.branch and not lab.undone and time_ns >= present_ns:
             return None
-        line = branches.branch_path(lab.connection, branch)
-        time_ns = max(line[-1].start_ns, min(time_ns, branches.path_end_ns(lab.connection, line)))
-        return PathMoment(branch, branches.last_command_at(lab.connection, line, time_ns), time_ns)
+        path = branches.branch_path(lab.connection, branch)
+        time_ns = max(path[-1].start_ns, min(time_ns, branches.path_end_ns(lab.connection, path)))
+        return PathMoment(branch, branches.last_command_at(lab.connection, path, time_ns), time_ns)
 
-    def _place_after(self, lab: LabFile, command: int, branch: int) -> PathMoment | None:
-        """Return the position just after a command on a branch's line, or None for the present. Raises LabError."""
-        line = branches.branch_path(lab.connection, branch)
-        place = PathMoment(branch, command, branches.before_command(lab.connection, line, command).time_ns)
-        is_present = place == PathMoment(lab.branch, lab.last_command, self._loop.world.now_ns) and not lab.undone
-        return None if is_present else place
+    def _moment_after(self, lab: LabFile, command: int, branch: int) -> PathMoment | None:
+        """Return the position just after a command of a branch, or None for the present. Raises LabError."""
+        path = branches.branch_path(lab.connection, branch)
+        moment = PathMoment(branch, command, branches.before_command(lab.connection, path, command).time_ns)
+        is_present = moment == PathMoment(lab.branch, lab.last_command, self._loop.world.now_ns) and not lab.undone
+        return None if is_present else moment
 
     def _change_branches(
         self, answer: Future[Receipt], problem: Problem | None, write: Callable[[LabFile], object]
@@ -519,7 +527,7 @@ class UndoHistory:
         if problem is None and not self._loop.autosave.record(write):
             problem = NOTHING_KEPT
         if problem is not None:
-            send_receipt(answer, Receipt(False, (problem,)))
+            _refuse(answer, problem)
             return
         self._read_timeline()
         send_receipt(answer, Receipt(True))
@@ -534,30 +542,30 @@ class UndoHistory:
             _log.warning("the timeline can't be read: %s", error)
 
 
-def _first_undone_after_undo(lab: LabFile, line: branches.Line) -> int | None:
+def _first_undone_after_undo(lab: LabFile, path: branches.Line) -> int | None:
     """Return the first command that is undone after one more undo. None: there is nothing to undo."""
-    last_done, _ = branches.neighbor_commands(lab.connection, line, lab.undone or NO_LIMIT)
+    last_done, _ = branches.neighbor_commands(lab.connection, path, lab.undone or NO_LIMIT)
     if last_done is None:
         return None
     return branches.first_of_step(lab.connection, last_done)
 
 
-def _first_undone_after_redo(lab: LabFile, line: branches.Line) -> int | None:
+def _first_undone_after_redo(lab: LabFile, path: branches.Line) -> int | None:
     """Return the first command that is still undone after a redo. 0: none is. None: there is nothing to redo."""
     if not lab.undone:
         return None
-    _, first_undone = branches.neighbor_commands(lab.connection, line, lab.undone)
+    _, first_undone = branches.neighbor_commands(lab.connection, path, lab.undone)
     if first_undone is None:
         return None
-    last_redone = branches.last_of_step(lab.connection, line, first_undone)
-    _, next_undone = branches.neighbor_commands(lab.connection, line, last_redone + 1)
+    last_redone = branches.last_of_step(lab.connection, path, first_undone)
+    _, next_undone = branches.neighbor_commands(lab.connection, path, last_redone + 1)
     return next_undone or 0
 
 
 def _end_of_branch(lab: LabFile, branch: int) -> PathMoment:
-    line = branches.branch_path(lab.connection, branch)
+    path = branches.branch_path(lab.connection, branch)
     return PathMoment(
-        branch, branches.last_command_at(lab.connection, line, NO_LIMIT), branches.path_end_ns(lab.connection, line)
+        branch, branches.last_command_at(lab.connection, path, NO_LIMIT), branches.path_end_ns(lab.connection, path)
     )
 
 
@@ -566,6 +574,10 @@ def send_receipt(answer: Future[Receipt], receipt: Receipt) -> None:
     resolve_future(answer, receipt)
 
 
-def _refuse(answer: Future[Receipt], error: LabError) -> None:
-    problem = CANCELLED if isinstance(error, RestoreCanceledError) else cannot_restore(error)
+def _refuse(answer: Future[Receipt], problem: Problem) -> None:
     send_receipt(answer, Receipt(False, (problem,)))
+
+
+def _refuse_after_error(answer: Future[Receipt], error: LabError) -> None:
+    problem = CANCELLED if isinstance(error, RestoreCanceledError) else cannot_restore(error)
+    _refuse(answer, problem)

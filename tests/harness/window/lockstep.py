@@ -132,7 +132,9 @@ class SteppedLoop(EngineLoop):
         self._is_resting = False
         rest_seconds = super().turn()
         is_behind = self._pacer.playing and self.world.now_ns < self._pacer.until_ns
-        has_work = self._inbox or self._stepping or self.is_amid or is_behind or self.autosave.has_moments_to_store
+        has_work = (
+            self._inbox or self._stepping or self.is_mid_instant or is_behind or self.autosave.has_moments_to_store
+        )
         self._is_resting = rest_seconds is None or not has_work
         if self._is_resting:
             _came_to_rest.set()

@@ -99,14 +99,14 @@ class SlowLab:
         while world.now_ns < until_ns:
             last_event = world.last_event
             self._turn()
-            if stops_amid and self.loop.is_amid and world.now_ns > began_ns and world.last_event > last_event:
+            if stops_amid and self.loop.is_mid_instant and world.now_ns > began_ns and world.last_event > last_event:
                 break
         self.loop.pause()
 
     def branch_off(self, share: float) -> None:
         past = self.loop.past
         self.travel(partial(past.look_at, round(share * self.loop.world.now_ns), None))
-        if past.past is not None:
+        if past.viewed_world is not None:
             self.travel(partial(past.go_on_from_here, ""))
 
     def look_and_return(self) -> None:
@@ -187,7 +187,7 @@ def test_undo_in_the_middle_of_a_failover_leaves_none_of_its_events(tmp_path: Pa
     lab = SlowLab(tmp_path / "lab.hvlab", record_of("san"))
     assert lab.ask(CrashNode(min(lab.cluster.nodes))).accepted
     lab.run(600.0, stops_amid=True)
-    assert lab.loop.is_amid
+    assert lab.loop.is_mid_instant
     assert lab.travel(lab.loop.past.undo).accepted
     assert lab.ask(PauseVm(min(lab.cluster.vms))).accepted
     assert lab.difference() is None

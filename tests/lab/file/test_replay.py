@@ -102,7 +102,7 @@ def test_replaying_the_journal_gives_the_same_world(
             at_ns = loop.world.now_ns
             clock.now += 1e-6
             loop._handle_messages(clock())
-            loop._acknowledge()
+            loop._send_receipts()
             if answer.result(0).accepted:
                 journal.append(LoggedRequest(len(journal) + 1, at_ns, request))
     assert not loop.has_crashed

@@ -153,7 +153,7 @@ class AnyPast(RuleBasedStateMachine):
         """View the past, which must not change the present."""
         before = self.bytes
         self.ask(partial(self.loop.past.look_at, round(share * self.loop.world.now_ns), None))
-        shown = self.loop.past.past
+        shown = self.loop.past.viewed_world
         assert inconsistencies((shown or self.loop.world).cluster.record()) == ()
         self.ask(self.loop.past.return_to_present)
         assert self.bytes == before
@@ -165,7 +165,7 @@ class AnyPast(RuleBasedStateMachine):
         mark = data.draw(st.sampled_from(self.timeline.branches))
         self.left[self.timeline.branch] = self.bytes
         self.ask(partial(self.loop.past.look_at, round(share * mark.last_ns), mark.id))
-        if self.loop.past.past is not None:
+        if self.loop.past.viewed_world is not None:
             assert self.ask(partial(self.loop.past.go_on_from_here, "")).accepted
 
     @rule(data=st.data())

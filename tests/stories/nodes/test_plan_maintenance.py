@@ -157,8 +157,8 @@ def test_canceled_rehearsal_can_be_started_again_and_an_upgrade_ends_as_forecast
     forecast = _forecast(qtbot, window)
     with monkeypatch.context() as held:
         # A small lab would be at the start before anybody could click.
-        go_on = EngineLoop._go_to_next_event
-        held.setattr(EngineLoop, "_go_to_next_event", lambda loop: None if loop._rehearsal else go_on(loop))
+        go_on = EngineLoop._continue_stepping
+        held.setattr(EngineLoop, "_continue_stepping", lambda loop: None if loop._rehearsal else go_on(loop))
         press(qtbot, window, "apply")
         assert window.answer.text.startswith("Running the lab to Sat 22:00") and not window.form.isVisible()
         press(qtbot, window, "cancel job")
