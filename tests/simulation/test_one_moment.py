@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hvgui import Lab, RefusedError
-from hvgui.lab.forecasts.forecast import forecast_together
+from hvgui.lab.forecasts.combined import forecast_together
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
 from hvgui.requests.core.request import Request
 from hvgui.simulation.named_requests import requests_named

@@ -24,7 +24,7 @@ _PRELOADED_GRAPHS = (
 )
 _PRELOADED_QUESTIONS = (
     "hvgui.lab.workers.process_pool",
-    "hvgui.lab.forecasts.nodes",
+    "hvgui.lab.forecasts.drains",
     "hvgui.lab.forecasts.forecast",
     "hvgui.lab.forecasts.preview",
     "hvgui.lab.capacity.report",

@@ -21,7 +21,7 @@ from hvgui.gui.widgets.guess_line import GuessLine
 from hvgui.lab.messages.frames import Forecast
 
 if TYPE_CHECKING:
-    from hvgui.lab.forecasts.forecast import Asked
+    from hvgui.lab.forecasts.reduced_world import Asked
 
 _NARROWEST = 260
 

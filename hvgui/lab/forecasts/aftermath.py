@@ -1,4 +1,4 @@
-"""What becomes of the VMs when a node fails or leaves: where they run afterward, and the answer in few words."""
+"""What becomes of the VMs when a node fails or leaves: where they run afterward, and the brief that says so."""
 
 from __future__ import annotations
 
@@ -37,7 +37,10 @@ _MAX_REASONS = 8
 
 
 def aftermath_of(before: Cluster, after: World, offline: Sequence[VmId] | None = None) -> Aftermath:
-    """Compare the VMs that were up with a simulation that has run ahead. `offline`: what a failure's trial names."""
+    """Return where the VMs that were up are after a simulation has run ahead.
+
+    `offline`: the VMs that stay offline, if the trial of a failure has already found them.
+    """
     cluster = after.cluster
     shares = node_cpu_shares(after)
     were_up = [cluster.vms[vm.id] for vm in before.vms.values() if not vm.state.is_down and vm.id in cluster.vms]
@@ -67,13 +70,13 @@ def failure_brief(
     trial: FailureTrial,
     aftermath: Aftermath,
     restarts: RestartSummary,
-    worse: Assessment,
+    worsening: Assessment,
     failure: Failure | None = None,
 ) -> Brief:
-    """Return what a failure does.
+    """Return the short answer to what a failure does: one sentence, its rating, remarks and details.
 
-    `worse`: the problems that it causes. `failure`: what fails, if it's nodes or a place. The answer then has the color
-    of their verdict.
+    `worsening`: the problems that it causes. `failure`: what fails, if it's nodes or a fault domain. The answer then
+    has the color of their verdict.
     """
     before = trial.before
     restarts = replace(restarts, down_seconds=max((fate.down_seconds or 0.0 for fate in trial.fates), default=0.0))
@@ -84,21 +87,11 @@ def failure_brief(
         condition = " if nothing prevents the start"
     sentence = _sentence(before, aftermath, restarts, stay_offline, condition)
     rating = Rating.BAD if aftermath.offline or not aftermath.has_quorum else Rating.GOOD
-    remarks = [Remark(Rating.IN_PROGRESS, restarts.note)] if restarts.note else []
-    if aftermath.made_room and stay_offline:
-        names = vm_names(before, aftermath.made_room)
-        remarks.append(Remark(Rating.BAD, f"{names} will be stopped to make room for VMs of higher priority."))
-    if displaced := [vm for vm in aftermath.targets if vm in restarts.displaced]:
-        names = vm_names(before, displaced)
-        remarks.append(Remark(Rating.WARNING, f"To make room, {names} will be saved and restored on another node."))
-    remarks += _unclustered_remarks(trial, stay_offline)
-    covered_aspects = [Aspect.UNAVAILABLE]
-    if not aftermath.has_quorum:
-        covered_aspects.append(Aspect.QUORUM)
-    if any(_lacks_storage(trial.world.cluster, trial.world.cluster.vms[vm]) for vm in stay_offline):
-        covered_aspects.append(Aspect.N_MINUS_1)  # It would only say that no node can host these VMs.
+    remarks = [*_restart_remarks(before, aftermath, restarts, stay_offline), *_unclustered_remarks(trial, stay_offline)]
+    covered_aspects = _covered_aspects(trial.world.cluster, aftermath, stay_offline)
+
     if verdict is not None and not any(before.vms[vm].highly_available for vm in stay_offline):
-        # The forecast has the load of this moment, which may be the quietest hour of the week.
+        # The verdict judges the load, because the forecast only has that of this moment, which may be a quiet one.
         covered_aspects.append(Aspect.PROCESSORS)
         load_reason = verdict.reason(*OF_LOAD)
         if load_reason and restarts.count and not aftermath.offline and not verdict.reason(ReasonCode.NOT_READ):
@@ -106,21 +99,48 @@ def failure_brief(
             rating = load_reason.code.verdict.rating
         elif load_reason:
             remarks.append(Remark(load_reason.code.verdict.rating, f"Afterward, {reason_clause(before, load_reason)}."))
-    remarks += forecast_remarks(worse.without(*covered_aspects))
+    remarks += forecast_remarks(worsening.without(*covered_aspects))
+
+    # A good result that rests on values which weren't read is no promise.
     if verdict is not None and not aftermath.offline and (unread := verdict.reason(ReasonCode.NOT_READ)):
         outcome = _restarts_text(restarts) if restarts.count else "the cluster will keep running"
         sentence = f"If the assumed values are right, {outcome}."
         rating = Rating.UNKNOWN
         remarks.insert(0, Remark(Rating.UNKNOWN, f"That isn't known, because {reason_clause(before, unread)}."))
+
+    offline_reasons = _offline_reasons(trial, stay_offline) if aftermath.has_quorum else ()
     details = (
-        Detail("Why offline?", _offline_reasons(trial, stay_offline) if aftermath.has_quorum else ()),
+        Detail("Why offline?", offline_reasons),
         Detail(f"Why {duration_text(restarts.seconds)}?", restarts.phases),
-        rests_on(worse),
+        rests_on(worsening),
     )
     if verdict is None:
         return brief_of(sentence, rating, remarks, details)
     brief = replace(brief_of(sentence, rating, details=details), remarks=tuple(remarks))
     return judged(brief, Remark(verdict.rating, failure_sentence(before, verdict)))
+
+
+def _restart_remarks(
+    before: Cluster, aftermath: Aftermath, restarts: RestartSummary, stay_offline: Sequence[VmId]
+) -> Iterator[Remark]:
+    if restarts.note:
+        yield Remark(Rating.IN_PROGRESS, restarts.note)
+    if aftermath.made_room and stay_offline:
+        names = vm_names(before, aftermath.made_room)
+        yield Remark(Rating.BAD, f"{names} will be stopped to make room for VMs of higher priority.")
+    if displaced := [vm for vm in aftermath.targets if vm in restarts.displaced]:
+        names = vm_names(before, displaced)
+        yield Remark(Rating.WARNING, f"To make room, {names} will be saved and restored on another node.")
+
+
+def _covered_aspects(after: Cluster, aftermath: Aftermath, stay_offline: Sequence[VmId]) -> list[Aspect]:
+    """Return the aspects that the main sentence covers, so that no remark repeats them."""
+    aspects = [Aspect.UNAVAILABLE]
+    if not aftermath.has_quorum:
+        aspects.append(Aspect.QUORUM)
+    if any(_lacks_storage(after, after.vms[vm]) for vm in stay_offline):
+        aspects.append(Aspect.N_MINUS_1)  # It would only say that no node can host these VMs.
+    return aspects
 
 
 def _verdict(trial: FailureTrial, failure: Failure) -> FailureVerdict:

@@ -43,12 +43,15 @@ from hvgui.requests.storage.sans import FailSan, RestoreSan
 from hvgui.requests.vms.memory_and_processors import SetLoad
 
 CUT_OFF_SECONDS = 60
+"""How long the node is cut off from the others."""
 WITHOUT_STORAGE_SECONDS = 90
+"""How long the storage is gone."""
 MAX_SECONDS = 1_800
-"""How long to wait for VMs."""
+"""Simulated time after which VMs that are still down are no longer waited for."""
 _MIN_SECONDS = 30
 
 SECONDS = 30
+"""How long each side of a comparison with and without a feature is simulated."""
 BUSY_IOPS = 3_000.0
 BUSY_BYTES_PER_SECOND = 40e6
 """The traffic of a guest whose drivers are compared. It exceeds what emulated devices can handle."""
@@ -127,7 +130,8 @@ def _why_impossible(world: World, question: MishapQuestion) -> str:
 
 def _failure_requests(world: World, question: MishapQuestion) -> tuple[list[Request], list[Request], int]:
     """Return the requests that start and end the failure, and the seconds between them."""
-    node, sans = question.node, world.cluster.sans
+    node = question.node
+    sans = world.cluster.sans
     if question.mishap is Mishap.NODE_FAILS:
         return [CrashNode(node)], [], 0
     if question.mishap is Mishap.NODE_DRAINED:
@@ -171,15 +175,15 @@ class _FiguresRecorder(Recorder):
         sample = metrics_sample(world)
         guests = world.guests
         vcpus_on_node = (guests.owner == node) * guests.running * guests.vcpus
-        wanted = float((sample.vm_cpu_wanted_share * vcpus_on_node).sum())
-        given = float((sample.vm_cpu_share * vcpus_on_node).sum())
+        wanted_vcpus = float((sample.vm_cpu_wanted_share * vcpus_on_node).sum())
+        given_vcpus = float((sample.vm_cpu_share * vcpus_on_node).sum())
         wanted_traffic = guests.wanted_now(Use.NETWORK, world.cluster, world.random_key)
         traffic = np.minimum(wanted_traffic, guests.most_network_bytes_per_second) * guests.running
         self._rows.append(
             (
                 float(sample.node_cpu_share[node]),
                 float(sample.node_overhead_share[node]),
-                given / wanted if wanted > 0.0 else 1.0,
+                given_vcpus / wanted_vcpus if wanted_vcpus > 0.0 else 1.0,
                 float(sample.node_shadow_bytes[node]),
                 float(sample.vm_iops[vm]) if vm is not None else 0.0,
                 float(traffic[vm]) if vm is not None else 0.0,

@@ -34,7 +34,8 @@ def assess_world(world: World) -> Assessment:
 def consequences(before: Cluster, after: World, ended: Iterable[Task] = (), *, failures: bool = True) -> Assessment:
     """Return what is worse in a simulation that has run ahead.
 
-    `ended`: tasks whose clients count. `failures`: the simulation has all VMs, and N-1 capacity is wanted.
+    `ended`: the tasks whose lost clients are reported. `failures`: whether to check N-1 capacity, which needs a
+    simulation with all VMs.
     """
     worsening = worsened(before, after.cluster, node_cpu_shares(after), failures=failures)
     return replace(with_statements(worsening, lost_clients(before, ended)), assumed=(_NOTHING_ELSE, *worsening.assumed))
@@ -98,7 +99,7 @@ def _with_moment(moment: str, statement: Statement) -> Statement:
 
 
 class InterruptionWatch:
-    """Checks a world for interruptions once a second, or less often while it `is_idle`."""
+    """Measures how long running VMs are interrupted. Call `look` once a second, or less often while it `is_idle`."""
 
     def __init__(self, record: ClusterRecord, now_ns: int = 0) -> None:
         running_vms = [int(vm.id) for vm in record.vms if vm.state is VmState.RUNNING]

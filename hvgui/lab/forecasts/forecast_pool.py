@@ -24,7 +24,7 @@ from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.workers.progress import RemoteCalculation
 
 if TYPE_CHECKING:
-    from hvgui.lab.forecasts.forecast import Asked
+    from hvgui.lab.forecasts.reduced_world import Asked
     from hvgui.lab.workers.process_pool import WorkerPool
 
 WARM_UP_AFTER_SECONDS = 1.0
@@ -41,7 +41,7 @@ Work = Callable[[bytes, Callable[[float], None]], _T]
 _log = logging.getLogger(__name__)
 
 
-class _Order:
+class _QueuedForecast:
     """A forecast that is waiting for its turn."""
 
     def __init__(self, data: bytes, request: Asked, answer: Future[Forecast]) -> None:
@@ -56,9 +56,9 @@ class ForecastPool:
     def __init__(self, executor: Executor | None = None) -> None:
         self._lock = threading.Lock()
         self._executor = executor
-        self._created: WorkerPool | None = None
-        self._running: _Order | None = None
-        self._waiting: _Order | None = None
+        self._worker_pool: WorkerPool | None = None
+        self._running: _QueuedForecast | None = None
+        self._waiting: _QueuedForecast | None = None
         self._newest: Future[Forecast] | None = None
         self._timer: threading.Timer | None = None
         self._is_closed = False
@@ -69,19 +69,19 @@ class ForecastPool:
         from hvgui.lab.workers.process_pool import WorkerPool
 
         with self._lock:
-            if self._created is None:
+            if self._worker_pool is None:
                 try:
-                    self._created = WorkerPool(WORKERS, executor=self._executor)
+                    self._worker_pool = WorkerPool(WORKERS, executor=self._executor)
                 except OSError as error:
                     raise RuntimeError(f"there is no room for shared memory ({error.strerror})") from error
                 if self._is_closed:
-                    self._created.stop()
-            return self._created
+                    self._worker_pool.stop()
+            return self._worker_pool
 
     @property
     def are_in_processes(self) -> bool:
         """Return whether forecasts come from separate processes. False before the first one."""
-        return self._created is not None and self._created.uses_processes
+        return self._worker_pool is not None and self._worker_pool.uses_processes
 
     def warm_up(self, after_seconds: float = WARM_UP_AFTER_SECONDS) -> None:
         """Start the process soon, so that the first forecast is fast."""
@@ -104,7 +104,7 @@ class ForecastPool:
         return answer
 
     def carry(self, function: Callable[..., _T], kept: RestorePoint, path: Path) -> RemoteCalculation[_T]:
-        """Calculate another moment of the lab alongside the forecasts.
+        """Restore another moment of the lab in a process, alongside the forecasts.
 
         The function gets the two arguments after it and, if it can be canceled, a callback for its progress.
         """
@@ -128,8 +128,8 @@ class ForecastPool:
             timer.join()
         if waiting is not None:
             waiting.answer.cancel()
-        if self._created is not None:
-            self._created.shutdown()
+        if self._worker_pool is not None:
+            self._worker_pool.shutdown()
 
     def _enqueue(self, state: Future[bytes], request: Asked, answer: Future[Forecast]) -> None:
         error = LabError(CLOSED) if state.cancelled() else state.exception()
@@ -138,7 +138,7 @@ class ForecastPool:
             return
         with self._lock:
             replaced = self._waiting
-            self._waiting = _Order(state.result(), request, answer)
+            self._waiting = _QueuedForecast(state.result(), request, answer)
         if replaced is not None:
             replaced.answer.cancel()
         self._start_next()
@@ -148,36 +148,36 @@ class ForecastPool:
         with self._lock:
             if self._running is not None or self._waiting is None or self._is_closed:
                 return
-            order, self._waiting = self._waiting, None
-            if not order.answer.set_running_or_notify_cancel():
+            queued, self._waiting = self._waiting, None
+            if not queued.answer.set_running_or_notify_cancel():
                 return
-            self._running = order
-        self._begin(order)
+            self._running = queued
+        self._begin(queued)
 
-    def _begin(self, order: _Order) -> None:
+    def _begin(self, queued: _QueuedForecast) -> None:
         from hvgui.lab.forecasts.forecast import forecast_of
         from hvgui.lab.workers.process_pool import between_steps
 
         try:
-            work = self._workers.submit(forecast_of, order.data, order.request, between_steps)
+            work = self._workers.submit(forecast_of, queued.data, queued.request, between_steps)
         except (OSError, RuntimeError) as error:
-            self._mark_idle(order)
-            _fail(order.answer, LabError(f"Can't calculate a forecast: {error}."))
+            self._mark_idle(queued)
+            _fail(queued.answer, LabError(f"Can't calculate a forecast: {error}."))
             return
-        work.add_done_callback(lambda done: self._finish(done, order))
+        work.add_done_callback(lambda done: self._finish(done, queued))
 
-    def _finish(self, work: Future[Forecast], order: _Order) -> None:
+    def _finish(self, work: Future[Forecast], queued: _QueuedForecast) -> None:
         error = LabError(CLOSED) if work.cancelled() else work.exception()
-        self._mark_idle(order)
+        self._mark_idle(queued)
         if error is not None:
-            _fail(order.answer, error)
+            _fail(queued.answer, error)
         else:
-            order.answer.set_result(work.result())
+            queued.answer.set_result(work.result())
         self._start_next()
 
-    def _mark_idle(self, order: _Order) -> None:
+    def _mark_idle(self, queued: _QueuedForecast) -> None:
         with self._lock:
-            if self._running is order:
+            if self._running is queued:
                 self._running = None
 
     def _warm_up(self) -> None:

@@ -14,7 +14,7 @@ from hvgui.cluster.rules.blackout import is_noticed
 from hvgui.cluster.rules.time_ranges import unmeasured_speed_text
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.values.units import format_bytes, format_seconds
-from hvgui.lab.forecasts.nodes import RATINGS, affects_whole_cluster
+from hvgui.lab.forecasts.cluster_wide import affects_whole_cluster
 from hvgui.lab.forecasts.vms import snapshot_forecast_text
 from hvgui.lab.messages.frames import Forecast, Span
 from hvgui.requests.core.problems import blockers
@@ -22,6 +22,8 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.nodes.membership import StopClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 
+RATINGS = {"succeeded": Rating.GOOD, "failed": Rating.BAD, "unfinished": Rating.WARNING, "refused": Rating.BAD}
+"""The rating of each result of a forecast, before its consequences are counted."""
 SAME_SHARE = 0.15
 """A range narrower than this share of its midpoint is shown as a single value."""
 
@@ -44,7 +46,7 @@ def describe_forecast(cluster: Cluster, request: Request, forecast: Forecast) ->
             return _success_text(cluster, request, forecast)
 
 
-def forecast_brief(text: str, forecast: Forecast, worse: Assessment) -> Brief:
+def forecast_brief(text: str, forecast: Forecast, worsening: Assessment) -> Brief:
     """Return a forecast's text with the problems that the request causes.
 
     It's only good if nothing is lost, and if nothing that the request needs is merely assumed.
@@ -57,7 +59,7 @@ def forecast_brief(text: str, forecast: Forecast, worse: Assessment) -> Brief:
         rating = Rating.WARNING
     unread = [problem for problem in forecast.problems if problem.code == "not-read"]
     doubts = [Remark(Rating.WARNING, str(problem), problem.code) for problem in unread]
-    return brief_of(text, rating, (*forecast_remarks(worse), *doubts), (rests_on(worse),))
+    return brief_of(text, rating, (*forecast_remarks(worsening), *doubts), (rests_on(worsening),))
 
 
 def will_fail(message: str) -> str:

@@ -20,8 +20,9 @@ from hvgui.engine import run
 from hvgui.engine.physics.guest_load import Curves, Use
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Unwatched, World
-from hvgui.lab.forecasts.forecast import reduced_state
+from hvgui.lab.forecasts.deadlines import deadline_check
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
+from hvgui.lab.forecasts.reduced_world import reduced_state
 from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
@@ -43,19 +44,22 @@ _MAX_WORK_SECONDS = 20.0
 
 @dataclass(frozen=True, kw_only=True)
 class MigrationRemedy(Fix):
-    """A remedy with what its forecast has shown."""
+    """A change that spares a migration's clients, with the result of trying it."""
 
     circumstance: str
     """How a sentence about it begins: `Over SMB`, `At 02:00`."""
     start_ns: int | None
     """When to migrate instead of now."""
     blackout_seconds: float
-    """The longest one."""
+    """The longest blackout with the remedy."""
     is_noticed: bool
+    """Whether clients still notice the migration."""
 
 
 @dataclass(frozen=True)
 class _Alternative:
+    """Another way to migrate. `first`: requests to make before the migrations. `start_ns`: when, instead of now."""
+
     label: str
     circumstance: str
     migrations: Migrations
@@ -65,6 +69,8 @@ class _Alternative:
 
 @dataclass(frozen=True, order=True)
 class _Harm:
+    """What clients notice of migrations. Instances compare by the count first, and less is better."""
+
     noticed_count: int
     blackout_seconds: float
 
@@ -73,11 +79,7 @@ def best_remedy(
     world: World, migrations: Migrations, pause: Callable[[], None] = lambda: None
 ) -> MigrationRemedy | None:
     """Return the least change after which no client notices, or else the one that helps most. None: none helps."""
-    deadline = time.thread_time() + _MAX_WORK_SECONDS
-
-    def is_late() -> bool:
-        pause()
-        return time.thread_time() > deadline
+    is_late = deadline_check(time.thread_time() + _MAX_WORK_SECONDS, pause, time.thread_time)
 
     # Only the nodes that take part matter, so the work doesn't grow with the cluster.
     world = saved_world.restore(reduced_state(world, migrations))

@@ -28,8 +28,9 @@ from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, World
 from hvgui.engine.storage import rebalance
 from hvgui.lab.forecasts.consequences import consequences
+from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS
+from hvgui.lab.forecasts.drains import drains_in
 from hvgui.lab.forecasts.forecast import forecast
-from hvgui.lab.forecasts.nodes import drains_in
 from hvgui.lab.forecasts.vms import forecast_snapshot_request
 from hvgui.lab.messages.frames import Forecast, SnapshotForecast
 from hvgui.requests.core.problems import Problem
@@ -73,7 +74,6 @@ Metric = tuple[str, int] | DiskMetric | BytesLeft | CheckpointBytes | PoolBytesL
 
 MAX_WORK_SECONDS = 6.0
 """Processor time after which a preview returns its partial result."""
-_HORIZON_SECONDS = 86_400.0
 _MAX_POINTS = 600
 """A longer preview keeps every second point, then every fourth, because a sample costs more than the simulation."""
 
@@ -93,7 +93,7 @@ class PreviewQuestion(msgspec.Struct, frozen=True):
     then: tuple[Request, ...] = ()
     """Requests that are made when the first ones are complete, such as a change that needs a VM off."""
     assesses: bool = False
-    """Whether the answer says what the requests make worse."""
+    """Whether the answer says what the requests make worsening."""
     awaited: tuple[TaskId, ...] = ()
     """Tasks that began before and are followed to their end too."""
 
@@ -120,11 +120,11 @@ class Preview(msgspec.Struct, frozen=True, eq=False):
     phases: tuple[tuple[Phase, int], ...] = ()
     """The phases that its task entered, with their times in nanoseconds."""
     consequences: Assessment = Assessment()
-    """What is worse once the requests are complete, if the question `assesses`."""
+    """What is worsening once the requests are complete, if the question `assesses`."""
     time_range: TimeRange | None = None
-    """That of `duration_seconds`, where a real cluster's speed is a guess."""
+    """The range of `duration_seconds`, if a real cluster's speed is a guess."""
     migrations: tuple[Task, ...] = ()
-    """All that have ended, also those that the cluster began by itself."""
+    """All migrations that have ended, also those that the cluster began by itself."""
     forecast: Forecast | None = None
     """The answer to requests that empty nodes, as it's given everywhere else."""
     snapshots: SnapshotForecast | None = None
@@ -132,6 +132,8 @@ class Preview(msgspec.Struct, frozen=True, eq=False):
 
 
 class _Recording(Recorder):
+    """Records the metrics of a question as time series, and the progress of its migration."""
+
     def __init__(self, question: PreviewQuestion, begun: set[TaskId]) -> None:
         """`begun`: the tasks of the requests, which the trial keeps up to date."""
         super().__init__()
@@ -199,8 +201,8 @@ class _Recording(Recorder):
             if sample.disks is None:
                 return 0.0
             return metric.value_in(sample.disks.of(metric.vm))
-        column = getattr(sample, metric[0])
-        row = metric[1]
+        column_name, row = metric
+        column = getattr(sample, column_name)
         return float(column[row]) if row < len(column) else 0.0
 
 
@@ -272,8 +274,8 @@ def _empties_nodes(requests: tuple[Request, ...]) -> bool:
 def _preview_of_emptying(
     world: World, requests: tuple[Request, ...], pause: Callable[[], None], clock: Callable[[], float]
 ) -> Preview:
-    asked = requests[0] if len(requests) == 1 else requests
-    answer = forecast(world, asked, pause=pause, clock=clock)
+    request = requests[0] if len(requests) == 1 else requests
+    answer = forecast(world, request, pause=pause, clock=clock)
     if answer.result == "refused":
         return Preview(world.now_ns, answer.problems, np.zeros(0), {})
     duration_seconds = None
@@ -341,7 +343,7 @@ class _Trial:
         """Let time pass until so long after the first request."""
         run.advance_to(self._fork, self.asked_ns + nanoseconds(seconds), self._recording, self._is_late)
 
-    def result(self, duration_seconds: float | None, worse: Assessment) -> Preview:
+    def result(self, duration_seconds: float | None, worsening: Assessment) -> Preview:
         """Return what was recorded."""
         question = self._question
         recording = self._recording
@@ -362,7 +364,7 @@ class _Trial:
             tuple(vm for vm in vms if vm.id in question.vms or vm.id not in self._old_vms),
             progress=tuple(recording.progress),
             phases=tuple(recording.phases),
-            consequences=worse,
+            consequences=worsening,
             time_range=time_range,
             migrations=migrations,
         )
@@ -391,7 +393,7 @@ class _Trial:
 
     def _run_to_completion(self) -> None:
         if not self.is_complete():
-            horizon_ns = self.asked_ns + nanoseconds(_HORIZON_SECONDS)
+            horizon_ns = self.asked_ns + nanoseconds(HORIZON_SECONDS)
             run.advance_to(self._fork, horizon_ns, self._recording, lambda: self._is_late() or self.is_complete())
 
     def _is_late(self) -> bool:

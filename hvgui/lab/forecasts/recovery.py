@@ -18,7 +18,7 @@ from hvgui.engine import run
 from hvgui.engine.procedures.nodes.random_failures import MendDue
 from hvgui.engine.state.world import Silent, World
 from hvgui.lab.failures.rest import RestWatch
-from hvgui.lab.forecasts.nodes import MAX_MILESTONE_SECONDS
+from hvgui.lab.forecasts.milestones import MAX_MILESTONE_SECONDS
 from hvgui.lab.incidents.incident_log import is_restarting
 
 _HORIZON_NS = nanoseconds(3_600.0)
@@ -31,33 +31,37 @@ def forecast_recovery(
     fork = world.fork()
     cluster = fork.cluster
     began_seconds = time.process_time()
-    waiting: dict[VmId, list[StateSpan]] = {vm: [] for vm in vms if vm in cluster.vms}
-    of_nodes: dict[NodeId, list[StateSpan]] = {node: [] for node in cluster.nodes}
-    of_vms: dict[VmId, ComingCourse] = {}
+    waiting_vm_spans: dict[VmId, list[StateSpan]] = {vm: [] for vm in vms if vm in cluster.vms}
+    node_spans: dict[NodeId, list[StateSpan]] = {node: [] for node in cluster.nodes}
+    vm_courses: dict[VmId, ComingCourse] = {}
     watch = RestWatch(fork, Silent(), _last_planned_repair_ns(fork))
     watch.tick(fork)
     while True:
-        for node, spans in of_nodes.items():
+        for node, spans in node_spans.items():
             _note_state(spans, _node_state(cluster.nodes[node]), fork.now_ns)
-        for vm, spans in list(waiting.items()):
+        for vm, spans in list(waiting_vm_spans.items()):
             _note_state(spans, _vm_state(cluster, cluster.vms[vm]), fork.now_ns)
             if spans and spans[-1].ended_ns is not None:
-                of_vms[vm] = ComingCourse(tuple(waiting.pop(vm)), cluster.nodes[cluster.vms[vm].owner].name)
+                vm_courses[vm] = ComingCourse(
+                    tuple(waiting_vm_spans.pop(vm)), cluster.nodes[cluster.vms[vm].owner].name
+                )
         used_share = (time.process_time() - began_seconds) / MAX_MILESTONE_SECONDS
         if watch.is_at_rest and not _is_work_in_progress(fork):
-            for vm, spans in waiting.items():
+            for vm, spans in waiting_vm_spans.items():
                 if _stays_down(cluster, cluster.vms[vm]):
-                    of_vms[vm] = ComingCourse(tuple(spans))
+                    vm_courses[vm] = ComingCourse(tuple(spans))
             break
         if used_share > 1 or fork.now_ns - world.now_ns >= _HORIZON_NS:
             break
         on_progress(used_share)
         run.advance_to(fork, fork.now_ns + NANOSECONDS, watch)
-    return RecoveryForecast(of_vms, {node: ComingCourse(tuple(spans)) for node, spans in of_nodes.items() if spans})
+    return RecoveryForecast(
+        vm_courses, {node: ComingCourse(tuple(spans)) for node, spans in node_spans.items() if spans}
+    )
 
 
 def _last_planned_repair_ns(world: World) -> int:
-    """Return when the last failure ends that was given a time. Random failures never run out of those."""
+    """Return when the last failure with a set duration is repaired. With random failures, there is no last one: 0."""
     if world.cluster.chaos.faults_per_hour:
         return 0
     return max((time_ns for time_ns, _, _, entry in world.agenda.heap if isinstance(entry, MendDue)), default=0)
@@ -77,7 +81,7 @@ def _is_work_in_progress(world: World) -> bool:
 
 
 def _note_state(spans: list[StateSpan], state: SpanState | None, now_ns: int) -> None:
-    """Continue the spans of an object. None: it's up."""
+    """Add the present state to the spans of a node or VM. A state of None means that it's up."""
     if spans and spans[-1].ended_ns is None:
         if spans[-1].state is state:
             return

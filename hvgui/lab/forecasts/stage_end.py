@@ -1,4 +1,4 @@
-"""When a group of requests is over, so that the next may begin. A trial and the open lab have to agree on that."""
+"""When a stage (a group of requests) is over, so that the next may begin. Trials and the open lab share this rule."""
 
 from __future__ import annotations
 

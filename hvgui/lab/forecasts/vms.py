@@ -16,6 +16,7 @@ from hvgui.engine import run
 from hvgui.engine.dynamic_memory import demand_of
 from hvgui.engine.procedures.vms.snapshots import MergeProcedure
 from hvgui.engine.state.world import Recorder, World
+from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS
 from hvgui.lab.messages.frames import MemoryCourse, SnapshotForecast
 from hvgui.requests.checks.storage_checks import place_of
 from hvgui.requests.core.request import Request
@@ -34,7 +35,6 @@ from hvgui.requests.vms.snapshots import (
 FOLLOWED_SECONDS = 60.0
 """How far ahead memory is forecast."""
 
-_HORIZON_SECONDS = 86_400.0
 _MAX_SECONDS = 1.0
 """Processor time after which the forecast stops waiting for remaining work."""
 
@@ -44,7 +44,8 @@ class MemoryRecorder(Recorder):
 
     def __init__(self, world: World, node: NodeId | None, vm: VmId | None) -> None:
         super().__init__()
-        self._node, self._vm = node, vm
+        self._node = node
+        self._vm = vm
         self._vms = () if node is None else world.cluster.vms_on(node)
         self._until_ns = world.now_ns + int(FOLLOWED_SECONDS * 1e9)
         self._times: list[float] = []
@@ -84,9 +85,9 @@ def recorder_for(world: World, request: Request) -> MemoryRecorder:
 
 
 def memory_forecast_text(cluster: Cluster, course: MemoryCourse) -> tuple[tuple[VmId, int, float], ...]:
-    """Return which VMs get memory (above 0) or release it, how many bytes, and until when.
+    """Return how the memory of VMs changes, with the largest change first.
 
-    The largest change comes first.
+    Each item has the VM, the bytes that it gains (negative: releases), and the time of its last change in seconds.
     """
     present_bytes = [cluster.vms[vm].assigned_bytes if vm in cluster.vms else 0 for vm in course.vms]
     rows = np.vstack((np.array([present_bytes], dtype=np.float64), course.assigned_bytes))
@@ -109,27 +110,31 @@ def forecast_snapshot_request(
     vm = fork.cluster.vms.get(request.vm)
     if vm is None:
         return None
-    before = _used_bytes(vm)
+    used_before_bytes = _used_bytes(vm)
     recorder = Recorder()
     if not run.apply(fork, request, recorder).accepted:
         return None
     if isinstance(request, DeleteSnapshot):
-        freed = before - _used_bytes(fork.cluster.vms[vm.id])
-        return _merge_forecast(fork, vm.id, freed, recorder, clock() + _MAX_SECONDS, clock)
+        freed_bytes = used_before_bytes - _used_bytes(fork.cluster.vms[vm.id])
+        return _merge_forecast(fork, vm.id, freed_bytes, recorder, clock() + _MAX_SECONDS, clock)
     takes_snapshot = isinstance(request, TakeSnapshot) or (isinstance(request, ApplySnapshot) and request.takes_first)
-    written = memory_to_keep(vm, world.cluster) if takes_snapshot else 0
-    freed = 0 if takes_snapshot else max(0, before - _used_bytes(fork.cluster.vms[vm.id]))
+    written_bytes = memory_to_keep(vm, world.cluster) if takes_snapshot else 0
+    freed_bytes = 0 if takes_snapshot else max(0, used_before_bytes - _used_bytes(fork.cluster.vms[vm.id]))
     snapshot = _applied_snapshot(vm, request)
     released_bytes = 0
     if snapshot is not None:
         # The VM stops, and only keeps a memory file if the snapshot has one.
         released_bytes = memory_file_bytes(world.cluster.profile, vm) - snapshot.memory_bytes
-    place = place_of(world.cluster, vm.disks[0]) if vm.disks else None
+    place_name = ""
+    free_bytes = 0
+    if vm.disks and (place := place_of(world.cluster, vm.disks[0])):
+        place_name, _, free_before_bytes = place
+        free_bytes = max(0, free_before_bytes - written_bytes + freed_bytes + released_bytes)
     return SnapshotForecast(
-        written_bytes=written,
-        freed_bytes=freed,
-        place=place[0] if place is not None else "",
-        free_bytes=max(0, place[2] - written + freed + released_bytes) if place is not None else 0,
+        written_bytes=written_bytes,
+        freed_bytes=freed_bytes,
+        place=place_name,
+        free_bytes=free_bytes,
         rests="" if snapshot is None else f"{vm.name} {rest_after(snapshot)}",
         interrupts="" if isinstance(request, TakeSnapshot) else _interruption_text(vm),
     )
@@ -168,18 +173,18 @@ def _merge_forecast(
     """Simulate the merges that follow, stopping the VM if they are waiting for that."""
     if not deleted(fork.cluster.vms[vm_id].snapshots):
         return SnapshotForecast(freed_bytes=freed)
-    waits = ""
+    why_waiting = ""
     if fork.cluster.vms[vm_id].task is None:
         problem = why_pending(fork.cluster, fork.cluster.vms[vm_id])
-        waits = problem.message if problem is not None else ""
+        why_waiting = problem.message if problem is not None else ""
         if problem is not None and problem.code == "not-off":
             _turn_off(fork, vm_id, recorder)
     vm = fork.cluster.vms[vm_id]
     if vm.task is None:
-        return SnapshotForecast(freed_bytes=freed, merge_waits=waits)
+        return SnapshotForecast(freed_bytes=freed, merge_waits=why_waiting)
     began_ns = fork.now_ns
     sizes: dict[int, tuple[int, int]] = {}
-    """By task: the bytes that it moves and frees."""
+    # By task: the bytes that it moves and frees.
 
     def is_over() -> bool:
         task = fork.cluster.vms[vm_id].task
@@ -190,15 +195,15 @@ def _merge_forecast(
             sizes[procedure.task] = (merging.moved_bytes, merging.freed_bytes)
         return procedure is None or clock() >= deadline
 
-    is_over()
-    run.advance_to(fork, fork.now_ns + nanoseconds(_HORIZON_SECONDS), recorder, is_over)
-    ended = fork.cluster.vms[vm_id].task is None
+    is_over()  # This notes the merge that is already running.
+    run.advance_to(fork, fork.now_ns + nanoseconds(HORIZON_SECONDS), recorder, is_over)
+    has_ended = fork.cluster.vms[vm_id].task is None
     return SnapshotForecast(
         freed_bytes=freed,
         merge_bytes=sum(moved for moved, _ in sizes.values()),
         merge_freed_bytes=sum(freed for _, freed in sizes.values()),
-        merge_seconds=(fork.now_ns - began_ns) / 1e9 if ended else None,
-        merge_waits=waits,
+        merge_seconds=(fork.now_ns - began_ns) / 1e9 if has_ended else None,
+        merge_waits=why_waiting,
     )
 
 

@@ -1,7 +1,8 @@
-"""What the window asks of an open cluster, whether that is a lab or a cluster that is followed.
+"""The interface between the window and an open cluster: either a lab, or a real cluster that hvgui follows.
 
-Both send frames and answer questions on copies. Only a lab takes requests and has a clock to set, undo and branches.
-Those methods refuse here, and are documented in `Session`.
+Both send the window frames (batches of changes), and answer questions by simulating on copies. Only a lab accepts
+requests, and has a clock to set, undo and branches. Here, those methods refuse or do nothing. `Session` overrides and
+documents them.
 """
 
 from __future__ import annotations
@@ -36,7 +37,7 @@ from hvgui.lab.running.questions import QuestionsOnCopies
 from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
-    from hvgui.lab.forecasts.forecast import Asked
+    from hvgui.lab.forecasts.reduced_world import Asked
 
 _T = TypeVar("_T")
 
@@ -54,18 +55,18 @@ class ClusterSession(QuestionsOnCopies):
         self.on_news: Callable[[], object] = lambda: None
         """Called on the session's thread when there is something to `drain`. It must return at once."""
         self.measured_work = MeasuredWork()
-        """Of a followed cluster, at the moment that is shown. It's replaced as a whole before the frame is sent."""
+        """What was measured on a followed cluster up to the shown moment. It's replaced before a frame is sent."""
         self._outbox = Outbox()
         self._arrangement = ""
 
     @property
     def following(self) -> FollowingStatus | None:
-        """Return how following is going. None: this is a lab."""
+        """Return the status of the connection to a followed cluster. None: this is a lab."""
         return None
 
     @abstractmethod
     def opening(self) -> Opening:
-        """Return the state that the frames continue."""
+        """Return the initial state, to which the frames are applied."""
 
     @abstractmethod
     def start(self) -> None:
@@ -73,7 +74,7 @@ class ClusterSession(QuestionsOnCopies):
 
     @abstractmethod
     def work(self) -> bool:
-        """Do one step of that thread's work instead. Returns False if there is nothing left to do."""
+        """Do one step on the caller's thread, instead of `start`. Returns False if there is nothing left to do."""
 
     @abstractmethod
     def close(self, timeout_seconds: float = 5.0) -> None:
@@ -89,7 +90,7 @@ class ClusterSession(QuestionsOnCopies):
         return self._arrangement
 
     def keep_arrangement(self, text: str) -> None:
-        """Keep the folders and saved searches of the window."""
+        """Store the folders and saved searches of the window."""
         self._arrangement = text
 
     # Questions about the moment that is shown

@@ -1,4 +1,4 @@
-"""The long questions as a worker process answers them, from a saved state.
+"""The functions that worker processes run for `questions.py`. Most get the world as a saved state in `data`.
 
 Each imports its code when it is called, so that a lab opens without the modules of Health, Capacity and plans.
 """
@@ -69,7 +69,7 @@ def try_fix(data: bytes, on_progress: ProgressCallback, *, finding: HealthFindin
 
 
 def capacity(data: bytes, on_progress: ProgressCallback, *, question: CapacityQuestion) -> CapacityReport:
-    """Return the page without its options."""
+    """Return the report of the Capacity page, without its options for growth."""
     from hvgui.lab.capacity.report import capacity_report
     from hvgui.lab.health.accepted_causes import with_accepted_causes
 
@@ -146,14 +146,14 @@ def migration_remedy(data: bytes, on_progress: ProgressCallback, *, migrations: 
 
 def destinations(data: bytes, on_progress: ProgressCallback) -> dict[VmId, NodeId]:
     """Return the nodes on which the VMs that wait are going to run."""
-    from hvgui.lab.forecasts.nodes import destinations_from_state
+    from hvgui.lab.forecasts.destinations import destinations_from_state
 
     return destinations_from_state(data, on_progress)
 
 
 def milestones(data: bytes, on_progress: ProgressCallback) -> Milestones:
     """Return when the work in progress reaches its next states."""
-    from hvgui.lab.forecasts.nodes import milestones_from
+    from hvgui.lab.forecasts.milestones import milestones_from
 
     return milestones_from(data, on_progress)
 

@@ -21,7 +21,7 @@ from hvgui.exchange.recording.step_records import (
     RealStepState,
     SentStep,
 )
-from hvgui.lab.forecasts.forecast import Asked
+from hvgui.lab.forecasts.reduced_world import Asked
 from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
 from hvgui.real_cluster.following.follower import Update
 from hvgui.real_cluster.following.session import FollowedSession

@@ -22,7 +22,8 @@ from hvgui.exchange.runbook.script import assignments, single_step_script
 from hvgui.exchange.runbook.steps import step_of, with_result_checks
 from hvgui.lab.batch.runbook import replay_as_runbook
 from hvgui.lab.file.reading import LoggedRequest
-from hvgui.lab.forecasts.forecast import Asked, forecast
+from hvgui.lab.forecasts.forecast import forecast
+from hvgui.lab.forecasts.reduced_world import Asked
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.workers.process_pool import ProgressCallback

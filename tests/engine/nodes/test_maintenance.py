@@ -18,7 +18,8 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, is_quiet
 from hvgui.engine.saving.saved_world import restore, snapshot
 from hvgui.engine.state.world import Recorder
-from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
+from hvgui.lab.forecasts.forecast import forecast, forecast_of
+from hvgui.lab.forecasts.reduced_world import reduced_state
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
 from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes

@@ -8,7 +8,8 @@ from collections.abc import Callable
 from pathlib import Path
 
 from hvgui.engine.saving import saved_world
-from hvgui.lab.forecasts.forecast import Asked, forecast_of
+from hvgui.lab.forecasts.forecast import forecast_of
+from hvgui.lab.forecasts.reduced_world import Asked
 from hvgui.lab.workers.process_pool import ProgressCallback
 
 

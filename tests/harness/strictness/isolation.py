@@ -18,7 +18,7 @@ _WINDOWS_FOLDERS = ("APPDATA", "LOCALAPPDATA", "WIN_PD_OVERRIDE_ROAMING_APPDATA"
 _KEPT_BETWEEN_TESTS = ("XDG_CACHE_HOME", "XDG_RUNTIME_DIR")  # fontconfig's cache is slow to build, sockets may be open
 _MEMORY = Path("/dev/shm")  # noqa: S108  only for mkdtemp
 _MODULES_OF_WORKERS = (
-    *("running.session", "forecasts.comparisons", "forecasts.nodes", "forecasts.preview"),
+    *("running.session", "forecasts.comparisons", "forecasts.milestones", "forecasts.preview"),
     *("health.page", "health.trial", "capacity.options", "maintenance.last_night"),
 )
 

@@ -9,7 +9,8 @@ from engine_world import NODE1, Lab, guest
 from failover_labs import failover_lab
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.engine.saving import saved_world
-from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
+from hvgui.lab.forecasts.forecast import forecast, forecast_of
+from hvgui.lab.forecasts.reduced_world import reduced_state
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.membership import StopClusterService

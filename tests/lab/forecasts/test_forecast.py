@@ -25,8 +25,9 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Recorder, Silent, World
 from hvgui.exchange.building.samples import sample
-from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
+from hvgui.lab.forecasts.forecast import forecast, forecast_of
 from hvgui.lab.forecasts.forecast_pool import ForecastPool
+from hvgui.lab.forecasts.reduced_world import reduced_state
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.running.session import Session

@@ -7,7 +7,8 @@ from msgspec.structs import replace
 
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB
-from hvgui.lab.forecasts.forecast import forecast_of, reduced_state
+from hvgui.lab.forecasts.forecast import forecast_of
+from hvgui.lab.forecasts.reduced_world import reduced_state
 from hvgui.lab.forecasts.vms import memory_forecast_text
 from hvgui.requests.vms.lifecycle import PauseVm
 from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory

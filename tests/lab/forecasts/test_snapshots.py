@@ -8,7 +8,8 @@ from engine_world import STATE_BYTES
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving import saved_world
-from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
+from hvgui.lab.forecasts.forecast import forecast, forecast_of
+from hvgui.lab.forecasts.reduced_world import reduced_state
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
 from snapshot_labs import R2, TODAY, VM, limit_free_space, machine, snapshot_lab, take_snapshot

@@ -47,8 +47,9 @@ from hvgui.gui.features.overview.top_line import assess as overview_verdicts
 from hvgui.gui.features.vms.import_vm.answer import forecast_brief
 from hvgui.gui.features.vms.import_vm.plan import CopyChoices, CopyPlanning, Guids
 from hvgui.lab.forecasts.balancing import plan_balance, request_for_move
-from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
+from hvgui.lab.forecasts.forecast import forecast, forecast_of
 from hvgui.lab.forecasts.preview import PreviewQuestion, preview
+from hvgui.lab.forecasts.reduced_world import reduced_state
 from hvgui.lab.messages.frames import Forecast
 from hvgui.lab.what_if.analysis import crashes_of, fault_domain_cases, report_of, up_nodes
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial

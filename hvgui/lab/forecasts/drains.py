@@ -1,0 +1,178 @@
+"""Forecasts the drain of nodes: how long it takes, which VMs move, and which are left behind."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.gaps import Question
+from hvgui.cluster.records.tasks import Task, TaskState
+from hvgui.cluster.releases.profiles import DrainedDrives
+from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, forecast_remarks, rests_on
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import TimeRange, duration_text
+from hvgui.cluster.rules.gaps import doubts, gap_clause
+from hvgui.cluster.rules.time_ranges import time_range_of, unmeasured_speed_text
+from hvgui.cluster.values.ids import TaskId
+from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
+from hvgui.engine import run
+from hvgui.engine.state.world import Recorder, World
+from hvgui.lab.forecasts.aftermath import aftermath_of
+from hvgui.lab.forecasts.consequences import consequences
+from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS, deadline_check
+from hvgui.lab.forecasts.finding_remarks import critical_warnings, with_warnings
+from hvgui.lab.forecasts.forecast_text import RATINGS
+from hvgui.lab.forecasts.guessed_times import doubt_of, model_span, with_time_range
+from hvgui.lab.messages.frames import Forecast
+from hvgui.requests.checks.drain_checks import stay_lines, still_there, why_it_stays
+from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.membership import StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+
+MAX_DRAIN_SECONDS = 8.0
+"""Processor time after which the forecast returns its partial result. 8,000 VMs take more than a second."""
+_SAVED = re.compile(r" (?:is|are) saved (?=because)")
+_STOPS = re.compile(r" stops? (?=together with)")
+"""These two match what is in the present tense in the events of a stopping Cluster service."""
+Drain = DrainNode | StopClusterService
+"""The requests that move all VMs off a node."""
+
+
+def drains_in(asked: Request | tuple[Request, ...]) -> tuple[Drain, ...]:
+    """Return the requests if all of them drain a node, and otherwise none."""
+    requests = asked if isinstance(asked, tuple) else (asked,)
+    drains = tuple(request for request in requests if isinstance(request, DrainNode | StopClusterService))
+    return drains if len(drains) == len(requests) else ()
+
+
+def forecast_drain(
+    world: World,
+    request: Drain | tuple[Drain, ...],
+    pause: Callable[[], None] | None,
+    clock: Callable[[], float],
+) -> Forecast:
+    """Return the forecast of one drain, or of several that are requested at once. The simulation isn't changed."""
+    began_seconds = clock()
+    recorder = Recorder()
+    fork = world.fork()
+    drains = drains_in(request)
+    outcomes = []
+    for drain in drains:
+        outcome = run.apply(fork, drain, recorder)
+        if not outcome.accepted:
+            return Forecast("refused", " ".join(str(problem) for problem in outcome.problems), outcome.problems)
+        outcomes.append(outcome)
+
+    nodes = {drain.node for drain in drains}
+    is_late = deadline_check(began_seconds + MAX_DRAIN_SECONDS, pause, clock)
+    horizon_ns = world.now_ns + nanoseconds(HORIZON_SECONDS)
+    run.advance_to(fork, horizon_ns, recorder, lambda: is_late() or nodes.isdisjoint(fork.drains))
+
+    results = (_operation_result(fork, outcome.operation) for outcome in outcomes)
+    moves = tuple(task for task in recorder.tasks if task.source in nodes and task.source != task.target)
+    seconds = in_seconds(fork.now_ns - world.now_ns)
+    draft = Forecast(
+        next((result for result in results if result != "succeeded"), "succeeded"),
+        "",
+        tuple(dict.fromkeys(problem for outcome in outcomes for problem in outcome.problems)),
+        duration_seconds=model_span(seconds),
+        tasks=moves,
+        consequences=consequences(world.cluster, fork, moves),
+        is_of_cluster=True,
+        aftermath=aftermath_of(world.cluster, fork),
+    )
+    if draft.result != "unfinished":
+        draft = with_time_range(draft, time_range_of(world.cluster, moves, seconds))
+    message, brief = _message_and_brief(draft, world, fork, drains, recorder.events)
+    return replace(draft, message=message, brief=brief, seconds_of_work=clock() - began_seconds)
+
+
+def _message_and_brief(
+    draft: Forecast, world: World, fork: World, drains: Sequence[Drain], events: Sequence[Event]
+) -> tuple[str, Brief]:
+    """Return a drain's forecast in words: as running text, and as the brief that dialogs show."""
+    before = world.cluster
+    text = _result_text(draft.result, in_seconds(fork.now_ns - world.now_ns), draft.tasks, draft.time_range)
+    left_behind = [sentence for drain in drains for sentence in _left_behind(fork, drain, events)]
+    drives_text = _drives_text(before, fork.cluster)
+    gaps = doubts(before, Question.DRAIN)
+    uncertainties = [f"This forecast isn't certain, because {gap_clause(before, gap)}." for gap in gaps[:1]]
+    sentences = (
+        text,
+        doubt_of(draft.time_range),
+        *uncertainties,
+        *left_behind,
+        draft.consequences.warning,
+        drives_text,
+    )
+
+    rating = RATINGS.get(draft.result, Rating.BAD)
+    remarks = [Remark(Rating.WARNING, sentence) for sentence in left_behind]
+    if draft.result == "failed" and left_behind:
+        # The VM that stays leads the answer, and the time of the others goes below it.
+        remarks[0] = Remark(Rating.BAD, left_behind[0], _code_of_first_stay(fork, drains))
+        rating = Rating.GOOD
+    remarks += forecast_remarks(draft.consequences)
+    if drives_text:
+        remarks.append(Remark(Rating.IN_PROGRESS, drives_text))
+    remarks += (Remark(Rating.UNKNOWN, sentence) for sentence in uncertainties)
+
+    basis = rests_on(draft.consequences)
+    if estimate := unmeasured_speed_text(before, draft.tasks):
+        basis = Detail(basis.link, (estimate, *basis.lines))
+    brief = with_warnings(brief_of(text, rating, remarks, (basis,)), critical_warnings(before, drains))
+    return " ".join(filter(None, sentences)), brief
+
+
+def _drives_text(before: Cluster, after: Cluster) -> str:
+    """Return the sentence that a drain takes drives out of the pool, if it does."""
+    if after.pool.drained == before.pool.drained:
+        return ""
+    verb = "will be"
+    if after.profile.drained_drives is DrainedDrives.ASSUMED_OUT:
+        verb = f"are assumed, for Windows Server {after.profile.title}, to be"
+    return f"The node's drives {verb} out of the pool until you resume it, and no other node can be drained."
+
+
+def _operation_result(fork: World, operation_id: TaskId | None) -> str:
+    operation = fork.cluster.operations.found(operation_id) if operation_id is not None else None
+    if operation is not None and operation.state.has_ended:
+        return operation.state.value
+    return "unfinished"
+
+
+def _left_behind(fork: World, request: Drain, events: Sequence[Event]) -> list[str]:
+    """Return texts about the VMs that can't leave the node."""
+    codes = ("saved-on-stop", "drain-failed")
+    reports = [event for event in events if event.code in codes and event.node == request.node]
+    if not reports or isinstance(request, StopClusterService):
+        texts = (f"{event.message.rstrip('.')}." for event in reports)
+        return [_STOPS.sub(" will stop ", _SAVED.sub(" will be saved ", text)) for text in texts]
+    return stay_lines(fork.cluster, still_there(fork.cluster, request.node), fork.silent_nodes)
+
+
+def _code_of_first_stay(fork: World, drains: Sequence[Drain]) -> str:
+    """Return the code of the problem that keeps the first VM on its node. Empty: it's none, or several."""
+    vm = next((vm for drain in drains for vm in still_there(fork.cluster, drain.node)), None)
+    if vm is None:
+        return ""
+    codes = why_it_stays(fork.cluster, vm, fork.silent_nodes).problem_codes
+    return min(codes) if len(codes) == 1 else ""
+
+
+def _result_text(result: str, seconds: float, ended: Sequence[Task], time_range: TimeRange | None) -> str:
+    moved = len({task.vm for task in ended if task.state is TaskState.SUCCEEDED})
+    vms = "1 virtual machine will move" if moved == 1 else f"{moved:,} virtual machines will move"
+    match result:
+        case "unfinished":
+            return f"Will take longer than {format_seconds(seconds)}, the end of the forecast. {vms} by then."
+        case "succeeded" if not ended and seconds < 1.0:
+            return "Will take effect immediately, because no virtual machines have to be moved."
+        case "succeeded" if not ended:
+            return f"Will take about {format_seconds(seconds)}."
+        case _:
+            return f"Will take {duration_text(seconds, time_range)}. {vms}."
