@@ -5,7 +5,8 @@ target, and a background process replays them. The loop handles no messages in t
 world with the result, or keeps both if the past is only being viewed. A moment that another version of hvgui simulated
 and didn't store may come out differently, and the user is then told so.
 
-The methods for the user's actions are documented in `Session`, under the same names.
+A `line` is the chain of branches that leads to a moment (see `branches.py`). The methods for the user's actions are
+documented in `Session`, under the same names.
 """
 
 from __future__ import annotations
@@ -207,13 +208,13 @@ class UndoHistory:
         if self.viewed_world is not None:
             _refuse(answer, IN_THE_PAST)
             return
-        path = branches.branch_path(lab.connection, lab.branch)
-        first_undone = _first_undone_after_undo(lab, path) if back else _first_undone_after_redo(lab, path)
+        line = branches.branch_path(lab.connection, lab.branch)
+        first_undone = _first_undone_after_undo(lab, line) if back else _first_undone_after_redo(lab, line)
         if first_undone is None:
             _refuse(answer, NOTHING_TO_UNDO if back else NOTHING_TO_REDO)
             return
         if first_undone:
-            moment = branches.before_command(lab.connection, path, first_undone)
+            moment = branches.before_command(lab.connection, line, first_undone)
         else:
             moment = _end_of_branch(lab, lab.branch)
         self._leave_present()
@@ -260,18 +261,18 @@ class UndoHistory:
         if past is None or moment is None:
             _refuse(answer, NOT_IN_THE_PAST)
             return
-        path = branches.clip_path(
+        line = branches.clip_path(
             branches.branch_path(lab.connection, moment.branch),
             last_command=moment.last_command,
             until_ns=moment.time_ns,
         )
-        if len(path) >= branches.MAX_ANCESTORS or len(branch_marks(lab)) >= branches.MAX_BRANCHES:
+        if len(line) >= branches.MAX_ANCESTORS or len(branch_marks(lab)) >= branches.MAX_BRANCHES:
             _refuse(answer, TOO_DEEP)
             return
         branch_name = name.strip() or f"from {format_clock(moment.time_ns)}"
         is_recorded = self._loop.autosave.record(
             lambda file: file.add_branch(
-                parent=path[0].branch, parent_command=moment.last_command, start_ns=moment.time_ns, name=branch_name
+                parent=line[0].branch, parent_command=moment.last_command, start_ns=moment.time_ns, name=branch_name
             )
         )
         if not is_recorded:
@@ -465,9 +466,9 @@ class UndoHistory:
         branch = lab.branch if self._viewed_moment is None else self._viewed_moment.branch
         try:
             with as_lab_errors(self._loop.autosave.path):
-                path = branches.clip_path(branches.branch_path(lab.connection, branch), until_ns=world.now_ns)
-                events = last_events(lab.connection, path, last_serial=world.last_event)
-                return events, earlier_events(lab.connection, path, events)
+                line = branches.clip_path(branches.branch_path(lab.connection, branch), until_ns=world.now_ns)
+                events = last_events(lab.connection, line, last_serial=world.last_event)
+                return events, earlier_events(lab.connection, line, events)
         except LabError as error:
             _log.warning("events can't be read: %s", error)
             return (), ()
@@ -510,14 +511,14 @@ class UndoHistory:
         present_ns = self._loop.world.now_ns
         if branch == lab.branch and not lab.undone and time_ns >= present_ns:
             return None
-        path = branches.branch_path(lab.connection, branch)
-        time_ns = max(path[-1].start_ns, min(time_ns, branches.path_end_ns(lab.connection, path)))
-        return PathMoment(branch, branches.last_command_at(lab.connection, path, time_ns), time_ns)
+        line = branches.branch_path(lab.connection, branch)
+        time_ns = max(line[-1].start_ns, min(time_ns, branches.path_end_ns(lab.connection, line)))
+        return PathMoment(branch, branches.last_command_at(lab.connection, line, time_ns), time_ns)
 
     def _moment_after(self, lab: LabFile, command: int, branch: int) -> PathMoment | None:
         """Return the position just after a command of a branch, or None for the present. Raises LabError."""
-        path = branches.branch_path(lab.connection, branch)
-        moment = PathMoment(branch, command, branches.before_command(lab.connection, path, command).time_ns)
+        line = branches.branch_path(lab.connection, branch)
+        moment = PathMoment(branch, command, branches.before_command(lab.connection, line, command).time_ns)
         is_present = moment == PathMoment(lab.branch, lab.last_command, self._loop.world.now_ns) and not lab.undone
         return None if is_present else moment
 
@@ -542,30 +543,30 @@ class UndoHistory:
             _log.warning("the timeline can't be read: %s", error)
 
 
-def _first_undone_after_undo(lab: LabFile, path: branches.Line) -> int | None:
+def _first_undone_after_undo(lab: LabFile, line: branches.Line) -> int | None:
     """Return the first command that is undone after one more undo. None: there is nothing to undo."""
-    last_done, _ = branches.neighbor_commands(lab.connection, path, lab.undone or NO_LIMIT)
+    last_done, _ = branches.neighbor_commands(lab.connection, line, lab.undone or NO_LIMIT)
     if last_done is None:
         return None
     return branches.first_of_step(lab.connection, last_done)
 
 
-def _first_undone_after_redo(lab: LabFile, path: branches.Line) -> int | None:
+def _first_undone_after_redo(lab: LabFile, line: branches.Line) -> int | None:
     """Return the first command that is still undone after a redo. 0: none is. None: there is nothing to redo."""
     if not lab.undone:
         return None
-    _, first_undone = branches.neighbor_commands(lab.connection, path, lab.undone)
+    _, first_undone = branches.neighbor_commands(lab.connection, line, lab.undone)
     if first_undone is None:
         return None
-    last_redone = branches.last_of_step(lab.connection, path, first_undone)
-    _, next_undone = branches.neighbor_commands(lab.connection, path, last_redone + 1)
+    last_redone = branches.last_of_step(lab.connection, line, first_undone)
+    _, next_undone = branches.neighbor_commands(lab.connection, line, last_redone + 1)
     return next_undone or 0
 
 
 def _end_of_branch(lab: LabFile, branch: int) -> PathMoment:
-    path = branches.branch_path(lab.connection, branch)
+    line = branches.branch_path(lab.connection, branch)
     return PathMoment(
-        branch, branches.last_command_at(lab.connection, path, NO_LIMIT), branches.path_end_ns(lab.connection, path)
+        branch, branches.last_command_at(lab.connection, line, NO_LIMIT), branches.path_end_ns(lab.connection, line)
     )
 
 
