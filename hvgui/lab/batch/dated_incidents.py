@@ -21,7 +21,7 @@ from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.samples import DAY_MS
 from hvgui.exchange.reports.incident_clock import IncidentClock, utc_offset_of
 from hvgui.lab.importing.recorded import with_earlier_nodes
-from hvgui.lab.incidents.from_readings.account import what_recording_tells
+from hvgui.lab.incidents.from_readings.account import account_of_recording
 from hvgui.lab.incidents.from_readings.watch import NS_PER_MS
 from hvgui.lab.messages.errors import LabError
 
@@ -135,7 +135,7 @@ def _incidents_of_recording(recording: Recording) -> DatedIncidents:
     name = cluster.name
     if recording.origin.is_practice:
         name += " (simulated)"
-    happened = what_recording_tells(recording, zero_ms=zero_ms, cluster=cluster)
+    happened = account_of_recording(recording, zero_ms=zero_ms, cluster=cluster)
     zero = clocks.latest.moment(zero_ms)
     clock = IncidentClock(Calendar(zero.date()), local_ns, zero.utcoffset())
     return DatedIncidents(name, happened, clock, moment, recording.notice, recording.origin.is_practice)

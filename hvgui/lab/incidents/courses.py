@@ -10,7 +10,7 @@ from hvgui.cluster.values.ids import NodeId
 
 
 class StateCourse(msgspec.Struct, eq=False):
-    """The spans of one object."""
+    """The states that one VM or part goes through, as consecutive spans of time."""
 
     first: Event
     """The event with which it failed or stopped."""
@@ -30,6 +30,7 @@ class StateCourse(msgspec.Struct, eq=False):
         if self.state is not None:
             last = self.spans[-1]
             self.spans = self.spans[:-1]
+            # A state that is replaced in the same instant is dropped.
             if last.began_ns < time_ns or state is None:
                 self.spans += (StateSpan(last.state, last.began_ns, time_ns),)
         if state is not None:
@@ -62,8 +63,8 @@ class VmCourse(StateCourse):
         """Return the length of the spans that are over. The time in which it ran between two stops doesn't count."""
         return sum(span.ended_ns - span.began_ns for span in self.spans if span.ended_ns is not None)
 
-    def become(self, recovery: VmRecovery, state: SpanState | None, time_ns: int) -> None:
-        """Note a change."""
+    def update(self, recovery: VmRecovery, state: SpanState | None, time_ns: int) -> None:
+        """Enter a state, and set how far the VM has recovered."""
         self.enter(state, time_ns)
         self.recovery = recovery
         self.changed_ns = time_ns
@@ -73,6 +74,6 @@ class VmCourse(StateCourse):
         """Note that the interruption is over."""
         self.came_back_on = node
         if self.has_lost_memory:
-            self.become(VmRecovery.RESTARTED, None, time_ns)
+            self.update(VmRecovery.RESTARTED, None, time_ns)
         else:
-            self.become(VmRecovery.RESUMED, None, time_ns)
+            self.update(VmRecovery.RESUMED, None, time_ns)

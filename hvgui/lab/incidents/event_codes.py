@@ -1,4 +1,4 @@
-"""What the codes of a lab's events mean for an incident."""
+"""Sorts the codes of a lab's events by what they mean for an incident."""
 
 from __future__ import annotations
 
@@ -22,6 +22,7 @@ CAUSE_OF = {
 CAUSES = frozenset(CAUSE_OF)
 """Codes of the events with which an outage begins."""
 ON_NODE = frozenset({"node-down", "service-hangs", "service-crashed", "heartbeats-lost"})
+"""The causes in which a single node fails."""
 REMOVALS = frozenset({"node-removed", "node-isolated", "quorum-lost"})
 """The cluster continues without a node. If no failure explains that, the removal is a cause itself."""
 OF_LOST_NODE = frozenset(
@@ -39,6 +40,7 @@ OF_LOST_NODE = frozenset(
         "service-started",
     }
 )
+"""What follows the failure of a node, until it has rejoined."""
 SIDE_EFFECTS = frozenset(
     {
         "volume-paused",
@@ -51,6 +53,7 @@ SIDE_EFFECTS = frozenset(
         "protected-network-lost",
     }
 )
+"""These belong to an outage only if they come soon after one of its other events."""
 REPAIRS = {
     "place-restored": ("place-failed",),
     "san-restored": ("san-failed",),
@@ -60,7 +63,7 @@ REPAIRS = {
     "network-healed": ("network-partitioned",),
     "witness-restored": ("witness-failed", "cloud-witness-failed"),
 }
-"""Each with the failures that it ends."""
+"""The code of each repair, with the failures that it ends."""
 ORDERLY_STOPS = frozenset({"save-began", "shut-down-began", "turned-off"})
 UNDONE_SAVES = frozenset({"save-failed", "save-cancelled"})
 STARTS = frozenset({"failover-began", "start-began"})
@@ -81,6 +84,7 @@ GIVEN_UP = frozenset(
         "shut-down-succeeded",
     }
 )
+"""After these, a stopped VM is no longer expected to start by itself."""
 
 
 DRAIN_ENDINGS = {
@@ -108,6 +112,7 @@ OF_PLAN = frozenset(
         "node-resumed",
     }
 )
+"""What happens to a drained node during rolling maintenance."""
 MOVES = frozenset({"live-migrate-queued", "live-migrate-began", "quick-migrate-began", "move-began"})
 SETTINGS = frozenset(
     {
@@ -175,6 +180,7 @@ SETTINGS = frozenset(
 )
 """Changes of the configuration. Loads, notes and tags aren't among them."""
 STOPPING_MOVES = frozenset({"quick-migrate-succeeded", "move-succeeded"})
+"""The ends of the kinds of migration that interrupt a running VM."""
 LEFT_OUT = "events-left-out"
 """Not an event, but a mark before the first one: nothing is known up to its time."""
 FILE_BEGAN = "file-began"
@@ -188,7 +194,7 @@ NEEDED_CODES = frozenset[str]().union(
     DRAIN_ENDINGS,
     PLAN_ENDINGS,
 )
-"""Codes of the events without which incidents would come out differently. So would they without those with a reason."""
+"""The codes of all events that incidents depend on. Besides these, only events that have a `reason` matter."""
 
 
 def left_out_mark(until_ns: int) -> Event:

@@ -11,6 +11,7 @@ from hvgui.lab.incidents.tracked import Outage
 from hvgui.lab.messages.old_events import reason_of
 
 _HANG_STOP_CODE = 0x9E
+"""USER_MODE_HEALTH_MONITOR, with which Windows stops a node whose Cluster service hangs."""
 _NODE_STATES = {
     "node-isolated": SpanState.ISOLATED,
     "node-removed": SpanState.DOWN,

@@ -11,23 +11,23 @@ class FormerNames:
     """The former names of VMs and nodes, from the events that rename or delete them."""
 
     def __init__(self) -> None:
-        self._of_vms: dict[VmId, list[tuple[int, str]]] = {}
+        self._vm_names: dict[VmId, list[tuple[int, str]]] = {}
         """Each name with the serial of the event that ended it."""
-        self._of_nodes: dict[NodeId, list[tuple[int, str]]] = {}
+        self._node_names: dict[NodeId, list[tuple[int, str]]] = {}
 
-    def take(self, event: Event) -> None:
+    def on_event(self, event: Event) -> None:
         """Note the name that an event ends, if any."""
         details = event.details
         if details is None or not details.former_name:
             return
         for vm in details.vms:
-            self._of_vms.setdefault(vm, []).append((event.serial, details.former_name))
+            self._vm_names.setdefault(vm, []).append((event.serial, details.former_name))
         for node in details.nodes:
-            self._of_nodes.setdefault(node, []).append((event.serial, details.former_name))
+            self._node_names.setdefault(node, []).append((event.serial, details.former_name))
 
     def vm(self, cluster: Cluster, vm: VmId, event: Event) -> str:
         """Return the name of a VM at an event."""
-        for until_serial, name in self._of_vms.get(vm, ()):
+        for until_serial, name in self._vm_names.get(vm, ()):
             if event.serial <= until_serial:
                 return name
         if vm in cluster.vms:
@@ -38,7 +38,7 @@ class FormerNames:
         """Return the name of a node at an event. Empty: there is no node."""
         if node is None:
             return ""
-        for until_serial, name in self._of_nodes.get(node, ()):
+        for until_serial, name in self._node_names.get(node, ()):
             if event.serial <= until_serial:
                 return name
         if node in cluster.nodes:

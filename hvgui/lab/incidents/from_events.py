@@ -67,7 +67,7 @@ def account_of_incident(log: IncidentLog, cluster: Cluster, incident: Incident) 
 
 
 class _EventAccountBuilder:
-    """Gives the objects of an incident the names of its time."""
+    """Builds the account of an incident, in which VMs and nodes have the names that they had at that time."""
 
     def __init__(self, log: IncidentLog, cluster: Cluster) -> None:
         self._log = log
@@ -105,7 +105,7 @@ class _EventAccountBuilder:
         ended_ns = _end_of(outage)
         # What a guest does without its disks isn't simulated, until it fails.
         has_all_diskless = all(vm in outage.vms for vm in outage.without_disks)
-        began_earlier = not outage.first.serial
+        began_earlier = not outage.first.serial  # Only assumed events have the serial 0.
         begins_the_lab = began_earlier and not self._log.known_from_ns
         return replace(
             account,
@@ -253,14 +253,15 @@ def _evidence_of(incident: Incident) -> tuple[IncidentEvidence, ...]:
 
 
 def _evidence_of_vms(incident: Incident) -> Iterator[IncidentEvidence]:
+    """Yield one line for each kind of event of VMs. Where VMs run again, the last one gets a line of its own."""
     for similar in incident.vm_events.values():
         line = _evidence(similar.first)
-        more = similar.count - 1
+        more_count = similar.count - 1
         if similar.first.code in codes.RUNS_AGAIN and similar.last.time_ns > similar.first.time_ns:
-            more -= 1
+            more_count -= 1
             yield _evidence(similar.last)
-        if more:
-            others = plural(more, "There is 1 more event", f"There are {more:,} more events")
+        if more_count:
+            others = plural(more_count, "There is 1 more event", f"There are {more_count:,} more events")
             line = replace(line, sentence=f"{line.sentence} {others} like this.")
         yield line
 

@@ -39,7 +39,7 @@ def logged_account(cluster: Cluster) -> WhatHappened | None:
     zero_ms = round(1000 * zero.timestamp())
     logged = _account_as_read(readings.packed_logs, readings.as_read, zero_ms)
     if logged is None:  # While it's imported, the cluster is still as it was read.
-        logged = _account_of_logs(readings.packed_logs, cluster, zero_ms)
+        logged = _account_of_packed_logs(readings.packed_logs, cluster, zero_ms)
     if logged.is_unread:  # An earlier collector only kept the events of patch nights and a few errors.
         began_ns = min(logged.began_ns, read_ns - WEEK_NS)
         return _with_unread(replace(logged, began_ns=began_ns, blind_spots=()), began_ns, max(logged.ended_ns, read_ns))
@@ -66,13 +66,13 @@ def _account_as_read(packed_logs: bytes, as_read: ClusterAsRead, zero_ms: int) -
     record = record_as_read(as_read)
     if record is None:
         return None
-    return _account_of_logs(packed_logs, Cluster(record), zero_ms)
+    return _account_of_packed_logs(packed_logs, Cluster(record), zero_ms)
 
 
-def _account_of_logs(packed_logs: bytes, cluster: Cluster, zero_ms: int) -> WhatHappened:
-    from hvgui.lab.incidents.from_logs.account import what_logs_tell  # noqa: PLC0415  other labs don't wait for it
+def _account_of_packed_logs(packed_logs: bytes, cluster: Cluster, zero_ms: int) -> WhatHappened:
+    from hvgui.lab.incidents.from_logs.account import account_of_logs  # noqa: PLC0415  other labs don't wait for it
 
-    happened = what_logs_tell(Readings(packed_logs=packed_logs).logs(), zero_ms=zero_ms, cluster=cluster)
+    happened = account_of_logs(Readings(packed_logs=packed_logs).logs(), zero_ms=zero_ms, cluster=cluster)
     absent = (node.name for node in cluster.nodes.values() if node.is_member and not node.is_up)
     failed = (vm.name for vm in cluster.vms.values() if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL))
     return replace(happened, absent_when_read=tuple(absent), failed_when_read=tuple(failed))

@@ -2,6 +2,10 @@
 
 The same events always give the same incidents, so these are right after undo, in the past and after a lab is reopened.
 Failures that overlap are one outage: a new one only begins when no VM or node of the last one is waited for.
+
+Begin with `IncidentLog._on_event`, which passes each event to the sections on outages and on maintenance. In names
+here, a *plan* is a rolling maintenance, and *work* is a plan or a drain. An event with the serial 0 is assumed: it
+stands for something that was already in progress before the first known event.
 """
 
 from __future__ import annotations
@@ -44,17 +48,17 @@ _CHANGES_TOGETHER_NS = nanoseconds(600.0)
 
 
 class IncidentLog:
-    """Has all incidents, and knows the latest outage, rolling maintenance and drain of each node."""
+    """Groups events into incidents. It keeps all of them, and the latest outage, plan and drain of each node."""
 
     def __init__(self) -> None:
         self.history: list[Incident] = []
-        """Oldest first. The drains of a rolling maintenance are part of that."""
+        """Oldest first. A drain that belongs to a rolling maintenance is only listed in that maintenance."""
         self.began_ns = 0
         """When the lab's history begins."""
         self.known_from_ns = 0
         """Incidents before this time may be missing."""
         self.tasks_from_ns = 0
-        """The same for finished tasks."""
+        """Finished tasks before this time may be missing."""
         self.names = FormerNames()
         self._stopped = StoppedVms()
         self._failed = FailedParts()
@@ -126,6 +130,7 @@ class IncidentLog:
             self._of_task.clear()
 
     def _on_ended_move(self, task: Task) -> None:
+        """Count a finished migration for the failback, the plan and the drain that it belongs to."""
         if task.target in self._noticed_arrivals and task.result is not None and task.result.connections_lost:
             self._noticed_arrivals[task.target].append(task)
             self.revision += 1
@@ -137,10 +142,10 @@ class IncidentLog:
             plan.cached_account = None
             self.revision += 1
         drains = self._drains_of.get(task.source, [])
-        begun = bisect_right(drains, task.ended_ns or 0, key=lambda drain: drain.first.time_ns)
-        if not begun:
+        begun_count = bisect_right(drains, task.ended_ns or 0, key=lambda drain: drain.first.time_ns)
+        if not begun_count:
             return
-        drain = drains[begun - 1]
+        drain = drains[begun_count - 1]
         if drain.last is None or task.asked_ns < drain.last.time_ns or task.ended_ns == drain.last.time_ns:
             drain.moves[task.vm] = task
             drain.cached_account = None
@@ -155,7 +160,8 @@ class IncidentLog:
         return [task for task in self._noticed_arrivals[end.node] if began_ns <= task.asked_ns < end.time_ns]
 
     def _on_event(self, event: Event, sources: Mapping[TaskId, NodeId]) -> Incident | None:
-        self.names.take(event)
+        """Apply one event, and return the incident that it belongs to. `sources`: the node that each task leaves."""
+        self.names.on_event(event)
         if event.code in codes.SETTINGS:
             self._on_setting(event)
         if event.vm is not None:
@@ -164,13 +170,7 @@ class IncidentLog:
             return self._on_vm_event(event, event.details.vms[0])
         if event.code in ("cluster-stopped", "node-up"):
             self.shut_down_ns = event.time_ns if event.code == "cluster-stopped" else None
-        if event.code == "node-resumed" and event.node is not None:
-            self._resumed_ns[event.node] = event.time_ns
-            self._noticed_arrivals[event.node] = []
-        if event.code == "failed-back" and (self.maintenance is None or self.maintenance.ending):
-            self.failback = Incident(event)
-        elif event.code in ("drain-began", "maintenance-began", "cluster-stopped", *codes.ON_NODE):
-            self.failback = None
+        self._follow_failback(event)
         maintained = self._on_maintenance(event)
         outage = self._on_failure(event)
         if self._failed.follow(event):
@@ -179,6 +179,15 @@ class IncidentLog:
             for incident in filter(None, (outage, maintained)):
                 incident.note(event)
         return outage or maintained
+
+    def _follow_failback(self, event: Event) -> None:
+        if event.code == "node-resumed" and event.node is not None:
+            self._resumed_ns[event.node] = event.time_ns
+            self._noticed_arrivals[event.node] = []
+        if event.code == "failed-back" and self._open_plan() is None:
+            self.failback = Incident(event)
+        elif event.code in ("drain-began", "maintenance-began", "cluster-stopped", *codes.ON_NODE):
+            self.failback = None
 
     def _on_setting(self, event: Event) -> None:
         latest = next(reversed(self.history), None)
@@ -192,6 +201,7 @@ class IncidentLog:
     # Outages
 
     def _on_failure(self, event: Event) -> Outage | None:
+        """Apply an event that isn't about a VM, and return the outage that it belongs to."""
         code = event.code
         outage = self.outage
         if code in codes.CAUSES:
@@ -223,8 +233,9 @@ class IncidentLog:
         return None
 
     def _add_cause(self, event: Event, *, joins: bool = False) -> Outage:
+        """Add a failure to the outage in progress, or begin a new one. `joins`: add it to the last one in any case."""
         outage = self.outage
-        if outage is None or not (joins or _goes_on(outage, event.time_ns)):
+        if outage is None or not (joins or _is_in_progress(outage, event.time_ns)):
             outage = self.outage = Outage(event)
             self.history.append(outage)
         outage.causes.append(event)
@@ -232,6 +243,7 @@ class IncidentLog:
         return outage
 
     def _on_removal(self, event: Event, *, joins: bool = False) -> Outage:
+        """Apply the removal of a node from the cluster. If no recent failure explains it, it's a cause itself."""
         outage = self.outage
         if outage is None or (event.node not in outage.absent and event.time_ns - outage.stirred_ns > _DETECTION_NS):
             outage = self._add_cause(event, joins=joins)
@@ -270,6 +282,7 @@ class IncidentLog:
             self._stopped.stop(outage, vm, event, node).is_stop_unknown = True
 
     def _on_vm_event(self, event: Event, vm: VmId) -> Outage | None:
+        """Apply an event about a VM, and return the outage that it belongs to."""
         code = event.code
         outage = self.outage
         if code in codes.STOPS:
@@ -294,6 +307,7 @@ class IncidentLog:
         return outage
 
     def _on_stop(self, event: Event, vm: VmId, node: NodeId | None) -> Outage | None:
+        """Attribute the stop of a VM to the last outage, to a plan, or else to a new outage."""
         outage = self.outage
         if outage is None or not _explains_stop(outage, event, vm):
             if (plan := self._plan_that_stops(node, event.time_ns)) is not None:
@@ -325,6 +339,7 @@ class IncidentLog:
             outage.waiting.setdefault(vm, cause.time_ns)
 
     def _on_preemption(self, event: Event, for_vm: VmId, saved: tuple[VmId, ...]) -> None:
+        """Attribute the VMs that were saved to make room for another VM to that VM's incident."""
         incident = self._stopped.incident_of(for_vm)
         if incident is None:
             incident = self._first_open_work()
@@ -350,7 +365,7 @@ class IncidentLog:
         if details.reason is EventReason.VM_INTERRUPTED and details.nodes:
             work = self._work_on(details.nodes[0]) or self._open_plan()
             if work is not None and details.down_seconds:
-                self._stopped.take_move(work, vm, event, details.nodes[0], details.down_seconds)
+                self._stopped.add_move(work, vm, event, details.nodes[0], details.down_seconds)
                 self.revision += 1
         elif event.code in codes.STOPPING_MOVES:
             # Earlier versions didn't store whether the VM was running.
@@ -392,6 +407,7 @@ class IncidentLog:
         return drain if drain is not None and drain.ending is None else None
 
     def _on_maintenance(self, event: Event) -> Incident | None:
+        """Apply an event that isn't about a VM, and return the plan or drain that it belongs to."""
         code = event.code
         node = event.node
         plan = self._open_plan()
@@ -409,6 +425,7 @@ class IncidentLog:
         return None if node is None else self._on_drain(event, node, plan)
 
     def _on_drain(self, event: Event, node: NodeId, plan: Maintenance | None) -> Incident | None:
+        """Follow a node through its drain, its restart and its return to service."""
         code = event.code
         self._follow_shutdown(event, node)
         if code == "drain-began":
@@ -481,7 +498,7 @@ def _was_absent_before(outage: Outage, node: NodeId | None) -> bool:
     return any(part.first.node == node and not part.first.serial for part in outage.parts)
 
 
-def _goes_on(outage: Outage, time_ns: int) -> bool:
+def _is_in_progress(outage: Outage, time_ns: int) -> bool:
     return bool(outage.waiting) or time_ns - outage.stirred_ns <= _TOGETHER_NS or outage.has_isolated_node
 
 

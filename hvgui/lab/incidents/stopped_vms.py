@@ -33,13 +33,13 @@ class StoppedVms:
         course.has_lost_memory |= event.code not in _KEEP_MEMORY
         course.is_saved_by_cluster = event.code == "preempted"
         if event.code == "paused-critical":
-            course.become(VmRecovery.WAITING, SpanState.PAUSED, event.time_ns)
+            course.update(VmRecovery.WAITING, SpanState.PAUSED, event.time_ns)
         else:
-            course.become(VmRecovery.WAITING, SpanState.DOWN, event.time_ns)
+            course.update(VmRecovery.WAITING, SpanState.DOWN, event.time_ns)
         incident.note(event)
         return course
 
-    def take_move(self, incident: Incident, vm: VmId, event: Event, source: NodeId, down_seconds: float) -> None:
+    def add_move(self, incident: Incident, vm: VmId, event: Event, source: NodeId, down_seconds: float) -> None:
         """Note a migration that has just ended, and has interrupted its VM."""
         if vm in self._incident_of:
             return
@@ -61,15 +61,15 @@ class StoppedVms:
             course.run_again(event.node, event.time_ns)
             del self._incident_of[vm]
         elif code in codes.STARTS:
-            course.become(VmRecovery.WAITING, SpanState.STARTING, event.time_ns)
+            course.update(VmRecovery.WAITING, SpanState.STARTING, event.time_ns)
         elif code == "failover-failed":
-            course.become(VmRecovery.WAITING, SpanState.DOWN, event.time_ns)
+            course.update(VmRecovery.WAITING, SpanState.DOWN, event.time_ns)
         elif code == "vm-deleted":
-            course.become(VmRecovery.LEFT_OFF, None, event.time_ns)
+            course.update(VmRecovery.LEFT_OFF, None, event.time_ns)
             del self._incident_of[vm]
         elif code in codes.GIVEN_UP and not _is_meant_to_return(course, event):
             course.has_lost_memory |= code == "turned-off"
-            course.become(VmRecovery.LEFT_OFF, SpanState.DOWN, event.time_ns)
+            course.update(VmRecovery.LEFT_OFF, SpanState.DOWN, event.time_ns)
         elif code != "failover-pending":
             return None
         incident.note(event)

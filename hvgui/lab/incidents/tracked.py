@@ -29,7 +29,7 @@ class SimilarEvents(msgspec.Struct):
 
 
 class _Observed(msgspec.Struct, eq=False, kw_only=True):
-    """What the account of any incident is made of."""
+    """The fields from which the account of any incident is made."""
 
     vms: dict[VmId, VmCourse] = msgspec.field(default_factory=dict)
     """The VMs that it has interrupted."""
@@ -130,7 +130,7 @@ class DrainIncident(Incident):
     last: Event | None = None
     """The event with which it ended."""
     is_past: bool = False
-    """Whether the node is in service again, or has failed."""
+    """Whether the drain is history, because the node is in service again or has failed."""
     left_ns: int | None = None
     """When the drained node left the cluster, for example to restart."""
     rejoined_ns: int | None = None

@@ -18,7 +18,7 @@ from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import SeenChange
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.state_changes import StateChanges, StateComparer
-from hvgui.lab.incidents.from_readings.account import ReadingsAccount, told_changes
+from hvgui.lab.incidents.from_readings.account import ReadingsAccount, listed_changes
 from hvgui.real_cluster.following.followed_logs import FollowedLogs
 from hvgui.real_cluster.following.follower import Update
 
@@ -59,7 +59,7 @@ class FollowedIncidents:
         self._read_ms = update.reading.time_ms
         if (states := self._comparer.changes(update.reading)) is not None:
             self._new_evidence.states.append(states)
-        self._new_evidence.changes.extend(told_changes(update.happenings))
+        self._new_evidence.changes.extend(listed_changes(update.happenings))
 
     def update_if_due(
         self, record: ClusterRecord, logs: FollowedLogs, lost_ms: int | None
@@ -126,12 +126,12 @@ class _AccountBuilder:
             self._indexed = (record, Cluster(record))
         cluster = self._indexed[1]
         for states in evidence.states:
-            self._account.watch.take(states)
+            self._account.watch.on_reading(states)
         self._account.changes += evidence.changes
         if evidence.excerpts is not None:
             excerpts = (*self._older_excerpts, *evidence.excerpts)
             self.event_count = sum(len(excerpt.events) for excerpt in excerpts)
-            self._account.take_logs(excerpts, cluster)
+            self._account.set_logs(excerpts, cluster)
         return self._account.what_happened(cluster, read_ms, now_ms)
 
     def _read_recording(self) -> None:
@@ -141,7 +141,7 @@ class _AccountBuilder:
             return
         try:
             with Recording.open(path) as recording:
-                self._account.take_recorded(recording, self._recorded_ms)
+                self._account.add_recording(recording, self._recorded_ms)
                 self._older_excerpts = recording.older_log_excerpts()
         except RecordingError as error:
             # The account then begins with this session, and says so. Half a past would pass for a quiet one.

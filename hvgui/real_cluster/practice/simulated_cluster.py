@@ -129,7 +129,7 @@ class SimulatedCluster:
 
     def _note_instant(self) -> None:
         changes = self.world.cluster.drain_changes()
-        self._log_writer.take(self.now_ms, changes, self._jobs.new_events)
+        self._log_writer.log_instant(self.now_ms, changes, self._jobs.new_events)
         self._jobs.new_events.clear()
         for changed in changes.records:
             if isinstance(changed, VirtualMachine) and changed.state in (VmState.CRITICAL, VmState.STARTING):

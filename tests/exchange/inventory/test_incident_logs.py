@@ -16,7 +16,7 @@ from hvgui.exchange.inventory.anonymizing import anonymize_inventory
 from hvgui.exchange.inventory.merging.merge import merged_inventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.inventory.writing import inventory_of
-from hvgui.lab.incidents.from_logs.account import what_logs_tell
+from hvgui.lab.incidents.from_logs.account import account_of_logs
 from scripted_cluster import small_record
 from seeded_nights import SeededNight
 
@@ -126,7 +126,7 @@ def test_anonymizing_keeps_codes_and_replaces_names_consistently(tmp_path: Path)
 
 def story_in(content: bytes, originals: dict[str, str]) -> list:
     record = read_inventory(Path("a.json"), content=content).record
-    happened = what_logs_tell(record.readings.logs(), zero_ms=0, cluster=Cluster(record))
+    happened = account_of_logs(record.readings.logs(), zero_ms=0, cluster=Cluster(record))
     story = []
     for incident in happened.incidents:
         parts = {(originals.get(part.name, part.name), part.cause, part.stop_code) for part in incident.parts}

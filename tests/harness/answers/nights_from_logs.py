@@ -11,7 +11,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.windows_events import LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.cluster.results.incident import IncidentCause, IncidentPart, IncidentPartKind, WhatHappened
-from hvgui.lab.incidents.from_logs.account import what_logs_tell
+from hvgui.lab.incidents.from_logs.account import account_of_logs
 from seeded_nights import SeededNight
 
 ALL_LOGS = "all logs"
@@ -43,7 +43,7 @@ def told_by_logs(night: SeededNight, handicap: str) -> WhatHappened:
         excerpts = [with_clock_ahead(excerpt, ahead_ms[excerpt.node]) for excerpt in excerpts]
     if "unmeasured" in handicap:
         excerpts = [replace(excerpt, clock_ahead_ms=None) for excerpt in excerpts]
-    return what_logs_tell(excerpts, zero_ms=night.start_ms, cluster=cluster)
+    return account_of_logs(excerpts, zero_ms=night.start_ms, cluster=cluster)
 
 
 def with_clock_ahead(excerpt: LogExcerpt, ahead_ms: int) -> LogExcerpt:

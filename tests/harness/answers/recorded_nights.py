@@ -9,7 +9,7 @@ from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, VmOu
 from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import ReadingOrigin
-from hvgui.lab.incidents.from_readings.account import what_recording_tells
+from hvgui.lab.incidents.from_readings.account import account_of_recording
 from hvgui.real_cluster.following.completing import completed
 from seeded_nights import SeededNight, TrueOutage
 
@@ -29,7 +29,7 @@ def recorded_night(seed: int, folder: Path) -> tuple[SeededNight, WhatHappened, 
         for recorded in (readings, logs):
             recorder.add_all(recorded)
             with Recording.open(path) as recording:
-                accounts.append(what_recording_tells(recording, zero_ms=night.start_ms, cluster=night.world.cluster))
+                accounts.append(account_of_recording(recording, zero_ms=night.start_ms, cluster=night.world.cluster))
     path.unlink()
     return night, accounts[0], accounts[1]
 

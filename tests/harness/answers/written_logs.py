@@ -8,7 +8,7 @@ from collections.abc import Container
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.windows_events import EventProvider, LogExcerpt, WindowsEvent, WindowsLog
 from hvgui.cluster.results.incident import IncidentAccount, WhatHappened
-from hvgui.lab.incidents.from_logs.account import what_logs_tell
+from hvgui.lab.incidents.from_logs.account import account_of_logs
 
 MIDNIGHT_MS = 1_793_577_600_000
 """November 2, 2026, in UTC."""
@@ -72,7 +72,7 @@ class WrittenLogs:
         ]
 
     def told(self, *without: object, cluster: Cluster | None = None) -> WhatHappened:
-        return what_logs_tell(self.excerpts(without), zero_ms=MIDNIGHT_MS, cluster=cluster)
+        return account_of_logs(self.excerpts(without), zero_ms=MIDNIGHT_MS, cluster=cluster)
 
     def incident(self, *without: object, cluster: Cluster | None = None) -> IncidentAccount:
         (incident,) = self.told(*without, cluster=cluster).incidents

@@ -18,8 +18,8 @@ from hvgui.cluster.results.incident import WhatHappened
 from hvgui.cluster.results.incident_series import condensed, series_of
 from hvgui.cluster.results.rating import Rating
 from hvgui.exchange.inventory.writing import write_inventory
-from hvgui.lab.incidents.from_logs import forms, records
-from hvgui.lab.incidents.from_logs.account import what_logs_tell
+from hvgui.lab.incidents.from_logs import account_writer, forms
+from hvgui.lab.incidents.from_logs.account import account_of_logs
 from hvgui.lab.incidents.from_logs.wording import event_sentence
 from jumbled_logs import RECORD, fitting_fields, jumbled_excerpts
 from written_logs import MIDNIGHT_MS, WrittenLogs
@@ -51,7 +51,7 @@ def test_events_that_were_read_equal_those_that_are_shown(seeds: range) -> None:
     for seed in seeds:
         excerpts = jumbled_excerpts(seed)
         cluster = (Cluster(RECORD), Cluster(RECORD), None)[seed % 3]
-        happened = what_logs_tell(excerpts, zero_ms=MIDNIGHT_MS, cluster=cluster)
+        happened = account_of_logs(excerpts, zero_ms=MIDNIGHT_MS, cluster=cluster)
         listed = Counter((event.node, event.record_id, event.number, event.fields) for event in happened.events)
         assert listed == read_events(excerpts), seed
         assert all(map(event_sentence, happened.events)), seed
@@ -71,7 +71,7 @@ def test_events_that_were_read_equal_those_that_are_shown(seeds: range) -> None:
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_errors_after_any_moment_are_still_shown_when_the_earlier_time_is_left_out(seeds: range) -> None:
     for seed in seeds[: len(seeds) // 4]:
-        whole = what_logs_tell(jumbled_excerpts(seed), zero_ms=MIDNIGHT_MS, cluster=Cluster(RECORD))
+        whole = account_of_logs(jumbled_excerpts(seed), zero_ms=MIDNIGHT_MS, cluster=Cluster(RECORD))
         since_ns = Random(seed).choice(whole.events).time_ns
         cited, unplaced = shown_ids(whole.since(since_ns))
         later = {id(event) for event in whole.events if event.is_error_or_warning and event.time_ns >= since_ns}
@@ -153,6 +153,6 @@ def test_quick_account_of_a_guests_restart_equals_the_general_one(monkeypatch: p
         logs.add(1000 * turn, "NODE1", crash, vm.name, vm.guid, "0x7e")
         logs.add(1000 * turn + 5 * turn, ("NODE1", "NODE2")[turn % 2], start, vm.name, vm.guid)
     quick = logs.told(cluster=Cluster(RECORD))
-    monkeypatch.setattr(records, "_is_plain_restart", lambda _: False)
+    monkeypatch.setattr(account_writer, "_is_plain_restart", lambda _: False)
     assert quick == logs.told(cluster=Cluster(RECORD))
     assert len(quick.outages) == 12

@@ -24,7 +24,7 @@ from hvgui.exchange.recording.anonymizing import anonymize_recording
 from hvgui.exchange.recording.happenings import Change, JobOutcome
 from hvgui.exchange.recording.recording import Recording
 from hvgui.lab.batch.dated_incidents import recorded_incidents
-from hvgui.lab.incidents.from_readings.account import ReadingsAccount, told_changes
+from hvgui.lab.incidents.from_readings.account import ReadingsAccount, listed_changes
 from hvgui.real_cluster.following.session import FollowedSession
 from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, PowerOnNode
@@ -177,12 +177,12 @@ def test_vm_that_somebody_turned_off_is_one_change_also_in_the_recording(tmp_pat
 def test_no_logged_error_is_lost_when_the_logs_are_merged_with_readings(crash, seed):
     with Recording.open(crash.path) as recording:
         account = ReadingsAccount(MIDNIGHT_MS)
-        account.take_recorded(recording, recording.last_ms)
+        account.add_recording(recording, recording.last_ms)
         first_ms, last_ms = recording.first_ms, recording.last_ms
     # The jumble begins with the recording, on the recording's nodes.
     ahead_ms = MIDNIGHT_MS - first_ms
     cluster = crash.simulated.world.cluster
-    account.take_logs([replace(excerpt, clock_ahead_ms=ahead_ms) for excerpt in jumbled_excerpts(seed)], cluster)
+    account.set_logs([replace(excerpt, clock_ahead_ms=ahead_ms) for excerpt in jumbled_excerpts(seed)], cluster)
     happened = account.what_happened(cluster, last_ms, last_ms)
     lines = [*happened.unplaced, *(line for incident in happened.incidents for line in incident.evidence)]
     errors = {event for event in happened.events if event.is_error_or_warning}
@@ -330,4 +330,4 @@ def test_outage_is_visited_at_a_reading_that_shows_it(crash):
 def test_only_an_import_that_succeeded_has_added_a_vm():
     endings = {"NEW": TaskState.SUCCEEDED, "BROKEN": TaskState.FAILED}
     jobs = [JobOutcome(9, TaskKind.IMPORT, "id", name, "HV1", "", 1, state) for name, state in endings.items()]
-    assert [(seen.change, seen.vm_name) for seen in told_changes(jobs)] == [(Change.VM_ADDED, "NEW")]
+    assert [(seen.change, seen.vm_name) for seen in listed_changes(jobs)] == [(Change.VM_ADDED, "NEW")]

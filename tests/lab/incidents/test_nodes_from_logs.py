@@ -9,7 +9,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.windows_events import LogExcerpt, WindowsLog
 from hvgui.cluster.results.incident import BlindSpotKind, IncidentAccount, IncidentKind, SpanState, WhatHappened
 from hvgui.cluster.results.incident import IncidentCause as Cause
-from hvgui.lab.incidents.from_logs.account import what_logs_tell
+from hvgui.lab.incidents.from_logs.account import account_of_logs
 from nights_from_logs import with_clock_ahead
 from small_cluster import small_record
 from written_logs import MIDNIGHT_MS, WrittenLogs
@@ -43,7 +43,7 @@ def causes(incident: IncidentAccount) -> dict[str, Cause]:
 
 
 def told(excerpts: list[LogExcerpt]) -> WhatHappened:
-    return what_logs_tell(excerpts, zero_ms=MIDNIGHT_MS)
+    return account_of_logs(excerpts, zero_ms=MIDNIGHT_MS)
 
 
 @pytest.mark.parametrize(

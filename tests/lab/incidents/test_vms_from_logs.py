@@ -12,7 +12,7 @@ from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.cluster.results.incident import IncidentAccount, IncidentKind, SpanState, VmRecovery
 from hvgui.cluster.results.incident import IncidentCause as Cause
 from hvgui.cluster.results.incident_text import incident_sentence
-from hvgui.lab.incidents.from_logs.account import what_logs_tell
+from hvgui.lab.incidents.from_logs.account import account_of_logs
 from small_cluster import small_record, small_vm
 from written_logs import MIDNIGHT_MS, WrittenLogs
 
@@ -204,7 +204,7 @@ def test_any_jumble_of_events_gives_a_consistent_account(seeds: range) -> None:
         chance = Random(seed)
         excerpts = _jumble(chance).excerpts({chance.choice("ABCDE"), ("B", chance.choice(list(WindowsLog)))})
         excerpts = [replace(excerpt, clock_ahead_ms=(None, 0)[seed % 2]) for excerpt in excerpts]
-        incidents = what_logs_tell(excerpts, zero_ms=MIDNIGHT_MS).incidents
+        incidents = account_of_logs(excerpts, zero_ms=MIDNIGHT_MS).incidents
         assert len({incident.key for incident in incidents}) == len(incidents)
         for incident in incidents:
             assert incident_sentence(incident, str)

@@ -258,13 +258,13 @@ def test_imported_logs_are_not_interpreted_on_the_main_thread(
         write_inventory(two_vms(), tmp_path / f"{hour}.json", collected, logs=logs.excerpts())
     record = Lab.inventory(tmp_path / "8.json").world.cluster.record()
     threads = []
-    interpret = log_account.what_logs_tell
+    interpret = log_account.account_of_logs
 
     def watched(*arguments: object, **options: object) -> WhatHappened:
         threads.append(threading.current_thread())
         return interpret(*arguments, **options)
 
-    monkeypatch.setattr(log_account, "what_logs_tell", watched)
+    monkeypatch.setattr(log_account, "account_of_logs", watched)
     morning = Morning(qtbot, furnished(record))
     assert len(morning.view.what_happened().outages) == 1
     run_command(morning.app, "file.readings")

@@ -11,6 +11,7 @@ from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.cluster.results.incident import BlindSpot, BlindSpotKind, EvidenceSource, IncidentKind, WhatHappened
 from hvgui.cluster.results.logged_events import WindowsLevel
 from hvgui.lab.incidents.from_logs import problems, shared_failures
+from hvgui.lab.incidents.from_logs.account_writer import LogAccountWriter
 from hvgui.lab.incidents.from_logs.cluster_stops import mark_cluster_stops
 from hvgui.lab.incidents.from_logs.entries import SECOND_MS, LogEntry, node_key
 from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure
@@ -18,7 +19,6 @@ from hvgui.lab.incidents.from_logs.forms import OF_FAILED_ROLE, Sign, level_of
 from hvgui.lab.incidents.from_logs.gathering import gather, gather_problems, gather_stops
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 from hvgui.lab.incidents.from_logs.node_failures import node_failures
-from hvgui.lab.incidents.from_logs.records import LogAccountWriter
 from hvgui.lab.incidents.from_logs.roles import RoleTracer
 from hvgui.lab.incidents.from_logs.vm_names import LoggedVms
 from hvgui.lab.incidents.from_logs.vm_tracing import OF_WORKER, VmTracer
@@ -27,7 +27,7 @@ _USUAL_HEARTBEAT_LIMIT_MS = 20 * SECOND_MS
 """The default from Windows Server 2019 on."""
 
 
-def what_logs_tell(excerpts: Iterable[LogExcerpt], *, zero_ms: int, cluster: Cluster | None = None) -> WhatHappened:
+def account_of_logs(excerpts: Iterable[LogExcerpt], *, zero_ms: int, cluster: Cluster | None = None) -> WhatHappened:
     """Return the incidents in excerpts, which may overlap and repeat. With more of them, accounts keep their keys.
 
     Each error and warning is evidence of an incident, or else is listed as unplaced.
@@ -82,6 +82,7 @@ def _gathered_failures(
     for volume in failed_volumes:
         volume.cause = shared_failures.volume_cause(volume, absences)
     shared = [*failed_volumes, *failed_witnesses, *shared_failures.network_failures(logs)]
+    # What fails together with a node, and stops no VM, is only an effect of that node's failure.
     independent = [
         part for part in shared if part.interruptions or not shared_failures.accompanies_node(part, absences)
     ]

@@ -1,4 +1,4 @@
-"""Turns the failures of one incident into its account."""
+"""Turns each group of failures in the logs into the `IncidentAccount` that the window and reports show."""
 
 from __future__ import annotations
 
@@ -38,8 +38,8 @@ from hvgui.lab.incidents.from_logs.failures import (
     BY_BEGINNING,
     LoggedFailure,
     LoggedInterruption,
+    LoggedState,
     LoggedVm,
-    StateChanges,
 )
 from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS
@@ -55,12 +55,14 @@ _SURROUNDINGS = (
     *(Sign.VOLUME_PAUSED, Sign.VOLUME_LOST, Sign.WITNESS_FAILED, Sign.NETWORK_FAILED, Sign.REDIRECTED),
     *(Sign.DIRECT, Sign.ROLE_FAILED, Sign.ROLE_GIVEN_UP, Sign.KEPT_IN_QUARANTINE),
 )
+"""Events that no failure has cited become evidence of an outage or maintenance of their time."""
 _REPEATED = (
     *(Sign.RESOURCE_FAILED, Sign.MIGRATION_FAILED, Sign.MERGE_FAILED),
     *(Sign.GUEST_CRASHED, Sign.WATCHDOG_RESET),
 )
 """Each of these events stands for one more failure of the same part."""
 _COUNTED = (IncidentPartKind.VM, IncidentPartKind.RESOURCE)
+"""The kinds of parts for which an account says how often they have failed."""
 
 
 class LogAccountWriter:
@@ -89,7 +91,7 @@ class LogAccountWriter:
         return (time_ms - self._zero_ms) * _NS_PER_MS
 
     def blind_spots(self, unread: Iterable[UnreadSpan]) -> tuple[BlindSpot, ...]:
-        """Return unread times as an account has them."""
+        """Return the blind spots for times that weren't read."""
         return tuple(map(self._blind_spot, unread))
 
     def _blind_spot(self, span: UnreadSpan) -> BlindSpot:
@@ -120,7 +122,9 @@ class LogAccountWriter:
         interruptions = sorted(
             [interruption for failure in failures for interruption in failure.interruptions], key=BY_BEGINNING
         )
-        began_ms = min([failure.began_ms for failure in failures] + [hit.began_ms for hit in interruptions])
+        began_ms = min(
+            [failure.began_ms for failure in failures] + [interruption.began_ms for interruption in interruptions]
+        )
         last_ms = ends.last_known_ms(kind, failures, interruptions)
         cut_off = {failure.name for failure in failures if failure.cause is IncidentCause.CUT_OFF}
         account = IncidentAccount(
@@ -137,8 +141,8 @@ class LogAccountWriter:
         has_all_vms = all(self._has_all_vms(failure, last_ms) for failure in failures)
         account = replace(
             account,
-            vms=self._vms(interruptions, last_ms),
-            roles=self._vms([role for failure in failures for role in failure.roles], last_ms),
+            vms=self._vm_outages(interruptions, last_ms),
+            roles=self._vm_outages([role for failure in failures for role in failure.roles], last_ms),
             has_all_vms=has_all_vms or self._names_every_vm(interruptions, began_ms, last_ms),
             lost_quorum=any(failure.lost_quorum for failure in failures),
             stopped_seconds=ends.stopped_seconds(failures),
@@ -153,7 +157,7 @@ class LogAccountWriter:
 
     def _guest_restart(self, crash: LoggedFailure) -> IncidentAccount:
         """Return what `_account` would, in a third of the time. A guest in a crash loop has thousands of these."""
-        (hit,) = crash.interruptions
+        (interruption,) = crash.interruptions
         restart = crash.evidence[-1]
         began_ns = self.in_ns(crash.began_ms)
         ended_ns = self.in_ns(restart.time_ms)
@@ -161,16 +165,16 @@ class LogAccountWriter:
             kind=crash.kind, name=crash.name, cause=crash.cause, stop_code=crash.stop_code, failed_ns=began_ns
         )
         down_seconds = None
-        if hit.is_timed:
+        if interruption.is_timed:
             down_seconds = (restart.time_ms - crash.began_ms) / SECOND_MS
         outage = VmOutage(
             name=crash.name,
-            recovery=hit.recovery,
+            recovery=interruption.recovery,
             down_seconds=down_seconds,
             is_estimate=True,
-            spans=(StateSpan(hit.states[0][1], began_ns, ended_ns),),
-            ran_on=self._name(hit.ran_on),
-            came_back_on=self._name(hit.came_back_on),
+            spans=(StateSpan(interruption.states[0].state, began_ns, ended_ns),),
+            ran_on=self._name(interruption.ran_on),
+            came_back_on=self._name(interruption.came_back_on),
         )
         return IncidentAccount(
             key=self._key(crash),
@@ -178,7 +182,7 @@ class LogAccountWriter:
             began_ns=began_ns,
             ended_ns=ended_ns,
             parts=(part,),
-            vms=(_with_record(outage, hit.vm),),
+            vms=(_with_record(outage, interruption.vm),),
             evidence=self.evidence.lines(crash.evidence),
             blind_spots=self._blind_spots_between(crash.began_ms, restart.time_ms),
         )
@@ -187,7 +191,7 @@ class LogAccountWriter:
         return self.blind_spots(self._logs.coverage.unread(self._logs.node_names, from_ms, until_ms))
 
     def _key(self, failure: LoggedFailure) -> str:
-        """Logs that are read later may change the cause, the nodes and the clocks, but not the sign read first."""
+        """Return an incident's key. It comes from the sign that was read first, which later logs can't change."""
         sign = failure.first_signs[0]
         if len(failure.first_signs) > 1:
             sign = min(failure.first_signs, key=lambda entry: (read_ms(entry.excerpt), entry.node))
@@ -199,12 +203,15 @@ class LogAccountWriter:
     def _name(self, node: str) -> str:
         return self._logs.node_names.get(node, node)
 
-    def _may_go_on(self, failures: list[LoggedFailure], hits: list[LoggedInterruption], last_ms: int) -> bool:
-        if any(hit.recovery is VmRecovery.WAITING for hit in hits) or any(map(ends.is_given_up, failures)):
+    def _may_go_on(self, failures: list[LoggedFailure], interruptions: list[LoggedInterruption], last_ms: int) -> bool:
+        """Return whether an incident may still have been in progress when the logs were read."""
+        if any(interruption.recovery is VmRecovery.WAITING for interruption in interruptions) or any(
+            map(ends.is_given_up, failures)
+        ):
             return True
         if self._logs.coverage.until_ms - last_ms > RECOVERY_MS:
             return False
-        if hits and all(hit.ended_ms is not None for hit in hits):
+        if interruptions and all(interruption.ended_ms is not None for interruption in interruptions):
             return False
         return any(failure.kind is IncidentPartKind.NODE and failure.ended_ms is None for failure in failures)
 
@@ -219,6 +226,7 @@ class LogAccountWriter:
         return entries
 
     def _has_all_vms(self, failure: LoggedFailure, last_ms: int) -> bool:
+        """Return whether the logs would show every VM that a failure has interrupted."""
         if failure.is_of_guest or failure.kind in OF_ROLES:
             return True
         if failure.lost_quorum and not failure.is_reported and not failure.interruptions:
@@ -232,9 +240,9 @@ class LogAccountWriter:
             return False
         return all(self._logs.coverage.covers(node, WindowsLog.WORKER, failure.began_ms, last_ms) for node in nodes)
 
-    def _names_every_vm(self, hits: list[LoggedInterruption], began_ms: int, last_ms: int) -> bool:
+    def _names_every_vm(self, interruptions: list[LoggedInterruption], began_ms: int, last_ms: int) -> bool:
         """Return whether no VM is left that could have been interrupted without an event."""
-        if not self._every_vm or not self._every_vm <= {hit.vm for hit in hits}:
+        if not self._every_vm or not self._every_vm <= {interruption.vm for interruption in interruptions}:
             return False
         coverage = self._logs.coverage
         return all(coverage.covers(node, WindowsLog.WORKER, began_ms, last_ms) for node in self._logs.node_names)
@@ -274,9 +282,13 @@ class LogAccountWriter:
             part = self._with_attempts(part, failure)
         if failure.quarantine is not None:
             part = replace(part, planned_quarantine_seconds=planned_quarantine_seconds(failure.quarantine, self._zone))
+        return self._with_last_state(part, failure, last_ms)
+
+    def _with_last_state(self, part: IncidentPart, failure: LoggedFailure, last_ms: int) -> IncidentPart:
+        """Return a part whose last span says no more about its return than the logs do, and a node with its name."""
         if failure.kind is IncidentPartKind.WITNESS:
             # No event tells when it was back.
-            unknown = (failure.first_signs[-1].time_ms, SpanState.UNKNOWN)
+            unknown = LoggedState(failure.first_signs[-1].time_ms, SpanState.UNKNOWN)
             return replace(part, spans=self._spans([*failure.states, unknown], None))
         if failure.kind is IncidentPartKind.VOLUME and failure.symptom is None:
             return replace(part, spans=self._spans(failure.states, max(last_ms, failure.ended_ms or 0)))
@@ -289,7 +301,7 @@ class LogAccountWriter:
         if failure.states and failure.ended_ms is None and not is_still_down:
             # Its return may be in a log that wasn't read.
             # The last state that is known must take some time, or it would be left out.
-            unknown = (max(last_ms, failure.states[-1][0] + 1), SpanState.UNKNOWN)
+            unknown = LoggedState(max(last_ms, failure.states[-1].since_ms + 1), SpanState.UNKNOWN)
             part = replace(part, spans=self._spans([*failure.states, unknown], None))
         return part
 
@@ -311,37 +323,44 @@ class LogAccountWriter:
             return False
         return vm.stop.time_ms <= stop.last_sign_ms
 
-    def _vms(self, hits: list[LoggedInterruption], last_ms: int) -> tuple[VmOutage, ...]:
+    def _vm_outages(self, interruptions: list[LoggedInterruption], last_ms: int) -> tuple[VmOutage, ...]:
         by_vm = defaultdict(list)
-        for hit in hits:
-            by_vm[hit.vm].append(hit)
-        return tuple(self._vm(own_hits, last_ms) for own_hits in by_vm.values())
+        for interruption in interruptions:
+            by_vm[interruption.vm].append(interruption)
+        return tuple(self._vm_outage(own_interruptions, last_ms) for own_interruptions in by_vm.values())
 
-    def _vm(self, hits: list[LoggedInterruption], last_ms: int) -> VmOutage:
-        vm = hits[0].vm
+    def _vm_outage(self, interruptions: list[LoggedInterruption], last_ms: int) -> VmOutage:
+        vm = interruptions[0].vm
         down_seconds = None
-        if all(hit.is_timed for hit in hits):
-            down_seconds = sum((hit.ended_ms or 0) - hit.began_ms for hit in hits) / SECOND_MS
-        recovery = hits[-1].recovery
-        if recovery is VmRecovery.RESUMED and any(hit.recovery is VmRecovery.RESTARTED for hit in hits):
+        if all(interruption.is_timed for interruption in interruptions):
+            down_seconds = (
+                sum((interruption.ended_ms or 0) - interruption.began_ms for interruption in interruptions) / SECOND_MS
+            )
+        recovery = interruptions[-1].recovery
+        if recovery is VmRecovery.RESUMED and any(
+            interruption.recovery is VmRecovery.RESTARTED for interruption in interruptions
+        ):
             recovery = VmRecovery.RESTARTED
         outage = VmOutage(
             name=vm.name,
             recovery=recovery,
             down_seconds=down_seconds,
-            is_estimate=not all(hit.is_exact for hit in hits),
-            spans=_in_sequence(tuple(span for hit in hits for span in self._vm_spans(hit, last_ms))),
-            ran_on=self._name(hits[0].ran_on),
-            came_back_on=self._name(hits[-1].came_back_on),
+            is_estimate=not all(interruption.is_exact for interruption in interruptions),
+            spans=_in_sequence(
+                tuple(span for interruption in interruptions for span in self._vm_spans(interruption, last_ms))
+            ),
+            ran_on=self._name(interruptions[0].ran_on),
+            came_back_on=self._name(interruptions[-1].came_back_on),
         )
         return _with_record(outage, vm)
 
-    def _vm_spans(self, hit: LoggedInterruption, last_ms: int) -> tuple[StateSpan, ...]:
-        if hit.recovery is VmRecovery.UNKNOWN:
-            return self._spans([*hit.states[:-1], (hit.states[-1][0], SpanState.UNKNOWN)], last_ms)
-        return self._spans(hit.states, hit.ended_ms)
+    def _vm_spans(self, interruption: LoggedInterruption, last_ms: int) -> tuple[StateSpan, ...]:
+        if interruption.recovery is VmRecovery.UNKNOWN:
+            unknown = LoggedState(interruption.states[-1].since_ms, SpanState.UNKNOWN)
+            return self._spans([*interruption.states[:-1], unknown], last_ms)
+        return self._spans(interruption.states, interruption.ended_ms)
 
-    def _spans(self, states: StateChanges, ended_ms: int | None) -> tuple[StateSpan, ...]:
+    def _spans(self, states: list[LoggedState], ended_ms: int | None) -> tuple[StateSpan, ...]:
         spans = [StateSpan(state, self.in_ns(since_ms), None) for since_ms, state in states]
         if spans and ended_ms is not None:
             spans[-1] = replace(spans[-1], ended_ns=max(spans[-1].began_ns, self.in_ns(ended_ms)))
@@ -352,8 +371,8 @@ def _is_plain_restart(crash: LoggedFailure) -> bool:
     """Return whether a guest's crash has only its own event, and that of the next start."""
     if len(crash.evidence) != 2 or crash.evidence[0] is not crash.first_signs[0]:
         return False
-    (hit,) = crash.interruptions
-    return hit.recovery is VmRecovery.RESTARTED
+    (interruption,) = crash.interruptions
+    return interruption.recovery is VmRecovery.RESTARTED
 
 
 def _with_record(outage: VmOutage, vm: LoggedVm) -> VmOutage:

@@ -22,14 +22,14 @@ def logged_events(
 ) -> dict[LogEntry, LoggedEvent]:
     """Return the event of each entry, oldest first."""
     finder = _SubjectFinder(vms, cluster)
-    known: dict[tuple[object, ...], tuple[WindowsLevel, EventSubjects]] = {}
+    cached_by_content: dict[tuple[object, ...], tuple[WindowsLevel, EventSubjects]] = {}
     events = {}
     for entry in logs.entries:
         event = entry.event
         content = entry.content
-        if content not in known:
-            known[content] = level_of(event), finder.subjects(entry)
-        level, subjects = known[content]
+        if content not in cached_by_content:
+            cached_by_content[content] = level_of(event), finder.subjects(entry)
+        level, subjects = cached_by_content[content]
         events[entry] = LoggedEvent(
             time_ns=in_ns(entry.time_ms),
             node=logs.node_names[entry.node],
@@ -46,6 +46,8 @@ def logged_events(
 
 
 class _SubjectFinder:
+    """Finds the nodes, VMs and volumes of the cluster that an entry names."""
+
     def __init__(self, vms: LoggedVms, cluster: Cluster | None) -> None:
         self._vms = vms
         self._nodes: dict[str, NodeId] = {}

@@ -1,4 +1,4 @@
-"""Corrects for the nodes' clocks where a measurement doesn't: a clock was set since, or was never measured."""
+"""Corrects the times of entries where a measured clock offset isn't enough: the clock was set, or never measured."""
 
 from __future__ import annotations
 
@@ -15,15 +15,19 @@ _NEGLIGIBLE_MS = 5 * SECOND_MS
 _MAX_APART_MS = 15 * MINUTE_MS
 """Equal events that are further apart than this aren't taken for one. Kerberos allows 5 minutes."""
 _FIRST_SYNCHRONIZATION_MS = 30 * MINUTE_MS
+"""A clock that is set this soon after Windows has started is taken to have been wrong only since that start."""
 _MAX_JUMPS = 20
+_CLOCK_SET = 1
+_ROLE_MOVED = 1641
 _ARRIVALS = frozenset({Sign.WINDOWS_STARTED, Sign.UNCLEAN_END, Sign.JOINED})
 
 _SharedEvents = dict[tuple[object, ...], list[LogEntry]]
+"""A node's entries that another node logs at the same moment, by a key that is equal on both."""
 
 
 def undo_clock_jumps(entries: Sequence[LogEntry]) -> None:
     """Move the entries of one node that were logged before its clock was set, but read afterward."""
-    settings = [entry for entry in entries if entry.event.number == 1 and entry.sign is Sign.CLOCK_SET]
+    settings = [entry for entry in entries if entry.event.number == _CLOCK_SET and entry.sign is Sign.CLOCK_SET]
     jumps = [setting for setting in settings if abs(_jump_ms(setting)) > _NEGLIGIBLE_MS]
     for jump in jumps[-_MAX_JUMPS:]:
         jump_ms = _jump_ms(jump)
@@ -50,6 +54,7 @@ def _logged_by_old_clock(entries: Sequence[LogEntry], jump: LogEntry, old_ms: in
 
 
 def _is_before(entry: LogEntry, system_entry: LogEntry, old_ms: int) -> bool:
+    """Return whether an entry precedes one of the System log. Within that log, the record IDs tell it exactly."""
     if entry.excerpt.log is WindowsLog.SYSTEM:
         return entry.event.record_id < system_entry.event.record_id
     return entry.event.time_ms < min(old_ms, system_entry.event.time_ms)
@@ -68,6 +73,7 @@ def estimate_clocks(entries_by_node: Mapping[str, Sequence[LogEntry]], measured:
     shared = {node: _shared_events(entries) for node, entries in sorted(entries_by_node.items())}
     if not measured:
         ahead_ms[max(shared, key=lambda node: len(shared[node]))] = 0
+    # Each node whose clock becomes known serves as a reference for the remaining ones.
     references = list(ahead_ms)
     while references:
         reference = references.pop(0)
@@ -93,7 +99,7 @@ def _shared_events(entries: Sequence[LogEntry]) -> _SharedEvents:
     shared: _SharedEvents = defaultdict(list)
     arrivals = [entry for entry in entries if entry.sign in _ARRIVALS]
     for entry in entries:
-        if entry.event.number == 1641:
+        if entry.event.number == _ROLE_MOVED:
             shared[entry.event.fields].append(entry)
         elif entry.sign in REPORTS_OF_LOSS:
             shared[entry.sign, entry.named_node].append(entry)
@@ -105,6 +111,7 @@ def _shared_events(entries: Sequence[LogEntry]) -> _SharedEvents:
 
 
 def _differences_ms(own: _SharedEvents, reference: _SharedEvents) -> Iterator[int]:
+    """Yield how much later one node has logged each shared event than the reference, where they pair up clearly."""
     for key in own.keys() & reference.keys():
         for entry in own[key]:
             counterparts = _around(reference[key], entry)

@@ -19,13 +19,15 @@ _FAILURE_LEAD_MS = 30 * MINUTE_MS
 
 
 class _TimeAway(NamedTuple):
+    """A time in which a node was certainly out of the cluster."""
+
     from_ms: int
     until_ms: int
     failure: LoggedFailure
 
 
 def mark_cluster_stops(logs: JoinedLogs, failures: Sequence[LoggedFailure], still_down: Container[str]) -> None:
-    """Give each absence that was part of a stop of the whole cluster that stop.
+    """Set `cluster_stop` and `lost_quorum` on each node's failure that was part of a stop of the whole cluster.
 
     `still_down` has the keys of the nodes that were out of the cluster when it was read.
     """
@@ -33,12 +35,13 @@ def mark_cluster_stops(logs: JoinedLogs, failures: Sequence[LoggedFailure], stil
     for failure in sorted(failures, key=BY_BEGINNING):
         by_node[failure.name].append(failure)
     absences = []
-    for node, of_node in by_node.items():
-        for failure in of_node:
-            is_lasting = failure is of_node[-1] and node in still_down
+    for node, node_failures in by_node.items():
+        for failure in node_failures:
+            is_lasting = failure is node_failures[-1] and node in still_down
             if (absence := _certain_absence(failure, is_lasting=is_lasting)) is not None:
                 absences.append(absence)
     slack_ms = logs.slack_ms(*logs.node_names)
+    # Go through the departures in order. The cluster had stopped if one comes before any other node has returned.
     latest: dict[str, _TimeAway] = {}
     for absence in sorted(absences, key=lambda absence: absence.from_ms):
         latest[absence.failure.name] = absence

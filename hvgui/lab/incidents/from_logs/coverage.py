@@ -1,11 +1,11 @@
-"""Which times of which logs were read. Only there does the lack of an event mean anything."""
+"""Tracks which times of which logs were read. Only for those times does the lack of an event mean anything."""
 
 from __future__ import annotations
 
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
-from operator import itemgetter
+from operator import attrgetter
 from typing import NamedTuple
 
 from hvgui.cluster.records.windows_events import WindowsLog
@@ -13,7 +13,7 @@ from hvgui.cluster.results.incident import BlindSpotKind
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS
 
 NEEDED_LOGS = (WindowsLog.SYSTEM, WindowsLog.CLUSTER, WindowsLog.WORKER)
-"""Those that tell an outage. The fourth has failed migrations and merges."""
+"""The logs that are needed to reconstruct an outage. The fourth only has failed migrations and merges."""
 _NO_TIME = (0, -1)
 _SEAM_MS = 5 * SECOND_MS
 """Each measurement of a clock is a little different, so consecutive excerpts don't meet exactly."""
@@ -48,7 +48,7 @@ class LogCoverage:
         self.from_ms = min(span.from_ms for span in spans)
         self.until_ms = max(span.until_ms for span in spans)
         self._read: dict[tuple[str, WindowsLog], list[ReadSpan]] = defaultdict(list)
-        for span in sorted(spans, key=itemgetter(0)):
+        for span in sorted(spans, key=attrgetter("from_ms")):
             joined = self._read[span.node, span.log]
             if joined and span.from_ms <= joined[-1].until_ms + _SEAM_MS:
                 joined[-1] = joined[-1]._replace(until_ms=max(span.until_ms, joined[-1].until_ms))
@@ -57,6 +57,7 @@ class LogCoverage:
         self._complete_ms = {span.node: self._last_complete_time(span.node) for span in spans}
 
     def _last_complete_time(self, node: str) -> tuple[int, int]:
+        """Return the beginning and end of the latest time for which all needed logs of a node were read."""
         last_spans = [span for log in NEEDED_LOGS for span in self._read.get((node, log), [])[-1:]]
         if len(last_spans) < len(NEEDED_LOGS):
             return _NO_TIME
@@ -72,7 +73,7 @@ class LogCoverage:
         return not any(self._unread_of_log(node, log, from_ms, until_ms))
 
     def unread(self, nodes: Iterable[str], from_ms: int, until_ms: int) -> list[UnreadSpan]:
-        """Return what is missing to tell an outage at a time, with the logs of each node joined."""
+        """Return the gaps that the needed logs have in a time, with those of each node joined."""
         missing = []
         for node in nodes:
             complete_from_ms, complete_until_ms = self._complete_ms.get(node, _NO_TIME)
@@ -82,7 +83,7 @@ class LogCoverage:
         return missing
 
     def all_unread(self, nodes: Iterable[str]) -> list[UnreadSpan]:
-        """Return what is missing of the whole time. A list that a limit has cut always counts."""
+        """Return the gaps of all logs in the whole time. One at the very start only counts if a limit has cut it."""
         missing = []
         for node in nodes:
             spans = [span for log in WindowsLog for span in self._unread_of_whole_time(node, log)]
@@ -100,7 +101,7 @@ class LogCoverage:
         spans = self._read.get((node, log), [])
         logs = frozenset({log})
         reached_ms = from_ms
-        for index in range(bisect_right(spans, from_ms - 1, key=itemgetter(1)), len(spans)):
+        for index in range(bisect_right(spans, from_ms - 1, key=attrgetter("until_ms")), len(spans)):
             span = spans[index]
             if span.from_ms > reached_ms:
                 yield UnreadSpan(reached_ms, min(span.from_ms, until_ms), node, BlindSpotKind.LOG_TOO_SHORT, logs)
@@ -111,9 +112,9 @@ class LogCoverage:
             yield UnreadSpan(reached_ms, until_ms, node, BlindSpotKind.LOG_NOT_READ, logs)
 
 
-def _joined(of_node: list[UnreadSpan]) -> list[UnreadSpan]:
+def _joined(node_spans: list[UnreadSpan]) -> list[UnreadSpan]:
     joined: list[UnreadSpan] = []
-    for span in sorted(of_node, key=lambda span: (span.kind.value, span.from_ms)):
+    for span in sorted(node_spans, key=lambda span: (span.kind.value, span.from_ms)):
         if joined and joined[-1].kind is span.kind and span.from_ms <= joined[-1].until_ms:
             last = joined[-1]
             joined[-1] = last._replace(until_ms=max(last.until_ms, span.until_ms), logs=last.logs | span.logs)

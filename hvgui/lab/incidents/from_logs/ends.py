@@ -8,7 +8,7 @@ from hvgui.lab.incidents.from_logs.failures import LoggedFailure, LoggedInterrup
 from hvgui.lab.incidents.from_logs.forms import Sign
 
 
-def last_known_ms(kind: IncidentKind, failures: list[LoggedFailure], hits: list[LoggedInterruption]) -> int:
+def last_known_ms(kind: IncidentKind, failures: list[LoggedFailure], interruptions: list[LoggedInterruption]) -> int:
     """Return when the last VM was back. If that isn't known, the return of what had failed counts."""
     moments_ms = [failure.noticed_ms for failure in failures]
     if kind is IncidentKind.CHANGES:
@@ -19,9 +19,13 @@ def last_known_ms(kind: IncidentKind, failures: list[LoggedFailure], hits: list[
         elif failure.kind in OF_ROLES or kind is IncidentKind.PROBLEM:
             moments_ms.append(failure.ended_ms or 0)
         moments_ms += [role.ended_ms or 0 for role in failure.roles]
-    moments_ms += [interruption.ended_ms or interruption.states[-1][0] for interruption in hits]
-    if kind is IncidentKind.MAINTENANCE or not hits or any(interruption.ended_ms is None for interruption in hits):
-        moments_ms += [failure.ended_ms or failure.states[-1][0] for failure in failures if failure.states]
+    moments_ms += [interruption.ended_ms or interruption.states[-1].since_ms for interruption in interruptions]
+    if (
+        kind is IncidentKind.MAINTENANCE
+        or not interruptions
+        or any(interruption.ended_ms is None for interruption in interruptions)
+    ):
+        moments_ms += [failure.ended_ms or failure.states[-1].since_ms for failure in failures if failure.states]
     return max(moments_ms)
 
 
@@ -32,7 +36,7 @@ def _has_ended(failure: LoggedFailure) -> bool:
         return True
     for interruption in interruptions:
         has_stopped = (
-            interruption.recovery is VmRecovery.LEFT_OFF or interruption.states[-1][1] is not SpanState.UNKNOWN
+            interruption.recovery is VmRecovery.LEFT_OFF or interruption.states[-1].state is not SpanState.UNKNOWN
         )
         if interruption.ended_ms is None and has_stopped:
             return False

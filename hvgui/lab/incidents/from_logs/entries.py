@@ -22,15 +22,15 @@ class LogEntry(msgspec.Struct, eq=False, gc=False):
 
     time_ms: int
     node: str
-    """As `node_key` has it."""
+    """The `node_key` of the node that logged it."""
     sign: Sign
     event: WindowsEvent
     excerpt: LogExcerpt
-    """The first one that had it."""
+    """The first excerpt that contained it."""
 
     @property
     def content(self) -> tuple[object, ...]:
-        """Return what decides on its meaning. A flood repeats a few contents, so what follows from them is cached."""
+        """Return a key that is equal for entries with the same meaning. Floods of events are cached by it."""
         event = self.event
         fields = event.fields
         if self.sign is Sign.GUEST_CRASHED:
@@ -49,12 +49,12 @@ def node_key(name: str) -> str:
 
 
 def entries_between(entries: Sequence[LogEntry], from_ms: int, until_ms: int) -> Sequence[LogEntry]:
-    """Return a part of sorted entries, with both ends."""
+    """Return the entries from one time up to and including another. `entries` must be sorted by time."""
     return entries[bisect_left(entries, from_ms, key=BY_TIME) : bisect_right(entries, until_ms, key=BY_TIME)]
 
 
 def first_between(entries: Sequence[LogEntry], from_ms: int, until_ms: int) -> LogEntry | None:
-    """Return the first of sorted entries in a time."""
+    """Return the first of `entries_between`, or None."""
     index = bisect_left(entries, from_ms, key=BY_TIME)
     if index < len(entries) and entries[index].time_ms <= until_ms:
         return entries[index]

@@ -15,7 +15,7 @@ from hvgui.lab.incidents.from_logs.wording import first_field, sentence_of
 
 
 class EvidenceWriter:
-    """Remembers which entries it has cited, so that none can be forgotten."""
+    """Writes lines of evidence, and remembers the entries that it has cited, so that the rest can be listed too."""
 
     def __init__(self, events: Mapping[LogEntry, LoggedEvent]) -> None:
         """`events` has all entries, oldest first."""
@@ -27,6 +27,7 @@ class EvidenceWriter:
         """Return the lines, oldest first. `cut_off` has the keys of the nodes that the others didn't hear."""
         distinct = sorted(dict.fromkeys(entries), key=BY_TIME)
         self._cited.update(distinct)
+        # Usually every entry has another number, and nothing needs grouping.
         if len({entry.event.number for entry in distinct}) == len(distinct):
             return tuple([self._single_line(entry, cut_off) for entry in distinct])
         groups: list[list[LogEntry]] = []

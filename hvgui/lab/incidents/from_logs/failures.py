@@ -14,7 +14,13 @@ from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, Span
 from hvgui.lab.incidents.from_logs.entries import BY_TIME, LogEntry
 
 BY_BEGINNING = attrgetter("began_ms")
-StateChanges = list[tuple[int, SpanState]]
+
+
+class LoggedState(NamedTuple):
+    """A state of a part or VM, and when it began."""
+
+    since_ms: int
+    state: SpanState
 
 
 @dataclass(eq=False, slots=True)
@@ -26,11 +32,11 @@ class LoggedVm:
     node: str = ""
     """Empty: that isn't known."""
     stop: LogEntry | None = None
-    """The event since which it's off or saved."""
+    """The event since which it's off or saved. None: it runs, as far as is known."""
     started_ms: int = 0
     """When it was last started or resumed. 0: that isn't in the logs."""
     last_start_ms: int = 0
-    """Of its last start in all the logs."""
+    """When it was last started in all the logs, including those after the present entry."""
 
 
 @dataclass(eq=False, slots=True)
@@ -39,13 +45,14 @@ class LoggedInterruption:
 
     vm: LoggedVm
     ran_on: str
-    states: StateChanges
+    states: list[LoggedState]
     is_presumed: bool = False
-    """Whether no event says that it was hit: it was only last seen on the node."""
+    """Whether no event says that it was interrupted: it was only last seen on the failed node."""
     is_withdrawn: bool = False
     """Whether nothing has confirmed that presumption."""
     has_known_beginning: bool = True
     is_exact: bool = False
+    """Whether its length is measured, and not an estimate."""
     recovery: VmRecovery = VmRecovery.WAITING
     ended_ms: int | None = None
     is_timed: bool = False
@@ -55,7 +62,7 @@ class LoggedInterruption:
     @property
     def began_ms(self) -> int:
         """Return when its first state began."""
-        return self.states[0][0]
+        return self.states[0].since_ms
 
 
 class ClusterStop(NamedTuple):
@@ -72,24 +79,25 @@ class LoggedFailure:
 
     kind: IncidentPartKind
     name: str
-    """Of a node: its key."""
+    """For a node, this is its `node_key`."""
     began_ms: int
     first_signs: list[LogEntry]
     """The entries by which it was noticed. Reading the failed node's own log later adds none."""
     cause: IncidentCause = IncidentCause.UNKNOWN
     ended_ms: int | None = None
-    states: StateChanges = field(default_factory=list)
+    states: list[LoggedState] = field(default_factory=list)
     evidence: list[LogEntry] = field(default_factory=list)
     interruptions: dict[LoggedInterruption, None] = field(default_factory=dict)
+    """The VMs that it has stopped, as an ordered set."""
     stop_code: int = 0
     requested_by: str = ""
     reached_from: str = ""
     symptom: Symptom | None = None
     vm: LoggedVm | None = None
     role: str = ""
-    # Only of nodes
+    # The following fields only apply to nodes.
     roles: list[LoggedInterruption] = field(default_factory=list)
-    """Those that aren't VMs."""
+    """The interruptions of its roles that aren't VMs."""
     left_ms: int | None = None
     """When its Cluster service stopped in an orderly way."""
     cluster_stop: ClusterStop | None = None
@@ -100,14 +108,19 @@ class LoggedFailure:
     is_reported: bool = False
     """Whether the cluster has logged its loss. Otherwise, only the node tells of its stop."""
     is_orderly: bool = False
+    """Whether it was shut down, or its Cluster service was stopped cleanly."""
     windows_ended: bool = False
+    """Whether its own log shows that Windows has ended, in any way."""
     was_alive: bool = False
+    """Whether it kept running outside the cluster, for example because it was cut off."""
     is_effect: bool = False
     """Whether it only lost quorum because other nodes had ended."""
     lost_quorum: bool = False
-    """Whether the whole cluster did."""
+    """Whether the whole cluster lost quorum."""
     names_its_vms: bool = False
+    """Whether the cluster has logged which VMs were on it."""
     has_unexplained_start: bool = False
+    """Whether a VM was started meanwhile that may have been on it, although no event says so."""
 
     @property
     def noticed_ms(self) -> int:
@@ -131,15 +144,15 @@ class LoggedFailure:
 
     def end_isolation_at_failover(self) -> None:
         """If no event ends a node's isolation, the start of its VMs elsewhere shows that the wait was over."""
-        if not self.states or self.states[-1][1] is not SpanState.ISOLATED:
+        if not self.states or self.states[-1].state is not SpanState.ISOLATED:
             return
         moved = [stop for stop in self.interruptions if stop.came_back_on not in ("", self.name)]
         starts_ms = [stop.ended_ms for stop in moved if stop.ended_ms is not None]
-        if starts_ms and self.states[-1][0] < min(starts_ms) and self.lasts_until(min(starts_ms)):
-            self.states.append((min(starts_ms), SpanState.DOWN))
+        if starts_ms and self.states[-1].since_ms < min(starts_ms) and self.lasts_until(min(starts_ms)):
+            self.states.append(LoggedState(min(starts_ms), SpanState.DOWN))
 
     def lasts_until(self, time_ms: int) -> bool:
-        """Return whether no end before a moment is known."""
+        """Return whether it may have lasted until a moment, because no earlier end is known."""
         return self.ended_ms is None or time_ms <= self.ended_ms
 
 

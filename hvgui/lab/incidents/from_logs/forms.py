@@ -79,6 +79,7 @@ class EventForm(NamedTuple):
 
 
 _ANY = 99
+"""As `max_fields`: any number of fields."""
 _CLUSTER = {
     1135: EventForm(Sign.REMOVED, 1, 1, "{0} was reported as removed from the cluster."),
     1177: EventForm(Sign.NO_QUORUM, 0, 1, "The Cluster service on {node} stopped because it had no quorum."),
@@ -202,6 +203,8 @@ _USUAL_LEVELS = {
     **dict.fromkeys((5121, 5136, 5157), WindowsLevel.WARNING),
 }
 """An estimate for known events whose level wasn't read, because releases differ. The others are information."""
+POWER_BUTTON_FIELD = 6
+"""In event 41, the time at which the power button was pressed, or 0. The first field has the stop code."""
 _NEWEST_VERSION_OF_41 = 10
 _HOST_NAME = re.compile(r"(?![0-9.]+$)\w[\w.-]*")
 _NUMBER = re.compile(r"0x[0-9a-f]{1,16}\b|[0-9]{1,20}\b", re.IGNORECASE)
@@ -212,10 +215,11 @@ OF_FAILED_ROLE = frozenset({Sign.RESOURCE_FAILED, Sign.ROLE_FAILED, Sign.ROLE_GI
 
 
 def form_of(event: AnyEvent) -> EventForm:
-    """Return what an event tells, if its fields fit a known form."""
+    """Return the known form that an event's fields fit, or one with `Sign.UNKNOWN_FORM`."""
     form = _FORMS.get((event.provider.lower(), event.number), _UNKNOWN)
     fields = event.fields
     if not form.min_fields <= len(fields) <= form.max_fields:
+        # The same number also stands for an unrelated event with five fields.
         if form.sign is Sign.ISOLATED and len(fields) == _RESOURCE_CHANGED_GROUP.min_fields:
             return _RESOURCE_CHANGED_GROUP
         return _UNKNOWN
@@ -255,7 +259,7 @@ def is_orphaned(role_state: WindowsEvent) -> bool:
 
 
 def _is_known_41(event: AnyEvent) -> bool:
-    has_numbers = _NUMBER.fullmatch(event.fields[0]) and _NUMBER.fullmatch(event.fields[6])
+    has_numbers = _NUMBER.fullmatch(event.fields[0]) and _NUMBER.fullmatch(event.fields[POWER_BUTTON_FIELD])
     return bool(has_numbers) and event.version <= _NEWEST_VERSION_OF_41
 
 

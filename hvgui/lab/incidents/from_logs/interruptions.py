@@ -5,7 +5,7 @@ from __future__ import annotations
 from hvgui.cluster.records.windows_events import WindowsLog
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState, VmRecovery
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry
-from hvgui.lab.incidents.from_logs.failures import LoggedFailure, LoggedInterruption, LoggedVm
+from hvgui.lab.incidents.from_logs.failures import LoggedFailure, LoggedInterruption, LoggedState, LoggedVm
 from hvgui.lab.incidents.from_logs.forms import OF_FAILED_ROLE, Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 
@@ -13,19 +13,20 @@ RECOVERY_MS = 30 * MINUTE_MS
 """A start within this time is taken for the recovery, even if some logs are missing."""
 RETRY_MS = 90 * MINUTE_MS
 """The cluster retries a failed resource every hour."""
+_RESUMED_FROM_ORDINARY_PAUSE = 18518
 
 
 class OpenInterruptions:
     """The interruptions that haven't ended. Each VM has at most one."""
 
     def __init__(self, logs: JoinedLogs) -> None:
-        self.of_vm: dict[LoggedVm, LoggedInterruption] = {}
+        self.by_vm: dict[LoggedVm, LoggedInterruption] = {}
         self._failure_of: dict[LoggedVm, LoggedFailure] = {}
         self._logs = logs
 
     def begin(self, vm: LoggedVm, failure: LoggedFailure, time_ms: int, state: SpanState) -> LoggedInterruption:
-        """Note that a failure has hit a VM where it was last seen."""
-        interruption = self.of_vm[vm] = LoggedInterruption(vm, vm.node, [(time_ms, state)])
+        """Begin an interruption of a VM, on the node where it was last seen."""
+        interruption = self.by_vm[vm] = LoggedInterruption(vm, vm.node, [LoggedState(time_ms, state)])
         self._failure_of[vm] = failure
         failure.interruptions[interruption] = None
         return interruption
@@ -36,21 +37,21 @@ class OpenInterruptions:
 
     def enter(self, vm: LoggedVm, entry: LogEntry, state: SpanState) -> None:
         """Take a state from the VM's own event, which replaces any guess about the time before."""
-        interruption = self.of_vm[vm]
+        interruption = self.by_vm[vm]
         self.cite(vm, entry)
-        if interruption.states[-1][1] is SpanState.UNKNOWN:
-            interruption.states = [(entry.time_ms, state)]
+        if interruption.states[-1].state is SpanState.UNKNOWN:
+            interruption.states = [LoggedState(entry.time_ms, state)]
             interruption.ran_on = entry.node
             interruption.is_presumed = False
             interruption.has_known_beginning = True
             # A save or a shutdown is only logged when it's done.
             interruption.is_exact = state is SpanState.PAUSED
-        elif interruption.states[-1][1] is not state:
-            interruption.states.append((entry.time_ms, state))
+        elif interruption.states[-1].state is not state:
+            interruption.states.append(LoggedState(entry.time_ms, state))
 
     def end_if_running(self, vm: LoggedVm, entry: LogEntry) -> None:
         """Handle an event that only a VM in memory logs. It may show that the VM was back, at an unknown time."""
-        interruption = self.of_vm.get(vm)
+        interruption = self.by_vm.get(vm)
         if interruption is None:
             return
         since_ms, state = interruption.states[-1]
@@ -66,9 +67,9 @@ class OpenInterruptions:
             self.end_unknown(vm)
 
     def end_if_stale(self, vm: LoggedVm, time_ms: int, *, is_retry: bool = False) -> None:
-        """End an old doubt about a VM, so that it doesn't swallow a new failure."""
-        interruption = self.of_vm.get(vm)
-        if interruption is None or interruption.states[-1][1] is not SpanState.UNKNOWN:
+        """End an old interruption whose state was never confirmed, so that a new failure isn't taken for part of it."""
+        interruption = self.by_vm.get(vm)
+        if interruption is None or interruption.states[-1].state is not SpanState.UNKNOWN:
             return
         failure = self._failure_of[vm]
         if is_retry and failure.evidence and failure.evidence[-1].sign in OF_FAILED_ROLE:
@@ -89,7 +90,7 @@ class OpenInterruptions:
 
     def end_unknown(self, vm: LoggedVm) -> None:
         """Stop waiting for a VM, because the logs won't tell what became of it."""
-        interruption = self.of_vm.pop(vm)
+        interruption = self.by_vm.pop(vm)
         failure = self._failure_of.pop(vm)
         interruption.recovery = VmRecovery.UNKNOWN
         if interruption.is_presumed:
@@ -98,25 +99,26 @@ class OpenInterruptions:
 
     def recover(self, vm: LoggedVm, entry: LogEntry) -> None:
         """End an interruption with the event of a start or a resumption."""
-        interruption = self.of_vm[vm]
+        interruption = self.by_vm[vm]
         failure = self._failure_of[vm]
         if not self._is_recovery(interruption, failure, entry):
             self.end_unknown(vm)
             return
         self.cite(vm, entry)
-        del self.of_vm[vm], self._failure_of[vm]
-        interruption.ended_ms = max(entry.time_ms, interruption.states[-1][0])
+        del self.by_vm[vm], self._failure_of[vm]
+        interruption.ended_ms = max(entry.time_ms, interruption.states[-1].since_ms)
         interruption.came_back_on = entry.node
         interruption.is_exact &= entry.sign is Sign.VM_CONTINUED and entry.node == interruption.ran_on
         if entry.sign is Sign.VM_CONTINUED:
             interruption.recovery = VmRecovery.RESUMED
-            interruption.is_timed = interruption.states[0][1] is not SpanState.UNKNOWN
+            interruption.is_timed = interruption.states[0].state is not SpanState.UNKNOWN
         else:
             interruption.recovery = VmRecovery.RESTARTED
             # The end of a guest's own restart isn't logged.
             interruption.is_timed = interruption.has_known_beginning and entry.sign is not Sign.GUEST_RESTARTED
 
     def _is_recovery(self, interruption: LoggedInterruption, failure: LoggedFailure, entry: LogEntry) -> bool:
+        """Return whether a start ends this interruption, rather than coming after a recovery that wasn't read."""
         since_ms, state = interruption.states[-1]
         is_late = entry.time_ms - since_ms > RECOVERY_MS
         if entry.sign in (Sign.VM_RESET, Sign.GUEST_RESTARTED):
@@ -125,24 +127,25 @@ class OpenInterruptions:
         if entry.sign is Sign.VM_CONTINUED and state is SpanState.PAUSED:
             return self._logs.coverage.covers(entry.node, WindowsLog.WORKER, since_ms, entry.time_ms)
         if entry.sign is Sign.VM_CONTINUED and interruption.vm.stop is None:
-            return not is_late and entry.event.number != 18518
+            return not is_late and entry.event.number != _RESUMED_FROM_ORDINARY_PAUSE
         if not is_late:
             return True
         return _was_meant_to_run(interruption, failure) and self.has_all_starts(since_ms, entry.time_ms, failure)
 
     def end_all(self) -> None:
         """Decide about the VMs that have no recovery when the logs end."""
-        for vm, interruption in list(self.of_vm.items()):
+        for vm, interruption in list(self.by_vm.items()):
             failure = self._failure_of[vm]
             since_ms, state = interruption.states[-1]
             runs_now = vm.record is not None and vm.record.is_running
             if state is SpanState.UNKNOWN and _is_left_failed(vm, failure):
                 state = SpanState.DOWN
-                interruption.states[-1] = (since_ms, state)
+                interruption.states[-1] = LoggedState(since_ms, state)
             has_stopped = state is not SpanState.UNKNOWN or interruption.recovery is VmRecovery.LEFT_OFF
             has_all_starts = self.has_all_starts(since_ms, self._logs.coverage.until_ms, failure)
             has_run = _was_meant_to_run(interruption, failure)
             if has_run and has_stopped and has_all_starts and not runs_now:
+                # It is certainly still down: either the cluster is yet to start it, or it has been left off.
                 waited_ms = self._logs.coverage.until_ms - _last_try_ms(failure, since_ms)
                 if state is SpanState.DOWN and waited_ms > RECOVERY_MS:
                     interruption.recovery = VmRecovery.LEFT_OFF
@@ -161,7 +164,7 @@ class OpenInterruptions:
 
 
 def _is_left_failed(vm: LoggedVm, failure: LoggedFailure) -> bool:
-    """Event 1069 doesn't prove that a VM has stopped. That it didn't run when the cluster was read does."""
+    """Return whether a failed VM was still not running when the cluster was read. Event 1069 alone isn't proof."""
     if failure.kind is not IncidentPartKind.VM or failure.is_of_guest:
         return False
     return vm.record is not None and not vm.record.is_running

@@ -18,12 +18,12 @@ UNKNOWN_CLOCK_SLACK_MS = 6 * MINUTE_MS
 
 
 class JoinedLogs:
-    """All that was read. Every list of entries has the oldest first."""
+    """The entries of all nodes' logs on one clock. Every list of entries has the oldest first."""
 
     def __init__(self, excerpts: Sequence[LogExcerpt], cluster: Cluster | None) -> None:
         self.by_node: dict[str, list[LogEntry]] = {}
         self.node_names = {node_key(excerpt.node): excerpt.node for excerpt in excerpts}
-        """Also of the nodes whose logs weren't read."""
+        """The name of each node by its key, including the nodes whose logs weren't read."""
         excerpts_by_node = defaultdict(list)
         for excerpt in sorted(excerpts, key=read_ms):
             excerpts_by_node[node_key(excerpt.node)].append(excerpt)
@@ -54,6 +54,7 @@ class JoinedLogs:
         return UNKNOWN_CLOCK_SLACK_MS
 
     def _add_node(self, node: str, excerpts: list[LogExcerpt]) -> list[ReadSpan]:
+        """Add a node's entries without repeats, corrected by its measured clock. Returns the times that they cover."""
         entries: dict[tuple[object, ...], LogEntry] = {}
         spans = []
         measurements_ms = (excerpt.clock_ahead_ms for excerpt in excerpts if excerpt.clock_ahead_ms is not None)

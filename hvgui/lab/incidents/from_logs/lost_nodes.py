@@ -21,7 +21,7 @@ _AT_ONCE_MS = 5 * SECOND_MS
 
 
 def lost_nodes(logs: JoinedLogs, restarts: Mapping[str, Sequence[LoggedRestart]]) -> list[LoggedFailure]:
-    """Return each loss of a node from the moment when it was noticed. Only those that were cut off have a cause."""
+    """Return each loss of a node, beginning when it was noticed. Only nodes that were cut off get a cause here."""
     regroups: list[list[LogEntry]] = []
     for entry in logs.of(*REPORTS_OF_LOSS, Sign.NO_QUORUM):
         if not regroups or not _continues(regroups[-1], entry):
@@ -72,6 +72,7 @@ class _Regroup:
                 self._reports_about[entry.named_node].append(entry)
             if entry.sign is Sign.REMOVED and entry.named_node != entry.node:
                 self._named_by[entry.node].add(entry.named_node)
+        # A node has "ended" if its own log shows a restart. An "outsider" kept running, but outside the cluster.
         self._ended = {node for node in self._reports_about if self._has_ended(node)}
         self._outsiders = {node for node in logs.node_names if self._is_outside(node)}
 
@@ -132,6 +133,7 @@ class _Regroup:
         return max(times_ms) - min(times_ms) <= _AT_ONCE_MS
 
     def _weakness(self, node: str) -> tuple[int, bool]:
+        """Return a sort key for two nodes that name each other. The greater one is taken to be outside."""
         is_isolated = any(report.sign is not Sign.REMOVED for report in self._reports_about.get(node, ()))
         return len(self._named_by[node]), is_isolated
 
@@ -140,9 +142,9 @@ class _Regroup:
 
     def _loss(self, node: str) -> LoggedFailure:
         reports = self._reports_about.get(node, [])
-        own = [entry for entry in self._entries if entry.node == node and node in self._outsiders]
-        signs = self._trusted_reports(node) or own or reports
-        loss = LoggedFailure(IncidentPartKind.NODE, node, signs[0].time_ms, signs, evidence=[*reports, *own])
+        own_entries = [entry for entry in self._entries if entry.node == node and node in self._outsiders]
+        signs = self._trusted_reports(node) or own_entries or reports
+        loss = LoggedFailure(IncidentPartKind.NODE, node, signs[0].time_ms, signs, evidence=[*reports, *own_entries])
         loss.slack_ms = self._logs.slack_ms(node, signs[0].node)
         loss.is_reported = True
         loss.was_alive = node in self._outsiders

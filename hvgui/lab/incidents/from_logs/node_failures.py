@@ -16,7 +16,7 @@ from hvgui.lab.incidents.from_logs.entries import (
     first_between,
     node_key,
 )
-from hvgui.lab.incidents.from_logs.failures import BY_BEGINNING, FailureIndex, LoggedFailure
+from hvgui.lab.incidents.from_logs.failures import BY_BEGINNING, FailureIndex, LoggedFailure, LoggedState
 from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 from hvgui.lab.incidents.from_logs.lost_nodes import fitting_restarts, lost_nodes
@@ -60,6 +60,8 @@ def _subject_of(entry: LogEntry) -> str:
 
 
 class _NodeHistory:
+    """Finds all failures of one node, from its losses, its restarts and the entries about it."""
+
     def __init__(self, node: str, logs: JoinedLogs) -> None:
         self.about: dict[Sign, list[LogEntry]] = defaultdict(list)
         self._node = node
@@ -82,11 +84,13 @@ class _NodeHistory:
         return earlier_reports.isdisjoint((entry.node, entry.sign) for entry in later.evidence)
 
     def failures(self, restarts: list[LoggedRestart]) -> list[LoggedFailure]:
+        """Return the node's failures in order of time, each with its cause, states and end."""
         self._match(restarts)
         matched = set(self._restart_of.values())
         # A start alone may be the first event that the log still has.
         with_end = [restart for restart in restarts if restart.stop is not None or restart.is_unclean]
         failures = self._losses + [self._unreported(restart) for restart in with_end if restart not in matched]
+        # Each of the next steps adds what lies outside the failures so far, so it needs their ends.
         self._find_ends(failures)
         failures += self._service_stops(FailureIndex(failures))
         self._find_ends(failures)
@@ -143,6 +147,7 @@ class _NodeHistory:
         return stops[-1]
 
     def _unreported(self, restart: LoggedRestart) -> LoggedFailure:
+        """Return the failure for a restart that no other node has reported."""
         first = restart.entries[0]
         if restart.stop is None:
             first = restart.entries[len(restart.requests)]
@@ -177,6 +182,7 @@ class _NodeHistory:
     # Times
 
     def _find_ends(self, failures: list[LoggedFailure]) -> None:
+        """Sort the failures, and end each with the node's return, if that came before the next failure."""
         failures.sort(key=BY_BEGINNING)
         for failure, following in pairwise(failures):
             failure.ended_ms = self._return_ms(failure, following.began_ms)
@@ -197,24 +203,28 @@ class _NodeHistory:
         return min((entry.time_ms for entry in (join, move) if entry is not None), default=None)
 
     def _find_states(self, failure: LoggedFailure) -> None:
-        absent = SpanState.DOWN
+        absent_state = SpanState.DOWN
         if not failure.has_known_beginning:
-            absent = SpanState.UNKNOWN
-        failure.states = [(failure.began_ms, absent)]
+            absent_state = SpanState.UNKNOWN
+        failure.states = [LoggedState(failure.began_ms, absent_state)]
         restart = self._restart_of.get(failure)
         if restart is not None and restart.stop is not None:
-            failure.states = [(restart.stop.time_ms, absent)]
+            failure.states = [LoggedState(restart.stop.time_ms, absent_state)]
         reports = {entry.sign: entry for entry in failure.evidence if _is_about(entry, self._node)}
         if Sign.ISOLATED in reports:
-            failure.states = [(failure.began_ms, SpanState.ISOLATED)]
+            failure.states = [LoggedState(failure.began_ms, SpanState.ISOLATED)]
             isolated_ms = reports[Sign.ISOLATED].time_ms
             if failure.has_known_beginning and failure.began_ms < isolated_ms:
-                failure.states = [(failure.began_ms, absent), (isolated_ms, SpanState.ISOLATED)]
+                failure.states = [
+                    LoggedState(failure.began_ms, absent_state),
+                    LoggedState(isolated_ms, SpanState.ISOLATED),
+                ]
             ends = [
                 first_between(self.about[sign], isolated_ms, failure.ended_ms or NEVER_MS)
                 for sign in (Sign.NOT_ISOLATED, Sign.MONITORED)
             ]
-            failure.states += sorted({(end.time_ms, absent) for end in ends if end is not None})[:1]
+            if ends_ms := [end.time_ms for end in ends if end is not None]:
+                failure.states.append(LoggedState(min(ends_ms), absent_state))
 
     def _find_quarantine(self, failure: LoggedFailure, next_ms: int) -> None:
         # The node that has decided on it may not have been read. Each refusal to join also shows it.
@@ -225,7 +235,8 @@ class _NodeHistory:
         if signs:
             failure.quarantine = signs[0]
             failure.evidence += refusals
-            failure.states.append((max(signs[0].time_ms, failure.states[-1][0]), SpanState.QUARANTINED))
+            since_ms = max(signs[0].time_ms, failure.states[-1].since_ms)
+            failure.states.append(LoggedState(since_ms, SpanState.QUARANTINED))
 
 
 def _is_about(entry: LogEntry, node: str) -> bool:
@@ -233,6 +244,7 @@ def _is_about(entry: LogEntry, node: str) -> bool:
 
 
 def _paired_in_order(candidates: _Candidates) -> dict[LoggedFailure, LoggedRestart]:
+    """Give each loss, in the given order, the first of its fitting restarts that is still free."""
     losses: dict[LoggedRestart, LoggedFailure] = {}
     for loss, fitting in candidates:
         free = [restart for restart in fitting if restart not in losses]

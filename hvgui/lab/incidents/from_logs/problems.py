@@ -7,7 +7,7 @@ from collections.abc import Iterable
 
 from hvgui.cluster.results.incident import IncidentPartKind, SpanState, Symptom
 from hvgui.lab.incidents.from_logs.entries import BY_TIME, MINUTE_MS, LogEntry
-from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure, LoggedVm
+from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure, LoggedState, LoggedVm
 from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.interruptions import RETRY_MS
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
@@ -66,7 +66,7 @@ def _redirection(entry: LogEntry, node: str) -> LoggedFailure:
     failure = LoggedFailure(IncidentPartKind.VOLUME, entry.event.fields[0], entry.time_ms, [entry], evidence=[entry])
     failure.symptom = Symptom.REDIRECTED
     failure.reached_from = node
-    failure.states = [(entry.time_ms, SpanState.REDIRECTED)]
+    failure.states = [LoggedState(entry.time_ms, SpanState.REDIRECTED)]
     return failure
 
 

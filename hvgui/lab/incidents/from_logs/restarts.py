@@ -10,7 +10,7 @@ from datetime import UTC, datetime
 
 from hvgui.cluster.results.incident import IncidentCause
 from hvgui.lab.incidents.from_logs.entries import BY_TIME, MINUTE_MS, SECOND_MS, LogEntry
-from hvgui.lab.incidents.from_logs.forms import Sign, leading_number
+from hvgui.lab.incidents.from_logs.forms import POWER_BUTTON_FIELD, Sign, leading_number
 
 _OF_UNCLEAN_END = frozenset({Sign.UNCLEAN_END, Sign.STOP_ERROR, Sign.LAST_ALIVE})
 _OF_RESTART = _OF_UNCLEAN_END | {Sign.WINDOWS_STARTED, Sign.WINDOWS_STOPPED, Sign.STOP_REQUESTED}
@@ -29,6 +29,7 @@ class LoggedRestart:
     requests: list[LogEntry] = field(default_factory=list)
     stop: LogEntry | None = None
     at_start: dict[Sign, LogEntry] = field(default_factory=dict)
+    """What Windows logged when it started again, which includes how it had ended."""
     last_alive_ms: int | None = None
     """The node's last sign of life before it."""
 
@@ -57,7 +58,7 @@ class LoggedRestart:
         """Return how Windows ended. Without a code, a power loss, a hang and a reset look the same."""
         if self.stop_code or Sign.STOP_ERROR in self.at_start:
             return IncidentCause.CRASH
-        if self._number(Sign.UNCLEAN_END, 6):
+        if self._number(Sign.UNCLEAN_END, POWER_BUTTON_FIELD):
             return IncidentCause.POWER_BUTTON
         if self.is_unclean:
             return IncidentCause.UNCLEAN_END
@@ -122,6 +123,7 @@ def _belongs_to(restart: LoggedRestart, entry: LogEntry) -> bool:
 
 
 def _last_alive_ms(restart: LoggedRestart, entries: Sequence[LogEntry]) -> int | None:
+    """Return the last moment at which Windows is known to have run before a restart."""
     if restart.stop is not None:
         return restart.stop.time_ms
     before_ms = (restart.started_ms or 0) - _EARLY_START_MS

@@ -7,7 +7,13 @@ from dataclasses import dataclass
 
 from hvgui.cluster.results.incident import IncidentPartKind, SpanState, VmRecovery
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry
-from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure, LoggedInterruption, LoggedVm
+from hvgui.lab.incidents.from_logs.failures import (
+    FailureIndex,
+    LoggedFailure,
+    LoggedInterruption,
+    LoggedState,
+    LoggedVm,
+)
 from hvgui.lab.incidents.from_logs.forms import OF_FAILED_ROLE, Sign, is_orphaned
 from hvgui.lab.incidents.from_logs.interruptions import RECOVERY_MS, RETRY_MS
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
@@ -62,20 +68,21 @@ class RoleTracer:
             role = entry.event.fields[1]
         elif self._vms.of_role(role) is not None and role.casefold() not in self._open:
             return
-        known = self._open.get(role.casefold())
-        if known is None or entry.time_ms > known.next_sign_by_ms:
+        open_role = self._open.get(role.casefold())
+        if open_role is None or entry.time_ms > open_role.next_sign_by_ms:
             if (cause := self._failure_behind(entry)) is not None:
                 cause.evidence.append(entry)
                 return
-            known = self._open[role.casefold()] = _OpenRole(self._own_failure(role, entry), entry.time_ms)
-        known.failure.evidence.append(entry)
-        if known.interruption is not None:
+            open_role = self._open[role.casefold()] = _OpenRole(self._own_failure(role, entry), entry.time_ms)
+        open_role.failure.evidence.append(entry)
+        if open_role.interruption is not None:
             return
-        known.next_sign_by_ms = max(known.next_sign_by_ms, entry.time_ms + RETRY_MS)
+        open_role.next_sign_by_ms = max(open_role.next_sign_by_ms, entry.time_ms + RETRY_MS)
         if entry.sign is Sign.ROLE_GIVEN_UP:
-            known.next_sign_by_ms = entry.time_ms + _FAILOVER_PERIOD_MS
+            open_role.next_sign_by_ms = entry.time_ms + _FAILOVER_PERIOD_MS
 
     def _failure_behind(self, entry: LogEntry) -> LoggedFailure | None:
+        """Return the failure of a node or the witness that explains why a role has failed, if there is one."""
         if is_logged_outside(entry, self._nodes):
             return self._nodes.absence_at(entry)
         if entry.sign is Sign.RESOURCE_FAILED:
@@ -92,7 +99,7 @@ class RoleTracer:
             failure.kind = IncidentPartKind.RESOURCE
             failure.name = entry.event.fields[0]
             failure.role = role
-        failure.states = [(entry.time_ms, SpanState.DOWN)]
+        failure.states = [LoggedState(entry.time_ms, SpanState.DOWN)]
         self._own_failures.append(failure)
         return failure
 
@@ -106,23 +113,23 @@ class RoleTracer:
             return
         loss = max(losses, key=lambda loss: loss.began_ms)
         loss.evidence.append(entry)
-        if any(known.vm.name == role for known in loss.roles):
+        if any(interruption.vm.name == role for interruption in loss.roles):
             return  # Each survivor may log it.
-        interruption = LoggedInterruption(LoggedVm(role), loss.name, [(loss.began_ms, SpanState.DOWN)])
+        interruption = LoggedInterruption(LoggedVm(role), loss.name, [LoggedState(loss.began_ms, SpanState.DOWN)])
         interruption.recovery = VmRecovery.UNKNOWN
         loss.roles.append(interruption)
         self._open[role.casefold()] = _OpenRole(loss, entry.time_ms + RECOVERY_MS, interruption)
 
     def _on_online(self, entry: LogEntry) -> None:
-        known = self._open.pop(entry.event.fields[0].casefold(), None)
+        open_role = self._open.pop(entry.event.fields[0].casefold(), None)
         # After a long silence, it may only have been moved.
-        if known is None or entry.time_ms > known.next_sign_by_ms:
+        if open_role is None or entry.time_ms > open_role.next_sign_by_ms:
             return
-        known.failure.evidence.append(entry)
-        if known.interruption is None:
-            known.failure.ended_ms = entry.time_ms
+        open_role.failure.evidence.append(entry)
+        if open_role.interruption is None:
+            open_role.failure.ended_ms = entry.time_ms
             return
-        known.interruption.recovery = VmRecovery.RESTARTED
-        known.interruption.ended_ms = entry.time_ms
-        known.interruption.came_back_on = entry.node
-        known.interruption.is_timed = True
+        open_role.interruption.recovery = VmRecovery.RESTARTED
+        open_role.interruption.ended_ms = entry.time_ms
+        open_role.interruption.came_back_on = entry.node
+        open_role.interruption.is_timed = True

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.results.incident import IncidentCause, IncidentPartKind, SpanState
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, SECOND_MS, LogEntry, entries_between
-from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure
+from hvgui.lab.incidents.from_logs.failures import FailureIndex, LoggedFailure, LoggedState
 from hvgui.lab.incidents.from_logs.forms import Sign
 from hvgui.lab.incidents.from_logs.joined_logs import JoinedLogs
 
@@ -14,6 +14,7 @@ _TIMEOUT = "c00000b5"
 _TIMEOUT_DELAY_MS = 2 * MINUTE_MS
 """A timeout is logged 2 to 4 minutes after the stall began."""
 _AFTER_KNOWN_FAILURE = 5157
+"""The variant of event 5120 that is logged when the cluster already knows of a failure."""
 _AT_ONCE_MS = 15 * SECOND_MS
 _SAME_STALL_MS = 5 * MINUTE_MS
 _WITNESS_RETRY_MS = 65 * MINUTE_MS
@@ -38,7 +39,7 @@ def volume_failures(logs: JoinedLogs, nodes: FailureIndex) -> list[LoggedFailure
             failure = _new_failure(IncidentPartKind.VOLUME, name, IncidentCause.UNKNOWN, entry)
             if _TIMEOUT in status:
                 failure.began_ms -= _TIMEOUT_DELAY_MS
-            failure.states = [(failure.began_ms, SpanState.UNKNOWN)]
+            failure.states = [LoggedState(failure.began_ms, SpanState.UNKNOWN)]
             latest[name] = failure
             failures.append(failure)
         else:
@@ -54,7 +55,7 @@ def volume_cause(failure: LoggedFailure, nodes: FailureIndex) -> IncidentCause:
             return IncidentCause.UNKNOWN
     if any(entry.event.number != _AFTER_KNOWN_FAILURE for entry in failure.first_signs):
         return IncidentCause.STORAGE
-    if any(hit.began_ms >= failure.noticed_ms - _AT_ONCE_MS for hit in failure.interruptions):
+    if any(interruption.began_ms >= failure.noticed_ms - _AT_ONCE_MS for interruption in failure.interruptions):
         return IncidentCause.STORAGE
     return IncidentCause.UNKNOWN
 
@@ -106,7 +107,7 @@ def accompanies_node(failure: LoggedFailure, nodes: FailureIndex) -> bool:
     if failure.kind is IncidentPartKind.WITNESS:
         noticed_ms = failure.first_signs[-1].time_ms  # A witness that keeps failing is more than an effect.
     for absence in nodes.latest_of_each(failure.noticed_ms + MINUTE_MS):
-        latest_ms = min(_latest_effect_ms(absence), absence.states[0][0] + _USUAL_ABSENCE_MS)
+        latest_ms = min(_latest_effect_ms(absence), absence.states[0].since_ms + _USUAL_ABSENCE_MS)
         if noticed_ms <= latest_ms + MINUTE_MS:
             return True
     return False
@@ -117,4 +118,4 @@ def _latest_effect_ms(absence: LoggedFailure) -> int:
 
 
 def _new_failure(kind: IncidentPartKind, name: str, cause: IncidentCause, entry: LogEntry) -> LoggedFailure:
-    return LoggedFailure(kind, name, entry.time_ms, [entry], cause, states=[(entry.time_ms, SpanState.DOWN)])
+    return LoggedFailure(kind, name, entry.time_ms, [entry], cause, states=[LoggedState(entry.time_ms, SpanState.DOWN)])

@@ -111,6 +111,7 @@ class LoggedVms:
         items = list(_LIST_ITEM.finditer(text))
         index = 0
         while index < len(items):
+            # Join as many of the next items as still give the name of a known VM.
             ends = items[index : index + 1 + _MAX_COMMAS_IN_NAME]
             names = [self._unquoted(text[items[index].start() : end.end()]) for end in ends]
             name = next((name for name in reversed(names) if self.of_role(name)), names[0])
@@ -131,4 +132,5 @@ class LoggedVms:
         return name
 
     def _certain_vm(self, role: str) -> LoggedVm:
+        """Return the VM of a role that is known to be one, and create it if only this event names it."""
         return self.of_role(role) or self._by_name.setdefault(role.casefold(), LoggedVm(role))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from hvgui.cluster.results.incident import IncidentPartKind, SpanState, Symptom
 from hvgui.lab.incidents.from_logs.entries import MINUTE_MS, LogEntry
-from hvgui.lab.incidents.from_logs.failures import LoggedFailure, LoggedInterruption, LoggedVm
+from hvgui.lab.incidents.from_logs.failures import LoggedFailure, LoggedInterruption, LoggedState, LoggedVm
 
 _SYMPTOMS = {
     18502: Symptom.TURNED_OFF,
@@ -40,7 +40,7 @@ class VmStops:
         self._stops[entry] = stop
         if symptom is Symptom.RESET:
             return
-        stop.states = [(entry.time_ms, SpanState.DOWN)]
+        stop.states = [LoggedState(entry.time_ms, SpanState.DOWN)]
         stop.vm = vm
         self._latest[vm] = stop
 

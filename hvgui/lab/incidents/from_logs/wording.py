@@ -7,7 +7,7 @@ import re
 from hvgui.cluster.records.windows_events import EventProvider
 from hvgui.cluster.results.logged_events import LoggedEvent
 from hvgui.cluster.values.windows_errors import error_meaning, error_sentence
-from hvgui.lab.incidents.from_logs.forms import AnyEvent, Sign, form_of, leading_number
+from hvgui.lab.incidents.from_logs.forms import POWER_BUTTON_FIELD, AnyEvent, Sign, form_of, leading_number
 
 _MAX_FIELD_CHARACTERS = 120
 _MAX_LISTED_FIELDS = 7
@@ -15,6 +15,8 @@ _WHOLE_CODE = re.compile(r"(?:%%)?(-?[0-9]{1,10})|0x([0-9a-f]{1,8})", re.IGNOREC
 _STATUS = re.compile(r"\(([89c][0-9a-f]{7})\)|\(([0-9]{1,5})\)|^(c[0-9a-f]{7})$", re.IGNORECASE)
 _RESULT_IN_TEXT = re.compile(r"\b0x([8c][0-9a-f]{7})\b|%%([0-9]{10})\b", re.IGNORECASE)
 _FIRST_CODE_OF_RESOURCE = 3
+_COMMENT_OF_STOP_REQUEST = 5
+_GUEST_CRASHES_WITH_CODE = (18590, 18602, 18604)
 _WITH_STOP_CODES = (Sign.GUEST_CRASHED, Sign.UNCLEAN_END, Sign.STOP_ERROR)
 
 
@@ -24,7 +26,7 @@ def event_sentence(event: LoggedEvent) -> str:
 
 
 def sentence_of(event: AnyEvent, node: str, names: str) -> str:
-    """Return the sentence for an event of a node. `names` stands for the first fields of all that it's said of."""
+    """Return the sentence for an event of a node. `names`: its subject, or a list of them for a group of events."""
     form = form_of(event)
     field_count = _MAX_LISTED_FIELDS
     if form.sign is Sign.GUEST_CRASHED:
@@ -32,7 +34,7 @@ def sentence_of(event: AnyEvent, node: str, names: str) -> str:
     fields = [_shortened(field) for field in event.fields[:field_count]]
     if form.sign in (Sign.UNCLEAN_END, Sign.STOP_ERROR) and leading_number(fields[0]):
         return f"{node} started again after stop error 0x{leading_number(fields[0]):X}."
-    if form.sign is Sign.UNCLEAN_END and leading_number(fields[6]):
+    if form.sign is Sign.UNCLEAN_END and leading_number(fields[POWER_BUTTON_FIELD]):
         return f"{node} had been turned off with its power button."
     if form.sign is Sign.ROLE_STATE and fields[2].casefold() == "orphaned":
         return f"The cluster had no owner for {names}."
@@ -47,8 +49,8 @@ def sentence_of(event: AnyEvent, node: str, names: str) -> str:
 
 
 def _addition(event: AnyEvent, sign: Sign, fields: list[str]) -> str:
-    if sign is Sign.STOP_REQUESTED and fields[5]:
-        return f"Comment: {fields[5]}"
+    if sign is Sign.STOP_REQUESTED and (comment := fields[_COMMENT_OF_STOP_REQUEST]):
+        return f"Comment: {comment}"
     if sign in (Sign.QUARANTINED, Sign.KEPT_IN_QUARANTINE) and fields[-1]:
         return f"It was to last until {fields[-1]}."
     if code := guest_stop_code(event):
@@ -68,7 +70,7 @@ def first_field(event: AnyEvent) -> str:
 
 def guest_stop_code(event: AnyEvent) -> int:
     """Return the code that a crashed guest has reported, or 0."""
-    has_code = event.provider == EventProvider.WORKER and event.number in (18590, 18602, 18604)
+    has_code = event.provider == EventProvider.WORKER and event.number in _GUEST_CRASHES_WITH_CODE
     if has_code and len(event.fields) > 2:
         return leading_number(event.fields[2])
     return 0

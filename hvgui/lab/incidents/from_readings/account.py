@@ -22,7 +22,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.recording.happenings import Change, Happening, JobOutcome, SeenChange
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.state_history import state_history
-from hvgui.lab.incidents.from_logs.account import what_logs_tell
+from hvgui.lab.incidents.from_logs.account import account_of_logs
 from hvgui.lab.incidents.from_readings.gaps import read_gaps, silent_members, unlogged, within
 from hvgui.lab.incidents.from_readings.matching import matched
 from hvgui.lab.incidents.from_readings.merging import merged_account, unseen_account
@@ -32,24 +32,30 @@ from hvgui.lab.incidents.from_readings.vm_stops import read_vm_stops
 from hvgui.lab.incidents.from_readings.watch import ReadingsWatch
 
 
-def what_recording_tells(recording: Recording, *, zero_ms: int, cluster: Cluster) -> WhatHappened:
+def account_of_recording(recording: Recording, *, zero_ms: int, cluster: Cluster) -> WhatHappened:
     """Return all incidents of a recording. The cluster gives IDs and priorities. Raises RecordingError."""
     last_ms = recording.last_ms
     account = ReadingsAccount(zero_ms)
-    account.take_recorded(recording, last_ms)
-    account.take_logs(recording.log_excerpts(), cluster)
+    account.add_recording(recording, last_ms)
+    account.set_logs(recording.log_excerpts(), cluster)
     return account.what_happened(cluster, last_ms, last_ms)
 
 
-def told_changes(happenings: Iterable[Happening]) -> list[SeenChange]:
+def listed_changes(happenings: Iterable[Happening]) -> list[SeenChange]:
     """Return the happenings that an account lists as changes."""
     changes = []
-    for seen in happenings:
-        if isinstance(seen, SeenChange) and seen.change in CHANGE_SENTENCES:
-            changes.append(seen)
-        elif isinstance(seen, JobOutcome) and seen.kind is TaskKind.IMPORT and seen.state is TaskState.SUCCEEDED:
+    for happening in happenings:
+        if isinstance(happening, SeenChange) and happening.change in CHANGE_SENTENCES:
+            changes.append(happening)
+        elif (
+            isinstance(happening, JobOutcome)
+            and happening.kind is TaskKind.IMPORT
+            and happening.state is TaskState.SUCCEEDED
+        ):
             # A VM that appears with its job leaves no change of its own.
-            changes.append(SeenChange(seen.time_ms, Change.VM_ADDED, seen.vm, seen.vm_name, seen.node))
+            changes.append(
+                SeenChange(happening.time_ms, Change.VM_ADDED, happening.vm, happening.vm_name, happening.node)
+            )
     return changes
 
 
@@ -61,20 +67,21 @@ class ReadingsAccount:
         self.watch = ReadingsWatch(zero_ms)
         self.changes: list[SeenChange] = []
         self._logged = WhatHappened(began_ns=0, ended_ns=0)
-        self._unseen: dict[str, int] = {}
+        self._only_logged_ns: dict[str, int] = {}
         """The beginning of each incident that only the logs had in the last result, by its key."""
         self._first_keys: dict[str, str] = {}
+        """The key under which each incident of the readings was first returned, so that it keeps its identity."""
 
-    def take_recorded(self, recording: Recording, until_ms: int) -> None:
+    def add_recording(self, recording: Recording, until_ms: int) -> None:
         """Begin with the readings of a recording. Raises RecordingError."""
-        self.changes += told_changes(recording.happenings(0, until_ms))
+        self.changes += listed_changes(recording.happenings(0, until_ms))
         for state_changes in state_history(recording, until_ms):
-            self.watch.take(state_changes)
+            self.watch.on_reading(state_changes)
 
-    def take_logs(self, excerpts: Sequence[LogExcerpt], cluster: Cluster) -> None:
+    def set_logs(self, excerpts: Sequence[LogExcerpt], cluster: Cluster) -> None:
         """Use these excerpts instead of the earlier ones."""
         if excerpts:
-            self._logged = what_logs_tell(excerpts, zero_ms=self.watch.zero_ms, cluster=cluster)
+            self._logged = account_of_logs(excerpts, zero_ms=self.watch.zero_ms, cluster=cluster)
 
     def what_happened(self, cluster: Cluster, read_ms: int, now_ms: int) -> WhatHappened:
         """Return the incidents. `read_ms` is the last reading, and `now_ms` is later if none has come since."""
@@ -90,7 +97,8 @@ class ReadingsAccount:
         gaps = read_gaps(watch, logged, read_ns, now_ns)
         unfollowed = [gap.blind_spots[0] for gap in gaps]
         incidents = [
-            self._with_blind_spots(incident, unfollowed, now_ns) for incident in self._merged(cluster, read_ns)
+            self._with_blind_spots(incident, unfollowed, now_ns)
+            for incident in self._merged_incidents(cluster, read_ns)
         ]
         incidents += read_changes(watch, self.changes)
         incidents += read_vm_stops(watch, logged.incidents)
@@ -112,14 +120,16 @@ class ReadingsAccount:
             unplaced=logged.unplaced,
         )
 
-    def _merged(self, cluster: Cluster, read_ns: int) -> list[IncidentAccount]:
+    def _merged_incidents(self, cluster: Cluster, read_ns: int) -> list[IncidentAccount]:
+        """Return the outages and drains of the readings, completed from the logs, and those that only the logs have."""
         vms = {vm.guid.lower(): vm for vm in cluster.vms.values()}
         read = [*read_outages(self.watch, vms, read_ns), *read_drains(self.watch, vms, read_ns)]
         matches, only_logged = matched(read, self._logged.incidents)
         incidents = [unseen_account(logged, self.watch.read_again_ns(logged.began_ns)) for logged in only_logged]
-        unseen_before = self._unseen
-        self._unseen = {logged.key: logged.began_ns for logged in only_logged}
-        absorbed = {key: began_ns for key, began_ns in unseen_before.items() if key not in self._unseen}
+        only_logged_before = self._only_logged_ns
+        self._only_logged_ns = {logged.key: logged.began_ns for logged in only_logged}
+        # These were only in the logs last time, and a reading has now shown them too.
+        absorbed = {key: began_ns for key, began_ns in only_logged_before.items() if key not in self._only_logged_ns}
         for match in matches:
             incident = replace(merged_account(match), key=self._first_key(match.read, absorbed))
             # What was down at the very first reading may have been so for months, and on purpose.
@@ -144,11 +154,8 @@ class ReadingsAccount:
         until_ns = now_ns if incident.ended_ns is None else incident.ended_ns
         spots = [spot for spot in unfollowed if spot.began_ns < until_ns and incident.began_ns <= spot.ended_ns]
         spots += incident.blind_spots
-        if (
-            incident.kind is IncidentKind.OUTAGE
-            and incident.cause is IncidentCause.UNKNOWN
-            and not incident.blind_spots
-        ):
+        is_unexplained = incident.kind is IncidentKind.OUTAGE and incident.cause is IncidentCause.UNKNOWN
+        if is_unexplained and not incident.blind_spots:
             spots += unlogged(self._logged, incident.began_ns, until_ns)
         return replace(incident, blind_spots=tuple(spots))
 

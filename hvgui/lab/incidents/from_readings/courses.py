@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.incident import (
@@ -22,24 +23,31 @@ def read_at(time_ns: int, sentence: str) -> IncidentEvidence:
     return IncidentEvidence(time_ns=time_ns, sentence=sentence, source=EvidenceSource.READING)
 
 
+class ReadState(NamedTuple):
+    """A state of a node, volume or VM, and when it began."""
+
+    since_ns: int
+    state: SpanState
+
+
 @dataclass(eq=False, kw_only=True)
 class ReadCourse:
     """The states of one object, from when it stopped being up until it was again."""
 
     began_earlier: bool = False
     """Whether it began at an unknown moment before its first state, while the cluster wasn't followed."""
-    states: list[tuple[int, SpanState]] = field(default_factory=list)
+    states: list[ReadState] = field(default_factory=list)
     ended_ns: int | None = None
 
     @property
     def began_ns(self) -> int:
         """Return the moment of the first state."""
-        return self.states[0][0]
+        return self.states[0].since_ns
 
     @property
     def state(self) -> SpanState:
         """Return the last state."""
-        return self.states[-1][1]
+        return self.states[-1].state
 
     @property
     def is_confirmed(self) -> bool:
@@ -51,8 +59,8 @@ class ReadCourse:
         if self.states:
             if state is self.state:
                 return False
-            time_ns = max(time_ns, self.states[-1][0])
-        self.states.append((time_ns, state))
+            time_ns = max(time_ns, self.states[-1].since_ns)
+        self.states.append(ReadState(time_ns, state))
         return True
 
     def spans(self) -> tuple[StateSpan, ...]:
@@ -82,6 +90,7 @@ class ReadVmStop(ReadCourse):
 
     before: VmSighting
     last: VmSighting
+    """`before` is the VM as it was before it stopped, and this is how it was last read."""
     noticed_ns: int | None = None
     """The first reading in which its own state was that of an outage."""
     last_running_ns: int | None = None
@@ -90,13 +99,15 @@ class ReadVmStop(ReadCourse):
     """Since when it has been as in `last`."""
     seen_states: set[VmState] = field(default_factory=set)
     absence: ReadPart | None = None
-    """That of the node on which it ran."""
+    """The absence of the node on which it ran, if that node has left the cluster."""
     stopped_first: bool = False
     """Whether it had been stopped in an orderly way shortly before its node left."""
     stopped_without_cluster: bool = False
     """Whether its node reported the stop while no node answered for the cluster."""
     ended_earlier: bool = False
+    """Whether it ended at an unknown moment before `ended_ns`, while the cluster wasn't followed."""
     is_gone: bool = False
+    """Whether the VM is no longer on any node."""
 
     @property
     def has_failed(self) -> bool:
@@ -125,6 +136,7 @@ class UnreadTime:
 
     began_ns: int
     was_asking: bool
+    """Whether hvgui kept polling. Otherwise, it wasn't following the cluster."""
     ended_ns: int | None = None
     started_vms: list[str] = field(default_factory=list)
     """The names of those that ran before it, and whose uptime begins within it."""

@@ -27,7 +27,7 @@ def read_gaps(watch: ReadingsWatch, logged: WhatHappened, read_ns: int, now_ns: 
 
 
 def unlogged(logged: WhatHappened, began_ns: int, ended_ns: int) -> list[BlindSpot]:
-    """Return what the logs lack of a time."""
+    """Return the blind spots that Windows' logs have in a time."""
     if not _touches(logged, began_ns, ended_ns):
         return [BlindSpot(kind=BlindSpotKind.LOG_NOT_READ, began_ns=began_ns, ended_ns=ended_ns)]
     before = BlindSpot(kind=BlindSpotKind.LOG_TOO_SHORT, began_ns=began_ns, ended_ns=logged.began_ns)
@@ -47,7 +47,7 @@ def within(spots: Sequence[BlindSpot], began_ns: int, ended_ns: int) -> list[Bli
 
 
 def silent_members(watch: ReadingsWatch, now_ns: int) -> list[BlindSpot]:
-    """Return when only the roles of a node's VMs were read. A role stays online while its VM is paused."""
+    """Return when a node of the cluster didn't answer. Only its roles were read, which stay online if a VM pauses."""
     lasting = [(node, began_ns, now_ns) for node, began_ns in watch.parts.silent_members_ns.items()]
     spots = []
     for node, began_ns, ended_ns in (*watch.parts.ended_silences, *lasting):

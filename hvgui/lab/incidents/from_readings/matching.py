@@ -65,7 +65,7 @@ def matched(
 
 
 def name_of(subject: _Subject) -> _Name:
-    """Return what the same part or VM has in both accounts."""
+    """Return a key that is equal for the same part or VM in the readings and in the logs."""
     if isinstance(subject, VmOutage):
         if subject.vm is None:
             return None, subject.name.casefold()
@@ -89,6 +89,7 @@ class _ReadSubjects:
             beginnings.sort(key=_began_ns)
 
     def match_of(self, subject: _Subject, logged: IncidentAccount) -> MatchedAccount | None:
+        """Return the incident of the readings that has the same failure of a logged part or VM, if there is one."""
         beginnings = self._beginnings.get(_index_key(subject, logged), [])
         began_ns, ended_ns = _time_of(subject.spans, logged)
         position = bisect_left(beginnings, began_ns, key=_began_ns)

@@ -1,6 +1,6 @@
 """Makes one account of what the readings and the logs say about an incident.
 
-What a reading has seen stands. The logs give the cause, and whatever happened while nobody answered.
+Where they differ, the readings win. The logs add the cause, and whatever happened while the cluster didn't answer.
 """
 
 from __future__ import annotations
@@ -71,6 +71,7 @@ def unseen_account(logged: IncidentAccount, read_again_ns: int | None) -> Incide
 
 
 def _over_by(spans: tuple[StateSpan, ...], time_ns: int) -> tuple[StateSpan, ...]:
+    """Return spans whose open last one is ended at a time, as unknown, because it was over at some moment before."""
     if not spans or spans[-1].ended_ns is not None or spans[-1].began_ns > time_ns:
         return spans
     return (*spans[:-1], StateSpan(SpanState.UNKNOWN, spans[-1].began_ns, time_ns))
@@ -92,6 +93,7 @@ def _with_end(account: IncidentAccount) -> IncidentAccount:
 
 
 def _with_kind(account: IncidentAccount, logged: Sequence[IncidentAccount]) -> IncidentAccount:
+    """Return an incident as an outage or as maintenance, now that the logs have given its causes."""
     causes = {part.cause for part in account.parts if part.kind is IncidentPartKind.NODE}
     has_failed = not causes.isdisjoint((*_NODE_WAS_DEAD, *_NODE_KEPT_RUNNING))
     if account.kind is IncidentKind.MAINTENANCE and (has_failed or account.vms or account.lost_quorum):
@@ -170,6 +172,7 @@ def _merged_vm(
 
 
 def _on_dead_node(vm: VmOutage) -> VmOutage:
+    """Return a VM that couldn't be read at first, now that the logs show that its node had crashed by then."""
     first, *later = vm.spans
     if not later and first.ended_ns is not None and vm.down_seconds is None:
         return replace(vm, recovery=VmRecovery.RESTARTED)  # It has stopped, but nothing says for how long.

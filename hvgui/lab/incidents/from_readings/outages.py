@@ -50,7 +50,8 @@ class _CourseGroup:
         return min(courses, key=lambda course: course.began_ns)
 
     @property
-    def reaches_ns(self) -> int:
+    def joins_until_ns(self) -> int:
+        """Return the moment up to which a later failure still joins this outage."""
         moments_ns = [self.first.began_ns + TOGETHER_NS]
         for course in self.vms:
             limit_ns = course.began_ns + _LONGEST_WAIT_NS
@@ -65,17 +66,17 @@ class _CourseGroup:
 def read_outages(watch: ReadingsWatch, vms: Mapping[str, VirtualMachine], now_ns: int) -> Iterator[IncidentAccount]:
     """Yield the outages, and the restarts of emptied nodes as maintenance."""
     outages: list[_CourseGroup] = []
-    reaches_ns = 0
+    joins_until_ns = 0
     for failure in sorted(_failures(watch), key=lambda failure: failure.first.began_ns):
         if failure.is_maintenance:
             yield as_maintenance(_account(failure, watch.zero_ms, vms, now_ns))
             continue
-        if not outages or failure.first.began_ns > reaches_ns:
+        if not outages or failure.first.began_ns > joins_until_ns:
             outages.append(_CourseGroup())
-            reaches_ns = failure.first.began_ns
+            joins_until_ns = failure.first.began_ns
         outages[-1].parts += failure.parts
         outages[-1].vms += failure.vms
-        reaches_ns = max(reaches_ns, failure.reaches_ns)
+        joins_until_ns = max(joins_until_ns, failure.joins_until_ns)
     for outage in outages:
         if _is_outage(outage):
             yield _account(outage, watch.zero_ms, vms, now_ns)

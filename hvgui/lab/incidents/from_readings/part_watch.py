@@ -1,4 +1,4 @@
-"""Follows nodes, volumes and the witness through the changes of state."""
+"""Follows nodes, volumes and the witness from reading to reading, and notes when each was out of service."""
 
 from __future__ import annotations
 
@@ -28,6 +28,7 @@ _RESOURCES = {
     IncidentCause.VOLUME_FULL: (IncidentPartKind.VOLUME, "{name} was full.", "{name} had free space again."),
     IncidentCause.WITNESS: (IncidentPartKind.WITNESS, "The witness was offline.", "The witness was online again."),
 }
+"""For each cause: the kind of part, and the sentences for its failure and for its end."""
 _DRAIN_ENDINGS = {DrainState.COMPLETED: WorkEnding.COMPLETED, DrainState.FAILED: WorkEnding.FAILED}
 
 
@@ -39,17 +40,18 @@ class PartWatch:
         self.drains: list[ReadDrain] = []
         self.nodes: dict[str, NodeReading] = {}
         self.absences: dict[str, ReadPart] = {}
-        """Of the nodes that are out of the cluster now."""
+        """The course of each node that is out of the cluster now."""
         self.last_drains: dict[str, ReadDrain] = {}
         self.silent_since_ns: dict[str, int] = {}
         """The last answer of each node that doesn't answer now."""
         self.silent_members_ns: dict[str, int] = {}
         """Since when each node has been silent although the cluster counts it as up."""
         self.ended_silences: list[tuple[str, int, int]] = []
+        """Earlier such times, each with the node, its beginning and its end."""
         self._failed_resources: dict[tuple[IncidentCause, str], ReadPart] = {}
 
-    def take(self, changes: StateChanges, moment: ReadMoment) -> list[ReadPart]:
-        """Note a reading, and return the absences of nodes that begin with it."""
+    def on_reading(self, changes: StateChanges, moment: ReadMoment) -> list[ReadPart]:
+        """Apply a reading, and return the absences of nodes that begin with it."""
         known_count = len(self.courses)
         for node in changes.nodes:
             if node.silence is None:
@@ -67,7 +69,7 @@ class PartWatch:
             self._update_resources(changes, moment)
         return new_absences
 
-    def lose_sight(self, time_ns: int) -> None:
+    def mark_unknown(self, time_ns: int) -> None:
         """Note that nothing is known from a moment on."""
         for course in (*self.absences.values(), *self._failed_resources.values()):
             course.enter(SpanState.UNKNOWN, time_ns)
@@ -86,6 +88,7 @@ class PartWatch:
             self.ended_silences.append((node.name, self.silent_members_ns.pop(node.name), moment.time_ns))
 
     def _update_absence(self, node: NodeReading, moment: ReadMoment) -> None:
+        """Begin, continue or end a node's absence."""
         absence = self.absences.get(node.name)
         state = _ABSENT_STATES.get(node.state)
         if not moment.cluster_answers:
@@ -109,27 +112,29 @@ class PartWatch:
         absence.evidence.append(read_at(moment.time_ns, _NODE_SENTENCES[state].format(name=node.name)))
 
     def _begin_absence(self, name: str, state: SpanState, moment: ReadMoment) -> ReadPart:
+        """Begin a node's absence, dated back to when it probably failed."""
         absence = ReadPart(
             kind=IncidentPartKind.NODE, name=name, noticed_ns=moment.time_ns, began_earlier=moment.is_late
         )
         answered_ns = self.silent_since_ns.get(name)
         # The cluster's wait for an isolated node only begins when it has missed the heartbeats.
-        unnoticed = state
+        first_state = state
         if state is SpanState.ISOLATED:
-            unnoticed = SpanState.UNKNOWN
+            first_state = SpanState.UNKNOWN
         if answered_ns is None or moment.is_late:
             absence.enter(state, moment.time_ns)
         elif moment.before_ns - answered_ns <= _NOTICED_WITHIN_NS:
-            absence.enter(unnoticed, answered_ns)
+            absence.enter(first_state, answered_ns)
             absence.evidence.append(read_at(answered_ns, f"{name} answered for the last time."))
         else:
-            absence.enter(unnoticed, moment.before_ns - _USUAL_HEARTBEAT_LIMIT_NS)
+            absence.enter(first_state, moment.before_ns - _USUAL_HEARTBEAT_LIMIT_NS)
         absence.enter(state, moment.time_ns)
         self.absences[name] = absence
         self.courses.append(absence)
         return absence
 
     def _update_drain(self, node: NodeReading, moment: ReadMoment) -> None:
+        """Begin or end a node's drain. A quick one can do both between two readings."""
         is_absent = node.name in self.absences
         if not is_absent and (node.state is None or not moment.cluster_answers):
             return
@@ -176,4 +181,5 @@ class PartWatch:
         for cause, name in self._failed_resources.keys() - set(failed):
             course = self._failed_resources.pop((cause, name))
             course.ended_ns = moment.time_ns
-            course.evidence.append(read_at(moment.time_ns, _RESOURCES[cause][2].format(name=name)))
+            _, _, sentence = _RESOURCES[cause]
+            course.evidence.append(read_at(moment.time_ns, sentence.format(name=name)))

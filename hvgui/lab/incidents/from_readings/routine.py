@@ -47,7 +47,7 @@ def read_drains(watch: ReadingsWatch, vms: Mapping[str, VirtualMachine], now_ns:
 
 
 def read_changes(watch: ReadingsWatch, changes: Sequence[SeenChange]) -> Iterator[IncidentAccount]:
-    """Yield the changes that were made in one sitting as one account."""
+    """Yield one account for each run of changes with no more than half an hour between them."""
     sittings: list[list[SeenChange]] = []
     for change in changes:
         if not sittings or change.time_ms - sittings[-1][-1].time_ms > _ONE_SITTING_MS:

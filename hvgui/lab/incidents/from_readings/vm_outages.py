@@ -20,7 +20,7 @@ _STOPPED = (VmState.CRITICAL, VmState.OFF, VmState.STOPPING, VmState.STARTING)
 
 
 def is_interruption(course: ReadVmStop) -> bool:
-    """Return whether a VM was interrupted by more than its administrator's wish, or may have been."""
+    """Return whether a VM's stop belongs to an outage, or may do so, rather than being its administrator's choice."""
     absence = course.absence
     if course.has_failed or course.stopped_without_cluster or absence is None:
         return True
@@ -50,13 +50,13 @@ def _has_returned_with(course: ReadVmStop, absence: ReadPart) -> bool:
 
 
 def vm_outages(courses: Iterable[ReadVmStop], vms: Mapping[str, VirtualMachine], now_ns: int) -> tuple[VmOutage, ...]:
-    """Return each VM once, however often it was interrupted. `vms` has today's by their IDs in lower case."""
+    """Return each VM once, however often it was interrupted. `vms`: the current records by GUID in lower case."""
     outages: dict[str, VmOutage] = {}
     for course in sorted(courses, key=lambda course: course.began_ns):
         guid = course.before.vm
         outage = _outage(course, vms.get(guid), now_ns)
         if guid in outages:
-            outage = _added(outages[guid], outage)
+            outage = _combined(outages[guid], outage)
         outages[guid] = outage
     return tuple(outage for _, outage in sorted(outages.items(), key=lambda item: (item[1].name, item[0])))
 
@@ -79,7 +79,7 @@ def settled_ns(course: ReadVmStop, now_ns: int) -> int | None:
     return could_start_ns
 
 
-def _outage(course: ReadVmStop, today: VirtualMachine | None, now_ns: int) -> VmOutage:
+def _outage(course: ReadVmStop, current_record: VirtualMachine | None, now_ns: int) -> VmOutage:
     outage = VmOutage(
         name=course.before.vm_name or course.last.vm_name or course.before.vm,
         recovery=_recovery(course, now_ns),
@@ -87,8 +87,13 @@ def _outage(course: ReadVmStop, today: VirtualMachine | None, now_ns: int) -> Vm
         spans=course.spans(),
         ran_on=course.before.node,
     )
-    if today is not None:
-        outage = replace(outage, name=course.before.vm_name or today.name, priority=today.priority, vm=today.id)
+    if current_record is not None:
+        outage = replace(
+            outage,
+            name=course.before.vm_name or current_record.name,
+            priority=current_record.priority,
+            vm=current_record.id,
+        )
     if course.ended_ns is None or outage.recovery not in (VmRecovery.RESTARTED, VmRecovery.RESUMED):
         return outage
     outage = replace(outage, came_back_on=course.last.node)
@@ -122,7 +127,7 @@ def _has_restarted(course: ReadVmStop) -> bool:
     return not course.ended_earlier and (course.has_moved or has_new_uptime(course.before, course.last))
 
 
-def _added(first: VmOutage, second: VmOutage) -> VmOutage:
+def _combined(first: VmOutage, second: VmOutage) -> VmOutage:
     down_seconds = None
     if first.down_seconds is not None and second.down_seconds is not None:
         down_seconds = first.down_seconds + second.down_seconds

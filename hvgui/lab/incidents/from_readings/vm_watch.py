@@ -1,4 +1,4 @@
-"""Follows the VMs through the changes of state."""
+"""Follows the VMs from reading to reading, and notes when each didn't run or couldn't be read."""
 
 from __future__ import annotations
 
@@ -35,14 +35,14 @@ class VmStopWatch:
 
     def courses(self) -> list[ReadVmStop]:
         """Return the courses that may be more than an ordinary stop."""
-        ended = [course for of_vm in self._ended.values() for course in of_vm]
+        ended = [course for vm_courses in self._ended.values() for course in vm_courses]
         return [*ended, *filter(_may_be_outage, self._open.values())]
 
     def plain_stops(self) -> list[ReadVmStop]:
         """Return the courses that belong neither to a failure nor to a drain."""
         return [*self._plain_stops, *(course for course in self._open.values() if not _may_be_outage(course))]
 
-    def lose_sight(self, time_ns: int) -> None:
+    def mark_unknown(self, time_ns: int) -> None:
         """Note that nothing is known from a moment on."""
         for course in self._open.values():
             course.enter(SpanState.UNKNOWN, time_ns)
@@ -50,8 +50,13 @@ class VmStopWatch:
     def lose_node(
         self, absence: ReadPart, now: Mapping[str, VmSighting], migrated: Collection[str], *, was_paused: bool
     ) -> None:
-        """Note that a node has left the cluster, before the VMs of that reading, which are `now`, are taken."""
-        has_run_vms = has_moved_vms = False
+        """Attribute the VMs of a node that has left the cluster to its absence, and decide whether it `was_emptied`.
+
+        Call it before `on_sighting` for the same reading. `now` has that reading's VMs, and `migrated` their GUIDs if
+        they have migrated.
+        """
+        has_run_vms = False
+        has_moved_vms = False
         for vm in self.sightings.values():
             if vm.node != absence.name:
                 continue
@@ -71,7 +76,7 @@ class VmStopWatch:
                 drain.ending = WorkEnding.COMPLETED  # The restart has followed it before the next reading.
 
     def _lose_with_node(self, vm: VmSighting, absence: ReadPart) -> bool:
-        """Return whether the VM was running."""
+        """Attribute one VM to the absence of its node. Returns whether the VM was running."""
         is_silent = absence.name in self._parts.silent_since_ns
         ended = self._ended.get(vm.vm, [])
         has_just_ended = bool(ended) and (ended[-1].ended_ns or 0) > absence.began_ns
@@ -93,8 +98,8 @@ class VmStopWatch:
             course.enter(SpanState.UNKNOWN, absence.began_ns)
         return True
 
-    def take(self, vm: VmSighting, moment: ReadMoment, *, has_migrated: bool) -> None:
-        """Note a VM that has changed, or whose node has."""
+    def on_sighting(self, vm: VmSighting, moment: ReadMoment, *, has_migrated: bool) -> None:
+        """Begin, continue or end the course of a VM that has changed, or whose node has."""
         before = self.sightings.get(vm.vm, vm)
         self.sightings[vm.vm] = vm
         if vm.node != before.node and not moment.is_late:
@@ -106,15 +111,20 @@ class VmStopWatch:
                 course.last = vm
                 self._end(course, moment)
             return
-        if course is None or (vm.state in _FAILED and _has_rested(course)):
-            is_only_silent = state is SpanState.UNKNOWN and vm.node not in self._parts.absences
-            if is_only_silent or (before.state not in (VmState.RUNNING, None) and vm.state not in _FAILED):
-                return
-            if before.state is None and state is not SpanState.UNKNOWN and vm.state not in _FAILED:
+        if course is None or (vm.state in _FAILED and _was_stopped_on_purpose(course)):
+            if not self._begins_course(before, vm, state):
                 return
             course = self._begin(before, began_earlier=moment.is_late)
             course.last_running_ns = moment.before_ns
         self._continue(course, vm, state, moment)
+
+    def _begins_course(self, before: VmSighting, vm: VmSighting, state: SpanState) -> bool:
+        """Return whether a VM that isn't up has just stopped or failed, or can no longer be read."""
+        if state is SpanState.UNKNOWN and vm.node not in self._parts.absences:
+            return False  # Its node is only silent.
+        if vm.state in _FAILED or before.state is VmState.RUNNING:
+            return True
+        return before.state is None and state is SpanState.UNKNOWN
 
     def remove(self, guid: str, moment: ReadMoment) -> None:
         """Note a VM that is no longer on any node."""
@@ -192,7 +202,7 @@ def _may_be_outage(course: ReadVmStop) -> bool:
     return course.has_failed or course.absence is not None or course.stopped_without_cluster
 
 
-def _has_rested(course: ReadVmStop) -> bool:
+def _was_stopped_on_purpose(course: ReadVmStop) -> bool:
     """Return whether somebody had stopped a VM on purpose. That time doesn't belong to a failure that follows."""
     was_stopped = not course.seen_states.isdisjoint((VmState.OFF, VmState.SAVED, VmState.PAUSED))
     return was_stopped and not _may_be_outage(course)

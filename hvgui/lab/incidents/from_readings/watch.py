@@ -20,7 +20,7 @@ _COMING_BACK = (VmState.STARTING, VmState.RESTORING, VmState.CRITICAL)
 
 
 class ReadingsWatch:
-    """Has the courses of everything, and the times of which the readings know nothing."""
+    """Passes each reading to the watches of parts and VMs, and notes the times of which the readings know nothing."""
 
     def __init__(self, zero_ms: int) -> None:
         """`zero_ms`: when the clock of the account begins, by the clock of the readings."""
@@ -30,7 +30,7 @@ class ReadingsWatch:
         self.unread_times: list[UnreadTime] = []
         self.first_ns: int | None = None
         self._listed: dict[str, VmSighting] = {}
-        """As the last reading has them, even if nothing has answered in it."""
+        """The VMs by GUID as the last reading lists them, even if nothing has answered in it."""
         self._unread: UnreadTime | None = None
         self._first_unanswered: StateChanges | None = None
         """The beginning of the unread time, if the cluster has been asked all through it."""
@@ -48,8 +48,8 @@ class ReadingsWatch:
                 return unread.ended_ns
         return None
 
-    def take(self, changes: StateChanges) -> None:
-        """Note the next changes."""
+    def on_reading(self, changes: StateChanges) -> None:
+        """Apply what has changed with the next reading."""
         if changes.previous_ms is None:
             self._listed = {}
         self._listed.update((vm.vm, vm) for vm in changes.vms)
@@ -82,27 +82,27 @@ class ReadingsWatch:
         """Turn the unread time into the beginning of an outage, because the nodes were down and not the connection."""
         self._unread = None
         self.unread_times.pop()
-        self._update_parts(unanswered, self._moment(unanswered), self.vms.sightings, set())
+        self._update_parts(unanswered, self._begin_reading(unanswered), self.vms.sightings, set())
         self.parts.confirm_absences()
 
     def _update_parts(
         self, changes: StateChanges, moment: ReadMoment, vms: dict[str, VmSighting], migrated: set[str]
     ) -> None:
         paused = {node.name for node in self.parts.nodes.values() if node.state is NodeState.PAUSED}
-        for absence in self.parts.take(changes, moment):
+        for absence in self.parts.on_reading(changes, moment):
             self.vms.lose_node(absence, vms, migrated, was_paused=absence.name in paused)
 
     def _lose_sight(self, time_ns: int, *, was_asking: bool) -> None:
         self._unread = UnreadTime(time_ns, was_asking)
         self.unread_times.append(self._unread)
-        self.parts.lose_sight(time_ns)
-        self.vms.lose_sight(time_ns)
+        self.parts.mark_unknown(time_ns)
+        self.vms.mark_unknown(time_ns)
 
     def _on_answers(self, changes: StateChanges) -> None:
         was_unread = self._unread is not None
         if was_unread and self._first_unanswered is not None and self._is_starting_up(changes):
             self._on_loss_of_all_nodes(self._first_unanswered)
-        moment = self._moment(changes)
+        moment = self._begin_reading(changes)
         nodes_before = self.parts.nodes
         migrated = {*changes.migrated_vms, *(vm.vm for vm in changes.vms if self._has_left_in_time(vm))}
         self._update_parts(changes, moment, self._listed, migrated)
@@ -112,11 +112,12 @@ class ReadingsWatch:
             vms = tuple(self._listed.values())
             gone_vms = tuple(sorted(self.vms.sightings.keys() - self._listed.keys()))
         for vm in vms:
-            self.vms.take(vm, moment, has_migrated=vm.vm in migrated)
+            self.vms.on_sighting(vm, moment, has_migrated=vm.vm in migrated)
         for guid in gone_vms:
             self.vms.remove(guid, moment)
 
-    def _moment(self, changes: StateChanges) -> ReadMoment:
+    def _begin_reading(self, changes: StateChanges) -> ReadMoment:
+        """End the unread time, if there is one, and return the moment of this reading."""
         time_ns = self.in_ns(changes.time_ms)
         before_ns = self.in_ns(changes.before_ms)
         is_late = False

@@ -1,4 +1,7 @@
-"""What the Cluster service logs. Each node writes what it sees, so one that is cut off names all the others."""
+"""What the Cluster service logs. Each node writes what it sees, so one that is cut off names all the others.
+
+The numbers are Windows' event IDs. `from_logs/forms.py` says what each of them means.
+"""
 
 from __future__ import annotations
 
@@ -18,7 +21,7 @@ _STORAGE_FAILURES = frozenset({"san-failed", "lun-failed", "path-failed", "pool-
 
 
 class ClusterLogWriter:
-    """Logs the events of one instant."""
+    """Writes the Cluster service's Windows events for the simulation's events of one instant."""
 
     def __init__(
         self, logs: SimulatedNodeLogs, cluster: Cluster, nodes_before: Mapping[NodeId, Node], events: Sequence[Event]

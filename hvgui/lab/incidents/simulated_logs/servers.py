@@ -27,18 +27,18 @@ class _ServerEnd(NamedTuple):
 
 
 class ServerLogWriter:
-    """Writes the events 1074, 13, 12, 41, 6008 and 1001."""
+    """Logs requested shutdowns (1074), the end and start of Windows (13, 12) and unclean ends (41, 6008, 1001)."""
 
     def __init__(self, logs: SimulatedNodeLogs) -> None:
         self._logs = logs
         self._ends: dict[NodeId, _ServerEnd] = {}
         self._asked_to_stop: set[NodeId] = set()
 
-    def take(self, node: Node, before: Node, events: Sequence[Event]) -> None:
+    def log_change(self, node: Node, before: Node, events: Sequence[Event]) -> None:
         """Log what has happened to a server in one instant."""
         codes = {event.code for event in events if event.node == node.id}
         if "shutdown-began" in codes:
-            self._ask_to_stop(node, "power off")
+            self._log_stop_request(node, "power off")
         if before.has_power and not node.has_power:
             self._end(node, codes)
         elif node.has_power and not before.has_power:
@@ -46,7 +46,7 @@ class ServerLogWriter:
         if "shutdown-ended" in codes or not node.has_power:
             self._asked_to_stop.discard(node.id)
 
-    def _ask_to_stop(self, node: Node, kind: str) -> None:
+    def _log_stop_request(self, node: Node, kind: str) -> None:
         self._asked_to_stop.add(node.id)
         process = rf"C:\Windows\system32\shutdown.exe ({node.name})"
         fields = (process, node.name, "Other (Planned)", "0x80000000", kind, "", rf"{node.name}\Administrator")
@@ -62,9 +62,9 @@ class ServerLogWriter:
             return
         self._ends[node.id] = _ServerEnd(now_ms, is_clean=True)
         if "node-restarts" in codes:
-            self._ask_to_stop(node, "restart")
+            self._log_stop_request(node, "restart")
         elif node.id not in self._asked_to_stop:
-            self._ask_to_stop(node, "power off")
+            self._log_stop_request(node, "power off")
         self._logs.write(node.name, EventProvider.KERNEL_GENERAL, 13, _in_utc(now_ms).isoformat())
 
     def _start(self, node: Node) -> None:
@@ -87,6 +87,7 @@ def _in_utc(time_ms: int) -> datetime:
 
 
 def _last_alive_fields(ended_ms: int) -> tuple[str, ...]:
+    """Return the fields of event 6008. The last one has Windows' SYSTEMTIME twice: as local time and as UTC."""
     alive = _in_utc(ended_ms - ended_ms % _ALIVE_STAMP_MS)
     weekday = alive.isoweekday() % 7
     system_time = struct.pack("<8H", alive.year, alive.month, weekday, alive.day, alive.hour, alive.minute, 0, 0)

@@ -1,4 +1,7 @@
-"""What Hyper-V and the cluster log when a VM changes its state or its node."""
+"""What Hyper-V and the cluster log when a VM changes its state or its node.
+
+The numbers are Windows' event IDs. `from_logs/forms.py` says what each of them means.
+"""
 
 from __future__ import annotations
 

@@ -25,14 +25,14 @@ class WindowsLogWriter:
         self._nodes_before = dict(cluster.nodes)
         self._vms_before = dict(cluster.vms)
 
-    def take(self, now_ms: int, changes: Changes, events: Sequence[Event]) -> None:
+    def log_instant(self, now_ms: int, changes: Changes, events: Sequence[Event]) -> None:
         """Log what has happened in one instant. Who logs an event depends on the cluster of that instant."""
         self._logs.now_ms = now_ms
         cluster = self._cluster
         if events or cluster.nodes != self._nodes_before:
             ClusterLogWriter(self._logs, cluster, self._nodes_before, events).write()
             for node in cluster.nodes.values():
-                self._servers.take(node, self._nodes_before.get(node.id, node), events)
+                self._servers.log_change(node, self._nodes_before.get(node.id, node), events)
             self._nodes_before = dict(cluster.nodes)
         for event in events:
             self._log_failed_migration(event)
