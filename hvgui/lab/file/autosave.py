@@ -52,7 +52,7 @@ _log = logging.getLogger(__name__)
 
 
 class _StateInProgress(msgspec.Struct, frozen=True):
-    """A state that is being saved."""
+    """A saved state that is being encoded piece by piece, so that the loop isn't held up."""
 
     pieces: Iterator[bytes]
     time_ns: int
@@ -100,6 +100,7 @@ class Autosave:
         kept_ns: int = -1,
         goes_on_in_memory: bool = True,
     ) -> None:
+        """`kept_ns`: the time of the file's last saved state if nothing has happened since, or else -1."""
         self._file = file
         self._lock = lock
         self.path = file.path if file is not None else Path()
@@ -110,12 +111,12 @@ class Autosave:
         self._fine = _UnsavedRows()
         self._coarse = _UnsavedRows()
         self._committed_at = self._state_saved_at = clock()
-        self._kept_ns = self._saved_state_ns = kept_ns
+        self._committed_ns = self._saved_state_ns = kept_ns
         self._commands_since_state = 0
         self._work_seconds_since_state = 0.0
         self._state_in_progress: _StateInProgress | None = None
         self._moments: deque[_Moment] = deque()
-        self._asked_ns: int | None = None
+        self._last_request_ns: int | None = None
         """The time of the last request, until the moment after it has been kept."""
         self._thinning: Iterator[bool] | None = None
         """The thinning of older graph history that is in progress."""
@@ -189,7 +190,7 @@ class Autosave:
                     self._attempt(partial(_add_samples, step_seconds=step_seconds, chunk=chunk))
 
     def worked(self, seconds: float) -> None:
-        """Count how long the simulation has worked."""
+        """Count processor time spent on simulating, which decides when the next saved state is due."""
         self._work_seconds_since_state += seconds
 
     def command(
@@ -206,11 +207,11 @@ class Autosave:
         if self._file is None:
             return None
         number = self._file.last_command
-        self._asked_ns = time_ns
-        waiting = self._moments
+        self._last_request_ns = time_ns
+        waiting_moments = self._moments
         # A click that sends thousands of requests while time passes mustn't wait for a moment after each.
-        if joins and len(waiting) >= MAX_WAITING_MOMENTS and not waiting[-1].is_before:
-            waiting.pop()
+        if joins and len(waiting_moments) >= MAX_WAITING_MOMENTS and not waiting_moments[-1].is_before:
+            waiting_moments.pop()
         if before is not None:
             self._queue(_Moment(before, number, is_before=True))
         return number
@@ -224,12 +225,12 @@ class Autosave:
     @property
     def awaits_moment(self) -> bool:
         """Return whether `keep_moment` must be called before time passes."""
-        return self._asked_ns is not None
+        return self._last_request_ns is not None
 
     def keep_moment(self, world: World) -> None:
         """Keep the state after the last request, unless that has been done. Its instant must be settled."""
-        asked_ns, self._asked_ns = self._asked_ns, None
-        if self._file is not None and asked_ns == world.now_ns:
+        request_ns, self._last_request_ns = self._last_request_ns, None
+        if self._file is not None and request_ns == world.now_ns:
             self._queue(_Moment(_fork_without_caches(world), self._file.last_command, is_before=False))
 
     @property
@@ -257,7 +258,7 @@ class Autosave:
             self._continue_storing()
 
     def _continue_storing(self) -> None:
-        """Take one step. If it fails, the moment is stored wherever the lab continues."""
+        """Take one step in storing the oldest moment. If the file fails, the next step stores it in memory."""
         if self._file is None:
             self._moments.clear()
         else:
@@ -302,12 +303,12 @@ class Autosave:
 
     def begin_at(self, world: World) -> None:
         """Continue with another state of the lab."""
-        self._state_in_progress = self._thinning = self._asked_ns = None
+        self._state_in_progress = self._thinning = self._last_request_ns = None
         self._events.clear()
         self._thinned_ns = 0
         self._fine = _UnsavedRows()
         self._coarse = _UnsavedRows()
-        self._kept_ns = world.now_ns
+        self._committed_ns = world.now_ns
         self._reset_unsaved_work(world.now_ns)
 
     # Deciding when to write
@@ -321,11 +322,11 @@ class Autosave:
         if self._file is None:
             return False
         if now_ns is not None:
-            self._kept_ns = now_ns
+            self._committed_ns = now_ns
         return self._attempt(lambda file: self._write(file, now_ns)) or self._file is not None
 
     def keep_up(self, world: World, *, is_idle: bool) -> None:
-        """Write what is due. `is_idle`: nothing will happen for a while."""
+        """Do a bit of the writing that is due. Call it every turn. `is_idle`: nothing will happen for a while."""
         if self._file is None:
             return
         if self._state_in_progress is None and self._is_save_due(world):
@@ -334,7 +335,7 @@ class Autosave:
             self._continue_state(self._state_in_progress)
         elif self._thinning is not None:
             self._continue_thinning(self._thinning)
-        if world.now_ns != self._kept_ns and (is_idle or self._clock() - self._committed_at >= COMMIT_SECONDS):
+        if world.now_ns != self._committed_ns and (is_idle or self._clock() - self._committed_at >= COMMIT_SECONDS):
             self.commit(world.now_ns)
 
     def save_state(self, world: World) -> bool:
@@ -399,7 +400,7 @@ class Autosave:
         self._events.clear()
         self._unsaved_requests.clear()
         self._moments.clear()
-        self._asked_ns = None
+        self._last_request_ns = None
         self._attempt(LabFile.roll_back)
 
     def move_to(self, path: Path, world: World, *, name: str, seed: int) -> None:
@@ -435,7 +436,7 @@ class Autosave:
         self._release_file()
 
     def _copy_file(self, path: Path, world: World) -> LabFile:
-        # If the file fails during this, the lab is copied from memory.
+        # The second try is for a file that fails in the first. The lab is then in memory, and is copied from there.
         if not (self.save_state(world) or self.save_state(world)) or self._file is None:
             raise LabError(self.failure or "Can't save the lab.")
         file = self._file
@@ -452,15 +453,14 @@ class Autosave:
     def _is_save_due(self, world: World) -> bool:
         if self._file is not None and self._file.undone:
             return False
-        if self._work_seconds_since_state >= max(
-            SAVE_STATE_WORK_SECONDS, WORK_PER_SAVE_SECOND * self._save_cost_seconds
-        ):
-            return self._has_changed(world)
-        return self._clock() - self._state_saved_at >= SAVE_STATE_SECONDS and self._has_changed(world)
+        max_work_seconds = max(SAVE_STATE_WORK_SECONDS, WORK_PER_SAVE_SECOND * self._save_cost_seconds)
+        has_worked_enough = self._work_seconds_since_state >= max_work_seconds
+        is_due = has_worked_enough or self._clock() - self._state_saved_at >= SAVE_STATE_SECONDS
+        return is_due and self._has_changed(world)
 
     def _write(self, file: LabFile, now_ns: int | None) -> None:
         # The events of an unfinished instant wait for it, because the lab may go to another moment instead.
-        due = [event for event in self._events if event.time_ns <= self._kept_ns]
+        due = [event for event in self._events if event.time_ns <= self._committed_ns]
         if due:
             file.add_events(due)
         if now_ns is not None and not file.undone:
@@ -474,7 +474,7 @@ class Autosave:
         file.add_saved_state(state.time_ns, data, command=state.command, work_seconds=state.work_seconds)
 
     def _attempt(self, write: Callable[[LabFile], object]) -> bool:
-        """Try a write at the current location and return whether it succeeded. If not, the lab continues in memory."""
+        """Try a write, and return whether it succeeded. If not, the file is abandoned and the lab moves to memory."""
         file = self._file
         if file is None:
             return False
@@ -501,7 +501,7 @@ class Autosave:
         )
         self._release_file()
         self._file = memory
-        self._kept_ns = -1
+        self._committed_ns = -1
 
     def _copy_into_memory(self, file: LabFile) -> LabFile | None:
         """Copy the failing file and its pending changes into memory. Returns None if that fails too."""

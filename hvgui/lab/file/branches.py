@@ -15,7 +15,7 @@ import msgspec
 
 from hvgui.cluster.values.names import unique_name
 from hvgui.lab.file import metric_chunks
-from hvgui.lab.file.event_rows import INSERT_EVENT, SELECT_EVENTS, sealed
+from hvgui.lab.file.event_rows import INSERT_EVENT, SELECT_EVENTS, with_checksum
 from hvgui.lab.file.schema import checksum
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.workers.pacing import wall_time
@@ -31,7 +31,7 @@ _log = logging.getLogger(__name__)
 
 
 class BranchSegment(msgspec.Struct, frozen=True):
-    """A part of one branch, up to a request and a time."""
+    """The part of a line that lies on one branch: from its fork up to a command and a time."""
 
     branch: int
     behind_command: int
@@ -42,6 +42,7 @@ class BranchSegment(msgspec.Struct, frozen=True):
 
 
 Line = tuple[BranchSegment, ...]
+"""The segments that lead to a moment, the newest first."""
 
 
 class PathMoment(msgspec.Struct, frozen=True):
@@ -56,7 +57,8 @@ def branch_path(connection: sqlite3.Connection, branch: int) -> Line:
     """Return the whole line of history of a branch. Raises LabError if branches are invalid."""
     segments: list[BranchSegment] = []
     seen: set[int] = set()
-    number, last_command = branch, NO_LIMIT
+    number = branch
+    last_command = NO_LIMIT
     until_ns: int | None = None
     while len(seen) <= MAX_ANCESTORS:
         row = connection.execute(
@@ -148,7 +150,8 @@ def neighbor_commands(connection: sqlite3.Connection, line: Line, number: int) -
 
 def has_command(connection: sqlite3.Connection, branch: int, number: int) -> bool:
     """Return whether a request is on the line of a branch."""
-    return neighbor_commands(connection, branch_path(connection, branch), number)[1] == number
+    _, first_from_number = neighbor_commands(connection, branch_path(connection, branch), number)
+    return first_from_number == number
 
 
 def first_of_step(connection: sqlite3.Connection, number: int) -> int:
@@ -211,66 +214,72 @@ def split_off_undone(connection: sqlite3.Connection, branch: int, last_event: in
     other branches may fork from it after them. The branch then stays intact, and its name passes to the branch that
     continues.
     """
-    place = present_of(connection, branch)
+    present = present_of(connection, branch)
     present_segment = clip_path(
-        branch_path(connection, branch), last_command=place.last_command, until_ns=place.time_ns
+        branch_path(connection, branch), last_command=present.last_command, until_ns=present.time_ns
     )[0]
     first = undone_from(connection, branch)
     title = _command_title(connection, first)
     name = _branch_name(connection, branch)
     if present_segment.branch == branch:
-        _move_out(connection, place, last_event, f"before undoing {title}")
+        _move_out(connection, present, last_event, f"before undoing {title}")
         return branch
     connection.execute("UPDATE branch SET undone = 0, name = ? WHERE number = ?", ("", branch))
     continuing_branch = add_branch(
-        connection, parent=present_segment.branch, parent_command=place.last_command, start_ns=place.time_ns, name=name
+        connection,
+        parent=present_segment.branch,
+        parent_command=present.last_command,
+        start_ns=present.time_ns,
+        name=name,
     )
     undone_name = unique_branch_name(connection, f"before undoing {title}", but=branch)
     connection.execute("UPDATE branch SET name = ? WHERE number = ?", (undone_name, branch))
     return continuing_branch
 
 
-def _move_out(connection: sqlite3.Connection, place: PathMoment, last_event: int, name: str) -> None:
+def _move_out(connection: sqlite3.Connection, fork: PathMoment, last_event: int, name: str) -> None:
     """Move everything after a point of a branch to a new branch that forks there."""
-    branch, fork_command = place.branch, place.last_command
+    branch = fork.branch
+    fork_command = fork.last_command
     reached_ns = path_end_ns(connection, branch_path(connection, branch))
-    moved = add_branch(connection, parent=branch, parent_command=fork_command, start_ns=place.time_ns, name=name)
-    connection.execute("UPDATE branch SET reached_ns = ? WHERE number = ?", (reached_ns, moved))
+    new_branch = add_branch(connection, parent=branch, parent_command=fork_command, start_ns=fork.time_ns, name=name)
+    connection.execute("UPDATE branch SET reached_ns = ? WHERE number = ?", (reached_ns, new_branch))
     connection.execute(
         "UPDATE branch SET reached_ns = ?, undone = 0 WHERE number = ?",
-        (place.time_ns, branch),
+        (fork.time_ns, branch),
     )
     connection.execute(
         "UPDATE branch SET parent = ? WHERE parent = ? AND parent_command > ? AND number <> ?",
-        (moved, branch, fork_command, moved),
+        (new_branch, branch, fork_command, new_branch),
     )
     connection.execute(
         "UPDATE checkpoint SET branch = ? WHERE branch = ? AND command > ?",
-        (moved, branch, fork_command),
+        (new_branch, branch, fork_command),
     )
-    _move_commands(connection, branch, moved, fork_command)
-    _move_events(connection, branch, moved, last_event)
-    _move_samples(connection, branch, moved, place.time_ns)
+    _move_commands(connection, branch, new_branch, fork_command)
+    _move_events(connection, branch, new_branch, last_event)
+    _move_samples(connection, branch, new_branch, fork.time_ns)
 
 
-def _move_commands(connection: sqlite3.Connection, branch: int, moved: int, fork_command: int) -> None:
+def _move_commands(connection: sqlite3.Connection, branch: int, new_branch: int, fork_command: int) -> None:
     rows = connection.execute(
         "SELECT number, time_ns, wall, title, request FROM command WHERE branch = ? AND number > ?",
         (branch, fork_command),
     ).fetchall()
+    # The branch is part of a row's checksum.
     connection.executemany(
         "UPDATE command SET branch = ?, checksum = ? WHERE number = ?",
-        ((moved, checksum((row[0], moved, *row[1:])), row[0]) for row in rows),
+        ((new_branch, checksum((number, new_branch, *cells)), number) for number, *cells in rows),
     )
 
 
-def _move_events(connection: sqlite3.Connection, branch: int, moved: int, last_event: int) -> None:
+def _move_events(connection: sqlite3.Connection, branch: int, new_branch: int, last_event: int) -> None:
     rows = connection.execute(f"{SELECT_EVENTS} WHERE branch = ? AND serial > ?", (branch, last_event)).fetchall()
     connection.execute("DELETE FROM event WHERE branch = ? AND serial > ?", (branch, last_event))
-    connection.executemany(INSERT_EVENT, (sealed((moved, *row[1:-1])) for row in rows))
+    connection.executemany(INSERT_EVENT, (with_checksum((new_branch, *row[1:-1])) for row in rows))
 
 
-def _move_samples(connection: sqlite3.Connection, branch: int, moved: int, time_ns: int) -> None:
+def _move_samples(connection: sqlite3.Connection, branch: int, new_branch: int, time_ns: int) -> None:
     """Move the chunks after a time, and split the chunk that contains it."""
     for table, part_of in (("sample", metric_chunks.node_chunk_between), ("vm_sample", metric_chunks.vm_chunk_between)):
         rows = connection.execute(
@@ -279,13 +288,13 @@ def _move_samples(connection: sqlite3.Connection, branch: int, moved: int, time_
             (branch, time_ns, time_ns),
         ).fetchall()
         query = f"UPDATE {table} SET branch = ? WHERE branch = ? AND start_ns > ?"  # noqa: S608 - names of our own tables
-        connection.execute(query, (moved, branch, time_ns))
+        connection.execute(query, (new_branch, branch, time_ns))
         for step_seconds, start_ns, count, columns in rows:
             connection.execute(
                 f"DELETE FROM {table} WHERE branch = ? AND step_seconds = ? AND start_ns = ?",  # noqa: S608 - likewise
                 (branch, step_seconds, start_ns),
             )
-            for owner, from_ns, to_ns in ((branch, 0, time_ns), (moved, time_ns + 1, NO_LIMIT)):
+            for owner, from_ns, to_ns in ((branch, 0, time_ns), (new_branch, time_ns + 1, NO_LIMIT)):
                 _store_chunk(connection, owner, step_seconds, partial(part_of, columns, count, from_ns, to_ns))
 
 

@@ -1,7 +1,8 @@
 """SQLite connections to a lab file, for reading and for durable writing, also on network drives.
 
-A log left by a killed session is read together with the file. That happens in place if SQLite can do it, and otherwise
-from a copy of both: in a read-only folder (a backup, a DVD) and on a network drive. A log from another lab is ignored.
+"Log" here means SQLite's write-ahead log, the `-wal` file beside the lab. One that a killed session has left is read
+together with the file. That happens in place if SQLite can do it, and otherwise from a copy of both: in a read-only
+folder (a backup, a DVD) and on a network drive. A log from another lab is ignored.
 
 `PRAGMA synchronous = FULL`: in WAL mode each commit then waits until the log is on the disk, so that an acknowledged
 request survives a power failure and not only a crash. NORMAL would be quicker, but commits are rare here: one per
@@ -48,20 +49,23 @@ _DRIVE_REMOTE = 4
 """What Windows' GetDriveTypeW calls a network drive."""
 
 
+# Reading
+
+
 @contextlib.contextmanager
 def connect_read_only(path: Path) -> Iterator[sqlite3.Connection]:
     """Return a connection that can only read. Raises sqlite3.Error, UnicodeError and OSError."""
     path = real_path(path)
-    alone = sqlite_uri(path, mode="ro", immutable="1")
+    without_log = sqlite_uri(path, mode="ro", immutable="1")
     with contextlib.ExitStack() as until_closed:
         if _has_log(path):
             address = until_closed.enter_context(_with_log(path))
-            if is_foreign_log(alone, address):
-                address = alone
+            if is_foreign_log(without_log, address):
+                address = without_log
         else:
             # Read the file as it is, without the extra files that SQLite would create (and leave) next to a lab in WAL
             # mode.
-            address = alone if is_in_wal_mode(path) else sqlite_uri(path, mode="ro")
+            address = without_log if is_in_wal_mode(path) else sqlite_uri(path, mode="ro")
         connection = until_closed.enter_context(contextlib.closing(_connect_and_probe(address)))
         try:
             yield connection
@@ -149,6 +153,9 @@ def _connect_and_probe(address: str) -> sqlite3.Connection:
     return connection
 
 
+# Writing
+
+
 class LabWriter:
     """Transactions on a lab file. Errors are `sqlite3.Error` and UnicodeError."""
 
@@ -215,9 +222,12 @@ class LabWriter:
         return "" if row is None else str(row[0])
 
 
+# Telling a lab's own log from a foreign one
+
+
 def write_log_mark(connection: sqlite3.Connection) -> None:
     """Mark a new log. The caller begins and commits the transaction. Raises sqlite3.Error."""
-    before = _mark_in(connection)[0]
+    before, _ = _mark_in(connection)
     connection.execute("INSERT OR REPLACE INTO lab VALUES (?, ?)", (KEY, f"{uuid.uuid4().hex} {before}"))
 
 
@@ -227,15 +237,14 @@ def is_foreign_log(alone: str, with_log: str) -> bool:
         try:
             merged = stack.enter_context(contextlib.closing(_connect(with_log)))
             file = stack.enter_context(contextlib.closing(_connect(alone)))
-            file_mark = _mark_in(file)[0]
+            file_mark, _ = _mark_in(file)
         except (sqlite3.Error, UnicodeError):
             return False  # the file alone can't be read: it is damaged, and the log may repair it
         try:
-            marks = _mark_in(merged)
-            if file_mark != marks[0]:
-                # Another program may have restarted the log between the two reads. Reading again then gives another
-                # result.
-                return file_mark != marks[1] and _mark_in(merged) == marks
+            log_mark, previous_mark = _mark_in(merged)
+            if file_mark != log_mark:
+                # If another program has restarted the log between the two reads, reading again gives other marks.
+                return file_mark != previous_mark and _mark_in(merged) == (log_mark, previous_mark)
         except (sqlite3.Error, UnicodeError):
             return _is_sound(file)
         # Logs of hvgui 0.1 have no mark, so they are judged by the file that results from applying them.
@@ -243,7 +252,7 @@ def is_foreign_log(alone: str, with_log: str) -> bool:
 
 
 def _connect(address: str) -> sqlite3.Connection:
-    connection = sqlite3.connect(address, uri=True, timeout=5.0, isolation_level=None)
+    connection = sqlite3.connect(address, uri=True, timeout=BUSY_SECONDS, isolation_level=None)
     try:
         harden(connection)
     except sqlite3.Error:
@@ -253,6 +262,7 @@ def _connect(address: str) -> sqlite3.Connection:
 
 
 def _mark_in(connection: sqlite3.Connection) -> tuple[str, str]:
+    """Return the current mark and the one before it. Both are empty if there is none."""
     row = connection.execute("SELECT value FROM lab WHERE key = ?", (KEY,)).fetchone()
     mark, _, before = ("" if row is None else str(row[0])).partition(" ")
     return mark, before
@@ -273,6 +283,9 @@ def _is_sound(connection: sqlite3.Connection) -> bool:
 def log_paths(path: Path) -> list[Path]:
     """Return the paths of SQLite's log files beside a lab file."""
     return [path.with_name(path.name + ending) for ending in LOGS]
+
+
+# Recognizing network drives, on which a write-ahead log doesn't work
 
 
 def is_on_network(path: Path) -> bool:

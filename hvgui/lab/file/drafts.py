@@ -74,13 +74,13 @@ def locked_draft(target: Path) -> Iterator[Path]:
     remove_abandoned_drafts(target.parent)
     stem = target.name.encode("utf-8", errors="replace")[:_NAME_BYTES].decode("utf-8", errors="ignore")
     draft = target.with_name(f".{stem}.{secrets.token_hex(4)}.part")
-    alive = FileLock.taken(_sign_of_life(draft))
+    lock = FileLock.taken(_liveness_lock_path(draft))
     try:
         yield draft
     finally:
         _remove(draft)
-        if alive is not None:
-            alive.release()
+        if lock is not None:
+            lock.release()
 
 
 def finish_draft(draft: Path) -> None:
@@ -129,19 +129,19 @@ def remove_abandoned_drafts(folder: Path) -> None:
 def _remove_if_dead(draft: Path) -> None:
     # A conversion and a backup are written like any other file, with the lock of `atomic_write`.
     writing = draft.with_name(f"{draft.name}-writing")
-    sign = writing if writing.exists() else _sign_of_life(draft)
+    lock_file = writing if writing.exists() else _liveness_lock_path(draft)
     # A draft that was killed early has no header yet, but its lock shows whose it is.
-    if draft.is_symlink() or draft.is_dir() or not (sign.exists() or _is_lab(draft)):
+    if draft.is_symlink() or draft.is_dir() or not (lock_file.exists() or _is_lab(draft)):
         return
-    alive = FileLock.taken(sign)
-    if alive is None:
+    lock = FileLock.taken(lock_file)
+    if lock is None:
         return
     try:
         # hvgui 0.1 holds no lock, but has the file open.
         if not (draft.exists() and is_open(draft)):
             _remove(draft)
     finally:
-        alive.release()
+        lock.release()
 
 
 def _is_lab(draft: Path) -> bool:
@@ -157,7 +157,7 @@ def _is_lab(draft: Path) -> bool:
     return True
 
 
-def _sign_of_life(draft: Path) -> Path:
+def _liveness_lock_path(draft: Path) -> Path:
     return draft.with_name(f"{draft.name}-alive")
 
 

@@ -27,13 +27,13 @@ def row_of(branch: int, event: Event) -> tuple[Cell, ...]:
     """Return the row of an event."""
     serial, time_ns, level, code, message, vm, node, task, details = astuple(event)
     cells = (branch, serial, time_ns, int(level), code, message, vm, node, task)
-    if details is NO_DETAILS:  # Most events of a storm
+    if details is NO_DETAILS:  # A shortcut for the most frequent case.
         return (*cells, "", checksum(cells))
     details_json = None if details is None else msgspec.json.encode(details).decode()
-    return sealed((*cells, details_json))
+    return with_checksum((*cells, details_json))
 
 
-def sealed(cells: Sequence[Cell]) -> tuple[Cell, ...]:
+def with_checksum(cells: Sequence[Cell]) -> tuple[Cell, ...]:
     """Return the cells of an event with their checksum."""
     has_details = bool(cells[-1])
     return (*cells, checksum(cells if has_details else cells[:-1]))
@@ -41,7 +41,7 @@ def sealed(cells: Sequence[Cell]) -> tuple[Cell, ...]:
 
 def event_of(row: tuple[Any, ...]) -> Event:
     """Return an event from its row. Raises LabError, msgspec.MsgspecError."""
-    if sealed(row[:-1])[-1] != row[-1]:
+    if with_checksum(row[:-1])[-1] != row[-1]:
         raise LabError(f"event {row[1]} doesn't match its checksum.")
     event = msgspec.convert(dict(zip(_PLAIN_FIELDS, row[1:-2], strict=True)), Event)
     details_json = row[-2]

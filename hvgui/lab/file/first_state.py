@@ -41,4 +41,5 @@ def _first_state(path: Path) -> World:
         row = connection.execute("SELECT size_bytes, world FROM checkpoint ORDER BY number LIMIT 1").fetchone()
         if row is None:
             raise LabError("it doesn't contain a saved cluster state.")
-        return saved_world.restore(decompress_state(row[1], int(row[0])))
+        size_bytes, packed = row
+        return saved_world.restore(decompress_state(packed, int(size_bytes)))

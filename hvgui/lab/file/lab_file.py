@@ -46,14 +46,15 @@ COPY_PAGES = 256
 
 _ARRANGEMENT = "arrangement"
 """A key among the lab's facts. Other versions of hvgui ignore keys that they don't know."""
-_MAX_ARRANGEMENT_LETTERS = 4 * 1024 * 1024
+_MAX_ARRANGEMENT_CHARACTERS = 4 * 1024 * 1024
 
 NEWEST = 2
-"""This many are always kept, so that there is a fallback if the newest is damaged."""
+"""This many of the newest saved states are always kept, so that there is a fallback if the newest is damaged."""
 FINE_AGE_NS = 3_600 * NANOSECONDS
 """Saved states younger than this are kept closer together."""
 FINE_GAP_NS = 60 * NANOSECONDS
 MIN_GAP_NS = 600 * NANOSECONDS
+"""The gaps that thinning may leave between young saved states, and at least between older ones."""
 AGE_PER_GAP = 16
 """The gap between saved states is at most a sixteenth of their age, so a week needs about a hundred."""
 MAX_WORK_SECONDS = 0.3
@@ -138,7 +139,7 @@ class LabFile:
             raise
 
     def lies_at(self, path: Path) -> bool:
-        """Return whether a path leads to this file."""
+        """Return whether a path leads to this very file, even if it was renamed or linked."""
         return self._file_identity is not None and file_exists(path) and _file_identity(path) == self._file_identity
 
     def add_command(self, time_ns: int, request: Request, title: str, *, joins: bool = False) -> int:
@@ -205,14 +206,14 @@ class LabFile:
     # Branches: see `branches`. The caller has to commit.
 
     def go_to(self, branch: int) -> None:
-        """Continue at the end of a branch."""
+        """Continue at the present of a branch, without recording that in the file."""
         place = branches.present_of(self.connection, branch)
         self.branch = branch
         self.last_command = place.last_command
         self.undone = branches.undone_from(self.connection, branch)
 
     def live(self, branch: int) -> None:
-        """Switch to another branch."""
+        """Make a branch the current one, in the file too."""
         self._begin()
         self.connection.execute("UPDATE lab SET value = ? WHERE key = 'branch'", (str(branch),))
         self.go_to(branch)
@@ -254,7 +255,7 @@ class LabFile:
     def arrangement(self) -> str:
         """Return the folders and saved searches of the window. Empty: there are none."""
         row = self.connection.execute("SELECT value FROM lab WHERE key = ?", (_ARRANGEMENT,)).fetchone()
-        if row is None or len(row[0]) > _MAX_ARRANGEMENT_LETTERS:
+        if row is None or len(row[0]) > _MAX_ARRANGEMENT_CHARACTERS:
             return ""
         return str(row[0])
 
@@ -379,6 +380,9 @@ def _query_number(connection: sqlite3.Connection, query: str) -> int:
     return int(connection.execute(query).fetchone()[0])
 
 
+# Thinning out saved states
+
+
 class SavedStateMark(NamedTuple):
     """A saved state: its number, its time, and how long calculating it took."""
 
@@ -391,10 +395,10 @@ class SavedStateMark(NamedTuple):
 def superfluous_states(
     states: list[SavedStateMark], max_work_seconds: float = MAX_WORK_SECONDS
 ) -> dict[int, tuple[int, float]]:
-    """Return the saved states that can be deleted. Each number maps to the number of the following state, and to the
-    time that replaying up to that one then takes.
+    """Return the saved states that can be deleted, by number.
 
-    The first state, which is the start of the lab, is always kept.
+    Each maps to the number of the following state, and the time that replaying up to that one then takes. The first
+    state, which is the start of the lab, is always kept.
     """
     remaining = list(states)
     if not remaining:
@@ -437,12 +441,12 @@ def thin_saved_states(connection: sqlite3.Connection, branch: int) -> None:
         connection.execute("UPDATE checkpoint SET work_seconds = ? WHERE number = ?", (work_seconds, following))
 
 
-def _superfluous_within(marks: list[SavedStateMark], most_bytes: int) -> dict[int, tuple[int, float]]:
-    """Allow longer and longer replays, until the remaining states fit into `most_bytes`."""
+def _superfluous_within(marks: list[SavedStateMark], max_bytes: int) -> dict[int, tuple[int, float]]:
+    """Allow longer and longer replays, until the remaining states fit into `max_bytes`."""
     work_seconds = MAX_WORK_SECONDS
     while True:
         superfluous = superfluous_states(marks, work_seconds)
         remaining_bytes = sum(mark.size_bytes for mark in marks if mark.number not in superfluous)
-        if remaining_bytes <= most_bytes or work_seconds > _LONGEST_REPLAY_SECONDS:
+        if remaining_bytes <= max_bytes or work_seconds > _LONGEST_REPLAY_SECONDS:
             return superfluous
         work_seconds *= 2.0

@@ -1,18 +1,17 @@
 """Performance data of nodes and VMs, compressed in chunks for the lab file.
 
-There are two sets of rows. Fine rows are a few seconds apart and are discarded after an hour. Coarse rows are a minute
-apart, and are kept for a day and then thinned (see `metric_history`). Each row has its own time stamp.
+A *row* has the values of one moment, with its own time stamp, and a *chunk* has consecutive rows. There are two sets of
+rows. Fine rows are a few seconds apart and are discarded after an hour. Coarse rows are a minute apart, and are kept
+for a day and then thinned (see `metric_history`).
 
-A chunk of nodes is two zlib streams: the nodes, and then `MORE_QUANTITIES`. Chunks of older versions have only the
-first.
+A `NodeChunk` is two zlib streams. The first has the times (8 bytes each), `NODE_QUANTITIES` for each node and
+`VM_QUANTITIES` (4 bytes each). The second has `MORE_QUANTITIES`, and is missing in chunks of older versions.
 
-One VM can be read without the others. Its values are each stored as a whole number of steps (a thousandth of a share, a
-mebibyte), which is finer than any graph shows. Each VM's rows are stored consecutively as differences from row to row,
-with bytes of the same significance grouped together, so nearly constant values compress to almost nothing. VMs are
-packed in groups of `GROUP_VMS`.
-
-A chunk of VMs is: the header (below), the moments, and the groups with their sizes. A quantity that a chunk does not
-have, because it was written before that quantity existed, reads as unknown.
+A `VmChunk` is `_HEADER`, the times, and groups of `GROUP_VMS` VMs with their sizes, so that one VM can be read without
+the others. Each value is stored as a whole number of *steps* (a thousandth of a share, a mebibyte), which is finer than
+any graph shows. A VM's rows are stored as differences from row to row, with bytes of the same significance grouped
+together, so nearly constant values compress to almost nothing. A quantity that a chunk doesn't have, because it was
+written before that quantity existed, reads as unknown.
 """
 
 from __future__ import annotations
@@ -36,6 +35,7 @@ FINE_SECONDS = 30
 A row costs up to 3 ms of engine time with 8,000 VMs. Rows are closer together when the data is displayed anyway.
 """
 FINEST_SECONDS = 5
+"""Minimum interval between fine rows."""
 COARSE_SECONDS = 60
 FINE_AGE_NS = 3_600 * NANOSECONDS
 """Fine rows older than this are discarded."""
@@ -64,6 +64,7 @@ MORE_QUANTITIES = (
 MAX_OBJECTS = 256
 """Only the first objects of a block are saved, because these values compress poorly."""
 _OBJECTS = struct.Struct("<3H")
+"""The number of objects in each block of `MORE_QUANTITIES`."""
 MAX_CHUNK_BYTES = 64 * 1024 * 1024
 
 Rows = NDArray[np.float32]
@@ -81,7 +82,8 @@ QUANTITIES: tuple[tuple[str, float], ...] = (
 )
 """Columns of a sample that are saved per VM, each with its step. Add new ones at the end, and never remove any."""
 _STEPS = np.array([[step] for _, step in QUANTITIES])
-_MEMORY, OWNER = 2, 4
+_MEMORY = 2
+OWNER = 4
 """Indexes into `QUANTITIES`. The owner is kept as its ID plus 1, so that 0 means unknown."""
 GROUP_VMS = 64
 MAX_ROWS = 120
@@ -92,9 +94,9 @@ _HEADER = struct.Struct("<HHI")
 """The numbers of quantities, of VMs per group, and of VMs."""
 _SIZE = struct.Struct("<I")
 _MAX_QUANTITIES = 64
-_MAX_CHUNK_BYTES = 64 * MIB
+_MAX_VM_CHUNK_BYTES = 64 * MIB
 
-Whole = NDArray[np.int32]
+Steps = NDArray[np.int32]
 
 
 class TimedRows:
@@ -115,6 +117,9 @@ class TimedRows:
     def end_ns(self) -> int:
         """The moment of the last row."""
         return self._moments[-1]
+
+
+# Chunks of nodes
 
 
 class NodeChunk(TimedRows):
@@ -209,15 +214,15 @@ def unpack_node_chunk(columns: bytes, rows: int) -> NodeChunkValues:
     raw, rest = _decompressed(columns)
     if not 0 < rows <= MAX_CHUNK_BYTES:
         raise ValueError("a block of performance data has no rows")
-    fixed = 8 * rows + 4 * len(VM_QUANTITIES) * rows
-    cells = 4 * len(NODE_QUANTITIES) * rows
-    if len(raw) < fixed or (len(raw) - fixed) % cells:
+    vm_cell_count = len(VM_QUANTITIES) * rows
+    node_bytes = len(raw) - 8 * rows - 4 * vm_cell_count
+    if node_bytes < 0 or node_bytes % (4 * len(NODE_QUANTITIES) * rows):
         raise ValueError("a block of performance data has an unexpected size")
     moments = np.frombuffer(raw, "<i8", rows)
     if (np.diff(moments) <= 0).any():
         raise ValueError("a block of performance data isn't in order")
-    nodes = np.frombuffer(raw, "<f4", (len(raw) - fixed) // 4, 8 * rows)
-    vms = np.frombuffer(raw, "<f4", len(VM_QUANTITIES) * rows, len(raw) - 4 * len(VM_QUANTITIES) * rows)
+    nodes = np.frombuffer(raw, "<f4", node_bytes // 4, offset=8 * rows)
+    vms = np.frombuffer(raw, "<f4", vm_cell_count, offset=8 * rows + node_bytes)
     return NodeChunkValues(
         moments.astype(np.int64),
         nodes.reshape(len(NODE_QUANTITIES), rows, -1),
@@ -247,8 +252,8 @@ def node_chunk_between(columns: bytes, rows: int, from_ns: int, to_ns: int) -> N
 def node_chunk_from_version_1(columns: bytes, rows: int, start_ns: int, step_seconds: int) -> NodeChunk:
     """Return a chunk from a file of version 1, which only had values of nodes. Raises ValueError."""
     raw, _ = _decompressed(columns)
-    cells = 4 * len(NODE_QUANTITIES) * rows
-    if rows <= 0 or not raw or len(raw) % cells:
+    bytes_per_node = 4 * len(NODE_QUANTITIES) * rows
+    if rows <= 0 or not raw or len(raw) % bytes_per_node:
         raise ValueError("a block of performance data has an unexpected size")
     nodes = np.frombuffer(raw, "<f4").reshape(len(NODE_QUANTITIES), rows, -1)
     chunk = NodeChunk()
@@ -292,10 +297,10 @@ def _joined(blocks: Sequence[Rows]) -> Rows:
 
 def _widened(rows: Rows, nodes: int) -> Rows:
     """Widen the rows to `nodes` columns. Nodes that don't exist at the time get NaN."""
-    more = nodes - rows.shape[-1]
-    if not more:
+    missing_count = nodes - rows.shape[-1]
+    if not missing_count:
         return rows
-    absent = np.full((*rows.shape[:-1], more), np.nan, dtype="<f4")
+    absent = np.full((*rows.shape[:-1], missing_count), np.nan, dtype="<f4")
     return np.concatenate([rows, absent], axis=-1)
 
 
@@ -318,6 +323,9 @@ def is_coarse(time_ns: int) -> bool:
     return time_ns // NANOSECONDS % COARSE_SECONDS == 0
 
 
+# Chunks of VMs
+
+
 class VmChunk(TimedRows):
     """Consecutive values of all VMs."""
 
@@ -325,7 +333,7 @@ class VmChunk(TimedRows):
 
     def __init__(self) -> None:
         super().__init__()
-        self._rows: list[Whole] = []
+        self._rows: list[Steps] = []
 
     @property
     def is_full(self) -> bool:
@@ -344,7 +352,7 @@ class VmChunk(TimedRows):
         steps = np.minimum(np.maximum(row / _STEPS, 0.0), 2.0**31 - 1.0)
         self.add_row(sample.time_ns, np.rint(steps).astype(np.int32))
 
-    def add_row(self, time_ns: int, steps: Whole) -> None:
+    def add_row(self, time_ns: int, steps: Steps) -> None:
         """Add a row: (quantities, VMs), each a whole number of its quantity's step."""
         self._moments.append(time_ns)
         self._rows.append(steps)
@@ -365,7 +373,7 @@ class VmChunk(TimedRows):
         return b"".join(parts)
 
 
-def _packed_group(steps: Whole) -> bytes:
+def _packed_group(steps: Steps) -> bytes:
     bytes_by_value = steps.astype("<i4").reshape(-1, 1).view(np.uint8)
     return zlib.compress(np.ascontiguousarray(bytes_by_value.T).tobytes(), 1)
 
@@ -379,7 +387,7 @@ class _OpenVmChunk(msgspec.Struct, frozen=True, eq=False):
     vms: int
     groups: list[memoryview]
 
-    def steps_of_group(self, number: int) -> Whole:
+    def steps_of_group(self, number: int) -> Steps:
         """Return the values as (VMs of the group, quantities, rows). Raises ValueError."""
         vms = min(self.group_vms, self.vms - number * self.group_vms)
         shape = (vms, self.quantities, len(self.moments))
@@ -407,7 +415,7 @@ def _open_vm_chunk(columns: bytes, rows: int) -> _OpenVmChunk:
         raise ValueError("a block of VM performance data has no rows")
     quantities, group_vms, vms = _HEADER.unpack_from(columns)
     fits = 0 < quantities <= _MAX_QUANTITIES and group_vms > 0
-    if not fits or 4 * quantities * max(vms, group_vms) * rows > _MAX_CHUNK_BYTES:
+    if not fits or 4 * quantities * max(vms, group_vms) * rows > _MAX_VM_CHUNK_BYTES:
         raise ValueError("a block of VM performance data has an unexpected size")
     moments = np.frombuffer(columns, "<i8", rows, _HEADER.size).astype(np.int64)
     if (np.diff(moments) <= 0).any():
@@ -438,7 +446,7 @@ def check_vm_chunk(columns: bytes, rows: int) -> None:
         chunk.steps_of_group(number)
 
 
-def unpack_vm_chunk(columns: bytes, rows: int) -> tuple[NDArray[np.int64], Whole]:
+def unpack_vm_chunk(columns: bytes, rows: int) -> tuple[NDArray[np.int64], Steps]:
     """Return a chunk's times, and (VMs, quantities, rows) as whole numbers of their steps. Raises ValueError."""
     chunk = _open_vm_chunk(columns, rows)
     steps = [chunk.steps_of_group(number) for number in range(len(chunk.groups))]
@@ -477,6 +485,7 @@ def vm_memory_on_node(
     moments, by_vm = unpack_vm_chunk(columns, rows)
     if by_vm.shape[1] <= OWNER:
         return moments[:0], {}
+    # Rows from before owners were stored have memory, but no owner.
     known = by_vm[:, OWNER].any(axis=0) | ~by_vm[:, _MEMORY].any(axis=0)
     steps = np.where(by_vm[:, OWNER] == node + 1, by_vm[:, _MEMORY], 0)[:, known]
     return moments[known], {VmId(vm): steps[vm] * float(MIB) for vm in np.flatnonzero(steps.any(axis=1)).tolist()}

@@ -103,17 +103,20 @@ def read_memory_by_vm(packed: list[PackedMetrics], node: NodeId) -> MemoryByVm:
         wanted = (moments >= chunk.from_ns) & (moments <= chunk.to_ns)
         parts.append((moments[wanted], {vm: values[wanted] for vm, values in by_vm.items()}))
     times_ns = np.unique(np.concatenate([np.zeros(0, dtype=np.int64), *(moments for moments, _ in parts)]))
-    places = {vm: place for place, vm in enumerate(sorted({vm for _, by_vm in parts for vm in by_vm}))}
-    assigned = np.zeros((len(times_ns), len(places)))
+    column_of_vm = {vm: column for column, vm in enumerate(sorted({vm for _, by_vm in parts for vm in by_vm}))}
+    assigned = np.zeros((len(times_ns), len(column_of_vm)))
     for moments, by_vm in parts:
         rows = np.searchsorted(times_ns, moments)
         for vm, values in by_vm.items():
-            assigned[rows, places[vm]] = values
-    return MemoryByVm(times_ns / float(NANOSECONDS), tuple(places), assigned)
+            assigned[rows, column_of_vm[vm]] = values
+    return MemoryByVm(times_ns / float(NANOSECONDS), tuple(column_of_vm), assigned)
+
+
+# Thinning
 
 
 class ThinningLevel(NamedTuple):
-    """The interval between values up to a certain age."""
+    """Rows that are `step_seconds` apart become rows that are `then_seconds` apart once they are `age_ns` old."""
 
     step_seconds: int
     age_ns: int
@@ -132,7 +135,6 @@ def spacing_seconds(age_ns: int) -> int:
     """Return the interval between values of this age."""
     seconds = metric_chunks.COARSE_SECONDS
     for level in LEVELS:
-        # Old rows wait until there are enough of them for a chunk.
         if age_ns > level.age_ns:
             seconds = level.then_seconds
     return seconds

@@ -1,4 +1,4 @@
-"""The table `moment`: the states before and after commands, which no version of hvgui has to calculate again.
+"""The table `moment`: the states before and after commands, stored so that undo doesn't depend on a replay.
 
 A row is a patch on the row before it, whichever branch that belongs to. The rows from one that holds a whole state up
 to the next such row form a chain.
@@ -45,6 +45,17 @@ class StoredMoment(NamedTuple):
         return self.command - self.is_before
 
 
+class _MomentRow(NamedTuple):
+    number: int
+    first: int
+    """The number of the first row of its chain."""
+    command: int
+    is_before: int
+    size_bytes: int
+    patch: bytes
+    checksum: int
+
+
 def moments_of(connection: sqlite3.Connection, command: int) -> dict[bool, StoredMoment]:
     """Return what is stored of a command: under True the moment before it, under False the one after it."""
     rows = connection.execute(
@@ -52,7 +63,10 @@ def moments_of(connection: sqlite3.Connection, command: int) -> dict[bool, Store
         " WHERE moment.command = ? LIMIT 2",
         (command,),
     )
-    return {bool(row[1]): StoredMoment(int(row[0]), command, bool(row[1]), int(row[2])) for row in rows}
+    return {
+        bool(is_before): StoredMoment(int(number), command, bool(is_before), int(time_ns))
+        for number, is_before, time_ns in rows
+    }
 
 
 def newest_moment(connection: sqlite3.Connection, line: Line, place: PathMoment) -> StoredMoment | None:
@@ -77,16 +91,17 @@ class MomentChain:
     def __init__(self, connection: sqlite3.Connection) -> None:
         self._connection = connection
         self._encoder = PartsEncoder()
-        self._parts: list[bytes] = []
-        self._first = 0
-        self._number = 0
-        self._new_bytes = 0
+        self.forget()
 
     def forget(self) -> None:
         """Forget the state, because rows were deleted or rolled back."""
-        self._parts = []
-        self._first = 0
-        self._number = 0
+        self._begin_chain(0, 0)
+
+    def _begin_chain(self, first: int, number: int) -> None:
+        """Drop the state that was kept. `first` is the chain's first row, and `number` the last row that was read."""
+        self._parts: list[bytes] = []
+        self._first = first
+        self._number = number
         self._new_bytes = 0
 
     def state_of(self, number: int) -> bytes:
@@ -98,25 +113,23 @@ class MomentChain:
         return b"".join(self._parts)
 
     def _go_to(self, number: int) -> Iterator[None]:
-        first = int(self._row(number)[1])
+        """Apply the patches up to a row, yielding after each."""
+        first = int(self._row(number).first)
         if not 0 <= number - first < MAX_CHAIN_ROWS:
             raise LabError(f"stored moment {number} doesn't belong to a chain.")
         if first != self._first or number < self._number:
-            self._parts = []
-            self._first = first
-            self._number = first - 1
-            self._new_bytes = 0
+            self._begin_chain(first, first - 1)
         while self._number < number:
             row = self._row(self._number + 1)
-            if row[1] != first or self._new_bytes > MAX_CHAIN_BYTES:
-                raise LabError(f"stored moment {row[0]} doesn't belong to its chain.")
-            self._parts, new_bytes = apply_patch(self._parts, decompress_state(row[5], int(row[4])))
+            if row.first != first or self._new_bytes > MAX_CHAIN_BYTES:
+                raise LabError(f"stored moment {row.number} doesn't belong to its chain.")
+            self._parts, new_bytes = apply_patch(self._parts, decompress_state(row.patch, int(row.size_bytes)))
             self._number += 1
             self._new_bytes += new_bytes
             yield
 
-    def _row(self, number: int) -> tuple[int, int, int, int, int, bytes, int]:
-        row: tuple[int, int, int, int, int, bytes, int] | None = self._connection.execute(
+    def _row(self, number: int) -> _MomentRow:
+        row = self._connection.execute(
             "SELECT number, first, command, is_before, size_bytes, patch, checksum FROM moment WHERE number = ?",
             (number,),
         ).fetchone()
@@ -124,7 +137,7 @@ class MomentChain:
             raise LabError(f"stored moment {number} is missing.")
         if not has_valid_checksum(row):
             raise LabError(f"stored moment {number} doesn't match its checksum.")
-        return row
+        return _MomentRow(*row)
 
     def next_row(self, world: World, command: int, *, is_before: bool) -> Generator[None, None, tuple[object, ...]]:
         """Return the row that stores a world next. Yields between steps of work.
@@ -140,10 +153,7 @@ class MomentChain:
             self.forget()
         is_chain_full = last + 1 - self._first >= MAX_CHAIN_ROWS or self._new_bytes > MAX_CHAIN_BYTES
         if not self._number or is_chain_full:
-            self._parts = []
-            self._first = last + 1
-            self._number = last
-            self._new_bytes = 0
+            self._begin_chain(last + 1, last)
         parts = yield from self._encoder.parts_of(world)
         patch, new_bytes = yield from make_patch(self._parts, parts)
         self._parts = parts

@@ -43,7 +43,8 @@ def resume_world(kept: RestorePoint, path: Path) -> tuple[World, RestorePoint]:
 
 def last_saved_world(path: Path) -> World:
     """Return the simulation at the last saved moment, for reading only. Raises LabError."""
-    return resume_world(read_lab(path), path)[0]
+    world, _ = resume_world(read_lab(path), path)
+    return world
 
 
 def continue_with_this_version(autosave: Autosave, world: World, before: RestorePoint, kept: RestorePoint) -> str:

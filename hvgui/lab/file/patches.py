@@ -34,6 +34,7 @@ def make_patch(before: Sequence[bytes], after: Sequence[bytes]) -> Generator[Non
     """Return the patch and how many bytes of new parts it contains. Yields between steps of work."""
     places = {part: place for place, part in enumerate(before)}
     blocks = [_PatchBlock([])]
+    # The new parts of the current block, and their counterparts in the earlier state.
     old = bytearray()
     new = bytearray()
     cursor = new_bytes = 0
@@ -41,8 +42,9 @@ def make_patch(before: Sequence[bytes], after: Sequence[bytes]) -> Generator[Non
         steps = blocks[-1].steps
         is_unchanged = cursor < len(before) and before[cursor] == part
         place = cursor if is_unchanged else places.get(part)
-        if place == cursor and steps and steps[-1][1] > 0:
-            steps[-1] = (steps[-1][0], steps[-1][1] + 1)
+        last_move, last_count = steps[-1] if steps else (0, 0)
+        if place == cursor and last_count > 0:
+            steps[-1] = (last_move, last_count + 1)  # The run of copied parts goes on.
         elif place is not None:
             steps.append((place - cursor, 1))
             cursor = place
@@ -77,7 +79,7 @@ def apply_patch(before: Sequence[bytes], patch: bytes) -> tuple[list[bytes], int
     cursor = new_bytes = 0
     for block in _DECODER.decode(patch):
         old = bytearray()
-        gaps: list[tuple[int, int]] = []
+        gaps: list[tuple[int, int]] = []  # The position and length of each part that comes from the block's data.
         for move, count in block.steps:
             cursor += move
             if cursor < 0 or (count > 0 and cursor + count > len(before)) or len(after) > _MAX_PARTS:

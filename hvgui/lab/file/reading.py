@@ -1,7 +1,7 @@
 """Reads a lab file and replays its journal. Everything is checked, because the file may be damaged.
 
-States saved by hvgui 0.1.0 don't include finished tasks. Their events give each task's type, its start and end times,
-and its result as text. They don't give a migration's source node or any data for a graph.
+Begin with `read_lab`, which returns the `RestorePoint` of a lab's present. `restore_point_at` does so for any other
+moment, and `restore_world` makes a simulation of either. The later sections read events and finished tasks.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ _ENOUGH_EARLIER_EVENTS = 8_000
 """The search ends at a cause once it has both, so that undo stays quick after weeks of random failures."""
 
 MAX_SECONDS = 8.0
-"""Measured in processor time, so that a busy machine doesn't open a lab at an earlier moment than it was left at.
+"""The limit for a replay. It's processor time, so that a busy machine doesn't open a lab at an earlier moment.
 
 Saved states are a quarter of a second of engine time apart, so a file that needs this much has been tampered with.
 Callers that show progress and can cancel don't need the limit.
@@ -101,7 +101,7 @@ class RestorePoint(msgspec.Struct, frozen=True):
     is_older: bool = False
     """Whether another engine version made the saved state, so that replaying from it may give different results."""
     earlier: tuple[Event, ...] = ()
-    """See `Opening.earlier`. Only read for the end of a lab."""
+    """Older events that incidents need: see `Opening.earlier`. Only read for the end of a lab."""
     stored_events: tuple[Event, ...] = ()
     """Unless `is_exact`: all events from the time of the saved state on, to compare a replay with."""
     has_later_commands: bool = False
@@ -121,8 +121,9 @@ class RestorePoint(msgspec.Struct, frozen=True):
 
     def at_saved_state(self) -> RestorePoint:
         """Return what is needed to restore the saved state itself."""
-        last = self.checkpoint_command
-        return msgspec.structs.replace(self, commands=(), reached_ns=self.checkpoint_ns, last_command=last)
+        return msgspec.structs.replace(
+            self, commands=(), reached_ns=self.checkpoint_ns, last_command=self.checkpoint_command
+        )
 
 
 def read_lab(path: Path) -> RestorePoint:
@@ -150,8 +151,9 @@ class LabDescription(msgspec.Struct, frozen=True):
 def read_description(connection: sqlite3.Connection) -> LabDescription:
     """Return the general information. Raises ValueError if it is invalid."""
     facts = dict(connection.execute("SELECT key, value FROM lab LIMIT 100"))
-    numbers = {key: int(facts.get(key, 0)) for key in ("seed", "branch")}
-    return LabDescription(str(facts.get("id", "")), str(facts.get("name", "")), numbers["seed"], numbers["branch"])
+    return LabDescription(
+        str(facts.get("id", "")), str(facts.get("name", "")), int(facts.get("seed", 0)), int(facts.get("branch", 0))
+    )
 
 
 @contextlib.contextmanager
@@ -198,6 +200,9 @@ def as_lab_errors(path: Path) -> Iterator[None]:
         raise DamagedLabError(f"{path} is damaged: {error}") from error
 
 
+# Restore points
+
+
 def restore_point_at(connection: sqlite3.Connection, place: PathMoment) -> RestorePoint:
     """Return what is needed to restore a moment. Raises LabError, or errors that `as_lab_errors` converts."""
     whole_line = branches.branch_path(connection, place.branch)
@@ -207,7 +212,7 @@ def restore_point_at(connection: sqlite3.Connection, place: PathMoment) -> Resto
     point = msgspec.structs.replace(point, branch=place.branch, last_command=place.last_command)
     if point.is_exact:
         return point
-    following = branches.neighbor_commands(connection, whole_line, place.last_command + 1)[1]
+    _, following = branches.neighbor_commands(connection, whole_line, place.last_command + 1)
     following_ns = None
     if following is not None:
         following_ns = branches.before_command(connection, whole_line, following).time_ns
@@ -288,7 +293,7 @@ def _newest_saved_state(
 
 
 def commands_of(connection: sqlite3.Connection, line: Line, behind: int, from_ns: int) -> Iterator[LoggedRequest]:
-    """Return the requests after a given one. Raises LabError for damaged ones."""
+    """Yield the commands of a line after the one numbered `behind`. Raises LabError for damaged ones."""
     time_ns = from_ns
     for segment in reversed(line):
         rows = connection.execute(
@@ -314,6 +319,9 @@ def command_of(row: tuple[Any, ...]) -> LoggedRequest:
     return LoggedRequest(
         int(number), int(time_ns), msgspec.msgpack.decode(request, type=AnyRequest), int(branch), str(title)
     )
+
+
+# Events
 
 
 def last_events(
@@ -355,6 +363,7 @@ def earlier_events(connection: sqlite3.Connection, line: Line, last: tuple[Event
 
 
 def _events_before(connection: sqlite3.Connection, line: Line, last: tuple[Event, ...]) -> tuple[Event, ...]:
+    """Return the events before `last` that incidents need. `last` has all events unless it's as long as its limit."""
     if len(last) < OPENING_EVENTS:
         return ()
     events = [last[0]]
@@ -389,6 +398,9 @@ def _needed_events(connection: sqlite3.Connection, line: Line, before_serial: in
         first = connection.execute("SELECT min(serial) FROM event WHERE branch = ?", (segment.branch,)).fetchone()[0]
         if first is not None:
             before_serial = min(before_serial, int(first))
+
+
+# Replaying
 
 
 def restore_world(
@@ -462,6 +474,9 @@ def replay(
         run.advance_to(world, world.now_ns, sink)
 
 
+# Finished tasks
+
+
 def finished_tasks(world: World, events: Iterable[Event]) -> tuple[EndedTask, ...]:
     """Return the last finished tasks, from the saved state and earlier events."""
     remembered = ended_by_now(world)
@@ -473,6 +488,10 @@ def finished_tasks(world: World, events: Iterable[Event]) -> tuple[EndedTask, ..
 
 
 def _tasks_from_events(events: Iterable[Event]) -> Iterable[Task]:
+    """Yield finished tasks as far as their events tell, for the saved states of hvgui 0.1.0, which have none.
+
+    The events give the type, times and result, but not a migration's source node or any data for a graph.
+    """
     began: dict[int, int] = {}
     for event in events:
         if event.task is None or event.vm is None:

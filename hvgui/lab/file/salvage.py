@@ -76,6 +76,7 @@ _FACT_KEYS = frozenset(
     {"id", "name", "seed", "branch", "created", "numpy", "engine", "older_until", "older_command", "arrangement"}
 )
 Row = tuple[Any, ...]
+"""A row of any table, with its cells in the order of `schema.py`. They are unchecked until `_CHECKS` has run."""
 ProgressCallback = Callable[[float], None]
 """Called with the progress, 0..1. Raises RestoreCanceledError to cancel."""
 _T = TypeVar("_T")
@@ -83,7 +84,7 @@ _log = logging.getLogger(__name__)
 
 
 def salvage(path: Path, to: Path, on_progress: ProgressCallback = lambda _: None) -> Salvage:
-    """See Session.salvage.
+    """Recover the readable parts of a damaged lab file into a new file, and report what was lost.
 
     Raises LabError if nothing can be read, the new file can't be written, or `on_progress` raises one to cancel. No
     file is left behind then.
@@ -96,6 +97,7 @@ def salvage(path: Path, to: Path, on_progress: ProgressCallback = lambda _: None
     with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
         copy = Path(folder) / "damaged.hvlab"
         try:
+            # The copy gets the log too, unless that belongs to another file.
             for suffix in ("", "-wal"):
                 beside = path.with_name(path.name + suffix)
                 if beside.exists():
@@ -148,16 +150,17 @@ class _RecoveredRows:
         self._on_progress = on_progress
         self._read_tables = 0
         self.facts: dict[str, str] = {}
-        self.branches: dict[int, tuple[Any, ...]] = {}
+        self.branches: dict[int, Row] = {}
         self.commands: dict[int, LoggedRequest] = {}
-        self.command_rows: list[tuple[Any, ...]] = []
-        self.events: list[tuple[Any, ...]] = []
-        self.states: list[tuple[Any, ...]] = []
-        self.samples: list[tuple[Any, ...]] = []
-        self.vm_samples: list[tuple[Any, ...]] = []
+        self.command_rows: list[Row] = []
+        self.events: list[Row] = []
+        self.states: list[Row] = []
+        self.samples: list[Row] = []
+        self.vm_samples: list[Row] = []
         self.undo_steps: list[Row] = []
         self.moments: list[Row] = []
         self.lost: dict[str, int] = {}
+        """By table: how many rows are lost at least."""
 
     def read(self) -> None:
         """Read all tables. Raises LabError if no state of a cluster is found."""
@@ -183,6 +186,7 @@ class _RecoveredRows:
         self._recreate_lost_branches()
 
     def _read_table(self, tables: set[str], table: str, version: int, cluster: Cluster | None) -> list[Row]:
+        """Return the valid rows of a table in today's layout. `cluster` gives the commands of version 1 titles."""
         upgrade = upgrades_of_1(cluster)[table] if version == 1 else None
         if table == "event" and 1 < version < FIRST_VERSION_WITH_DETAILS:
             upgrade = row_from_version_5
@@ -201,9 +205,7 @@ class _RecoveredRows:
         version = max(by_version, key=lambda candidate: (len(by_version[candidate]), -candidate))
         return version, {name for kind, name, _ in by_version[version] if kind == "table"}
 
-    def _readable_rows(
-        self, tables: set[str], table: str, columns: str, check: Callable[[tuple[Any, ...]], _T]
-    ) -> Iterator[_T]:
+    def _readable_rows(self, tables: set[str], table: str, columns: str, check: Callable[[Row], _T]) -> Iterator[_T]:
         """Return a table's readable, valid rows: forward until reading fails, then backward from the end."""
         if table not in tables:
             self._count_loss(table)
@@ -241,18 +243,17 @@ class _RecoveredRows:
 
     def _recreate_lost_branches(self) -> None:
         """Recreate lost branches that rows refer to, each starting at its first saved state."""
-        for row in self.states:
-            branch, time_ns = row[1], row[2]
+        for _, branch, time_ns, *_ in self.states:
             if branch not in self.branches:
                 self._count_loss("branch")
                 self.branches[branch] = (branch, None, 0, time_ns, time_ns, 0, f"branch {branch}", wall_time())
-        for number, row in list(self.branches.items()):
-            if row[1] is not None and row[1] not in self.branches:
-                self.branches[number] = (number, None, 0, *row[3:])
+        for number, parent, _, *other_cells in list(self.branches.values()):
+            if parent is not None and parent not in self.branches:
+                self.branches[number] = (number, None, 0, *other_cells)
 
     def branches_with_data(self) -> set[int]:
         """Return the branches that have data of their own. The others only repeat their parents up to some moment."""
-        return {row[1] for row in (*self.command_rows, *self.states)} & self.branches.keys()
+        return {branch for _, branch, *_ in (*self.command_rows, *self.states)} & self.branches.keys()
 
     def write(self, target: sqlite3.Connection) -> None:
         """Write the recovered data into an empty database."""
@@ -260,7 +261,7 @@ class _RecoveredRows:
         create_tables(target)
         current_branch = self.facts.get("branch", "")
         if not (current_branch.isdigit() and int(current_branch) in self.branches):
-            self.facts["branch"] = str(max(row[1] for row in self.states))
+            self.facts["branch"] = str(max(branch for _, branch, *_ in self.states))
         target.executemany("INSERT INTO lab VALUES (?, ?)", self.facts.items())
         for table, rows in (
             ("branch", list(self.branches.values())),
@@ -277,31 +278,34 @@ class _RecoveredRows:
         target.execute("COMMIT")
 
 
+# Checking rows. Each function returns its row, or raises one of `_INVALID_DATA`.
+
+
 def _check_integers(*cells: object) -> None:
     """Check for integers, because SQLite allows any type in any column. Raises ValueError."""
     if not all(isinstance(cell, int) for cell in cells):
         raise ValueError("a value isn't a number")
 
 
-def _checked_branch(row: tuple[Any, ...]) -> tuple[Any, ...]:
+def _checked_branch(row: Row) -> Row:
     number, parent, parent_command, start_ns, reached_ns, undone, name, created = row
     _check_integers(number, parent_command, start_ns, reached_ns, undone, 0 if parent is None else parent)
     return (number, parent, parent_command, start_ns, reached_ns, undone, str(name)[:300], str(created)[:40])
 
 
-def _checked_command(row: tuple[Any, ...]) -> tuple[Any, ...]:
+def _checked_command(row: Row) -> Row:
     _check_integers(*row[:3])
     command_of(row)
     return row
 
 
-def _checked_event(row: tuple[Any, ...]) -> tuple[Any, ...]:
+def _checked_event(row: Row) -> Row:
     _check_integers(*row[:3])
     event_of(row)
     return row
 
 
-def _checked_saved_state(row: tuple[Any, ...]) -> tuple[Any, ...]:
+def _checked_saved_state(row: Row) -> Row:
     number, branch, time_ns, command, _, work_seconds, size_bytes, world = row
     _check_integers(number, branch, time_ns, command, size_bytes)
     restored = saved_world.restore(decompress_state(world, int(size_bytes)))
@@ -310,15 +314,17 @@ def _checked_saved_state(row: tuple[Any, ...]) -> tuple[Any, ...]:
     return row
 
 
-def _checked_samples(row: tuple[Any, ...]) -> tuple[Any, ...]:
-    _check_integers(*row[:5])
-    unpacked_samples(row[5], row[4])
+def _checked_samples(row: Row) -> Row:
+    *numbers, row_count, columns = row
+    _check_integers(*numbers, row_count)
+    unpacked_samples(columns, row_count)
     return row
 
 
-def _checked_vm_samples(row: tuple[Any, ...]) -> tuple[Any, ...]:
-    _check_integers(*row[:5])
-    check_vm_samples(row[5], row[4])
+def _checked_vm_samples(row: Row) -> Row:
+    *numbers, row_count, columns = row
+    _check_integers(*numbers, row_count)
+    check_vm_samples(columns, row_count)
     return row
 
 
@@ -346,7 +352,8 @@ def _in_complete_chains(moments: list[Row]) -> list[Row]:
 
 def _cluster_in(row: Row) -> Cluster:
     """Return the cluster of a saved state that has been checked."""
-    return saved_world.restore(decompress_state(row[7], int(row[6]))).cluster
+    *_, size_bytes, world = row
+    return saved_world.restore(decompress_state(world, int(size_bytes))).cluster
 
 
 _CHECKS: dict[str, Callable[[Row], Row]] = {
@@ -359,6 +366,9 @@ _CHECKS: dict[str, Callable[[Row], Row]] = {
     "undo_step": _checked_undo_step,
     "moment": _checked_moment,
 }
+
+
+# Replaying the new file
 
 
 def _cut_to_what_replays(
@@ -377,7 +387,8 @@ def _cut_to_what_replays(
             with contextlib.suppress(DamagedLabError):
                 sentence = _truncate_branch(target, number, path, repeat_progress, is_whole=not lost_commands)
                 if sentence:
-                    truncations.append(f"Branch {recovered.branches[number][6]}: {sentence}")
+                    *_, name, _ = recovered.branches[number]
+                    truncations.append(f"Branch {name}: {sentence}")
         # Not earlier, because a stored moment would hide that the commands before it can't be replayed.
         target.execute("BEGIN")
         target.executemany("INSERT INTO moment VALUES (?, ?, ?, ?, ?, ?, ?)", recovered.moments)

@@ -1,12 +1,12 @@
 """The format of a lab file: its tables, row checksums, compressed states and engine versions.
 
 - `lab`: facts about the lab by key: its id, name, seed, the branch in use, who wrote it.
-- `branch`: a line of history. The first has no parent; another leaves its parent's line behind a command. `undone` is
-  the first command of its line that is undone at present; 0: none is.
+- `branch`: a line of history. The first has no parent, and each other forks from its parent after a command. `undone`
+  is the first command of its line that is undone at present; 0: none is.
 - `command`: the journal. Every accepted request, with its title, the branch and the simulated moment it was applied at.
 - `event`: what happened, for lists and the timeline (see `event_rows`). Replay gives the same events again.
-- `checkpoint`: the world as of a moment, behind the last command that it contains; `work_seconds` is what the engine
-  had worked since the one before.
+- `checkpoint`: the saved states. Each is the whole world at a moment, with the last command that it contains.
+  `work_seconds` is the engine's processor time since the one before.
 - `sample`: the graphs' history, in chunks: of the nodes, and of all VMs together.
 - `vm_sample`: the same for each VM (see `metric_chunks`).
 - `undo_step`: the commands that are undone together with an earlier one, because one click has sent them all.
@@ -226,6 +226,9 @@ def read_schema(connection: sqlite3.Connection) -> set[tuple[str, str, str]]:
     return {(str(kind), str(name), str(sql)) for kind, name, sql in rows}
 
 
+# Checksums and compression
+
+
 def checksum(cells: Sequence[Cell]) -> int:
     """Return the checksum (CRC-32) of a row. Raises OverflowError for integers that are too large."""
     return zlib.crc32(msgspec.msgpack.encode(list(cells)))
@@ -249,6 +252,9 @@ def decompress_state(data: bytes, size_bytes: int) -> bytes:
     if len(world) != size_bytes:
         raise LabError("a state doesn't have the recorded size.")
     return world
+
+
+# Engine versions
 
 
 def record_engine_version(connection: sqlite3.Connection) -> None:

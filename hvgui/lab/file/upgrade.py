@@ -156,7 +156,7 @@ def _copy_rows(old: sqlite3.Connection, new: sqlite3.Connection, query: str, ins
     new.executemany(insertion, old.execute(query))
 
 
-def _commands_with_titles(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
+def _commands_with_titles(old: sqlite3.Connection) -> Iterator[Row]:
     """Return the commands with titles, which use the names in the first saved state of the cluster."""
     cluster = _first_world(old).cluster
     for number, branch, time_ns, wall, request in old.execute(
@@ -170,10 +170,11 @@ def _first_world(old: sqlite3.Connection) -> World:
     row = old.execute("SELECT world, size_bytes FROM checkpoint ORDER BY number LIMIT 1").fetchone()
     if row is None:
         raise LabError("it doesn't contain a saved cluster state.")
-    return saved_world.restore(decompress_state(row[0], int(row[1])))
+    world, size_bytes = row
+    return saved_world.restore(decompress_state(world, int(size_bytes)))
 
 
-def _converted_samples(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
+def _converted_samples(old: sqlite3.Connection) -> Iterator[Row]:
     """Convert the chunks of version 1, which only had node data. Invalid chunks are dropped."""
     for branch, start_ns, rows, columns in old.execute("SELECT branch, start_ns, rows, columns FROM sample"):
         with contextlib.suppress(ValueError):
@@ -255,6 +256,7 @@ def upgrades_of_1(cluster: Cluster | None) -> dict[str, Callable[[Row], Row]]:
     `cluster` supplies the names. The functions raise an error for an invalid row.
     """
     return {
+        # Version 2 inserted `undone` into a branch, `title` into a command, and `work_seconds` into a saved state.
         "branch": lambda row: (*row[:5], 0, *row[5:]),
         "command": lambda row: _with_checksum((*row[:4], title_of(row[4], cluster), row[4])),
         "event": lambda row: row_from_version_5(_with_checksum(row)),
