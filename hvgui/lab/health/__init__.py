@@ -10,4 +10,8 @@ Begin with `check`: `first_look` and `check_health` return the report.
 - `trial` tries a fix on a copy of the lab, and `page` writes the report as HTML.
 - For other features: `accepted_causes` (Capacity), `plan_fixes` (Plan maintenance), `planned_lab` (the preview of a new
   lab) and `lab_caveat`.
+
+A *finding* is one problem, with its cause, consequence and fix. A *card* answers one question at a glance, such as "If
+a node fails". A *first look* is the quick check that runs only a few small simulations. A *reading* is one inventory
+of the real cluster, and a *gap* is a fact that it lacks.
 """

@@ -1,4 +1,4 @@
-"""Tells Capacity which obstacles to a failover somebody has decided to live with."""
+"""Tells Capacity which obstacles to a failover the user has accepted as risks in Health."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from hvgui.requests.health.report import HealthFinding, Urgency
 def with_accepted_causes(
     cluster: Cluster, time_ns: int, question: CapacityQuestion, pause: Callable[[], None] = lambda: None
 ) -> CapacityQuestion:
-    """Return the question with the VMs of accepted findings on a failure, except those in an open finding too."""
+    """Return Capacity's question with the VMs whose failover problems are accepted, and have no other open cause."""
     if not cluster.accepted_risks.risks:
         return replace(question, accepted=AcceptedCauses())
     evidence = HealthEvidence(cluster, time_ns)

@@ -1,4 +1,8 @@
-"""The cards of the health check: if a node fails, if a drive, the storage or a site fails, a patch night, growth."""
+"""The four cards of the health check, and the findings from the patch night that one of them simulates.
+
+The cards answer what happens if a node fails, if a drive, the storage or a site fails, in a patch night (rolling
+maintenance of all nodes), and if the cluster keeps growing.
+"""
 
 from __future__ import annotations
 
@@ -74,14 +78,14 @@ def _unknown_if_facts_lack(cluster: Cluster, card: HealthCard, gaps: Sequence[Fa
 
 
 def _node_card(evidence: HealthEvidence) -> HealthCard:
-    stated = evidence.node_failure
+    overall = evidence.node_failure
     verdicts = evidence.node_verdicts
     if not verdicts:
-        return HealthCard("node", _NODE_QUESTION, stated.rating, stated.answer)
-    (node,) = stated.worst.nodes
-    rating = stated.rating
-    detail = f"{stated.harmless:,} of {count_of(stated.judged, 'node')} can fail safely"
-    if stated.value is VerdictValue.UNKNOWN:
+        return HealthCard("node", _NODE_QUESTION, overall.rating, overall.answer)
+    (node,) = overall.worst.nodes
+    rating = overall.rating
+    detail = f"{overall.harmless:,} of {count_of(overall.judged, 'node')} can fail safely"
+    if overall.value is VerdictValue.UNKNOWN:
         reason = verdicts[node].reasons[0]
         detail = capitalized(reason_clause(evidence.cluster, reason))
         if reason.code in OF_RULE_ALONE and not evidence.is_complete:
@@ -89,11 +93,11 @@ def _node_card(evidence: HealthEvidence) -> HealthCard:
             detail = "The failures are being simulated"
         elif reason.code is ReasonCode.UNSETTLED:
             detail = "VMs are waiting for a node"
-    elif stated.value is VerdictValue.YES and evidence.crashes:
+    elif overall.value is VerdictValue.YES and evidence.crashes:
         node = max(evidence.crashes, key=lambda node: evidence.crashes[node].longest_down_seconds)
         if seconds := evidence.crashes[node].longest_down_seconds:
             detail = f"They are down for {about(seconds)}"
-    return HealthCard("node", _NODE_QUESTION, rating, stated.answer, detail, WhatIfCase(WhatIfKind.CRASH, (node,)))
+    return HealthCard("node", _NODE_QUESTION, rating, overall.answer, detail, WhatIfCase(WhatIfKind.CRASH, (node,)))
 
 
 def _storage_card(evidence: HealthEvidence) -> HealthCard:
@@ -109,13 +113,14 @@ def _storage_card(evidence: HealthEvidence) -> HealthCard:
         san.name: [vm for vm in vms_on_san(cluster, san.id) if cluster.vms[vm].is_running]
         for san in cluster.sans.values()
     }
-    name = max(vms_by_san, key=lambda name: len(vms_by_san[name]), default="")
+    busiest_san = max(vms_by_san, key=lambda name: len(vms_by_san[name]), default="")
+    vms = vms_by_san.get(busiest_san)
     unread = [gap for gap in doubts(cluster, Question.SPACE) if gap.topic in (Topic.NODE, Topic.VMS, Topic.VM_DISKS)]
-    if unread and not vms_by_san.get(name):
+    if unread and not vms:
         return HealthCard("storage", question, Rating.UNKNOWN, "Unknown", capitalized(gap_clause(cluster, unread[0])))
-    if not vms_by_san.get(name):
+    if not vms:
         return HealthCard("storage", question, Rating.UNKNOWN, "No VM uses shared storage")
-    answer = f"{some_vms(cluster, vms_by_san[name])} {plural(len(vms_by_san[name]), 'stops', 'stop')}"
+    answer = f"{some_vms(cluster, vms)} {plural(len(vms), 'stops', 'stop')}"
     rating, detail = _san_redundancy(cluster)
     if unread:
         answer = "The VMs on it stop"
@@ -124,7 +129,7 @@ def _storage_card(evidence: HealthEvidence) -> HealthCard:
 
 
 def _san_redundancy(cluster: Cluster) -> tuple[Rating, str]:
-    """Return what is known of the paths to the SAN. Windows can't see inside it, so that is never a yes."""
+    """Return what is known of the paths to the SAN. It's never good, because Windows can't see inside the SAN."""
     up = [node for node in cluster.nodes.values() if node.is_up]
     faulty = {fault.name for fault in open_faults(cluster) if fault.kind in PATH_STATES}
     if names := [node.name for node in up if node.name in faulty]:
@@ -140,19 +145,20 @@ def _site_card(evidence: HealthEvidence) -> HealthCard:
     cases = {case.failure: case for case in fault_domain_cases(cluster) if case.kind is WhatIfKind.SITE}
     if not (verdicts := evidence.verdicts.of_each_place().get("site")):
         return HealthCard("site", question, Rating.UNKNOWN, "Unknown")
-    stated = state_each_place(cluster, verdicts)
-    if stated.value is VerdictValue.YES:
-        detail = stated.title
-    elif stated.value is VerdictValue.UNKNOWN:
-        detail = capitalized(stated.reasons[0].text)
+    overall = state_each_place(cluster, verdicts)
+    if overall.value is VerdictValue.YES:
+        detail = overall.title
+    elif overall.value is VerdictValue.UNKNOWN:
+        detail = capitalized(overall.reasons[0].text)
     else:
-        detail = f"Without {stated.worst.place}, {stated.reasons[0].text}"
-    return HealthCard("site", question, stated.rating, stated.answer, detail, cases[stated.worst])
+        detail = f"Without {overall.worst.place}, {overall.reasons[0].text}"
+    return HealthCard("site", question, overall.rating, overall.answer, detail, cases[overall.worst])
 
 
 def _drive_card(evidence: HealthEvidence) -> HealthCard:
     cluster = evidence.cluster
     question = "If a drive fails"
+    # The worst trial comes last.
     trials = sorted(evidence.drive_failures, key=lambda trial: (not trial.is_survived, trial.repair_seconds or 0.0))
     case = trials[-1].case if trials else None
     if down := [volume.lun for volume in cluster.pool.volumes if not cluster.luns[volume.lun].up]:

@@ -38,7 +38,7 @@ from hvgui.lab.health.findings.capacity import capacity_findings
 from hvgui.lab.health.findings.growth import growth_findings
 from hvgui.lab.health.findings.migration_networks import migration_network_findings
 from hvgui.lab.health.findings.pool_findings import pool_findings
-from hvgui.lab.health.findings.present import present_findings, without_volume
+from hvgui.lab.health.findings.present import present_findings, vms_without_volume
 from hvgui.lab.health.findings.replication import replication_findings
 from hvgui.lab.health.findings.settings import setting_findings
 from hvgui.lab.health.findings.space import space_findings
@@ -71,6 +71,7 @@ _MAX_DRIVE_TRIALS = 4
 _REAL_FIRST_LOOK_CACHE = RealFindings()
 _REAL_CHECK_CACHE = RealFindings()
 _SEVERITIES = [severity.value for severity in HealthSeverity]
+"""The worst first."""
 _COVERING_KEYS = {
     "full-nodes:memory": "no-reserve",
     "full-nodes:processors": "overload:processors",
@@ -85,7 +86,11 @@ def first_look(cluster: Cluster, time_ns: int = 0, since: Reading | None = None)
 
 
 def check_health(world: World, on_progress: Progress = lambda _: None, since: Reading | None = None) -> HealthReport:
-    """Return the complete health check, without changing the simulation."""
+    """Return the complete health check, without changing the simulation.
+
+    If the lab has changed since it was imported, the real cluster is checked as well, so that the report can name the
+    findings that only a change in the lab has removed.
+    """
     real = real_cluster(world.cluster)
     if real is None:
         evidence = _simulate_failures(world, on_progress)
@@ -107,6 +112,7 @@ def check_health(world: World, on_progress: Progress = lambda _: None, since: Re
 
 
 def _simulate_failures(world: World, on_progress: Progress) -> HealthEvidence:
+    """Return the evidence with the simulated failures of all nodes and some drives, and a simulated patch night."""
     cluster = world.cluster
     evidence = HealthEvidence(cluster, world.now_ns, is_complete=True)
     crashes = [WhatIfCase(WhatIfKind.CRASH, (node.id,)) for node in evidence.up]
@@ -124,6 +130,7 @@ def _simulate_failures(world: World, on_progress: Progress) -> HealthEvidence:
             evidence.drive_failures.append(outcome)
     if has_night:
         evidence.night = patch_night(world, lambda nodes_done: on_progress((len(cases) + nodes_done) / steps))
+    # The last steps of the progress pass while the findings are searched, which calls `pause`.
     evidence.pause = lambda: on_progress(1 - (max(1, len(crashes)) - 0.9 * evidence.nodes_judged) / steps)
     return evidence
 
@@ -151,7 +158,7 @@ def world_to_check(data: bytes, lab_file: Path | None) -> World:
 
 
 def with_health(record: ClusterRecord) -> ClusterRecord:
-    """Return a cluster that has just been imported with its findings and a copy of itself in its readings."""
+    """Return a cluster that has just been imported, with its findings and a copy of itself stored in its readings."""
     (reading,) = record.readings.by_date
     findings = findings_of(HealthEvidence(Cluster(record)))
     health = tuple((finding.key, finding.severity.value, finding.title) for finding in findings)
@@ -162,9 +169,10 @@ def with_health(record: ClusterRecord) -> ClusterRecord:
 def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
     """Return one finding for each cause, the worst first."""
     bound = [*bound_vm_findings(evidence), *own_share_findings(evidence.cluster)]
+    # VMs that can't fail over for a cause with its own finding aren't counted again as a lack of capacity.
     objects = (thing for finding in bound if finding.severity is CRITICAL for thing in finding.objects)
     explained = {VmId(thing.id) for thing in objects if thing.kind == "vm"}
-    explained |= without_volume(evidence.cluster) | vms_on_one_connection(evidence.cluster)
+    explained |= vms_without_volume(evidence.cluster) | vms_on_one_connection(evidence.cluster)
     explained |= vms_without_switch(evidence.cluster)
     findings = [
         *present_findings(evidence, explained),
@@ -183,6 +191,7 @@ def findings_of(evidence: HealthEvidence) -> list[HealthFinding]:
         *apart_findings(evidence),
         *not_read_findings(evidence),
     ]
+    # Drop what another finding covers. Only then add those that stand in where no other explains a problem.
     keys = {finding.key for finding in findings}
     symptoms = symptom_keys(evidence.cluster)
     findings = [
@@ -228,6 +237,7 @@ def _drive_cases(cluster: Cluster) -> list[WhatIfCase]:
 
 
 def _first_look_report(evidence: HealthEvidence, since: Reading | None) -> HealthReport:
+    """Return the report of a first look. The real cluster is only checked if the lab may lack some of its findings."""
     cluster = evidence.cluster
     findings = findings_of(evidence)
     if cluster.readings.as_read.packed and not may_lack_findings(cluster, findings):

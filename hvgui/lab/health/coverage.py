@@ -32,25 +32,25 @@ _NEVER_READ = (
 
 
 def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]]:
-    """Return what was checked, and what wasn't."""
+    """Return the phrases for the report's lists Checked and Not checked, in the order in which they are shown."""
     cluster = evidence.cluster
     gaps = open_gaps(evidence.cluster)
-    lacking = {gap.topic for gap in gaps if not _is_only_of_shares(cluster, gap)}
+    unread_topics = {gap.topic for gap in gaps if not _is_only_of_shares(cluster, gap)}
     checked = [] if evidence.node_failure.value == "unknown" else ["the failure of each node"]
-    if Topic.SETUP in lacking:  # A table only lists VMs.
-        lacking |= {Topic.QUORUM, Topic.UPDATES, Topic.PROCESSOR_MODELS, Topic.SWITCHES, Topic.ROLES}
+    if Topic.SETUP in unread_topics:  # A table only lists VMs.
+        unread_topics |= {Topic.QUORUM, Topic.UPDATES, Topic.PROCESSOR_MODELS, Topic.SWITCHES, Topic.ROLES}
     if cluster.gaps.is_recorded and Check.CHECKPOINTS not in cluster.gaps.checks:
-        lacking.add(Topic.CHECKPOINTS)
+        unread_topics.add(Topic.CHECKPOINTS)
     listed = [check for check in HEALTH_CHECKS if check.listed_as and _is_check_applicable(cluster, check.reads)]
-    skipped = [check for check in listed if not _has_facts(cluster, check, lacking)]
+    skipped = [check for check in listed if not _has_facts(cluster, check, unread_topics)]
     checked += _check_phrases([check for check in listed if check not in skipped])
     checked.append("the tests of Validate that take no disk offline")
-    if cluster.pool.exists and Topic.POOL not in lacking:
+    if cluster.pool.exists and Topic.POOL not in unread_topics:
         checked.append("the drives and the reserve of the pool")
     done = (FURTHER_LOW_MEMORY,) if evidence.is_complete else ()
     not_checked = [phrase for phrase in evidence.assessment.not_checked if phrase not in done]
     not_checked += [gap_phrase(cluster, gap) for gap in gaps if gap.topic not in _UNLISTED_TOPICS]
-    if Topic.CHECKPOINTS in lacking and all(gap.topic is not Topic.CHECKPOINTS for gap in gaps):
+    if Topic.CHECKPOINTS in unread_topics and all(gap.topic is not Topic.CHECKPOINTS for gap in gaps):
         not_checked.append("checkpoints")
     # The gaps have named what the other checks lack.
     not_checked += _check_phrases([check for check in skipped if check.reads])
@@ -71,7 +71,7 @@ def coverage(evidence: HealthEvidence) -> tuple[tuple[str, ...], tuple[str, ...]
         has_growth = all(volume_trend(cluster.readings, volume.name) for volume in cluster.volumes.values())
         phrases = checked if has_growth else not_checked
         phrases.append("how fast volumes fill")
-    if Topic.NODE in lacking:
+    if Topic.NODE in unread_topics:
         checked = [phrase.replace(" of the nodes", " of the nodes that answered") for phrase in checked]
     return tuple(checked), tuple(dict.fromkeys(not_checked))
 
@@ -82,11 +82,11 @@ def _is_only_of_shares(cluster: Cluster, gap: FactGap) -> bool:
     return is_unasked and 0 < len(gap.volumes) < len(cluster.volumes)
 
 
-def _has_facts(cluster: Cluster, check: HealthCheck, lacking: set[Topic]) -> bool:
+def _has_facts(cluster: Cluster, check: HealthCheck, unread_topics: set[Topic]) -> bool:
     if check.reads is not None and check.reads not in cluster.gaps.checks:
         return False
     # That topic stands for several queries, which `reads` tells apart.
-    return lacking.isdisjoint(set(check.needs) - {Topic.NODE_CONDITION})
+    return unread_topics.isdisjoint(set(check.needs) - {Topic.NODE_CONDITION})
 
 
 def _check_phrases(checks: list[HealthCheck]) -> list[str]:

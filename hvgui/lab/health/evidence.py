@@ -39,7 +39,10 @@ COST_OF_UNPLACED_VM = 10
 
 
 class HealthEvidence:
-    """The answers of the shared rules, and the simulations that the complete check adds. Each is calculated once."""
+    """The input of all findings: a cluster, the shared rules' answers on it, and the simulated failures.
+
+    Each answer is calculated once, when it's first needed.
+    """
 
     def __init__(
         self, cluster: Cluster, time_ns: int = 0, *, is_complete: bool = False, world: World | None = None
@@ -69,7 +72,7 @@ class HealthEvidence:
 
     @property
     def spare(self) -> SpareCapacity:
-        """Return the N-1 rule."""
+        """Return the N-1 rule, which calculates without simulating whether the other nodes can take a node's VMs."""
         return self.verdicts.spare
 
     @cached_property

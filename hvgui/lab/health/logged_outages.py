@@ -1,4 +1,4 @@
-"""What Health says about the outages in the logs of a cluster's readings. The words are those of their account."""
+"""Adds the outages in a real cluster's Windows logs to Health, in the words that What happened has for them."""
 
 from __future__ import annotations
 

@@ -50,7 +50,7 @@ def _gap_finding_with_fix(cluster: Cluster, gap: FactGap) -> HealthFinding:
 
 
 def _absent_nodes_finding(cluster: Cluster, gap: FactGap) -> HealthFinding:
-    """That the nodes are down has a finding of its own."""
+    """Return the mere note that nodes which are down weren't read. That they are down has a finding of its own."""
     consequence = "No answer depends on a node while it's down and empty."
     fix = HealthFix("Read the cluster again when it's up.")
     finding = replace(_gap_finding_with_fix(cluster, gap), questions=())

@@ -37,7 +37,7 @@ def packed_as_read(record: ClusterRecord) -> ClusterAsRead:
 
 @lru_cache(maxsize=1)
 def real_cluster(lab: Cluster) -> ClusterRecord | None:
-    """Return the cluster as it was read, with all that the lab has learned about it. None: see `record_as_read`."""
+    """Return the cluster as it was read, with the values that the user has entered since. None: it isn't stored."""
     as_read = record_as_read(lab.readings.as_read)
     if as_read is None:
         return None
@@ -100,11 +100,12 @@ def only_in_lab(
         for finding in gone_or_milder(real or (), in_lab)
         if not _was_entered(lab, finding)
     }
-    own = _stored_findings(readings.own) or {}
+    # Without the real cluster to check, the findings that were stored at the import stand in for it.
+    imported = _stored_findings(readings.own) or {}
     if real is None or readings.as_read.is_first_state:
-        lacking = {finding.key: finding for finding in _missing_from_lab(own.values(), keys)} | lacking
+        lacking = {finding.key: finding for finding in _missing_from_lab(imported.values(), keys)} | lacking
     if readings.by_date and readings.by_date[-1] != readings.own:
-        lacking = _updated_by_reading(lacking, own, readings.by_date[-1], keys)
+        lacking = _updated_by_reading(lacking, imported, readings.by_date[-1], keys)
     still_open = (
         finding for finding in lacking.values() if not lab.accepted_risks.covers(finding.key, finding.severity.value)
     )
@@ -126,16 +127,16 @@ def _has_tried_size(lab: Cluster, subject: Subject) -> bool:
 
 
 def _updated_by_reading(
-    lacking: dict[str, RealFinding], own: dict[str, RealFinding], newest: Reading, keys: set[str]
+    lacking: dict[str, RealFinding], imported: dict[str, RealFinding], newest: Reading, keys: set[str]
 ) -> dict[str, RealFinding]:
     """Return `lacking` without the findings that the newest reading no longer has, and with its new ones."""
     later = _stored_findings(newest)
     if later is None:
         return lacking
-    new = [finding for key, finding in later.items() if key not in own and key not in lacking]
+    new = [finding for key, finding in later.items() if key not in imported and key not in lacking]
     # A reading that lacks facts also lacks the findings about them.
     if not any(finding.kind == NOT_READ for finding in new):
-        lacking = {key: finding for key, finding in lacking.items() if key in later or key not in own}
+        lacking = {key: finding for key, finding in lacking.items() if key in later or key not in imported}
     return lacking | {finding.key: replace(finding, is_later=True) for finding in _missing_from_lab(new, keys)}
 
 

@@ -119,7 +119,7 @@ def _health_remarks(cluster: Cluster, *, lacks_reserve: bool) -> Iterator[Remark
 
 
 def _san_remarks(plan: LabPlan, cluster: Cluster) -> Iterator[Remark]:
-    """Health doesn't judge the load of disks. But the SAN's speed is folded away, and easily left too low."""
+    """Yield a warning if the SAN is too slow. Health doesn't judge that, and the setting is easily overlooked."""
     if plan.is_direct:
         return
     wanted_iops = sum(vm.load.disk_iops.level for vm in cluster.vms.values())

@@ -1,4 +1,4 @@
-"""Gives each finding the questions that its check has declared."""
+"""Notes on each finding which questions it affects, such as failover or quorum, as `health_checks.py` declares."""
 
 from __future__ import annotations
 
@@ -33,6 +33,7 @@ def with_questions(cluster: Cluster, findings: Iterable[HealthFinding]) -> Itera
 
 
 def _doubted_objects(gaps: Sequence[FactGap]) -> dict[str, set[tuple[str, int]]]:
+    """Return the objects that put a verdict in doubt, as kind and ID, by the kind of the finding about them."""
     by_kind: dict[str, set[tuple[str, int]]] = {}
     for gap in gaps:
         if gap.finding_kind:

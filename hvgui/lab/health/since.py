@@ -49,13 +49,13 @@ def compare_readings(
     if now is None and later == readings.own:
         now = tuple((finding.key, finding.severity.value, finding.title) for finding in findings)
     new = {}
-    gone = {}
+    resolved = {}
     if before is not None and now is not None:
         old_keys = {key for key, _, _ in before}
         keys = {key for key, _, _ in now}
         new = {key: (severity, title) for key, severity, title in now if key not in old_keys}
-        gone = {key: title for key, _, title in before if key not in keys}
-        lines = [_findings_line(new, len(gone))]
+        resolved = {key: title for key, _, title in before if key not in keys}
+        lines = [_findings_line(new, len(resolved))]
     else:
         lines = [SinceLine("findings", "Findings can't be compared")]
     # Volumes grow between any two readings. What somebody has changed is more likely to explain a new finding.
@@ -65,7 +65,9 @@ def compare_readings(
     if earlier.date:
         title = f"Since {format_date(earlier.date.date())}"
     titles = tuple(title for _, title in new.values())
-    since = HealthSince(earlier.collected, title, tuple(lines), titles, tuple(gone.values()), tuple(map(str, changes)))
+    since = HealthSince(
+        earlier.collected, title, tuple(lines), titles, tuple(resolved.values()), tuple(map(str, changes))
+    )
     return ChangesAndNewFindings(since, frozenset(new))
 
 

@@ -96,7 +96,7 @@ def _figure_with_remaining(volume_figure: FixFigure | None, remaining: HealthFin
 
 
 def try_fix_from_state(data: bytes, on_progress: Progress, *, finding: HealthFinding) -> FixTrial:
-    """Return the same for a saved state. This runs in a separate process."""
+    """Return `try_fix` for a saved state. This runs in a separate process."""
     return try_fix(saved_world.restore(data), finding, on_progress)
 
 
@@ -150,7 +150,7 @@ def _volume_figure(cluster: Cluster, finding: HealthFinding, label: str) -> FixF
 
 
 def _fixed_figure(evidence: HealthEvidence, finding: HealthFinding, seconds: float) -> FixFigure:
-    """Return what has become of the consequence of a finding that is gone."""
+    """Return the result to show for a finding that its fix has removed."""
     first = finding.objects[0]
     if finding.kind in _RESULT_SENTENCES:
         return FixFigure(_AFTER_LABEL, _RESULT_SENTENCES[finding.kind], Rating.GOOD)

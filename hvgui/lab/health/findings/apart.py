@@ -166,6 +166,7 @@ def moves_apart(cluster: Cluster, vms: Sequence[VirtualMachine]) -> list[LiveMig
     nodes = sorted(free, key=lambda node: (node in doubtful, -cluster.free_bytes_on(node)))
     moves: list[LiveMigrate] = []
     staying = set()
+    # The first VM of each node stays, so those that can't be moved safely come first.
     for vm in sorted(vms, key=lambda vm: (vm.highly_available, not vm.protection.is_fragile)):
         if vm.owner not in staying:
             staying.add(vm.owner)

@@ -63,7 +63,7 @@ def _backup_ages(vms: Sequence[VirtualMachine]) -> list[tuple[VirtualMachine, in
 
 
 def _has_recent_backup(vms: Sequence[VirtualMachine]) -> bool:
-    """Not every backup program tells Hyper-V, so an old date only counts beside a recent one."""
+    """Return whether any VM has a recent backup. Only then is it known that the backup program tells Hyper-V."""
     return any(age <= RECENT_BACKUP_SECONDS for _, age in _backup_ages(vms))
 
 

@@ -1,4 +1,7 @@
-"""Findings on VMs that can't leave their node however much memory is free, or that aren't clustered."""
+"""Findings on VMs that can't leave their node however much memory is free, or that aren't clustered.
+
+`bound_vm_findings` is the entry point. `migration_fixes` offers the same fixes to the dialog of a refused migration.
+"""
 
 from __future__ import annotations
 
@@ -79,6 +82,7 @@ def bound_vm_findings(evidence: HealthEvidence) -> list[HealthFinding]:
     for switch in every_switch(cluster):
         findings += _missing_switch_findings(evidence, switch, nodes)
     findings += node_shortage_findings(evidence, clustered)
+    # Any other VM that can't move gets a general finding.
     explained = {thing.id for finding in findings for thing in finding.objects if thing.kind == "vm"}
     if cluster.migration.excludes_all_networks:  # That has a finding of its own.
         explained |= {vm for vm, stay in evidence.bound.items() if "networks-excluded" in dict(stay.obstacles)}

@@ -52,33 +52,34 @@ def capacity_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> 
     cluster = evidence.cluster
     if evidence.absent or len(evidence.up) < 2:
         return
-    stopping = {node.id for node in evidence.without_quorum}
+    quorum_breakers = {node.id for node in evidence.without_quorum}
     losses = {
         node: without_explained_vms(result, explained)
         for node, result in evidence.losses.items()
-        if node not in stopping and not offline_then(cluster, (node,))
+        if node not in quorum_breakers and not offline_then(cluster, (node,))
     }
-    short = {
+    short_losses = {
         node: result
         for node, result in losses.items()
         if _lacks_capacity(result) and _is_verdict_certain(evidence, node)
     }
     if unbound_switches(cluster):  # That has a finding of its own.
-        short = {node: result for node, result in short.items() if not _only_lacks_network(result)}
-    general = {}
-    for node, result in short.items():
+        short_losses = {node: result for node, result in short_losses.items() if not _only_lacks_network(result)}
+    # A shortage is either the fault of a few large VMs, or goes into one finding for the whole cluster.
+    general_shortages = {}
+    for node, result in short_losses.items():
         evidence.pause()
         if large := _too_large_vms(evidence, node, explained):
             yield _large_vms_finding(evidence, large, result, explained)
         else:
-            general[node] = result
-    if general:
-        yield _no_reserve_finding(evidence, general, explained)
+            general_shortages[node] = result
+    if general_shortages:
+        yield _no_reserve_finding(evidence, general_shortages, explained)
     verdicts = evidence.node_verdicts
     unknown = {node: result for node, result in losses.items() if verdicts[node].reason(*OF_RULE_ALONE)}
     if unknown and evidence.is_complete:
         yield _unknown_failure_finding(cluster, unknown)
-    yield from _overload_findings(evidence, has_memory=not short)
+    yield from _overload_findings(evidence, has_memory=not short_losses)
     yield from _broken_rule_findings(evidence)
 
 
@@ -211,6 +212,9 @@ def _no_reserve_finding(
     )
 
 
+# Searching for the amount of memory to add
+
+
 def _add_memory_fix(
     evidence: HealthEvidence,
     failing: Collection[NodeId],
@@ -224,11 +228,11 @@ def _add_memory_fix(
     if not evidence.is_complete:
         return HealthFix(_MORE_MEMORY_ADVICE)
     cluster = evidence.spare.cluster
-    sustaining = _sustaining_amounts(evidence, failing, choices, explained)
-    smallest = next(sustaining, None)
+    sufficient = _sufficient_amounts(evidence, failing, choices, explained)
+    smallest = next(sufficient, None)
     if smallest is None:
         return HealthFix(_MORE_MEMORY_ADVICE)
-    amounts = chain((smallest,), islice(sustaining, _MORE_STEPS))
+    amounts = chain((smallest,), islice(sufficient, _MORE_STEPS))
     enough = (amount for amount in amounts if not any(_is_low_on_memory(amount, node) for node in failing))
     more_bytes, requests, _ = next(enough, smallest)
     names = list_names([cluster.nodes[request.node].name for request in requests])
@@ -244,7 +248,7 @@ class _MoreMemory(NamedTuple):
     after: SpareCapacity
 
 
-def _sustaining_amounts(
+def _sufficient_amounts(
     evidence: HealthEvidence,
     failing: Collection[NodeId],
     choices: Sequence[Sequence[NodeId]],
@@ -255,6 +259,7 @@ def _sustaining_amounts(
     placements_left = _MAX_VMS_PLACED
     for nodes in choices:
         smallest_bytes = min(cluster.nodes[node].memory_bytes for node in nodes)
+        # Steps of less than an eighth of a node's memory aren't worth buying.
         for more_bytes in (gib * GIB for gib in _STEPS_GIB if 8 * gib * GIB >= smallest_bytes):
             requests = [AddNodeMemory(node, cluster.nodes[node].memory_bytes + more_bytes) for node in nodes]
             if placements_left < 0 or any(request.refusals(cluster) for request in requests):
@@ -312,6 +317,9 @@ def _unknown_failure_finding(cluster: Cluster, unknown: Mapping[NodeId, LossResu
     )
 
 
+# Overload and broken rules after a failure
+
+
 def _overloads_by_failed_node(evidence: HealthEvidence) -> dict[NodeId, Reason]:
     """Return what the other nodes lack at their usual peak, by the node that fails. The worst come first."""
     verdicts = evidence.verdicts
@@ -355,7 +363,7 @@ def _overload_findings(evidence: HealthEvidence, *, has_memory: bool) -> Iterato
             cluster, key, severity, title, list(lacking), reason_clause(cluster, load), _MORE_MEMORY_ADVICE
         )
         return
-    # The failover fills a node before it turns to the next, so this is no price, and only a note.
+    # A failover fills one node before it turns to the next, so a full node is no real shortage, and only a note.
     simulated = ((trouble, node) for node, crash in evidence.crashes.items() for trouble in crash.troubles)
     full = [(trouble, node) for trouble, node in simulated if trouble.aspect is Aspect.MEMORY and node not in busy]
     if full:

@@ -149,7 +149,7 @@ def _risk_sentence(evidence: HealthEvidence) -> str:
 
 
 def _failed_drive_finding(evidence: HealthEvidence, drive: Drive, finding: HealthFinding) -> HealthFinding:
-    """While the drive is critical, its finding also tells what a further failure does."""
+    """Return the finding on a failed drive with its fix. If it's critical, it also says what a further failure does."""
     if finding.severity is CRITICAL and (risk := _risk_sentence(evidence)):
         finding = replace(finding, consequence=f"{finding.consequence} {risk}")
     return with_button(evidence.cluster, finding, "Replace", [ReplaceDrive(drive.node, drive.number)])

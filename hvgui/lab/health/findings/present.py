@@ -53,7 +53,7 @@ _MOVE_BETWEEN_SITES = "Move the witness to a separate location, and give each lo
 
 
 def present_findings(evidence: HealthEvidence, explained: Collection[VmId]) -> Iterator[HealthFinding]:
-    """Return the findings on the present state. `explained`: see `capacity_findings`."""
+    """Yield the findings on the present state. `explained`: VMs that stay offline for a cause with its own finding."""
     cluster = evidence.cluster
     assessment = evidence.assessment
     status = shown_quorum_status(cluster)
@@ -91,7 +91,7 @@ def _network_storage_and_site_findings(evidence: HealthEvidence) -> Iterator[Hea
             yield from _statement_findings(evidence, trouble)
 
 
-def without_volume(cluster: Cluster) -> set[VmId]:
+def vms_without_volume(cluster: Cluster) -> set[VmId]:
     """Return the VMs on volumes that can't be used. The volume's finding explains why they don't fail over."""
     usable = (VolumeState.DIRECT, VolumeState.REDIRECTED)
     volumes = (volume for volume in cluster.volumes.values() if volume.state not in usable)
@@ -239,7 +239,7 @@ def _is_unavailable(vm: VirtualMachine) -> bool:
 
 
 def _advice_for_unavailable(cluster: Cluster, down: Sequence[VirtualMachine]) -> str:
-    vms_without_storage = without_volume(cluster)
+    vms_without_storage = vms_without_volume(cluster)
     for volume in cluster.volumes.values():
         if not cluster.luns[volume.lun].up:
             vms_without_storage.update(cluster.vms_on_volume(volume.id))

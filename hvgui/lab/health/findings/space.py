@@ -1,4 +1,8 @@
-"""Findings on full volumes and old checkpoints, and the moves and merges that free space."""
+"""Findings on full volumes and on old checkpoints, and the moves and merges that free space.
+
+The two share a module because old checkpoints fill volumes, and merging them needs room on a volume. A *rise* is a
+recent growth of a volume's use that is faster than its trend.
+"""
 
 from __future__ import annotations
 
@@ -67,6 +71,7 @@ RISE_DAYS = 730
 """The same limit for a mere note."""
 _FIND_CAUSE = "Find out what is growing there, such as a checkpoint, a log or a copy job."
 _MAX_MOVES = 30
+_MERGE_MARGIN = 1.1
 
 
 class _OldCheckpoints(NamedTuple):
@@ -189,6 +194,9 @@ def _rising_volume_finding(volume: Volume, rise: UseRise, free_bytes: int) -> He
     )
 
 
+# Fixes
+
+
 def _free_space_fix(
     cluster: Cluster, volume: Volume, old_sets: Sequence[_OldCheckpoints], growth_bytes: int
 ) -> HealthFix:
@@ -241,7 +249,7 @@ def _extension_fix(cluster: Cluster, volume: Volume, free_bytes: int) -> HealthF
 
 def _merge_room_bytes(old_sets: Sequence[_OldCheckpoints]) -> int:
     """Return the free space for merging, with a margin for what guests write meanwhile."""
-    return round(1.1 * sum(old.needed_bytes for old in old_sets))
+    return round(_MERGE_MARGIN * sum(old.needed_bytes for old in old_sets))
 
 
 def _can_merge_now(cluster: Cluster, old: _OldCheckpoints) -> bool:
@@ -315,6 +323,7 @@ def _is_recovery_point(vm: VirtualMachine, checkpoint: Snapshot) -> bool:
 
 
 def _find_old_checkpoints(evidence: HealthEvidence, vm: VirtualMachine) -> _OldCheckpoints | None:
+    """Return the checkpoints of a VM that are old, or large if their age is unknown. None: it has none."""
     checkpoints = [checkpoint for checkpoint in shown(vm.snapshots) if not _is_recovery_point(vm, checkpoint)]
     ages = {checkpoint.id: _age_days(evidence, checkpoint) for checkpoint in checkpoints}
     sizes = {number: grown_bytes(vm.snapshots, number, vm.current_snapshot, vm.disks) for number in ages}
@@ -342,10 +351,10 @@ def _find_old_checkpoints(evidence: HealthEvidence, vm: VirtualMachine) -> _OldC
     return _OldCheckpoints(
         vm,
         old,
-        max((age for checkpoint in old if (age := ages[checkpoint.id]) is not None), default=None),
-        sum(sizes[checkpoint.id] + checkpoint.memory_bytes for checkpoint in old),
-        sum(merging.freed_bytes for merging in mergings),
-        sum(sum(merging.growth().values()) for merging in mergings),
+        days=max((age for checkpoint in old if (age := ages[checkpoint.id]) is not None), default=None),
+        size_bytes=sum(sizes[checkpoint.id] + checkpoint.memory_bytes for checkpoint in old),
+        freed_bytes=sum(merging.freed_bytes for merging in mergings),
+        needed_bytes=sum(sum(merging.growth().values()) for merging in mergings),
     )
 
 
@@ -355,7 +364,7 @@ def _old_checkpoints_finding(cluster: Cluster, old: _OldCheckpoints) -> HealthFi
     volume = None if old.volume is None else cluster.volumes[old.volume]
     backup_count = sum(checkpoint.purpose is CheckpointPurpose.BACKUP for checkpoint in old.checkpoints)
     consequence = _space_taken_clause(old, volume)
-    moves: list[MoveStorage] | None = []
+    moves: list[MoveStorage] | None = []  # None: moving VMs away can't make enough room.
     free_bytes = max(0, room_bytes(cluster, volume)) if volume else 0
     lacks_room_to_merge = volume is not None and old.needed_bytes > free_bytes
     if volume is not None and lacks_room_to_merge:

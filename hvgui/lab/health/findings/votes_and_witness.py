@@ -61,9 +61,10 @@ def quorum_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
 
 
 def witness_fix(cluster: Cluster) -> HealthFix:
-    """Use a disk that is meant for it. Otherwise the name of the account or the share has to be made up."""
+    """Return the fix that adds a witness: a disk that is meant for it, or else a made-up account or share."""
     if witness_lun(cluster) is not None and not SetQuorum(QuorumModel.NODE_AND_DISK).refusals(cluster):
         return offered(cluster, "Add witness", "Configure a disk witness.", [SetQuorum(QuorumModel.NODE_AND_DISK)])
+    # With "witness" appended, this fits the 24 characters of a storage account's name.
     name = re.sub(r"[^a-z0-9]", "", cluster.name.lower())[:17]
     if cluster.profile.failures.cloud_witness:
         kind = "cloud"
