@@ -1,5 +1,7 @@
 """Reads measured live migrations from a CSV file, simulates them, and compares the results.
 
+The three sections do that in turn: `read_measured`, `model_runs`, and `compare_row` with `summarize_comparison`.
+
 Columns that a row needs (in any order, others are ignored):
 
 - `run_id`, any text; `memory_mib`; `downtime_limit_ms`, the blackout that the source aims at
@@ -53,16 +55,19 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.requests.migration.live_migration import LiveMigrate
 
 LARGEST_FILE_BYTES = 64 * MIB
-_NEEDED = ("run_id", "memory_mib", "downtime_limit_ms", "working_set_mib")
-_EITHER = (
+_REQUIRED_COLUMNS = ("run_id", "memory_mib", "downtime_limit_ms", "working_set_mib")
+_ALTERNATIVE_COLUMNS = (
     ("link_limit_MBps", "max_bandwidth_MBps"),
     ("dirty_rate_target_MBps", "dirty_rate_target_pages_per_s"),
 )
-_OPTIONAL = (
+_OPTIONAL_COLUMNS = (
     *("pattern", "policy", "cap_s", "duplicate_pages", "ram_total_bytes", "status", "total_time_ms"),
     *("transferred_bytes", "downtime_events_ms", "downtime_reported_ms", "dirty_sync_count"),
 )
-_NAMES = {heading_key(name): name for name in (*_NEEDED, *(name for either in _EITHER for name in either), *_OPTIONAL)}
+_COLUMN_BY_KEY = {
+    heading_key(name): name
+    for name in (*_REQUIRED_COLUMNS, *(name for either in _ALTERNATIVE_COLUMNS for name in either), *_OPTIONAL_COLUMNS)
+}
 _PATTERNS = {
     "": WritePattern.CYCLIC,
     "sequential": WritePattern.CYCLIC,
@@ -106,6 +111,9 @@ OWN_ERROR = 0.01
 It covers the model's own error in deterministic cases, and the phases between the ones that were tried.
 """
 _QUANTILES = (("least", 0.0), ("p5", 0.05), ("median", 0.5), ("p95", 0.95), ("greatest", 1.0))
+
+
+# Reading the file
 
 
 class MeasuredError(LabError):
@@ -178,7 +186,7 @@ def _parse_runs(path: Path, text: str) -> Iterator[MeasuredRun]:
     if not table.rows:
         raise MeasuredError(f"{path} is empty. Its first line must contain the column names.")
     # Title rows may precede the headings. If no heading is recognized, the error says what the first row lacks.
-    first = find_heading_row([row.cells for row in table.rows], _NAMES) or 0
+    first = find_heading_row([row.cells for row in table.rows], _COLUMN_BY_KEY) or 0
     headings = _checked_headings(path, table.rows[first].line, table.rows[first].cells)
     style = _number_style(table, headings, first)
     if first + 1 == len(table.rows):
@@ -190,21 +198,21 @@ def _parse_runs(path: Path, text: str) -> Iterator[MeasuredRun]:
 def _number_style(table: CsvTable, headings: list[str], first: int) -> NumberStyle:
     """Detect the number format from the numeric columns."""
     numeric_columns = [
-        place for place, heading in enumerate(headings) if heading in _NAMES.values() and heading != "run_id"
+        place for place, heading in enumerate(headings) if heading in _COLUMN_BY_KEY.values() and heading != "run_id"
     ]
     cells = (row.cells[place] for row in table.rows[first + 1 :] for place in numeric_columns if place < len(row.cells))
     return NumberStyle(cells, table.separator)
 
 
 def _checked_headings(path: Path, line: int, cells: list[str]) -> list[str]:
-    headings = [_NAMES.get(heading_key(cell), cell.strip()) for cell in cells]
+    headings = [_COLUMN_BY_KEY.get(heading_key(cell), cell.strip()) for cell in cells]
     for heading in headings:
         if heading and headings.count(heading) > 1:
             raise MeasuredError(f"{path}, line {line}: the column '{heading}' occurs twice.")
-    for needed in _NEEDED:
+    for needed in _REQUIRED_COLUMNS:
         if needed not in headings:
             raise MeasuredError(f"{path}, line {line}: the column '{needed}' is missing.")
-    for either in _EITHER:
+    for either in _ALTERNATIVE_COLUMNS:
         if not any(heading in headings for heading in either):
             names = " or ".join(f"'{heading}'" for heading in either)
             raise MeasuredError(f"{path}, line {line}: the column {names} is missing.")
@@ -223,8 +231,8 @@ class _Row:
 
     def run(self) -> MeasuredRun:
         """Return the row as a run. Raises MeasuredError."""
-        memory = self._needed("memory_mib", least=1, most=2**30) * MIB
-        working_set = self._needed("working_set_mib", most=2**30) * MIB
+        memory = self._required_number("memory_mib", least=1, most=2**30) * MIB
+        working_set = self._required_number("working_set_mib", most=2**30) * MIB
         if working_set > memory:
             raise self._error("working_set_mib", "is larger than the guest's memory")
         link = self._rate("link_limit_MBps")
@@ -238,7 +246,7 @@ class _Row:
             zero_pages=None if zero_pages is None else round(zero_pages),
             link_bytes_per_second=link,
             pace_bytes_per_second=pace,
-            blackout_target_seconds=self._needed("downtime_limit_ms", most=1e7) / 1000,
+            blackout_target_seconds=self._required_number("downtime_limit_ms", most=1e7) / 1000,
             working_set_bytes=round(working_set) // PAGE_BYTES * PAGE_BYTES,
             write_bytes_per_second=self._write_rate(),
             pattern=self._pattern(),
@@ -292,7 +300,7 @@ class _Row:
     def _rate(self, column: str) -> float:
         return (self._number(column, most=1e9) or 0.0) * 1e6
 
-    def _needed(self, column: str, least: float = 0.0, most: float = 1e15) -> float:
+    def _required_number(self, column: str, least: float = 0.0, most: float = 1e15) -> float:
         number = self._number(column, least, most)
         if number is None:
             raise MeasuredError(f"{self._place}: the column '{column}' is empty.")
@@ -312,6 +320,9 @@ class _Row:
 
     def _error(self, column: str, complaint: str) -> MeasuredError:
         return MeasuredError(f"{self._place}, column '{column}': '{one_line(self._cells[column])[:60]}' {complaint}.")
+
+
+# Simulating a row
 
 
 class ModelRun(msgspec.Struct, frozen=True):
@@ -432,6 +443,9 @@ def _guest(measured: MeasuredRun) -> VirtualMachine:
     )
 
 
+# Comparing
+
+
 class ComparedRow(msgspec.Struct, frozen=True):
     """One migration, measured and simulated. The fields are the keys of the JSON. None: unknown or not applicable."""
 
@@ -441,9 +455,7 @@ class ComparedRow(msgspec.Struct, frozen=True):
     total_seconds_measured: float | None
     total_seconds_model: float
     total_seconds_range: tuple[float, float] | None
-    """Minimum and maximum of the completed runs over the writer's phases and the link's scatter, widened by `OWN_ERROR`
-    on both sides.
-    """
+    """The range of the completed runs over the writer's phases and the link's scatter, widened by `OWN_ERROR`."""
     sent_bytes_measured: int | None
     sent_bytes_model: int
     blackout_seconds_measured: float | None
@@ -495,7 +507,7 @@ class Comparison(msgspec.Struct, frozen=True):
 def compare_row(measured: MeasuredRun) -> ComparedRow:
     """Simulate one migration and compare it."""
     runs = model_runs(measured)
-    completed = sorted((result for result in runs if result.completed), key=_total)
+    completed = sorted((result for result in runs if result.completed), key=lambda result: result.total_seconds)
     converges = 2 * len(completed) >= len(runs)
     abandoned = [result for result in runs if not result.completed]
     middle = completed[len(completed) // 2] if converges else abandoned[0]
@@ -555,11 +567,8 @@ def summarize_comparison(measured: Sequence[MeasuredRun], rows: Sequence[Compare
     return Comparison(tuple(rows), summary)
 
 
-def _total(run: ModelRun) -> float:
-    return run.total_seconds
-
-
 def _is_lottery(runs: Sequence[ModelRun]) -> bool:
+    """Return whether the outcome depends on luck: the writer's phases lead to runs that differ beyond the tolerance."""
     if len({run.completed for run in runs}) > 1:
         return True
     if not runs[0].completed:

@@ -39,6 +39,7 @@ from hvgui.lab.scenarios.requests import TimedRequest, request_at_this_moment, w
 from hvgui.lab.scenarios.scenario import End, Scenario
 from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
 
 PIECE_SECONDS = 0.1
 """How much work is done in one slice when a rehearsal is saved."""
@@ -102,9 +103,11 @@ _PROGRESS_SECONDS = 3_600
 class _RehearsalRecorder(Recorder):
     """Keeps the events that are reported at the end. A long rehearsal has millions of others."""
 
-    def __init__(self, watcher: Callable[[World], None], is_calm: Callable[[], bool], autosave: Autosave) -> None:
+    def __init__(
+        self, watcher: Callable[[World], None], may_skip_seconds: Callable[[], bool], autosave: Autosave
+    ) -> None:
         super().__init__()
-        self._is_calm = is_calm
+        self._may_skip_seconds = may_skip_seconds
         self._watcher = watcher
         self._autosave = autosave
         self.waiting: dict[TaskId, SubmittedRequest] = {}
@@ -124,7 +127,7 @@ class _RehearsalRecorder(Recorder):
 
     @property
     def every_seconds(self) -> int:
-        if not self._is_calm():
+        if not self._may_skip_seconds():
             return 1
         return FINE_SECONDS if self._autosave.keeps else _PROGRESS_SECONDS
 
@@ -143,7 +146,7 @@ class _RehearsalRun:
         self._scenario = scenario
         self._watcher = watcher
         self._world = new_world(scenario.record, scenario.seed)
-        self._sink = _RehearsalRecorder(self._tick, self._is_calm, autosave)
+        self._sink = _RehearsalRecorder(self._tick, self._may_skip_seconds, autosave)
         self._interruptions = InterruptionWatch(self._world.cluster.record())
         self._submitted: list[SubmittedRequest] = []
         self._with_operations: list[SubmittedRequest] = []
@@ -171,22 +174,21 @@ class _RehearsalRun:
                 submitted.node = missing.name
             elif missing.id == getattr(timed.request, "vm", None):
                 submitted.vm = missing.name
-            submitted.result = REFUSED
             submitted.message = f"{missing.name} wasn't found in this cluster."
-            return
-        request = request_at_this_moment(timed.request, cluster)
-        if request is None:
-            submitted.result = REFUSED
+        elif (request := request_at_this_moment(timed.request, cluster)) is None:
             submitted.message = why_without_target(timed, cluster)
+        elif refusals := blockers(request.check(cluster)):
+            submitted.message = problems_text(refusals)
+        else:
+            self._apply(request, submitted)
             return
-        stopped_by = blockers(request.check(cluster))
-        if stopped_by:
-            submitted.result = REFUSED
-            submitted.message = problems_text(stopped_by)
-            return
-        title = request.title(cluster)
+        submitted.result = REFUSED
+
+    def _apply(self, request: Request, submitted: SubmittedRequest) -> None:
+        """Make a request that its checks accept, and begin to wait for its task or operation."""
+        title = request.title(self._world.cluster)
         submitted.request = request
-        submitted.concerned = affected_vms(cluster, request)
+        submitted.concerned = affected_vms(self._world.cluster, request)
         step = (self._world.now_ns, type(request))
         joins = step == self._undo_step
         self._undo_step = step
@@ -194,20 +196,20 @@ class _RehearsalRun:
         outcome = run.apply(self._world, request, self._sink)
         self._autosave.command(self._world.now_ns, request, title, joins=joins, before=before)
         self._settle()
+
         submitted.warnings = tuple(str(problem) for problem in outcome.problems)
         if outcome.operation is not None:
             submitted.operation = outcome.operation
             self._with_operations.append(submitted)
             self._update_operations()
-            return
-        if outcome.task is None or isinstance(request, CancelRequest):
+        elif outcome.task is None or isinstance(request, CancelRequest):
             submitted.result = DONE
             submitted.ended_ns = self._world.now_ns
-            return
-        submitted.task_id = outcome.task
-        submitted.task = self._sink.ended.pop(outcome.task, None)
-        if submitted.task is None:
-            self._sink.waiting[outcome.task] = submitted
+        else:
+            submitted.task_id = outcome.task
+            submitted.task = self._sink.ended.pop(outcome.task, None)
+            if submitted.task is None:
+                self._sink.waiting[outcome.task] = submitted
 
     def save(self) -> None:
         """Save the rehearsal as a lab. Raises LabError."""
@@ -268,16 +270,16 @@ class _RehearsalRun:
             run.advance_to(self._world, until_ns, self._sink, condition)
             return
         self._autosave.keep_moment(self._world)
-        over = False
-        while not over:
+        is_finished = False
+        while not is_finished:
             began = time.thread_time()
 
             def should_stop(began: float = began) -> bool:
-                nonlocal over
-                over = has_ended()
-                return over or time.thread_time() - began >= PIECE_SECONDS
+                nonlocal is_finished
+                is_finished = has_ended()
+                return is_finished or time.thread_time() - began >= PIECE_SECONDS
 
-            over = run.advance_to(self._world, until_ns, self._sink, should_stop) or over
+            is_finished = run.advance_to(self._world, until_ns, self._sink, should_stop) or is_finished
             self._settle()
             self._autosave.worked(time.thread_time() - began)
             self._autosave.keep_up(self._world, is_idle=False)
@@ -303,8 +305,8 @@ class _RehearsalRun:
             interruptions=self._interruptions.found(self._world),
         )
 
-    def _is_calm(self) -> bool:
-        """Return whether seconds may pass unseen: no downtime is being counted, and no end is being awaited."""
+    def _may_skip_seconds(self) -> bool:
+        """Return whether the simulation may jump over seconds: no downtime is being counted, and no end awaited."""
         awaits_end = self._with_operations or (self._has_made_all_requests and self._scenario.end is not End.TIME)
         return not awaits_end and self._interruptions.is_idle(self._world)
 

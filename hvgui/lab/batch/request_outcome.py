@@ -32,6 +32,7 @@ from hvgui.requests.storage.shared_volumes import LeaveRequest, users_of
 from hvgui.requests.vms.create_and_delete import NewVm
 
 _NAMED = (NewServer, AddAffinityRule, SetAffinityRule, RemoveAffinityRule, SetGroupSet, RemoveGroupSet)
+"""The requests whose `name` is that of their object."""
 
 REFUSED = "refused"
 UNFINISHED = "unfinished"
@@ -88,7 +89,9 @@ class SubmittedRequest(msgspec.Struct):
     request: Request | None = None
     """The request as it was made."""
     concerned: tuple[VmId, ...] = ()
+    """The VMs that it moves, saves or leaves behind."""
     vms: tuple[VmLocation, ...] | None = None
+    """Where those VMs are."""
     ended_ns: int | None = None
 
 

@@ -37,7 +37,7 @@ MoveWatcher = Callable[[int, int, int], None]
 
 
 class UnattendedLab:
-    """An open lab. `cluster` is always up to date."""
+    """A lab that is run on the caller's thread, without a window. `cluster` is always up to date."""
 
     def __init__(self, session: Session) -> None:
         self._session = session
@@ -48,7 +48,7 @@ class UnattendedLab:
         """Tasks that have ended since it was opened."""
 
     def ask(self, request: Request, undo_step: object = None) -> Receipt:
-        """Make a request at the present moment. See Session.submit. Raises LabError if the simulation fails."""
+        """Make a request now, and return its receipt like `Session.submit`. Raises LabError if the simulation fails."""
         answer = self._session.submit(request, undo_step)
         while not answer.done():
             if not self._session.work() and not answer.done():
@@ -146,7 +146,7 @@ class MoveOutcome(msgspec.Struct, frozen=True):
 
     move: PlannedMove
     result: str
-    """`succeeded`, `failed`, `cancelled`, `refused`, `unfinished`, or `not begun` if an earlier move didn't succeed."""
+    """`succeeded`, `failed`, `cancelled`, `refused`, `unfinished`, or `not started` after an unsuccessful round."""
     message: str = ""
     seconds: float | None = None
     blackout_seconds: float | None = None

@@ -49,9 +49,11 @@ _RELATIVE_TOLERANCE = 1e-9
 _ABSOLUTE_TOLERANCE = 1e-3
 """The engine's values are bytes and seconds, so differences below a thousandth don't matter."""
 
-_NO_FIGURE = 1e-100
+_SMALLEST_VALUE = 1e-100
+"""A cell that is smaller than this when it's read as a float is really an integer: see `_are_floats`."""
 
 Alike = Callable[[Any, Any], bool]
+"""Returns whether a stored value and a replayed one count as the same."""
 
 
 class BranchVerified(msgspec.Struct, frozen=True):
@@ -153,10 +155,10 @@ class _BranchReplay:
         self._segment = self._line[0]
         self._sink = Recorder()
         self._world, self._last_command_before = self._beginning(path)
-        self._commands = 0
-        self._states = 0
-        self._older_commands = 0
-        self._older_states = 0
+        self._command_count = 0
+        self._state_count = 0
+        self._older_command_count = 0
+        self._older_state_count = 0
 
     def run(self) -> BranchVerified:
         """Replay the branch.
@@ -164,34 +166,36 @@ class _BranchReplay:
         Raises _DifferenceError at the first difference, LabError if a request can't be repeated.
         """
         commands = commands_of(self._connection, (self._segment,), self._last_command_before, self._world.now_ns)
-        waiting: LoggedRequest | None = next(commands, None)
-        for number, time_ns, command, size_bytes, packed in self._saved_states():
+        next_command = next(commands, None)
+        for number, time_ns, last_command, size_bytes, packed in self._saved_states():
+            # What another engine has simulated is only read. The replay begins at the first state after it.
+            while next_command is not None and next_command.number <= last_command:
+                self._read_or_apply(next_command)
+                next_command = next(commands, None)
+            state = decompress_state(packed, int(size_bytes))
             if self._is_in_older_part:
-                while waiting is not None and waiting.number <= command:
-                    self._read_older(waiting)
-                    waiting = next(commands, None)
-                self._begin_at(decompress_state(packed, int(size_bytes)), is_other=number <= self._last_older_state)
-                continue
-            while waiting is not None and waiting.number <= command:
-                self._apply(waiting)
-                waiting = next(commands, None)
-            self._compare(int(time_ns), decompress_state(packed, int(size_bytes)))
-            self._states += 1
-        remaining = () if waiting is None else itertools.chain([waiting], commands)
-        if self._is_in_older_part:
-            for logged in remaining:
-                self._read_older(logged)
-            return self._result()
-        for logged in remaining:
-            self._apply(logged)
-        self._advance(max(self._segment.until_ns, self._world.now_ns))
-        self._compare_events()
+                self._begin_at(state, is_other=number <= self._last_older_state)
+            else:
+                self._compare(int(time_ns), state)
+                self._state_count += 1
+        if next_command is not None:
+            for command in itertools.chain([next_command], commands):
+                self._read_or_apply(command)
+        if not self._is_in_older_part:
+            self._advance(max(self._segment.until_ns, self._world.now_ns))
+            self._compare_events()
         return self._result()
+
+    def _read_or_apply(self, command: LoggedRequest) -> None:
+        if self._is_in_older_part:
+            self._read_older(command)
+        else:
+            self._apply(command)
 
     def _read_older(self, command: LoggedRequest) -> None:
         for moment in moments_of(self._connection, command.number).values():
             self._moments.state_of(moment.number)
-        self._older_commands += 1
+        self._older_command_count += 1
 
     def _begin_at(self, state: bytes, *, is_other: bool) -> None:
         """Begin at a later state, because an older version of hvgui made everything before it."""
@@ -199,19 +203,19 @@ class _BranchReplay:
         self._sink = Recorder()
         self._is_in_older_part = is_other
         self._first_event = self._world.last_event + 1
-        self._older_states += is_other
+        self._older_state_count += is_other
 
     def _result(self) -> BranchVerified:
         end_of_older_events = branches.NO_LIMIT if self._is_in_older_part else self._first_event
         return BranchVerified(
             self._segment.branch,
             self._name,
-            self._commands,
-            self._states,
+            self._command_count,
+            self._state_count,
             len(self._sink.events),
             self._world.now_ns,
-            self._older_commands,
-            self._older_states,
+            self._older_command_count,
+            self._older_state_count,
             sum(1 for _ in self._events(0, end_of_older_events)),
         )
 
@@ -233,8 +237,9 @@ class _BranchReplay:
         ).fetchone()
         if row is None:
             raise LabError("it doesn't contain a saved cluster state.")
-        self._is_in_older_part = int(row[0]) <= self._last_older_state
-        return saved_world.restore(decompress_state(row[3], int(row[2]))), int(row[1])
+        number, command, size_bytes, packed = row
+        self._is_in_older_part = int(number) <= self._last_older_state
+        return saved_world.restore(decompress_state(packed, int(size_bytes))), int(command)
 
     def _begins_older(self) -> bool:
         """Return whether an older version of hvgui made the beginning of the branch."""
@@ -268,7 +273,7 @@ class _BranchReplay:
             raise _DifferenceError(f"command {command.number} ({command.title}) is refused in the replay: {reasons}")
         self._advance(self._world.now_ns)
         self._compare_moment(moments.get(False))
-        self._commands += 1
+        self._command_count += 1
 
     def _compare_moment(self, moment: StoredMoment | None) -> None:
         if moment is not None:
@@ -317,6 +322,9 @@ def _event_difference(stored: Event | None, replayed: Event | None) -> str:
         f"event {stored.serial} at {format_clock(stored.time_ns)} is '{stored.message}', but in the replay it is "
         f"'{replayed.message}' at {format_clock(replayed.time_ns)}"
     )
+
+
+# Comparing states and events
 
 
 def same_event(one: Event | None, other: Event | None, *, to_the_bit: bool) -> bool:
@@ -389,17 +397,17 @@ def _columns_alike(stored: bytes, replayed: bytes) -> bool:
         return False
     stored_values = np.frombuffer(stored, "<f8")
     replayed_values = np.frombuffer(replayed, "<f8")
-    if _are_figures(stored_values) and _are_figures(replayed_values):
+    if _are_floats(stored_values) and _are_floats(replayed_values):
         return bool(np.allclose(stored_values, replayed_values, rtol=_RELATIVE_TOLERANCE, atol=_ABSOLUTE_TOLERANCE))
     stored_ns = np.frombuffer(stored, "<i8")
     replayed_ns = np.frombuffer(replayed, "<i8")
     return bool((np.abs(stored_ns - replayed_ns) <= MAX_NS).all())
 
 
-def _are_figures(cells: NDArray[np.float64]) -> bool:
+def _are_floats(cells: NDArray[np.float64]) -> bool:
     """Tell values from times, which are almost zero when read as floats: 10**18 ns is about 1e-242."""
     sizes = np.abs(cells)
-    return not bool(((sizes > 0.0) & (sizes < _NO_FIGURE)).any())
+    return not bool(((sizes > 0.0) & (sizes < _SMALLEST_VALUE)).any())
 
 
 def _short_repr(value: object) -> str:

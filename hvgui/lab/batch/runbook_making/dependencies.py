@@ -85,7 +85,7 @@ def _subject_of(request: Request) -> Hashable:
 
 
 class _Probe:
-    """Tries one request on the clusters of earlier steps."""
+    """Checks one request against the clusters before and after earlier steps."""
 
     def __init__(
         self, request: Request, conditions: Collection[str], before: Cluster, own_codes: Collection[str]
@@ -119,7 +119,8 @@ class _Probe:
         """Return how the VM differs from the rehearsal. The script stops for that too, although the lab may not."""
         if self._vm is None or self._vm.id not in cluster.vms:
             return {}
-        expected, vm = self._vm, cluster.vms[self._vm.id]
+        expected = self._vm
+        vm = cluster.vms[self._vm.id]
         differences = {}
         if checks.state_of(vm) != checks.state_of(expected):
             differences["other-state"] = f"{vm.name} is {label(vm.state)} instead of {label(expected.state)}."

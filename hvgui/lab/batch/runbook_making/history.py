@@ -59,7 +59,8 @@ def _first_state(connection: sqlite3.Connection, line: branches.Line, older: int
             (segment.branch, older, segment.last_command, segment.until_ns),
         ).fetchone()
         if row is not None:
-            return int(row[0]), decompress_state(row[2], int(row[1]))
+            command, size_bytes, packed = row
+            return int(command), decompress_state(packed, int(size_bytes))
     return 0, None
 
 

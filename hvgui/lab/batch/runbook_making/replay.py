@@ -1,4 +1,12 @@
-"""Replays requests, to find out which step each becomes, what it changes and how it ends."""
+"""Replays a lab's requests, to find out which runbook step each becomes, what it changes and how it ends.
+
+A step is made in three stages. `RunbookReplay.ask` makes its request, and drafts the step from the cluster before it.
+When the request's work has ended, `_complete` adds the checks of the result. Finally, `steps` numbers all steps and
+adds their times.
+
+The script runs one step after the other, but in the lab, requests on one VM can overlap. These are therefore repeated
+one by one in a copy, the VM's *serial world*.
+"""
 
 from __future__ import annotations
 
@@ -85,6 +93,7 @@ class _ReplayedRequest(msgspec.Struct):
     operation: TaskId | None = None
     ended_ns: int | None = None
     failed: str = ""
+    """The sentence on why it's left out of the runbook. Empty: it isn't."""
     times_ns: list[tuple[int, int]] = msgspec.field(default_factory=list)
     """When each step of a maintenance began and ended."""
     pauses: NodeId | None = None
@@ -146,7 +155,7 @@ class _ReplayRecorder(Recorder):
 
 
 class RunbookReplay:
-    """A replay of the history."""
+    """Makes logged requests in a world, and collects the runbook steps for them."""
 
     def __init__(self, world: World, watcher: Watcher | None, until_ns: int, first: Cluster, nodes: RealNodes) -> None:
         self.nodes = nodes
@@ -202,6 +211,8 @@ class RunbookReplay:
         """Make one request at its time. Raises LabError if it's refused."""
         run.advance_to(self._world, command.time_ns, self._sink)
         self._complete_finished()
+
+        # Draft the step. All of this has to be read before the request changes the cluster.
         cluster = self._world.cluster
         chosen = _with_tip_resolved(command.request, cluster)
         request = with_safe_choice(chosen, cluster)
@@ -216,9 +227,12 @@ class RunbookReplay:
         title = command.title or command.request.title(cluster)
         replayed = _ReplayedRequest(request, title, command.time_ns, self._steps_of(request, before))
         stopped = self.stopped() if isinstance(request, PatchNodes) else ()
-        last_vm = cluster.last_vm_id
+        last_vm_before = cluster.last_vm_id
 
+        # The replay makes the logged request itself, so that the history stays the same.
         problems = self._apply(command.request, replayed, refusal)
+
+        # Note how the real cluster will be after the step.
         if isinstance(request, DrainNode) and before.nodes[request.node].state is NodeState.UP:
             replayed.pauses = request.node
         for earlier in earlier_on_vm:
@@ -232,6 +246,7 @@ class RunbookReplay:
             problems = request.check(before)
         self._twins.follow(request, before, cluster)
 
+        # Wait for its work to end.
         remarks = tuple(str(problem) for problem in problems)
         self._find_needs(replayed, before, problems)
         if isinstance(request, PatchNodes):
@@ -241,7 +256,7 @@ class RunbookReplay:
             replayed.steps[0] = replace(replayed.steps[0], remarks=(*remarks, *replayed.steps[0].remarks))
             self._replayed.append(replayed)
             newest_vm = self._world.cluster.last_vm_id
-            affected_vm = VmId(newest_vm) if newest_vm > last_vm else vm
+            affected_vm = VmId(newest_vm) if newest_vm > last_vm_before else vm
             running = _RunningRequest(replayed, request, before, affected_vm)
             self._note_stops(running)
             if vm is not None and serial_world is not None and affected_vm == vm:
@@ -372,9 +387,8 @@ class RunbookReplay:
         if running.vm is not None:
             return (running.vm,)
         later = takewhile(lambda replayed: replayed is not running.replayed, reversed(self._replayed))
-        other_vms = {getattr(replayed.request, "vm", None) for replayed in later} | {
-            other.vm for other in self._running
-        }
+        other_vms = {getattr(replayed.request, "vm", None) for replayed in later}
+        other_vms |= {other.vm for other in self._running}
         return (vm.id for vm in running.before.vms.values() if vm.id not in other_vms and vm.task is None)
 
     def _note_stops(self, running: _RunningRequest) -> None:
@@ -409,6 +423,7 @@ class RunbookReplay:
         return tuple(vm.id for vm in were_running if vm.highly_available and checks.state_of(vm) == "Offline")
 
     def _steps_of(self, request: Request, cluster: Cluster) -> list[RunbookStep]:
+        """Return the step for a request, if it has one yet. A request that never gets one is noted in `left_out`."""
         if not self.nodes.needs(request) and (reason := why_no_step(request)):
             self.left_out.append(f"{request.title(cluster)}: {reason}")
             return []
@@ -477,9 +492,8 @@ class RunbookReplay:
             if replayed.failed:
                 self.left_out.append(replayed.failed)
                 continue
-            times_ns = replayed.times_ns or [(replayed.began_ns, replayed.ended_ns or replayed.began_ns)] * len(
-                replayed.steps
-            )
+            whole_time_ns = (replayed.began_ns, replayed.ended_ns or replayed.began_ns)
+            times_ns = replayed.times_ns or [whole_time_ns] * len(replayed.steps)
             replayed.number = count + 1
             for step, (began_ns, ended_ns) in zip(_numbered(replayed), times_ns, strict=True):
                 count += 1

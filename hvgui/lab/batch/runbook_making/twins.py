@@ -1,4 +1,4 @@
-"""Keeps copies of VMs off the real network, if the lab has connected them without anyone choosing that."""
+"""Keeps a clone or import off the real network if only the lab's default has connected it. Such a copy is a *twin*."""
 
 from __future__ import annotations
 
