@@ -1,4 +1,4 @@
-"""Turns each kind of option into the requests that apply it."""
+"""Turns each option for more capacity, such as more memory or another node, into the requests that apply it."""
 
 from __future__ import annotations
 
@@ -103,7 +103,7 @@ def _new_nodes(
     cluster: Cluster, count: int, like: Node, model: ReplacementOption | None = None
 ) -> list[tuple[Request, ...]]:
     """Return the stages that add nodes. They vote while they join, so too many at once would cost the quorum."""
-    hardware = (model.memory_bytes, model.processor, model.sockets) if model else (0, "", 0)
+    hardware = (model.memory_bytes, model.processor, model.sockets) if model else (0, "", 0)  # Else as in `like`.
     places = zip(islice(_free_names(cluster, like.name), count), cycle(sites_of(cluster)))
     up_count = sum(node.is_up for node in cluster.nodes.values())
     at_once = max(1, 2 * up_count - len(members_of(cluster)) - 1)

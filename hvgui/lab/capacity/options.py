@@ -50,7 +50,10 @@ _MEMORY_SIZES_GIB = (16, 24, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024,
 _MAX_DRIVES_PER_NODE = 24
 _MAX_NEW_VMS = 8_000
 _USUAL_EXTENSION = 1.25
-_OF_NODES = ("memory", "cpu", "virtual processors")
+"""If no volume needs extending, the option shows the fullest one larger by this factor."""
+_NODE_RESOURCE_KINDS = ("memory", "cpu", "virtual processors")
+_MAX_NODES = 64
+_MAX_NODES_WITH_POOL = 16
 
 
 def apply_stages(world: World, stages: Iterable[Sequence[Request]], pause: Callable[[], None] = lambda: None) -> str:
@@ -107,7 +110,7 @@ def capacity_options(
 
 
 def _with_full_volume(row: CapacityOption, as_it_is: CapacityOption, months: int) -> CapacityOption:
-    """Name the first volume that is full before a row's date, of those that the answer for today doesn't name."""
+    """Return a row with a note on the first volume that is full before its date, unless today's answer names it."""
     named_today = {volume.name for volume in volumes_full_before(as_it_is.resources, as_it_is.runway, months)}
     volumes = [
         volume for volume in volumes_full_before(row.resources, row.runway, months) if volume.name not in named_today
@@ -117,10 +120,10 @@ def _with_full_volume(row: CapacityOption, as_it_is: CapacityOption, months: int
 
 def check_wish(cluster: Cluster, wish: OptionWish) -> None:
     """Raise CapacityError if an option makes no sense in any state of the cluster."""
-    most = cluster.profile.limits.nodes
-    if isinstance(wish, NodesOption | ReplacementOption) and not 0 <= wish.count <= most:
+    max_nodes = cluster.profile.limits.nodes
+    if isinstance(wish, NodesOption | ReplacementOption) and not 0 <= wish.count <= max_nodes:
         raise CapacityError(
-            f"Enter up to {most} nodes, which is the maximum on Windows Server {cluster.profile.title}."
+            f"Enter up to {max_nodes} nodes, which is the maximum on Windows Server {cluster.profile.title}."
         )
     if isinstance(wish, NodesOption) and wish.like is not None and wish.like not in cluster.nodes:
         raise CapacityError("The node to copy wasn't found in this cluster. Select another one.")
@@ -137,7 +140,7 @@ def check_wish(cluster: Cluster, wish: OptionWish) -> None:
 
 
 class _Trials:
-    """The options for one state of the lab and one question."""
+    """Tries options on copies of one state of the lab, for one question."""
 
     def __init__(self, world: World, question: CapacityQuestion, pause: Callable[[], None]) -> None:
         self._world = world.fork()
@@ -149,9 +152,9 @@ class _Trials:
         self._finder = ResourceFinder(self._cluster, self._question, self._today)
         self._unknown = Runway(self._today, is_known=False)
         row = CapacityOption("as-it-is", "As it is", None, self._unknown)
-        self.as_it_is = self._with_night(self._with_figures(row, self._cluster), self._world)
+        self.as_it_is = self._with_patch_night(self._with_figures(row, self._cluster), self._world)
 
-    def option(self, wish: OptionWish) -> CapacityOption:
+    def option(self, wish: OptionWish) -> CapacityOption:  # noqa: PLR0911  one for each kind
         """Return the row of a wish."""
         if isinstance(wish, NewVmsOption):
             return self._new_vms_option(wish)
@@ -163,6 +166,8 @@ class _Trials:
             return self._shrink_option(wish)
         if isinstance(wish, MemoryOption):
             return self._memory_option(wish)
+        if isinstance(wish, ReplacementOption):
+            return self._replacement_option(wish)
         return self._nodes_option(wish)
 
     # One row
@@ -186,7 +191,8 @@ class _Trials:
         row = replace(row, full_before=full)
         return replace(row, resources=tuple(resources), runway=runway, rating=rating, limited_by=limited_by)
 
-    def _with_night(self, row: CapacityOption, world: World | None) -> CapacityOption:
+    def _with_patch_night(self, row: CapacityOption, world: World | None) -> CapacityOption:
+        """Return a row with the duration of a simulated patch night, or with a note on why there is none."""
         if world is None:
             return row
         is_small = len(world.cluster.vms) <= MAX_VMS_OF_NIGHT
@@ -227,13 +233,13 @@ class _Trials:
             if tried.refused:
                 return tried if best is None else self._too_small(*best)
             if self._lasts(tried.resources, kinds):
-                return self._with_night(tried, world)
+                return self._with_patch_night(tried, world)
             best = tried, world
         return row if best is None else self._too_small(*best)
 
     def _too_small(self, row: CapacityOption, world: World | None) -> CapacityOption:
         note = f"That isn't enough for {months_text(self._question.months)}."
-        return self._with_night(replace(row, notes=(note, *row.notes)), world)
+        return self._with_patch_night(replace(row, notes=(note, *row.notes)), world)
 
     def _lasts(self, resources: Iterable[CapacityResource], kinds: Collection[str]) -> bool:
         """Return whether resources last as long as asked. Without a known growth, they only have to be enough today."""
@@ -247,7 +253,7 @@ class _Trials:
         end = self._today + timedelta(int(self._question.months * MONTH_DAYS))
         return next(resource for resource in self.as_it_is.resources if resource.kind == kind).expected(end).value
 
-    # The kinds
+    # The kinds of options
 
     def _shrink_option(self, wish: ShrinkOption) -> CapacityOption:
         row = CapacityOption("shrink", "Shrink oversized VMs", wish, self._unknown)
@@ -278,30 +284,35 @@ class _Trials:
             tried = enough or sizes[-1:]
         return self._smallest_that_lasts(row, (changes.more_memory(cluster, size) for size in tried), ("memory",))
 
-    def _nodes_option(self, wish: NodesOption | ReplacementOption) -> CapacityOption:
+    def _replacement_option(self, wish: ReplacementOption) -> CapacityOption:
+        logical = PROCESSOR_MODELS[wish.processor].processor(wish.sockets).logical
+        nodes_in_use = max(self._use_at_end("memory") / wish.memory_bytes, self._use_at_end("cpu") / logical, 0)
+        # One more node for rounding up, and one that may fail.
+        least = max([2 + int(nodes_in_use), *(volume.resiliency.min_nodes for volume in self._cluster.pool.volumes)])
+        counts = self._counts_to_try(wish.count, least, self._max_new_nodes())
+        row = CapacityOption("replacement", "New nodes", wish, self._unknown)
+        sizes = (changes.replacement(self._cluster, wish, count) for count in counts)
+        return self._smallest_that_lasts(row, sizes, (*_NODE_RESOURCE_KINDS, "pool"))
+
+    def _nodes_option(self, wish: NodesOption) -> CapacityOption:
         cluster = self._cluster
-        members = changes.members_of(self._cluster)
-        max_nodes = min(16 if cluster.pool.exists else 64, cluster.profile.limits.nodes)
-        free = max_nodes - len(members)
-        if isinstance(wish, ReplacementOption):
-            logical = PROCESSOR_MODELS[wish.processor].processor(wish.sockets).logical
-            least = max(
-                2, 2 + int(self._use_at_end("memory") / wish.memory_bytes), 2 + int(self._use_at_end("cpu") / logical)
-            )
-            least = max(least, *(volume.resiliency.min_nodes for volume in cluster.pool.volumes), 2)
-            counts = self._counts_to_try(wish.count, least, free)
-            row = CapacityOption("replacement", "New nodes", wish, self._unknown)
-            sizes = (changes.replacement(cluster, wish, count) for count in counts)
-            return self._smallest_that_lasts(row, sizes, (*_OF_NODES, "pool"))
+        members = changes.members_of(cluster)
         largest = max(members, key=lambda node: (node.memory_bytes, node.processor.logical, node.id))
         like = largest if wish.like is None else cluster.nodes[wish.like]
-        sites = len(changes.sites_of(cluster))
+        site_count = len(changes.sites_of(cluster))
         limits = {resource.kind: resource.limit for resource in self.as_it_is.resources}
-        lacking = (self._use_at_end("memory") - sum(node.memory_bytes for node in members)) / like.memory_bytes
-        lacking = max(lacking, (self._use_at_end("cpu") - limits["cpu"]) / like.processor.logical - 1)
-        counts = self._counts_to_try(wish.count, max(1, int(lacking) // sites), free // sites)
+        # A lower bound for the nodes that are lacking, which saves trying fewer.
+        for_memory = (self._use_at_end("memory") - sum(node.memory_bytes for node in members)) / like.memory_bytes
+        for_cpu = (self._use_at_end("cpu") - limits["cpu"]) / like.processor.logical - 1
+        least_per_site = max(1, int(max(for_memory, for_cpu)) // site_count)
+        counts = self._counts_to_try(wish.count, least_per_site, self._max_new_nodes() // site_count)
         row = CapacityOption("nodes", "More nodes", wish, self._unknown)
-        return self._smallest_that_lasts(row, (changes.more_nodes(cluster, count, like) for count in counts), _OF_NODES)
+        sizes = (changes.more_nodes(cluster, count, like) for count in counts)
+        return self._smallest_that_lasts(row, sizes, _NODE_RESOURCE_KINDS)
+
+    def _max_new_nodes(self) -> int:
+        max_nodes = _MAX_NODES_WITH_POOL if self._cluster.pool.exists else _MAX_NODES
+        return min(max_nodes, self._cluster.profile.limits.nodes) - len(changes.members_of(self._cluster))
 
     @staticmethod
     def _counts_to_try(wished: int, least: int, most: int) -> Sequence[int]:
@@ -319,6 +330,7 @@ class _Trials:
             )
         grown = self._cluster.fork()
         count = 0
+        # The totals tell which count is enough, so only that one has to be simulated.
         counts = self._counts_to_try(wish.per_node, 1, _MAX_DRIVES_PER_NODE)
         for count in counts:
             grown.put(replace(pool, drives=(*pool.drives, *changes.new_drives(self._cluster, count))))
@@ -368,7 +380,7 @@ class _Trials:
         if row.refused:
             return row
         planned = tuple(self._with_planned_use(row.resources, (day - self._today).days))
-        return self._with_night(self._with_resources(row, planned), world)
+        return self._with_patch_night(self._with_resources(row, planned), world)
 
     def _with_planned_use(self, after: Sequence[CapacityResource], days: int) -> Iterator[CapacityResource]:
         """Return today's resources, with what new VMs add on a later day."""

@@ -1,4 +1,8 @@
-"""Puts the answers on capacity into cards and sentences."""
+"""Makes the report of the Capacity page: its answer in a sentence, three cards, and what they rest on.
+
+Begin with `capacity_report`. The answer starts as the sentence on what runs out first (`_answer`). Three steps then
+adjust it: to today's verdict on a failure, to storage that is full earlier, and finally in its color.
+"""
 
 from __future__ import annotations
 
@@ -90,7 +94,7 @@ def check_like(cluster: Cluster, like: VmId | NewVmSize | None) -> None:
 
 
 def completed(cluster: Cluster, time_ns: int, question: CapacityQuestion) -> CapacityQuestion:
-    """Return a question with its VM and its day. Raises CapacityError."""
+    """Return a question with defaults for the VM to compare with and for today's date. Raises CapacityError."""
     check_like(cluster, question.like)
     if question.growth_percent is not None and not 0 <= question.growth_percent <= MAX_GROWTH_PERCENT:
         raise CapacityError(f"Enter a growth of 0 to {MAX_GROWTH_PERCENT:,} percent a year.")
@@ -106,7 +110,7 @@ def capacity_report(
     question: CapacityQuestion = CapacityQuestion(),  # noqa: B008  it's frozen
     pause: Callable[[], None] = lambda: None,
 ) -> CapacityReport:
-    """Return the page without its options. `pause` may raise an exception to cancel. Raises CapacityError."""
+    """Return the report, without the options. `pause` may raise an exception to cancel. Raises CapacityError."""
     question = completed(cluster, time_ns, question)
     today = today_in(cluster, time_ns, question)
     finder = ResourceFinder(cluster, question, today)
@@ -148,6 +152,9 @@ def capacity_report(
         licenses=core_licenses(cluster),
         node_failure=node_failure,
     )
+
+
+# Adjusting the answer
 
 
 def _verdict_for(verdicts: FailureVerdicts, spare_for: SpareFor, node_failure: StatedVerdict) -> StatedVerdict:
@@ -230,7 +237,7 @@ def _with_nearest_date(
     question: CapacityQuestion,
     leading: CapacityResource | None,
 ) -> Brief:
-    """Return the answer with the storage that is full first at its beginning. No failover changes that date.
+    """Return the answer preceded by the date of the storage that is full first, if that is the earliest date.
 
     `leading`: what the answer begins with so far.
     """
@@ -293,6 +300,9 @@ def _at_a_price_sentence(counter: RoomCounter, resources: Sequence[CapacityResou
     )
 
 
+# Sentences and remarks
+
+
 def room_sentence(room: VmRoom | None, spare_for: SpareFor) -> str:
     """Return the room as one sentence."""
     if room is None:
@@ -345,12 +355,13 @@ def _answer(
     if not counter.cases:
         return Brief(counter.obstacles[0], Rating.WARNING, tuple(_volume_remarks(resources, runway, question)))
     nearest = _soonest(resources, "volume")
-    is_second = nearest is not None and nearest.runway.days < runway.days
-    sentence = _runway_sentence(question, runway, first, at_risk.loss, is_second=is_second)
+    is_volume_earlier = nearest is not None and nearest.runway.days < runway.days
+    sentence = _runway_sentence(question, runway, first, at_risk.loss, is_second=is_volume_earlier)
     rating = runway.rating(question.months)
     together = [resource for resource in resources if resource.kind != "volume"]
     unknown = [name_in_sentence(resource) for resource in together if not resource.runway.is_known]
     remarks = list(_obstacle_remarks(counter, at_risk))
+    # An obstacle to failover comes before any date, unless capacity has already run out.
     is_blocked = bool(counter.obstacles) and not runway.is_over
     if is_blocked and first is not None and runway.until is not None:
         sentence = f"The capacity lasts until {_with_range(runway)}, limited by {name_in_sentence(first)}."
@@ -472,24 +483,27 @@ def _reading_remarks(cluster: Cluster) -> Iterator[Remark]:
         yield Remark(Rating.UNKNOWN, text)
 
 
+# Cards
+
+
 def _cards(
     resources: Sequence[CapacityResource], question: CapacityQuestion, verdict: StatedVerdict | None
 ) -> tuple[CapacityCard, ...]:
     soonest = partial(_soonest, resources)
     volumes = [resource for resource in resources if resource.kind == "volume" and resource.is_limit_known]
-    fullest = ""
+    storage_ending = ""
     if volumes:
-        fullest = f". The fullest volume: {100 * max(volume.share for volume in volumes):.0f} %"
+        storage_ending = f". The fullest volume: {100 * max(volume.share for volume in volumes):.0f} %"
     stored = soonest("pool", "storage", "volume")
     together = soonest("pool", "storage")
     if stored is not None and together is not None and stored.kind == "volume":
         all_label = together.label if together.kind == "pool" else "All"
-        fullest = f" on {stored.name}. {all_label}: {together.runway.text}"
-    spare = f" {question.spare_for.phrase}"
+        storage_ending = f" on {stored.name}. {all_label}: {together.runway.text}"
+    node_ending = f" {question.spare_for.phrase}"
     cards = (
-        (CapacityCard("memory", "Memory", Rating.UNKNOWN, "", 0.0, "", soonest("memory")), spare),
-        (CapacityCard("cpu", "CPU", Rating.UNKNOWN, "", 0.0, "", soonest("cpu", "virtual processors")), spare),
-        (CapacityCard("storage", "Storage", Rating.UNKNOWN, "", 0.0, "", stored), fullest),
+        (CapacityCard("memory", "Memory", Rating.UNKNOWN, "", 0.0, "", soonest("memory")), node_ending),
+        (CapacityCard("cpu", "CPU", Rating.UNKNOWN, "", 0.0, "", soonest("cpu", "virtual processors")), node_ending),
+        (CapacityCard("storage", "Storage", Rating.UNKNOWN, "", 0.0, "", stored), storage_ending),
     )
     memory, cpu, storage = (_filled_card(card, ending, question.months) for card, ending in cards)
     if any(volume.share >= NEARLY_FULL or volume.days_if_rise_goes_on <= SOON_DAYS for volume in volumes):
@@ -518,6 +532,7 @@ def _with_overload(cpu: CapacityCard, verdict: StatedVerdict) -> CapacityCard:
 
 
 def _filled_card(card: CapacityCard, ending: str, months: int) -> CapacityCard:
+    """Return a card with the answer and detail for its resource. `ending` is appended to the detail."""
     resource = card.resource
     if resource is None:
         return replace(card, answer="Unknown", detail="The cluster has no shared volume")
@@ -540,6 +555,9 @@ def _filled_card(card: CapacityCard, ending: str, months: int) -> CapacityCard:
     if rating is Rating.GOOD and resource.doubt:
         rating = Rating.UNKNOWN
     return replace(card, rating=rating, answer=runway.text, share=resource.share, detail=detail)
+
+
+# Details
 
 
 def _oversized_lines(sizing: RightSizing) -> Iterator[str]:

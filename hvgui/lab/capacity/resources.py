@@ -26,6 +26,7 @@ from hvgui.requests.verdicts.failures import OF_ROOM
 from hvgui.requests.verdicts.vm_room import RoomCounter, load_doubt, storage_doubt
 
 _CPU, _MEMORY = 0, 1
+"""The rows in the arrays that `UsualPeak` returns."""
 _NOTABLE_VCPU_SHARE = 0.25
 """From 2012 on, the maximum of virtual processors is so high that it's rarely worth a line."""
 
@@ -43,9 +44,10 @@ class ResourceFinder:
         self._today = today
         self._held = HeldMemory(cluster)
         self._histories: dict[tuple[str, str], PastUse] = {}
+        """By the kind and name of a resource. Each is read from the first cluster, and reused for its copies."""
 
     def counter_for(self, cluster: Cluster, pause: Callable[[], None]) -> RoomCounter:
-        """Return what counts the room in the cluster, or in a changed copy."""
+        """Return the counter of how many more VMs fit into the cluster, or into a changed copy."""
         held = self._held.with_files(cluster)
         question = self._question
         volumes = zip(held.volumes, self._volumes(held), strict=True)
@@ -67,7 +69,7 @@ class ResourceFinder:
         )
 
     def of_nodes(self, counter: RoomCounter) -> Iterator[CapacityResource]:
-        """Return the resources that a failure reduces."""
+        """Yield the resources that a node's failure reduces: memory, processor load and virtual processors."""
         cluster = counter.cluster
         running = [vm for vm in cluster.vms.values() if vm.assigned_bytes]
         peak_of_all = counter.peak.wanted(running).max(axis=1)
@@ -75,10 +77,12 @@ class ResourceFinder:
             self._histories["memory", ""] = past_use.memory_history(cluster.readings)
             self._histories["cpu", ""] = past_use.cpu_history(cluster, float(peak_of_all[_CPU]))
             self._histories["virtual processors", ""] = past_use.vcpu_history(cluster.readings)
+        # For each failure that capacity is kept for: what the VMs need, and what the remaining nodes supply.
         pooled = [counter.peak.pooled(case.nodes) for case in counter.cases]
         lacking = counter.lack_in(cluster, counter.shortfall)[0] if counter.shortfall else None
         has_limit = bool(pooled) and not any(gap.topic in OF_ROOM for gap in counter.gaps)
 
+        # Memory
         used = float(sum(vm.assigned_bytes for vm in running) + self._held.given_back_bytes(cluster))
         is_short = lacking is LimitedBy.MEMORY or any(need[_MEMORY].max() > supply[_MEMORY] for need, supply in pooled)
         # VMs that aren't clustered go down with their node, so the others need no room for them.
@@ -94,6 +98,7 @@ class ResourceFinder:
             doubt = "something other than memory and processors keeps VMs from restarting"
         yield replace(memory, is_exceeded=is_short, doubt=doubt, is_limit_known=has_limit and (is_short or not doubt))
 
+        # Processor load, in the failure that leaves the least to spare
         used, limit = max(
             ((float(need[_CPU].max()), float(supply[_CPU])) for need, supply in pooled),
             key=lambda pair: pair[0] / max(1.0, pair[1]),
@@ -102,6 +107,7 @@ class ResourceFinder:
         cpu = self._resource("cpu", "", "Processor load at the usual peak", used, limit)
         yield replace(cpu, doubt=unread or load_doubt(cluster), is_limit_known=has_limit)
 
+        # Virtual processors, only if their limit matters
         used = float(sum(vm.vcpus for vm in running))
         limit = float(counter.vcpus_left())
         is_notable = cluster.profile.limits.vcpus_per_logical_processor or used > _NOTABLE_VCPU_SHARE * limit
@@ -141,6 +147,7 @@ class ResourceFinder:
         pool = cluster.pool
         if pool.assumed:
             return replace(volumes, doubt="the size of the pool isn't known", is_limit_known=False)
+        # Sizes are converted between raw space and usable space with the volumes' average efficiency.
         sizes = {volume: cluster.luns[volume.lun].size_bytes for volume in pool.volumes}
         shares = {volume: pool_capacity.efficiency(pool, volume.resiliency, volume.mirror_share) for volume in sizes}
         efficiency = sum(sizes.values()) / max(1.0, sum(sizes[volume] / shares[volume] for volume in sizes))

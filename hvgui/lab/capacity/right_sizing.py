@@ -100,9 +100,13 @@ def right_sizing(cluster: Cluster) -> RightSizing:
         has_network |= bool(_measured_week(cluster, vm, Input.NETWORK_LOAD, vm.load.network_bytes_per_second))
         vcpus = _enough_vcpus(vm, cpu)
         size_bytes = _enough_bytes(vm, demand)
-        has_bytes = vm.memory.settings.least_bytes
-        restarts = vcpus < vm.vcpus or (size_bytes < has_bytes and bool(_set_memory(vm, size_bytes).refusals(cluster)))
-        advice = OversizedVm(vm.id, vm.name, vm.vcpus, vcpus, has_bytes, size_bytes, restarts, _is_idle(cluster, vm))
+        present_bytes = vm.memory.settings.least_bytes
+        needs_restart = vcpus < vm.vcpus or (
+            size_bytes < present_bytes and bool(_set_memory(vm, size_bytes).refusals(cluster))
+        )
+        advice = OversizedVm(
+            vm.id, vm.name, vm.vcpus, vcpus, present_bytes, size_bytes, needs_restart, _is_idle(cluster, vm)
+        )
         if advice.can_shrink or advice.is_idle:
             peak_bytes = round(max(demand) * vm.memory.settings.startup_bytes) if demand else None
             busy_vcpus = round(vm.vcpus * percentile_95(cpu), 2) if cpu else None
