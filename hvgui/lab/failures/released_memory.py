@@ -1,4 +1,4 @@
-"""Tells a simulated failure to go on while guests release memory that a waiting VM may get."""
+"""Keeps the trial of a failure going while Dynamic Memory is being released that a waiting VM may get."""
 
 from __future__ import annotations
 
@@ -8,12 +8,13 @@ from hvgui.engine.state.world import World
 from hvgui.requests.failover_rules.preemption import gains_from_released_memory
 
 _PAUSE_NS = nanoseconds(3.0)
+"""Guests count as releasing memory until none has for this long."""
 _MAX_NS = nanoseconds(300.0)
-"""Guests count as releasing memory until they pause this long, but not forever: some demands never rest."""
+"""The longest wait, because some guests never stop changing their demand."""
 
 
 class ReleasedMemory:
-    """Follows one simulation from the moment of its failure."""
+    """Watches the memory of one simulation's guests, from the moment of its failure."""
 
     def __init__(self, world: World) -> None:
         self._world = world

@@ -1,4 +1,4 @@
-"""The one test of whether a failure is over, and the run that ends with it."""
+"""Decides when the cluster is at rest after a failure: it has noticed it, and won't stop, start or move more VMs."""
 
 from __future__ import annotations
 
@@ -51,21 +51,21 @@ class RestWatch(Silent):
 
     @property
     def every_seconds(self) -> int:
-        """Let the engine skip the seconds in which the cluster only waits. See `Sink`."""
+        """Return 0 while the cluster only waits for an event, so that the engine may skip those seconds."""
         if self._released.needs_every_second or not _awaits_event(self._world):
             return 1
         return 0
 
     def event(self, event: Event) -> None:
-        """See Sink.event."""
+        """Pass an event on."""
         self._sink.event(event)
 
     def task_ended(self, task: Task) -> None:
-        """See Sink.task_ended."""
+        """Pass a finished task on."""
         self._sink.task_ended(task)
 
     def tick(self, world: World) -> None:
-        """See Sink.tick."""
+        """Update `is_at_rest` for this second."""
         self._released.look()
         if world.now_ns <= self._not_before_ns:
             return
@@ -106,16 +106,16 @@ def _awaits_event(world: World) -> bool:
 
 
 def _disk_timeouts_matter(world: World) -> bool:
-    """Return whether it's worth waiting, for up to half an hour, until the VMs that lost their disks time out.
+    """Return whether the trial has to wait until VMs without their disks time out, which can take half an hour.
 
-    It is if a VM would then stop, or could start: on a node that reaches its disks, or in the memory that is freed.
-    VMs whose SAN has failed only go from paused to failed.
+    It has to if a timeout would stop a running VM, or let a VM start: on a node that reaches its disks, or in the
+    memory that is freed. It needn't for VMs whose SAN has failed, because they only go from paused to failed.
     """
     cluster = world.cluster
     nodes = [node.id for node in cluster.nodes.values() if node.is_up]
     is_reached: dict[tuple[VolumeId | None, LunId | None], bool] = {}
 
-    def is_there(disk: VirtualDisk) -> bool:
+    def is_accessible(disk: VirtualDisk) -> bool:
         home = (disk.volume, disk.lun)
         if home not in is_reached:
             is_reached[home] = any(disk_access(cluster, node, disk).is_there for node in nodes)
@@ -124,7 +124,7 @@ def _disk_timeouts_matter(world: World) -> bool:
     def may_change(vm: VirtualMachine) -> bool:
         if vm.is_running:
             return True  # It isn't paused, and fails within a minute.
-        return vm.highly_available and all(map(is_there, needed_disks(cluster, vm)))
+        return vm.highly_available and all(map(is_accessible, needed_disks(cluster, vm)))
 
     waiting = (*world.waiting_for_disk, *world.without_host)
     return any(may_change(cluster.vms[vm]) for vm in waiting if vm in cluster.vms)

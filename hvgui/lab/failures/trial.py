@@ -1,4 +1,4 @@
-"""Tries a failure: applies it to a copy, runs that until it rests, and reads the account of what happened."""
+"""Tries a failure: applies it to a copy, runs that until the cluster is at rest, and reads what became of the VMs."""
 
 from __future__ import annotations
 

@@ -55,7 +55,7 @@ def _agree(by_rule: LossResult, simulated: LossResult) -> bool:
 
 
 def loss_in(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> LossResult:
-    """Return what a trial saw in the form in which the rule answers."""
+    """Return the result of a trial as a `LossResult`, which is what the N-1 rule returns."""
     offline = {fate.vm: fate.why for fate in outcome.clustered_down}
     restarts = {fate.vm: fate.node for fate in outcome.fates if fate.node is not None}
     if reason := _why_not(verdicts.cluster, outcome):
