@@ -38,15 +38,18 @@ from hvgui.engine.physics.migration_time import Column, GuestMemoryColumns, Pred
 from hvgui.requests.checks.migration_networks import migration_bytes_per_second
 
 _FOLDS = 5
+"""For the cross-validation, the migrations are dealt into this many parts."""
 _SETUP_SECONDS = (0.5, 1.0, 1.5, 2.0, 2.5, 3.0, 4.0, 5.0, 6.0, 7.0, 8.0, 10.0, 12.0, 15.0, 20.0, 30.0)
 _SPEED_STEP = 1.06
+"""The factor from one speed that is tried to the next."""
 _SLOWEST_SHARE = 0.02
 _ZERO_SHARES = tuple(step / 25 for step in range(1, 24))
 _WRITE_FACTORS = (1.0, 3.0, 0.3, 0.05)
+"""How many times as fast as usual the guests may change their memory."""
 _WRITE_CHANGE_PENALTY = 0.004
-"""By how much the average error has to fall. Guests that write less have shorter blackouts, so that needs evidence."""
+"""By how much another write factor has to lower the average error. It shortens blackouts, so it needs evidence."""
 _RESERVE_FACTORS = (1.0, 0.5, 0.0)
-"""Of the usual time to reserve memory, which rests on one old measurement. Slower copying explains a longer one."""
+"""Shares of the usual time to reserve memory, which rests on one old measurement. Slow copying explains more."""
 _RESERVE_CHANGE_PENALTY = 0.002
 """Copying grows with the memory too, so the usual time stays unless another one fits better by this much."""
 _DIGITS = 9
@@ -103,9 +106,11 @@ def calibrated(record: ClusterRecord) -> ClusterRecord:
             write_factor=best.write_factor,
         ),
     )
-    how = f"{len(usable):,} past migrations"
-    origins = {(Input.MIGRATION_SPEED, 0): Origin(Source.MEASURED, how)}
-    origins |= {(Input.MEMORY_WRITES, vm.id): Origin(Source.ESTIMATED, f"from its load and {how}") for vm in record.vms}
+    basis = f"{len(usable):,} past migrations"
+    origins = {(Input.MIGRATION_SPEED, 0): Origin(Source.MEASURED, basis)}
+    origins |= {
+        (Input.MEMORY_WRITES, vm.id): Origin(Source.ESTIMATED, f"from its load and {basis}") for vm in record.vms
+    }
     return replace(fitted, sources=sources_with(fitted, origins))
 
 
@@ -125,7 +130,7 @@ def _vms_with_write_factor(record: ClusterRecord, factor: float) -> tuple[Virtua
 
 
 class _Fit:
-    """The errors of every candidate with every setup time, summed for each part of the migrations."""
+    """Finds the best fit. It has the error of every candidate with every setup, summed for each fold."""
 
     def __init__(self, model: _Model, candidates: Sequence[_Candidate], migrations: Sequence[PastMigration]) -> None:
         self._candidates = candidates
@@ -140,9 +145,11 @@ class _Fit:
         self._setup_penalties = np.array(
             [[_RESERVE_CHANGE_PENALTY * (setup.reserve_factor != 1)] for setup in self._setups]
         )
+        # Candidates with the same share of zero pages can be forecast in one call.
         alike = groupby(candidates, key=lambda candidate: candidate.timings.least_zero_share)
         seconds = np.concatenate([model.forecast(*group).seconds for _, group in alike])
         self._copying = seconds.reshape(len(candidates), -1) - usual_setup
+        """The seconds without the setup, by candidate and migration."""
         self._errors = np.array([self._summed_errors(*pair) for pair in zip(candidates, self._copying, strict=True)])
         """By candidate, setup time and fold."""
 
@@ -174,18 +181,18 @@ class _Fit:
 
 
 def _with_blackouts(
-    timings: MigrationTimings, ours: Predicted, migrations: Sequence[PastMigration]
+    timings: MigrationTimings, simulated: Predicted, migrations: Sequence[PastMigration]
 ) -> MigrationTimings:
-    """Return timings in which a part of the setup belongs to the blackout, if the real ones were longer than ours."""
-    pairs = zip(migrations, ours.blackout_seconds.tolist(), strict=True)
-    longer = [past.blackout_seconds - seconds for past, seconds in pairs if past.blackout_seconds is not None]
-    if len(longer) < MIN_TO_CALIBRATE:
+    """Return timings in which a part of the setup counts as blackout, if real blackouts were longer than simulated."""
+    pairs = zip(migrations, simulated.blackout_seconds.tolist(), strict=True)
+    excess_seconds = [past.blackout_seconds - seconds for past, seconds in pairs if past.blackout_seconds is not None]
+    if len(excess_seconds) < MIN_TO_CALIBRATE:
         return timings
-    moved = round(min(max(0.0, median(longer)), timings.setup_seconds), 3)
+    moved_seconds = round(min(max(0.0, median(excess_seconds)), timings.setup_seconds), 3)
     return replace(
         timings,
-        setup_seconds=round(timings.setup_seconds - moved, 3),
-        resume_seconds=round(timings.resume_seconds + moved, 3),
+        setup_seconds=round(timings.setup_seconds - moved_seconds, 3),
+        resume_seconds=round(timings.resume_seconds + moved_seconds, 3),
     )
 
 

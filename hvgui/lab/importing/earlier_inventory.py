@@ -24,7 +24,7 @@ from hvgui.lab.messages.as_read import record_as_read
 
 
 def with_parts_of_lab(imported: ImportedInventory, path: Path, lab: ClusterRecord) -> ImportedInventory:
-    """Return the import of `path` with the lab's parts as last known: as they were read, not as they were rehearsed."""
+    """Return an import whose unread parts are filled in from an earlier lab: as that read them, not as rehearsed."""
     newer = imported.record
     own = lab.readings.own
     if not any(gap.cause is GapCause.FAILED or gap.topic is Topic.NODE for gap in newer.gaps.gaps):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from datetime import datetime, timedelta
 
 from msgspec.structs import replace
@@ -60,7 +61,12 @@ def _calibrated(imported: ImportedInventory) -> ImportedInventory:
     sentence = f"{past.summary}. The events don't say how much memory a VM had then, {assumed}."
     if imported.recorded_migrations:
         sentence = f"{past.summary}. The recording has measured {imported.recorded_migrations:,} of them."
-    findings = sorted(
-        (*imported.findings, Finding(level, "migrations", sentence)), key=lambda finding: -finding.severity
-    )
-    return replace(imported, record=with_findings(record, findings), findings=tuple(findings))
+    return with_sorted_findings(imported, record, (*imported.findings, Finding(level, "migrations", sentence)))
+
+
+def with_sorted_findings(
+    imported: ImportedInventory, record: ClusterRecord, findings: Iterable[Finding]
+) -> ImportedInventory:
+    """Return an import with another cluster and other findings, the worst first. The cluster stores them too."""
+    worst_first = sorted(findings, key=lambda finding: -finding.severity)
+    return replace(imported, record=with_findings(record, worst_first), findings=tuple(worst_first))

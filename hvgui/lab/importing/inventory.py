@@ -4,14 +4,11 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from msgspec.structs import replace
-
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.exchange.inventory.comparing.summary import with_findings
 from hvgui.exchange.inventory.imported import ImportedInventory
 from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.recognition import FileKind, kind_of
-from hvgui.lab.importing.finishing import finished
+from hvgui.lab.importing.finishing import finished, with_sorted_findings
 from hvgui.lab.importing.ongoing_failure import NodeFate, fate_findings, nodes_of_unknown_fate, with_ongoing_failure
 
 
@@ -39,8 +36,5 @@ def import_inventory(
 
 def _with_fate(imported: ImportedInventory, fate: NodeFate) -> ImportedInventory:
     fates = {node.id: fate for node in nodes_of_unknown_fate(imported.record)}
-    findings = sorted(
-        (*imported.findings, *fate_findings(imported.record, fate)), key=lambda finding: -finding.severity
-    )
-    record = with_findings(with_ongoing_failure(imported.record, fates), findings)
-    return replace(imported, record=record, findings=tuple(findings))
+    findings = (*imported.findings, *fate_findings(imported.record, fate))
+    return with_sorted_findings(imported, with_ongoing_failure(imported.record, fates), findings)

@@ -55,6 +55,7 @@ def with_running_timers(record: ClusterRecord, now_ns: int) -> ClusterRecord:
     quarantine_ns = nanoseconds(record.resiliency.quarantine_seconds)
 
     def continued(node: Node) -> Node:
+        # A negative time tells the new simulation that it began before its clock did.
         if node.isolated_since_ns is not None:
             node = replace(node, isolated_since_ns=min(-1, node.isolated_since_ns - now_ns))
         if node.quarantined_until_ns is not None:

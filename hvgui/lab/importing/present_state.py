@@ -1,4 +1,7 @@
-"""Puts the states of a light reading on the cluster of a full reading. What either of them lacks becomes a gap."""
+"""Updates the cluster of a full reading (an inventory) with the states in a later light reading.
+
+What either of them lacks becomes a gap, so that no answer relies on it.
+"""
 
 from __future__ import annotations
 
@@ -21,6 +24,7 @@ from hvgui.exchange.recording.live_readings import LightReading, NodeReading, Vm
 from hvgui.lab.importing.ongoing_failure import without_silence_of
 
 _ASSUMED_BYTES = 2 * GIB
+"""The memory of a new VM, until it's read."""
 _NS_PER_MS = 1_000_000
 _UNBOOTED = (VmState.OFF, VmState.CRITICAL)
 
@@ -149,6 +153,7 @@ def _updated_vms(
         if vm is not None:
             vm = _with_guest(vm, read, epoch_ns)
             vms.append(vm if owner is None else _updated_vm(vm, read, owner, assigned_bytes))
+    # A VM that the reading doesn't list was removed, unless its node hasn't answered.
     answering = {node.name.casefold() for node in reading.nodes if node.silence is None and reading.cluster_answers}
     by_id = {node.id: node for node in nodes}
     for vm in unlisted.values():
@@ -169,6 +174,7 @@ def _with_guest(vm: VirtualMachine, read: VmReading, epoch_ns: int) -> VirtualMa
 
 
 def _updated_vm(vm: VirtualMachine, read: VmReading, owner: Node, assigned_bytes: int) -> VirtualMachine:
+    """Return a VM with the name, state, owner and memory that were read. It's the same object if nothing changed."""
     state = read.state or vm.state
     if state.holds_memory and owner.state is NodeState.DOWN and not owner.has_power:
         state = VmState.CRITICAL
@@ -247,26 +253,27 @@ def _gaps(
     *,
     is_pool_stale: bool,
 ) -> Iterator[FactGap]:
-    waiting = GapCause.UNANSWERED
+    """Yield what the light reading lacks, or has seen change without its details."""
+    unanswered = GapCause.UNANSWERED
     members = {node.name.casefold(): node for node in record.nodes if node.is_member}
     if not reading.cluster_answers:
-        yield FactGap(Topic.NODE_STATES, waiting, tuple(node.id for node in members.values()))
+        yield FactGap(Topic.NODE_STATES, unanswered, tuple(node.id for node in members.values()))
         return
     silent = (members[name] for name, read in read_nodes.items() if name in members and read.silence is not None)
     if unexplained := tuple(node.id for node in silent if node.state is not NodeState.DOWN):
-        yield FactGap(Topic.NODE, waiting, unexplained)
+        yield FactGap(Topic.NODE, unanswered, unexplained)
     if members.keys() != read_nodes.keys():
-        yield FactGap(Topic.NODES, waiting)
+        yield FactGap(Topic.NODES, unanswered)
     listed = {name: node for name, node in members.items() if name in read_nodes}
     if stateless := tuple(node.id for name, node in listed.items() if not read_nodes[name].state):
         yield FactGap(Topic.NODE_STATES, GapCause.FAILED, stateless)
     if new_vms:
-        yield FactGap(Topic.VM_DISKS, waiting, vms=new_vms)
+        yield FactGap(Topic.VM_DISKS, unanswered, vms=new_vms)
     with_state = {volume.name.casefold() for volume in reading.volumes if volume.state and not volume.is_last_known}
     shared = (volume for volume in record.volumes if not volume.share)
     if unread := tuple(volume.id for volume in shared if volume.name.casefold() not in with_state):
-        yield FactGap(Topic.VOLUME_STATES, waiting, volumes=unread)
+        yield FactGap(Topic.VOLUME_STATES, unanswered, volumes=unread)
     if reading.witness_is_online is None and record.quorum.model is not None and record.quorum.model.has_witness:
-        yield FactGap(Topic.WITNESS_STATE, waiting)
+        yield FactGap(Topic.WITNESS_STATE, unanswered)
     if is_pool_stale and record.pool.exists:
-        yield FactGap(Topic.POOL, waiting)
+        yield FactGap(Topic.POOL, unanswered)

@@ -1,4 +1,4 @@
-"""Makes the cluster of a new lab from a new reading and the lab before it. What was read wins."""
+"""Carries a lab's notes and entered values over to a new reading of its cluster. What was read takes precedence."""
 
 from __future__ import annotations
 

@@ -18,7 +18,6 @@ from hvgui.cluster.records.past_migrations import PastMigration
 from hvgui.cluster.records.tasks import TaskKind, TaskState
 from hvgui.cluster.records.windows_events import LogExcerpt
 from hvgui.exchange.findings import Finding
-from hvgui.exchange.inventory.comparing.summary import with_findings
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.inventory.history.past_migrations import MAX_MIGRATIONS
 from hvgui.exchange.inventory.imported import ImportedInventory
@@ -30,7 +29,7 @@ from hvgui.exchange.recording.happenings import MEMBERSHIP_CHANGES, JobOutcome, 
 from hvgui.exchange.recording.live_readings import FullReading, LightReading
 from hvgui.exchange.recording.performance_history import recorded_series
 from hvgui.exchange.recording.recording import Recording
-from hvgui.lab.importing.finishing import ABOUT_RECORDING, fitted_to_past
+from hvgui.lab.importing.finishing import ABOUT_RECORDING, fitted_to_past, with_sorted_findings
 from hvgui.lab.importing.measured_copies import with_measured_copies
 from hvgui.lab.importing.ongoing_failure import with_running_timers
 from hvgui.lab.importing.present_state import with_reading
@@ -38,7 +37,7 @@ from hvgui.lab.importing.present_state import with_reading
 _SAME_MIGRATION_SECONDS = 60.0
 """By how much the clocks of a node and of the computer that has recorded may differ."""
 MAX_MEASURED_MIGRATIONS = 200
-"""The newest of them calibrate. More would hardly change the fit, and each moment that is looked at waits for it."""
+"""Only this many of the newest are calibrated on. More would hardly change the fit, but delay each past moment."""
 _MAX_EARLIER_READINGS = 30
 _MAX_HAPPENINGS = 100 * MAX_MEASURED_MIGRATIONS
 
@@ -68,12 +67,10 @@ def read_recording(path: Path) -> ImportedInventory:
                 last_ms = reading.time_ms
             if recording.origin.is_practice:
                 record = replace(record, name=f"{record.name} (simulated)")
-            findings = sorted(
-                (*_recording_findings(recording, last_ms), *imported.findings), key=lambda finding: -finding.severity
-            )
+            findings = (*_recording_findings(recording, last_ms), *imported.findings)
     except RecordingError as error:
         raise InventoryError(str(error)) from None
-    return replace(imported, record=with_findings(record, findings), findings=tuple(findings))
+    return with_sorted_findings(imported, record, findings)
 
 
 def with_recorded_logs(record: ClusterRecord, excerpts: Sequence[LogExcerpt], clocks: ClockHistory) -> ClusterRecord:
@@ -93,7 +90,7 @@ def _at_reading(record: ClusterRecord, reading: LightReading, *, is_pool_stale: 
 
 
 def with_earlier_nodes(full: FullReading, recording: Recording) -> FullReading:
-    """Return a recorded full reading with the nodes that it lacks. Up to 0.5, each was recorded as it came."""
+    """Return a full reading with its missing nodes taken from earlier ones. Up to 0.5, they were recorded without."""
     inventories = [full.inventory]
     earliest = full
     while lacks_node(earliest.inventory):

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from datetime import datetime, time
+from typing import NamedTuple
 
 import numpy as np
 from msgspec.structs import replace
@@ -30,10 +31,18 @@ from hvgui.engine.storage.pool_repair import repair_bytes_per_second, used_bytes
 _LEAST_FACTOR = 0.1
 _MOST_FACTOR = 1000.0
 _HALVINGS = 40
+"""The steps of the bisection that finds the factor."""
 _SAMPLES = 6
+"""How many moments of a node's absence its disk load is averaged over."""
 
-Volume = tuple[float, float]
-"""Of one volume during one absence: the hot bytes on the node's drives, and the writes as a share of all hot bytes."""
+
+class _VolumeWrites(NamedTuple):
+    """What was written to one volume while one node was away."""
+
+    hot_bytes: float
+    """The frequently written data on that node's drives."""
+    written_share: float
+    """The writes, as a share of all the volume's hot data."""
 
 
 def with_resync_fit(record: ClusterRecord) -> ClusterRecord:
@@ -55,7 +64,7 @@ def _fit(record: ClusterRecord, began: str, resyncs: Sequence[tuple[NodeId, Past
     volumes = [volume for node, resync in resyncs for volume in _volume_writes(world, node, resync, midnight)]
 
     def missed_bytes(factor: float) -> float:
-        return sum(hot * -expm1(-factor * written) for hot, written in volumes)
+        return sum(volume.hot_bytes * -expm1(-factor * volume.written_share) for volume in volumes)
 
     real_bytes = sum(resync.missed_bytes for _, resync in resyncs)
     low = _LEAST_FACTOR
@@ -74,7 +83,7 @@ def _fit(record: ClusterRecord, began: str, resyncs: Sequence[tuple[NodeId, Past
     return ResyncFit(began, float(f"{high:.3g}"), float(f"{speed / usual:.3g}"), round(speed))
 
 
-def _volume_writes(world: World, node: NodeId, resync: PastResync, midnight: datetime) -> list[Volume]:
+def _volume_writes(world: World, node: NodeId, resync: PastResync, midnight: datetime) -> list[_VolumeWrites]:
     cluster = world.cluster
     layout = storage_io.layout_of(world)
     owner = world.guests.owner
@@ -92,7 +101,7 @@ def _volume_writes(world: World, node: NodeId, resync: PastResync, midnight: dat
     for volume in cluster.pool.volumes:
         if (hot := HOT_SHARE * used[volume.lun]) and (size := cluster.luns[volume.lun].size_bytes):
             written = float(by_lun[volume.lun]) * (1.0 - READ_SHARE) * resync.away_seconds
-            volumes.append((hot * share * volume.full_bytes(size) / size, written / hot))
+            volumes.append(_VolumeWrites(hot * share * volume.full_bytes(size) / size, written / hot))
     return volumes
 
 
