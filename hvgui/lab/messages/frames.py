@@ -1,4 +1,8 @@
-"""What an open lab sends to the window: changes of the cluster, events, performance data and the speed of time."""
+"""The records that an open lab sends to the window.
+
+The main one is `Frame`: everything that has changed since the last frame. `Opening` is the state that the frames start
+from, and `Receipt` the answer to a request. The other records answer questions on the history and on forecasts.
+"""
 
 from __future__ import annotations
 
@@ -82,6 +86,9 @@ class Opening(msgspec.Struct, frozen=True):
     """The last tasks that had finished by then, in the order in which they finished."""
     earlier: tuple[Event, ...] = ()
     """The events before `events` that are needed to describe outages and maintenance from their start."""
+
+
+# The history
 
 
 class CommandMark(msgspec.Struct, frozen=True, gc=False):
@@ -190,6 +197,9 @@ class BranchComparison(msgspec.Struct, frozen=True):
     """Whether a node can fail, for the first and the second branch."""
 
 
+# Performance data of the past
+
+
 class FigureHistory(msgspec.Struct, frozen=True, eq=False):
     """Performance data of a time span for graphs. All arrays have a row for each time."""
 
@@ -269,6 +279,9 @@ class Salvage(msgspec.Struct, frozen=True):
     """What was lost, as sentences for the user. Empty if everything could be read."""
 
 
+# Frames and receipts
+
+
 class Frame(msgspec.Struct, frozen=True, eq=False):
     """Everything that has happened since the last frame."""
 
@@ -294,8 +307,9 @@ class Frame(msgspec.Struct, frozen=True, eq=False):
 
 
 SAMPLES_A_FRAME = 60
+"""The most samples of performance data in one frame."""
 SAMPLES_AFTER_SKIP = 360
-"""The limit instead at the end of a skip, where thinning would leave gaps in the graphs."""
+"""The limit at the end of a skip instead, where thinning would leave gaps in the graphs."""
 GRAPHED_SECONDS = 241 * 60
 """How far back the graphs of the window reach."""
 
@@ -313,6 +327,9 @@ class Receipt(msgspec.Struct, frozen=True):
     """Whether what was requested only happens as time passes."""
     operation: int | None = None
     """TaskId of the operation that it began on a node, a volume or the cluster, if it began one."""
+
+
+# Forecasts
 
 
 class Milestones(msgspec.Struct, frozen=True):
@@ -454,4 +471,4 @@ class Forecast(msgspec.Struct, frozen=True):
     aftermath: Aftermath | None = None
     """For a failure, a drain or a shutdown."""
     time_range: TimeRange | None = None
-    """Where a real cluster's speed is a guess. The ends of `duration_seconds` include it."""
+    """Only set if a real cluster's speed is a guess. The ends of `duration_seconds` include it."""

@@ -1,4 +1,4 @@
-"""What clocks on the wall showed at each moment of a followed cluster's window, whose own clock runs evenly."""
+"""Converts the steady clock of a followed cluster to local time, which jumps when clocks are set or change for DST."""
 
 from __future__ import annotations
 
@@ -8,22 +8,23 @@ import msgspec
 
 
 class LocalTime(msgspec.Struct, frozen=True):
-    """Both clocks count from the midnight of the calendar's first day."""
+    """The local time at each moment. Both clocks count from the midnight of the calendar's first day."""
 
     shifts: tuple[tuple[int, int], ...] = ((0, 0),)
     """From which moment on the local time was how far ahead, in nanoseconds. The oldest is first."""
     utc_offset_minutes: int = 0
-    """Of the local time where it isn't ahead."""
+    """The offset of the local time from UTC while its shift is 0."""
 
     def at(self, time_ns: int) -> int:
         """Return the local time of a moment."""
         for from_ns, ahead_ns in reversed(self.shifts):
             if from_ns <= time_ns:
                 return time_ns + ahead_ns
-        return time_ns + self.shifts[0][1]
+        _, first_ahead_ns = self.shifts[0]
+        return time_ns + first_ahead_ns
 
     def spans(self, begin_ns: int, end_ns: int) -> Iterator[tuple[int, int, int]]:
-        """Yield the first moment, the last moment and the shift of each even part of a span, the latest first."""
+        """Split a span where the local time jumps. Yields each part's first and last moment and shift, latest first."""
         for from_ns, ahead_ns in reversed(self.shifts):
             first_ns = max(begin_ns, from_ns)
             if first_ns <= end_ns:
