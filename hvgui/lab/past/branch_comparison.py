@@ -34,7 +34,7 @@ _PROPERTIES = {
     "windows": "Windows",
     "smb limit": "SMB limit",
 }
-"""For facts whose names aren't the words on screen."""
+"""The words on screen for those facts whose names differ from them."""
 _EXISTS = "exists"
 MAX_SENTENCES = 500
 """How many differences are described in sentences. The records contain all of them."""
@@ -172,6 +172,7 @@ def complete_comparison(
             return
         try:
             results = (world.result() for world in worlds)
+            # Programs of earlier releases pass plain saved states.
             first, second = (RestoredMoment(result) if isinstance(result, bytes) else result for result in results)
             comparison = compare_states(draft, first.state, second.state)
             sides = ((draft.first.name, first.difference), (draft.second.name, second.difference))

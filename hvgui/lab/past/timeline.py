@@ -1,4 +1,4 @@
-"""The history of a lab for the timeline."""
+"""Reads the commands and branches of a lab from its file, and makes the `Timeline` that the window shows."""
 
 from __future__ import annotations
 
@@ -23,6 +23,7 @@ from hvgui.lab.messages.frames import MAX_COMMANDS, BranchMark, CommandMark, Tim
 MAX_TITLE = 300
 """Maximum length of a command's title, because the file may be untrusted."""
 _PLANS = ("patch-nodes", "upgrade-nodes")
+"""The names of the requests that begin a rolling maintenance."""
 
 
 class _UndoStep(msgspec.Struct, frozen=True):
