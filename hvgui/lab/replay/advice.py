@@ -17,6 +17,7 @@ MAX_PRECAUTIONS = 3
 LEAD_NS = nanoseconds(30.0)
 """A replay begins up to so long before the failure."""
 _STANDSTILL_NS = nanoseconds(600.0)
+"""An outage that hasn't ended is compared for this long after its last change."""
 
 
 class ReplayQuestion(msgspec.Struct, frozen=True):
@@ -64,15 +65,15 @@ class PrecautionEffect(msgspec.Struct, frozen=True):
     """How the replay with a precaution differs from the one without it, by the names of the VMs."""
 
     spared: tuple[str, ...]
-    """They aren't interrupted at all."""
+    """The VMs that aren't interrupted at all."""
     rescued: tuple[str, ...]
-    """They run again, instead of staying down."""
+    """Those that run again, instead of staying down."""
     stranded: tuple[str, ...]
-    """They stay down, instead of running."""
+    """Those that stay down, instead of running."""
     restarted: tuple[str, ...]
-    """They restart, instead of continuing where they were paused."""
+    """Those that restart, instead of continuing where they were paused."""
     saved_seconds: dict[str, float]
-    """Of those that run in the end either way. Negative: it takes longer."""
+    """The downtime that is saved, for each VM that runs in the end either way. Negative: it takes longer."""
 
     @property
     def score(self) -> tuple[int, float]:
@@ -86,12 +87,12 @@ class HelpfulPrecaution(msgspec.Struct, frozen=True):
     precaution: Precaution
     effect: PrecautionEffect
     gain: str
-    """It follows the title and a colon."""
+    """What it improves, as a phrase to follow the title and a colon."""
     price: str
 
 
 class ReplayVerdict(enum.Enum):
-    """What has come of a replay. Only the first one promises anything."""
+    """The result of asking what would have helped. Only `HELPED` comes with precautions."""
 
     HELPED = enum.auto()
     NOTHING_HELPS = enum.auto()

@@ -26,7 +26,7 @@ from hvgui.lab.replay.script import Pause, ReplayRun, ReplayScript, ReplaySource
 from hvgui.lab.replay.trials import best_precautions
 
 _REPLAY_SHARE = 0.25
-"""Of the progress, before any precaution is tried."""
+"""The share of the progress bar that passes before any precaution is tried."""
 _NO_PROMISE = "So hvgui can't say what would have helped."
 _IN_PROGRESS = ReplayAdvice(ReplayVerdict.IN_PROGRESS, "Changes are tried when the cluster has done what it can.")
 _NO_INTERRUPTION = ReplayAdvice(ReplayVerdict.NO_INTERRUPTION, "Nothing was needed: no VM was interrupted.")
@@ -60,14 +60,14 @@ def what_would_have_helped(source: ReplaySource, on_progress: Progress, question
     if not real.interrupted and account.ended_ns is not None:
         return _NO_INTERRUPTION
     runs = _play_scripts(real, scripts, partial(on_progress, _REPLAY_SHARE / 2))
-    if account.ended_ns is None and any(map(_goes_on, scripts, runs)):
+    if account.ended_ns is None and any(map(_is_in_progress, scripts, runs)):
         return _IN_PROGRESS
     advice = _advice(real, scripts, runs, on_progress)
     return replace(advice, cluster_ns=scripts[0].cluster_ns)
 
 
 def _play_scripts(real: Downtimes, scripts: Sequence[ReplayScript], pause: Pause) -> list[ReplayRun]:
-    """Return the runs in the order of the scripts. A last resort only has one if nothing but it fits."""
+    """Return the runs in the order of the scripts. The last-resort script is included only if it alone fits."""
     runs = [play(script, None, pause) for script in scripts if not script.is_last_resort]
     if scripts[-1].is_last_resort and not _any_fits(real, scripts, runs):
         with_last_resort = [*runs, play(scripts[-1], None, pause)]
@@ -81,7 +81,7 @@ def _any_fits(real: Downtimes, scripts: Sequence[ReplayScript], runs: Sequence[R
     return not difference
 
 
-def _goes_on(script: ReplayScript, run: ReplayRun) -> bool:
+def _is_in_progress(script: ReplayScript, run: ReplayRun) -> bool:
     """Return whether more is to come. Without quorum or memory, an outage stays as it is until somebody acts."""
     return not run.has_come_to_rest or _last_change_ns(run.outages) > script.until_ns + 1
 
@@ -94,6 +94,7 @@ def _last_change_ns(outages: Sequence[IncidentAccount]) -> int:
 def _advice(
     real: Downtimes, scripts: Sequence[ReplayScript], runs: Sequence[ReplayRun], on_progress: Progress
 ) -> ReplayAdvice:
+    """Return the precautions that help whichever of the scripts that fit has the true cause, or why there are none."""
     chosen, difference = _best_fit(real, scripts, runs)
     if difference:
         return ReplayAdvice(ReplayVerdict.DIFFERS, f"The replay differs from what happened. {difference} {_NO_PROMISE}")
@@ -122,6 +123,7 @@ def _best_fit(real: Downtimes, scripts: Sequence[ReplayScript], runs: Sequence[R
         in_course = difference_in_course(real, run.downtimes)
         difference = in_course or difference_in_time(real, run.downtimes, is_measured=scripts[number].is_measured)
         fits.append((bool(in_course), bool(difference), number, difference))
+    # The same course counts most, then the same times, then the order of the scripts.
     _, _, number, difference = min(fits)
     return number, difference
 

@@ -10,10 +10,10 @@ from hvgui.cluster.results.incident import IncidentAccount, VmRecovery
 
 
 class Downtimes(msgspec.Struct, frozen=True):
-    """By the names of the VMs, because a real cluster and its simulation needn't share IDs."""
+    """The downtime of each VM. They go by name, because a real cluster and its simulation needn't share IDs."""
 
     seconds: dict[str, float]
-    """Of those that run again."""
+    """For the VMs that run again."""
     resumed: set[str]
     """Those of them that didn't have to restart."""
     still_down: set[str]

@@ -1,4 +1,4 @@
-"""The script of a real cluster's outage: the failures and repairs that give the spans of the account's parts."""
+"""Makes the script of a real cluster's outage: the failures and repairs that reproduce what its account says."""
 
 from __future__ import annotations
 
@@ -54,18 +54,19 @@ def scripts_of_account(world: World, question: ReplayQuestion, shift_ns: int, re
     parts = question.account.parts
     if not parts:
         raise NoReplayError("It isn't known what failed, so this can't be replayed.")
+    # Usually there is one script. If it isn't known why a node was lost, there is one for each possible cause.
     assumptions = {IncidentCause.UNKNOWN: ""}
     if any(part.kind is IncidentPartKind.NODE and part.cause is IncidentCause.UNKNOWN for part in parts):
         assumptions = _POSSIBLE_CAUSES
     until_ns = question.until_ns
     scripts = []
     for assumed, description in assumptions.items():
-        steps = [
-            step for step in _steps(world.cluster, question.account, assumed) if step[0] <= until_ns + LATE_REPAIR_NS
-        ]
+        steps = _steps(world.cluster, question.account, assumed)
         script = ReplayScript(
             world=world,
-            steps=tuple((time_ns + shift_ns, entry) for time_ns, entry in steps),
+            steps=tuple(
+                (time_ns + shift_ns, entry) for time_ns, entry in steps if time_ns <= until_ns + LATE_REPAIR_NS
+            ),
             began_ns=world.now_ns,
             until_ns=until_ns + shift_ns,
             cluster_ns=read_ns,
@@ -98,7 +99,7 @@ def _steps(cluster: Cluster, account: IncidentAccount, assumed: IncidentCause) -
 
 
 def _absences(part: IncidentPart) -> list[_Absence]:
-    """Join the spans that follow each other. A quarantine or a drain is the cluster's own reaction."""
+    """Return a part's consecutive spans joined. Quarantines and drains are left out: the replay causes those itself."""
     absences: list[_Absence] = []
     for span in part.spans:
         if span.state in (SpanState.QUARANTINED, SpanState.MOVING):
@@ -167,7 +168,7 @@ def _partitions(cut_off: Sequence[tuple[NodeId, _Absence]]) -> Iterator[PlannedS
 
 
 def _until_first_resume(account: IncidentAccount, part: IncidentPart) -> IncidentPart:
-    # No event tells when a volume is back, and a lost node can prolong its span. A VM that continues tells it.
+    """Return a failed volume with its time taken from the VMs that it paused, because no event logs its return."""
     volumes = [failed for failed in account.parts if failed.kind is IncidentPartKind.VOLUME]
     if volumes != [part] or not account.nodes or [span.state for span in part.spans] != [SpanState.UNKNOWN]:
         return part

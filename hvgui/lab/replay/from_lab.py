@@ -43,14 +43,14 @@ _BEFORE_THE_LAB = "it was only read after the failure"
 class LabBeforeOutage(msgspec.Struct, frozen=True):
     """The ReplaySource of a lab. Random failures are part of the state, and so come again by themselves."""
 
-    kept: RestorePoint
+    restore_point: RestorePoint
     path: Path
     commands: tuple[LoggedRequest, ...]
 
     def scripts(self, question: ReplayQuestion, pause: Pause) -> list[ReplayScript]:
-        """See ReplaySource.scripts."""
+        """Return the one script of this outage, whose cause is known. Raises NoReplayError."""
         account = question.account
-        world, _ = world_at(self.kept, self.path, max_seconds=math.inf, on_progress=lambda _: pause())
+        world, _ = world_at(self.restore_point, self.path, max_seconds=math.inf, on_progress=lambda _: pause())
         if _has_begun(account, world):
             raise unknown_cluster(_BEFORE_THE_LAB)
         # What the user set up just before belongs to the cluster. As a step, it would take back a precaution.

@@ -80,7 +80,7 @@ def _wait(seconds: float, requests: Sequence[Request], drawback: str) -> Precaut
 
 
 def _priorities(cluster: Cluster, interrupted: Sequence[VirtualMachine], unchanged: ReplayRun) -> Iterator[Precaution]:
-    """Of the VMs that came back later than others, try those that seem to matter most."""
+    """Yield a high priority for those of the VMs that came back late which seem to matter most."""
     if not is_2012(cluster):
         return
     seconds = unchanged.downtimes.seconds
@@ -129,7 +129,7 @@ def _witnesses(cluster: Cluster) -> Iterator[Precaution]:
 
 
 def _memory_sizes(cluster: Cluster, interrupted: Sequence[VirtualMachine]) -> Iterator[Precaution]:
-    """Every node gets it, because another one may fail next time."""
+    """Yield more memory in doubling amounts. Every node gets it, because another one may fail next time."""
     nodes = [cluster.nodes[node] for node in members(cluster)]
     survivor_count = max(1, len(nodes) - len({vm.owner for vm in interrupted}))
     needs_bytes = [vm.memory_bytes for vm in interrupted]

@@ -61,7 +61,7 @@ class UnknownMoment(msgspec.Struct, frozen=True):
     reason: str
 
     def scripts(self, question: ReplayQuestion, pause: Pause) -> list[ReplayScript]:
-        """See ReplaySource.scripts."""
+        """Raise NoReplayError with the reason."""
         raise unknown_cluster(self.reason)
 
 
@@ -76,7 +76,7 @@ class ReplayRun(msgspec.Struct, frozen=True, kw_only=True):
 
 
 class _ReplayEvents(Recorder):
-    """Needs no particular second, although it can be stopped."""
+    """Records events. It needs no ticks, so the simulation may jump over quiet seconds."""
 
     every_seconds = 0
 
@@ -118,7 +118,7 @@ def play(script: ReplayScript, precaution: Precaution | None, pause: Pause) -> R
 
     run.advance_to(world, script.until_ns, recorder, watch)
     has_come_to_rest = run_to_rest(world, recorder, watch, _OVERTIME_SECONDS)
-    outages = tuple(incident for incident in incidents_in(world, recorder) if _belongs(incident, script))
+    outages = tuple(incident for incident in incidents_in(world, recorder) if _is_replayed_outage(incident, script))
     return ReplayRun(
         outages=outages,
         downtimes=downtimes_of(outages),
@@ -128,7 +128,7 @@ def play(script: ReplayScript, precaution: Precaution | None, pause: Pause) -> R
     )
 
 
-def _belongs(outage: IncidentAccount, script: ReplayScript) -> bool:
+def _is_replayed_outage(outage: IncidentAccount, script: ReplayScript) -> bool:
     # With a precaution, one outage can fall into several. Random failures can add others before and after it.
     # To a lab, the restart of a node that somebody has asked for is a drain, even if it stops VMs.
     if outage.kind is not IncidentKind.OUTAGE and not (script.is_measured and outage.vms):
