@@ -35,12 +35,12 @@ from hvgui.requests.checks.host_rules import gpu_problems
 
 _MAX_OF_A_KIND = 64
 """Maximum nodes, as in the largest cluster. It also applies to networks and SANs."""
-_PAYLOAD_LEAST = 1_000.0
-_PAYLOAD_MOST = 1e12
+_MIN_RATE = 1000.0
+"""The lowest speed that a scenario may set, in bytes per second."""
+_MAX_LINK_RATE = 1e12
+_DEFAULT_SAN_RATE = 400e6
 
 R = TypeVar("R", Node, Network, San)
-
-_MIN_RATE = 1000.0
 
 StructT = TypeVar("StructT", bound=msgspec.Struct)
 
@@ -62,7 +62,7 @@ def read_cluster(root: Table, base: ClusterRecord | None, seed: int, platform: P
     pool = PoolReader(root, base)
     sans = _read_records(root, "SAN", pool.sans(record), _read_san, adding=adding)
     if adding and not sans:
-        sans = (San(SanId(0), "SAN", 400e6),)
+        sans = (San(SanId(0), "SAN", _DEFAULT_SAN_RATE),)
     record = msgspec.structs.replace(record, nodes=nodes, networks=networks, sans=sans)
     record = msgspec.structs.replace(record, links=_read_links(root, record))
     record = read_vms(root, pool.with_volumes(record), adding=adding, seed=seed)
@@ -102,6 +102,7 @@ def _gpu_shortages(record: ClusterRecord) -> Iterator[str]:
 def _read_records(
     root: Table, kind: str, records: Sequence[R], read: Callable[[Table, int, R | None], R], *, adding: bool
 ) -> tuple[R, ...]:
+    """Return the nodes, networks or SANs after the scenario's tables of that kind have added to or changed them."""
     results = list(records)
     tables = root.tables(kind.lower())
     count = len(results) + sum(bool(adding or table.flag("new")) for table in tables)
@@ -171,10 +172,10 @@ def _read_san(table: Table, number: int, before: San | None) -> San:
         raise table.error(
             f"{before.name} is a pool, whose speed follows from its drives. Change it with [pool].", "name"
         )
-    san = before or San(SanId(number), table.needed("name", table.text("name")), 400e6)
+    san = before or San(SanId(number), table.needed("name", table.text("name")), _DEFAULT_SAN_RATE)
     san = with_given_fields(table, san, "bytes_per_second", "iops", "latency_seconds", "up", "persistent_reservations")
     san = with_given_fields(table, san, "site", "rack", "odx")
-    if san.bytes_per_second < _PAYLOAD_LEAST:
+    if san.bytes_per_second < _MIN_RATE:
         raise table.error("the 'speed' of a SAN must be at least 1 kB/s. To disconnect it, use 'up = false'.", "speed")
     return san
 
@@ -182,8 +183,8 @@ def _read_san(table: Table, number: int, before: San | None) -> San:
 def _read_links(root: Table, record: ClusterRecord) -> tuple[Link, ...]:
     """Connect every node to its existing networks and to new ones, and apply the scenario's changes."""
     links = {link.key: link for link in record.links}
-    linked_nodes = {key[0] for key in links}
-    linked_networks = {key[1] for key in links}
+    linked_nodes = {node for node, _ in links}
+    linked_networks = {network for _, network in links}
     for node in record.nodes:
         for network in record.networks:
             if node.id not in linked_nodes or network.id not in linked_networks:
@@ -216,7 +217,7 @@ def link_speed(table: Table) -> float | None:
         raise table.error("'speed' and 'payload' can't be used together. Remove one of them.", "payload")
     if payload is not None:
         speed = payload / GOODPUT_SHARE
-    if speed is not None and not _PAYLOAD_LEAST <= speed <= _PAYLOAD_MOST:
+    if speed is not None and not _MIN_RATE <= speed <= _MAX_LINK_RATE:
         key = "speed" if payload is None else "payload"
         raise table.error(
             "the speed of a link must be between 8 kbit/s and 8,000 Gbit/s. To disconnect it, use 'up = false'.", key

@@ -22,7 +22,7 @@ from hvgui.requests.vms.gpus import MAX_GPUS, MAX_PARTITIONS
 
 R = TypeVar("R", bound=msgspec.Struct)
 
-_OTHER_KEYS = {
+_KEYS_BY_FIELD = {
     "bytes_per_second": "speed",
     "compatibility": "processor_compatibility",
     "has_gateway": "gateway",
@@ -50,6 +50,7 @@ _OTHER_KEYS = {
     "witness_share": "share",
     "witness_site": "site",
 }
+"""The key in a scenario for each field whose key isn't just its name without the unit."""
 _UNITS = ("_bytes_per_second", "_seconds", "_bytes")
 _RANGES: dict[str, tuple[float, float]] = {
     "aggressiveness": (1, 5),
@@ -103,7 +104,7 @@ _RANGES: dict[str, tuple[float, float]] = {
     "weight": (0, 10_000),
 }
 """Valid ranges of numbers, by key. Other numbers must be 0 or more."""
-_NAMED = {
+_ID_KINDS = {
     NodeId: ("node", "nodes"),
     NetworkId: ("network", "networks"),
     SanId: ("SAN", "sans"),
@@ -130,8 +131,8 @@ _CHOICE_NAMES: dict[type[Enum], Mapping[str, Enum]] = {
 
 def key_of(name: str) -> str:
     """Return a field's key in a scenario. With a few exceptions, that is its name without the unit."""
-    if name in _OTHER_KEYS:
-        return _OTHER_KEYS[name]
+    if name in _KEYS_BY_FIELD:
+        return _KEYS_BY_FIELD[name]
     return next((name.removesuffix(unit) for unit in _UNITS if name.endswith(unit)), name)
 
 
@@ -150,7 +151,7 @@ def read_field(table: Table, name: str, kind: Any, cluster: ClusterRecord, key: 
         kind = next(alternative for alternative in get_args(kind) if alternative is not NoneType)
     if get_origin(kind) is tuple:
         return _read_several(table, key, get_args(kind)[0], cluster)
-    if kind in _NAMED:
+    if kind in _ID_KINDS:
         text = table.text(key)
         return None if text is None else _id_of(table, key, text, kind, cluster)
     if kind is bool:
@@ -181,7 +182,7 @@ def _read_several(table: Table, key: str, kind: Any, cluster: ClusterRecord) -> 
     texts = table.texts(key)
     if texts is None or kind is str:
         return texts
-    if kind in _NAMED:
+    if kind in _ID_KINDS:
         return tuple(_id_of(table, key, text, kind, cluster) for text in texts)
     known = choice_names(kind)
     unknown = next((text for text in texts if text not in known), None)
@@ -193,7 +194,7 @@ def _read_several(table: Table, key: str, kind: Any, cluster: ClusterRecord) -> 
 
 
 def _id_of(table: Table, key: str, text: str, kind: Any, cluster: ClusterRecord) -> int:
-    noun, attribute = _NAMED[kind]
+    noun, attribute = _ID_KINDS[kind]
     record_id: int = find_one(table, key, text, noun, getattr(cluster, attribute)).id
     return record_id
 

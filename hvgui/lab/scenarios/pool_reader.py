@@ -53,6 +53,7 @@ class PoolReader:
             raise root.error("the cluster has a pool, so its 'storage' can't be \"san\". Remove that key.", "storage")
         self.is_direct = storage == "direct" or self._table is not None or self._had_pool
         self._resiliencies: dict[LunId, tuple[Resiliency | None, float | None, Table]] = {}
+        """For each volume that has a table: the resiliency and the mirror share that it gives, and the table."""
         self._thin: dict[LunId, bool] = {}
         self._known_nodes = set() if base is None else {node.id for node in base.nodes}
         self._known_luns = {} if base is None else {lun.id: lun for lun in base.luns}
@@ -102,13 +103,12 @@ class PoolReader:
         record = replace(record, luns=tuple(self._grown_luns(record)))
         built = with_pool(record, drives)
         pool = replace(record.pool, drives=drives, volumes=built.pool.volumes, repair_speed=self._repair_speed(record))
-        usual = None if self._table is None else self._table.choice("resiliency", _RESILIENCIES)
-        if usual is not None and (why := pool_capacity.why_unavailable(Cluster(replace(built, vms=())), usual)):
+        default = None if self._table is None else self._table.choice("resiliency", _RESILIENCIES)
+        if default is not None and (why := pool_capacity.why_unavailable(Cluster(replace(built, vms=())), default)):
             raise self._error(why)
         for volume in pool.volumes:
-            pool = pool.with_volume(
-                self._with_resiliency(replace(built, pool=pool), volume, record.pool.volume(volume.lun), usual)
-            )
+            before = record.pool.volume(volume.lun)
+            pool = pool.with_volume(self._with_resiliency(replace(built, pool=pool), volume, before, default))
         if self._table is not None:
             pool = self._across_racks(self._table, built, pool)
             self._table.close()

@@ -1,4 +1,12 @@
-"""Reads the `[[request]]` tables of a scenario, and finds each request's target when its time comes."""
+"""Reads the `[[request]]` tables of a scenario, and finds each request's target when its time comes.
+
+Begin with `read_requests`. Most fields of a request are read by their name and type (`fields.py`), and the others by a
+function in `READERS`.
+
+A request may name a VM, a LUN or a server that an earlier request creates. While reading, the `with_..._of` functions
+therefore add such objects to the cluster, with the IDs that they are expected to get. When the scenario runs,
+`with_present_ids` and `request_at_this_moment` put in the actual ones.
+"""
 
 from __future__ import annotations
 
@@ -60,12 +68,12 @@ OnSnapshot = ApplySnapshot | DeleteSnapshot | RenameSnapshot
 _NO_SNAPSHOT_NUMBER = 0
 
 _SLOT = re.compile(r"(IDE|SCSI) (\d{1,3}):(\d{1,3})", re.IGNORECASE)
-_KINDS = {kind.value: kind for kind in (DiskKind.FIXED, DiskKind.DYNAMIC, DiskKind.DIFFERENCING)}
-_VOLUME = re.compile(r"volume\d{1,6}", re.IGNORECASE)
+_DISK_KINDS = {kind.value: kind for kind in (DiskKind.FIXED, DiskKind.DYNAMIC, DiskKind.DIFFERENCING)}
+_DEFAULT_VOLUME_NAME = re.compile(r"volume\d{1,6}", re.IGNORECASE)
 
 
 class CancelOf(msgspec.Struct, frozen=True):
-    """Cancels the task that a VM has at a given time."""
+    """Stands for a request to cancel a VM's task. Which task that is, is only known when the scenario runs."""
 
     vm: VmId
 
@@ -75,6 +83,7 @@ class TimedRequest(msgspec.Struct, frozen=True):
 
     at_ns: int
     do: str
+    """The request's name in a scenario, such as `live-migrate`."""
     request: Request | CancelOf | NamedSnapshot
     made: tuple[VirtualMachine | Lun, ...] = ()
     """The VMs and LUNs of the request that earlier ones create, with the IDs that they get if all of these succeed."""
@@ -160,6 +169,9 @@ def _read_request(kind: type[Request], table: Table, record: ClusterRecord, vm: 
     return kind(**values)
 
 
+# Readers of fields that need special handling
+
+
 def _read_repair(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> Request | None:
     """Read the request that `repair` names. Its keys are in the same table."""
     kind = table.choice("repair", {name: kind for name, kind in REQUEST_TYPES.items() if issubclass(kind, Repair)})
@@ -229,8 +241,8 @@ def _read_volume(table: Table, record: ClusterRecord, vm: VirtualMachine | None)
     if name is None:
         return None
     names = [volume.name.casefold() for volume in record.volumes]
-    if name.casefold() not in names and _VOLUME.fullmatch(name):
-        return _volume_to_come(record, name)
+    if name.casefold() not in names and _DEFAULT_VOLUME_NAME.fullmatch(name):
+        return _future_volume_id(record, name)
     return find_one(table, "volume", name, "Cluster Shared Volume", record.volumes).id
 
 
@@ -356,7 +368,7 @@ def with_machine_of(record: ClusterRecord, request: object) -> ClusterRecord:
 
 
 class NamedSnapshot(msgspec.Struct, frozen=True):
-    """A request on the newest snapshot with a name."""
+    """Stands for a request that names its snapshot. It applies to the newest one of that name when it runs."""
 
     vm: VmId
     name: str
@@ -404,7 +416,7 @@ def by_name(request: Request, table: Table) -> Request | NamedSnapshot:
     return NamedSnapshot(request.vm, name, request)
 
 
-def _volume_to_come(record: ClusterRecord, name: str) -> VolumeId:
+def _future_volume_id(record: ClusterRecord, name: str) -> VolumeId:
     """Predict a future volume. IDs are assigned in order, and names use the lowest free number."""
     taken = {volume.name.casefold() for volume in record.volumes}
     number = int(name[len("volume") :])
@@ -439,7 +451,7 @@ def _read_disk(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -
 
 def _read_new_disk(table: Table, record: ClusterRecord, vm: VirtualMachine | None, slot: Slot | None) -> DiskToAdd:
     return NewDisk(
-        kind=table.needed("kind", table.choice("kind", _KINDS)),
+        kind=table.needed("kind", table.choice("kind", _DISK_KINDS)),
         name=table.needed("name", table.text("name")),
         size_bytes=table.size("size") or 0,
         volume=_read_volume(table, record, vm),
@@ -481,9 +493,14 @@ def read_load_watch(table: Table) -> LoadWatch:
     return watch
 
 
+# While the scenario runs
+
+
 def with_present_ids(timed: TimedRequest, cluster: Cluster) -> tuple[TimedRequest, VirtualMachine | Lun | None]:
-    """Return the request with the actual IDs of the VMs and LUNs that earlier requests created, and any of them that
-    doesn't exist. The IDs differ from the expected ones if an earlier request was refused.
+    """Return the request with the actual IDs of the VMs and LUNs that earlier requests created.
+
+    They differ from the expected IDs if an earlier request was refused. The second result is a VM or a LUN that the
+    request needs but that doesn't exist, or None.
     """
     changed: dict[str, object] = {}
     for expected in timed.made:

@@ -363,8 +363,7 @@ def _short_text(value: object) -> str:
         text = f"'{value}'" if isinstance(value, str) else _as_toml(value)
     except ValueError:
         return "a number with thousands of digits"
-    text = one_line(text)
-    return text if len(text) <= 60 else f"{text[:57]}..."
+    return printable_name(text)
 
 
 def _as_toml(value: object) -> str:
@@ -378,6 +377,9 @@ def _as_clause(sentence: str) -> str:
     """Adapt another component's message for use at the end of our sentence."""
     text = sentence.strip().rstrip(".")
     return text[:1].lower() + text[1:]
+
+
+# Values from the command line
 
 
 class TypedTable(Table):
@@ -446,6 +448,9 @@ def _split_list(text: str) -> list[str]:
     return [part.strip() for part in text.split(",")]
 
 
+# Finding objects by name
+
+
 class Named(Protocol):
     """Any object with a name."""
 
@@ -494,6 +499,6 @@ def find_one(table: Table, key: str, name: str, kind: str, records: Sequence[N])
 
 
 def printable_name(name: str) -> str:
-    """Return a name, made safe for use in a sentence."""
+    """Return a name on one line and shortened, for use in a message."""
     text = one_line(name)
     return text if len(text) <= 60 else f"{text[:57]}..."

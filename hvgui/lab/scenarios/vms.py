@@ -1,4 +1,8 @@
-"""Reads the VMs of a scenario: their memory, processors, load, clients and failover settings."""
+"""Reads the VMs of a scenario: their memory, processors, load, clients and failover settings.
+
+Begin with `read_vms`. Requests that change such settings write them in the same way, so their readers are at the end of
+this module (`RESOURCE_READERS`, `FAILOVER_READERS`).
+"""
 
 from __future__ import annotations
 
@@ -42,7 +46,7 @@ from hvgui.lab.scenarios.fields import with_given_fields
 from hvgui.lab.scenarios.toml_tables import MAX_VMS, Table, find_matching, find_one, is_pattern, printable_name
 from hvgui.requests.failover.resiliency import period_problems
 
-_PLAIN = (
+_PLAIN_FIELDS = (
     "owner",
     "state",
     "vcpus",
@@ -69,7 +73,7 @@ _LOCAL_MACS = 0x02155D000000
 _PATTERNS = {pattern.value: pattern for pattern in WritePattern}
 
 Reader = Callable[[Table, ClusterRecord, VirtualMachine | None], object]
-"""Reads a request field that needs more than its type's default handling."""
+"""Reads a field of a request from its table, given the cluster and the request's VM. Returns None if it's omitted."""
 
 _HOUR_SECONDS = 3600.0
 
@@ -154,7 +158,7 @@ class _VmBuilder:
 
     def _with_settings(self, table: Table, vm: VirtualMachine) -> VirtualMachine:
         memory = read_memory(table, vm.memory)
-        vm = with_given_fields(table, vm, *_PLAIN, cluster=self._record)
+        vm = with_given_fields(table, vm, *_PLAIN_FIELDS, cluster=self._record)
         _check_version(table, vm, self._record.profile)
         for problem in period_problems(vm.resiliency_seconds, vm.storage_pause_seconds or 0.0):
             raise table.error(str(problem))
@@ -293,6 +297,9 @@ def _assigned_bytes(vm: VirtualMachine, memory: GuestMemory) -> int:
     return vm.assigned_bytes if is_unchanged else memory.settings.startup_bytes
 
 
+# Memory, load and clients
+
+
 def read_memory(table: Table, before: GuestMemory | None) -> GuestMemory:
     """Return the memory from `memory`, `regions` and `zero_share` of a `[[vm]]`.
 
@@ -303,7 +310,7 @@ def read_memory(table: Table, before: GuestMemory | None) -> GuestMemory:
     written = table.tables("regions")
     if table.has("regions"):
         regions = tuple(_read_region(inner) for inner in written)
-        _check_room(table, regions, settings.startup_bytes)
+        _check_regions_fit(table, regions, settings.startup_bytes)
     else:
         regions = () if before is None else _resized_regions(before, settings.startup_bytes)
     if zero_share is None:
@@ -371,7 +378,7 @@ def _read_region(table: Table) -> MemoryRegion:
     return region
 
 
-def _check_room(table: Table, regions: tuple[MemoryRegion, ...], memory_bytes: int) -> None:
+def _check_regions_fit(table: Table, regions: tuple[MemoryRegion, ...], memory_bytes: int) -> None:
     total = sum(region.size_bytes for region in regions)
     if total > memory_bytes:
         total_text, memory_text = format_compared_bytes(total, memory_bytes)
@@ -428,6 +435,9 @@ def _read_level(table: Table, key: str, quantity: str) -> float | None:
     if quantity in ("network", "disk_growth"):
         return table.rate(key)
     return table.number(key, 0.0, {"cpu": 1.0, "memory": 64.0}.get(quantity, 1e9))
+
+
+# Readers of the fields of requests
 
 
 def _read_memory_settings(table: Table, _record: ClusterRecord, vm: VirtualMachine | None) -> MemorySettings | None:
