@@ -1,4 +1,9 @@
-"""What each test rests on if the cluster was imported. A test that lacks some of it is never a success."""
+"""The facts that each validation test needs of an imported cluster.
+
+An import may lack facts, for which the lab then assumes values. A *basis* is a function that returns what a cluster
+lacks of one fact (see `unknowns.py`). `BASES` lists them for each test. A test that lacks a fact never succeeds: it's
+reported as not checked, unless it finds a problem anyway.
+"""
 
 from __future__ import annotations
 

@@ -92,7 +92,10 @@ KEYS_OF_CAUSES: dict[str, dict[str, str]] = {
     "cluster.vm-networks": {"vm-network-missing": "connect these nodes"},
     "cluster.integration": {"no-integration-services": "install the integration"},
 }
-"""What follows the test's ID in a finding's key. Accepted risks are stored by key, so it must never change."""
+"""The end of a finding's key, by test ID and by the finding's code.
+
+The phrases are identifiers, and not texts for the user. Accepted risks are stored by key, so they must never change.
+"""
 URGENT_CAUSES = {
     "single-network": Urgency.ON_FAILURE,
     "single-path": Urgency.ON_FAILURE,
@@ -100,13 +103,13 @@ URGENT_CAUSES = {
     "workgroup": Urgency.IN_MAINTENANCE,
     "disk-only-quorum": Urgency.ON_FAILURE,
 }
-"""These are warnings even if their test doesn't fail. The others are notes then."""
+"""Causes that Health shows as warnings even if their test doesn't fail. The others are only information then."""
 SLOW_LINK_CODES = ("slow-link", "uneven-links")
 _OWN_CODES = {code for keys in KEYS_OF_CAUSES.values() for code in keys} | {
     "lun-inaccessible",
     "coordinator-inaccessible",
 }
-"""Windows requires or recommends the opposite, but no VM is down or about to stop."""
+"""The codes that are never critical: the setup is against Windows' rules or advice, but no VM is about to stop."""
 
 
 def with_severity(cluster: Cluster, finding: ValidationFinding) -> ValidationFinding:

@@ -31,7 +31,7 @@ from hvgui.requests.verdicts.node_statements import node_state_statement, quorum
 from hvgui.requests.verdicts.quorum_findings import single_node
 from hvgui.requests.verdicts.storage_statements import lun_statement, volume_state_statement
 
-_LOST = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
+_UNAVAILABLE_STATES = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
 
 
 def _list_groups(subject: ValidatedCluster) -> Listing:
@@ -115,7 +115,7 @@ def _has_node_and_volumes(subject: ValidatedCluster, vm: VirtualMachine) -> bool
 
 def _check_vm_states(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
-        if vm.state in _LOST:
+        if vm.state in _UNAVAILABLE_STATES:
             advice = "Restore its storage or its node, and start it."
             detail = f"It's {label(vm.state)}."
             if vm.is_failed and _has_node_and_volumes(subject, vm):
@@ -272,4 +272,4 @@ TESTS = (
         needs_vms,
     ),
 )
-"""In the order of the wizard; those on VMs' resources follow in `needs_vms`."""
+"""In the order of the wizard. The tests of this category that are about VMs follow in `vms.py`."""

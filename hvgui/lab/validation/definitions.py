@@ -195,7 +195,9 @@ class ValidatedCluster:
 
 
 Check = Callable[[ValidatedCluster], Iterable[ValidationFinding]]
+"""The body of a test, which yields its findings."""
 Need = Callable[[ValidatedCluster], str]
+"""A precondition of a test. It returns why the test isn't applicable, or an empty text if it is."""
 
 
 def always_applicable(_: ValidatedCluster) -> str:
@@ -226,6 +228,9 @@ def unreachable_node_findings(subject: ValidatedCluster) -> Iterator[ValidationF
             code="node-not-up",
             of=(node,),
         )
+
+
+# Preconditions of tests
 
 
 def needs_several_nodes(subject: ValidatedCluster) -> str:
@@ -318,6 +323,9 @@ APPLIES_BY: dict[Need, bases.Bases] = {
 """The facts that decide whether a test applies. A cluster whose VMs weren't read isn't one without VMs."""
 
 
+# Creating findings
+
+
 def failure_finding(
     about: str,
     sentence: str,
@@ -328,7 +336,11 @@ def failure_finding(
     consequence: str = "",
     detail: str = "",
 ) -> ValidationFinding:
-    """Return a finding that makes the test fail. `sentence` is its title, and `detail` has figures or lists."""
+    """Return a finding that makes the test fail.
+
+    `about` names what it concerns, and `of` has the records of that. `sentence` is its title, and `detail` has figures
+    or lists. `code` identifies the cause for programs.
+    """
     text = " ".join(filter(None, (sentence, consequence, detail)))
     title = sentence.removesuffix(".")
     return ValidationFinding(Verdict.FAILED, about, text, remedy, code, examined(of), title, consequence)
@@ -344,7 +356,7 @@ def warning_finding(
     consequence: str = "",
     detail: str = "",
 ) -> ValidationFinding:
-    """Return a finding that is a warning."""
+    """Return a finding that is a warning. The arguments are those of `failure_finding`."""
     text = " ".join(filter(None, (sentence, consequence, detail)))
     title = sentence.removesuffix(".")
     return ValidationFinding(Verdict.WARNING, about, text, remedy, code, examined(of), title, consequence)

@@ -1,4 +1,7 @@
-"""Which tests show Health's findings on the bad states that the inventory reported."""
+"""Adds the faults that a real cluster reported in its inventory to the validation tests that they belong to.
+
+Health words and rates these findings. This module only decides in which test each one appears.
+"""
 
 from __future__ import annotations
 

@@ -158,7 +158,10 @@ def _is_assumed(finding: ValidationFinding, subject: ValidatedCluster) -> bool:
 
 
 def _reasons_not_checked(subject: ValidatedCluster, unknown: Sequence[UnknownFact]) -> tuple[ValidationFinding, ...]:
-    """Return why a test isn't checked. A doubt always counts; other reasons only if they concern further objects."""
+    """Return a finding for each unknown fact that keeps a test from being checked.
+
+    Facts that should have been read are always listed. Others are left out if an earlier one covers their objects.
+    """
     reported: list[UnknownFact] = []
     for fact in sorted(unknown, key=lambda fact: not fact.is_doubt):
         if fact.is_doubt or not any(earlier.includes(fact) for earlier in reported):
@@ -194,6 +197,9 @@ def _test_result(
     return ValidationResult(test.id, test.category, test.title, test.about, verdict, findings, listing, seconds)
 
 
+# Running beside the window
+
+
 class PacedProgress(ValidationProgress):
     """Pauses regularly, so that the window stays responsive."""
 
@@ -211,6 +217,9 @@ class PacedProgress(ValidationProgress):
         if time.monotonic() - self._working_since >= self._work_seconds:
             time.sleep(self._rest_seconds)
             self._working_since = time.monotonic()
+
+
+# Selecting tests by name
 
 
 def chosen_tests(names: Iterable[str]) -> tuple[ValidationTest, ...]:
@@ -246,6 +255,9 @@ def _test_ids_named(name: str) -> set[str]:
 
 def _category_names() -> list[str]:
     return [category.name.lower() for category in Category]
+
+
+# Saved reports
 
 
 def report_path(lab: Path) -> Path:

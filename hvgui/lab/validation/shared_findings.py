@@ -1,4 +1,4 @@
-"""Validate's view of the findings that it shares with the overview and Health. It adds no words and no rating."""
+"""Converts statements of the overview and findings of Health to findings of a validation, with the same wording."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from hvgui.requests.health.report import HealthFinding
 def from_statement(
     statement: Statement, about: str, of: Iterable[Examined] = (), *, code: str = "", fails_test: bool = False
 ) -> ValidationFinding:
-    """Return a statement of the assessment. `code`: for a test that programs know by another one."""
+    """Return a statement of the assessment as a finding. `code` replaces the statement's own code."""
     return ValidationFinding(
         _verdict(statement.rating),
         about,

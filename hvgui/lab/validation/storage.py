@@ -66,7 +66,7 @@ MIN_DISK_BYTES = 64 * MIB
 """Our own limit. A smaller disk can't hold a useful file system."""
 
 FULL_BYTES = GIB
-"""Below this its VMs are about to be paused."""
+"""With less free space than this, a volume's VMs are about to be paused."""
 
 
 def _list_disks(subject: ValidatedCluster) -> Listing:
@@ -461,6 +461,9 @@ DISK_TESTS = (
 """In the order of the wizard; those on Cluster Shared Volumes follow in `SHARED_VOLUME_TESTS`."""
 
 
+# Cluster Shared Volumes
+
+
 def _list_volumes(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     rows = tuple(
@@ -559,6 +562,7 @@ def _check_csv_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding
     coordinators = dict.fromkeys(volume.coordinator for volume in _cluster_shared_volumes(subject.cluster))
     cluster = subject.cluster
     nodes = {*coordinators, *(node.id for node in subject.nodes)}
+    # The usual case: one intact network connects all nodes, so that no pair has to be checked.
     for network in networks:
         if not cluster.networks[network].partition and all(subject.link(node, network) for node in nodes):
             return

@@ -1,4 +1,4 @@
-"""Describes the facts that a validation test needs, and that the lab of an imported cluster may lack."""
+"""Functions that create the bases in `bases.py`, and `UnknownFact`, which says what an imported cluster lacks."""
 
 from __future__ import annotations
 

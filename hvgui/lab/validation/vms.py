@@ -37,7 +37,7 @@ from hvgui.requests.verdicts.failure_text import (
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MAX_VMS_TRIED = 32_000
-"""How many VMs the trials of node failures simulate together."""
+"""The limit for the simulated node failures, as the total of the VMs in all of them."""
 _MORE_MEMORY_ADVICE = "Add memory or a node, or shut down less important virtual machines."
 
 
@@ -168,6 +168,7 @@ def _check_integration_services(subject: ValidatedCluster) -> Iterator[Validatio
 
 
 def _loss_by_rule(verdicts: FailureVerdicts, node: NodeId) -> LossResult:
+    """Return what a node's failure costs, calculated without a simulation, and in detail only if it does harm."""
     loss = verdicts.loss_of(Failure((node,)))
     if loss.is_harmless or verdicts.is_unsettled:
         return loss
@@ -175,7 +176,7 @@ def _loss_by_rule(verdicts: FailureVerdicts, node: NodeId) -> LossResult:
 
 
 def _check_failover_capacity(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
-    """Report the verdict on each node whose failure has a price, isn't sustained, or isn't known to be."""
+    """Report each node whose failure the cluster can't sustain, sustains only with drawbacks, or may not sustain."""
     verdicts = FailureVerdicts(subject.cluster)
     losses = {node.id: _loss_by_rule(verdicts, node.id) for node in subject.each(subject.nodes)}
     trials = {}
