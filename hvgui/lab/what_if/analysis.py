@@ -1,5 +1,9 @@
 """What-if analysis: chooses the cases, runs them in one or many processes, and summarizes the results.
 
+A *case* is something that could happen, such as the crash of two nodes. Its *trial* simulates it on a copy of the world
+and gives an *outcome*. A *study* is the trials of many cases. A failure that is sustained "at a price" lets all
+clustered VMs restart, but has a drawback such as an overloaded node.
+
 Other processes get the world as a saved state, which continues exactly as the world itself does.
 """
 
@@ -54,7 +58,7 @@ _PLACES = (
     (WhatIfKind.RACK, "rack"),
     (WhatIfKind.CHASSIS, "chassis"),
 )
-_ASPECTS_OF_PRICES = {
+_ASPECTS_OF_DRAWBACKS = {
     ReasonCode.OVERLOADED: Aspect.PROCESSORS,
     ReasonCode.PROCESSORS_SHORT: Aspect.PROCESSORS,
     ReasonCode.RULE_BROKEN: Aspect.RULES,
@@ -64,6 +68,9 @@ CHUNK = 4
 
 Watcher = Callable[[int, int], bool]
 """Called with the numbers of finished and total trials. Returning False cancels the study."""
+
+
+# Choosing the cases
 
 
 def cases_of(
@@ -99,15 +106,15 @@ def fault_domain_cases(cluster: Cluster) -> tuple[WhatIfCase, ...]:
 
 
 def drive_cases(cluster: Cluster, *, with_nodes: bool) -> tuple[WhatIfCase, ...]:
-    """Return the failure of the most important drive of each node.
+    """Return for each node the failure of that drive whose loss does the most harm.
 
-    `with_nodes`: also that of each node together with the most important drive of the others.
+    `with_nodes`: also the failure of each node together with the most harmful drive of the other nodes.
     """
     up = up_nodes(cluster)
     outage = present_outage(cluster)
     repairing = {(repair.node, repair.drive) for volume in cluster.pool.volumes for repair in volume.repairs}
     working = [drive for drive in cluster.pool.drives if drive.state is DriveState.OK and drive.node in up]
-    # Of the volumes that are alike, and of such drives of a node, one stands for all.
+    # To save time, only one of the volumes that are alike is examined, and one of a node's drives that are alike.
     volumes = {}
     for volume in cluster.pool.volumes:
         repairs = tuple((repair.node, repair.drive) for repair in volume.repairs)
@@ -117,12 +124,12 @@ def drive_cases(cluster: Cluster, *, with_nodes: bool) -> tuple[WhatIfCase, ...]
     }
     drives = sorted(alike.values(), key=lambda drive: drive.key)
 
-    def worst(among: Sequence[Drive], nodes: tuple[NodeId, ...] = ()) -> DriveKey:
+    def most_harmful(among: Sequence[Drive], nodes: tuple[NodeId, ...] = ()) -> DriveKey:
         def harm(drive: Drive) -> tuple[int, bool, int]:
-            then = outage.plus(nodes, (drive.key,))
-            has_quorum = pool_quorum(cluster, then).has_quorum
-            offline = sum(not (has_quorum and has_data(cluster, volume, then)) for volume in volumes.values())
-            return offline, not drive.is_cache, drive.size_bytes
+            after = outage.plus(nodes, (drive.key,))
+            has_quorum = pool_quorum(cluster, after).has_quorum
+            offline_count = sum(not (has_quorum and has_data(cluster, volume, after)) for volume in volumes.values())
+            return offline_count, not drive.is_cache, drive.size_bytes
 
         return max(among, key=harm).key
 
@@ -130,13 +137,16 @@ def drive_cases(cluster: Cluster, *, with_nodes: bool) -> tuple[WhatIfCase, ...]
     for node in up:
         own = [drive for drive in drives if drive.node == node]
         if own:
-            cases.append(WhatIfCase(WhatIfKind.DRIVE, (node,), drive=worst(own)))
+            cases.append(WhatIfCase(WhatIfKind.DRIVE, (node,), drive=most_harmful(own)))
     if with_nodes:
         for node in up:
             others = [drive for drive in drives if drive.node != node]
             if others:
-                cases.append(WhatIfCase(WhatIfKind.NODE_AND_DRIVE, (node,), drive=worst(others, (node,))))
+                cases.append(WhatIfCase(WhatIfKind.NODE_AND_DRIVE, (node,), drive=most_harmful(others, (node,))))
     return tuple(cases)
+
+
+# Running the cases
 
 
 def run_study(
@@ -146,10 +156,9 @@ def run_study(
     watch: Watcher | None = None,
     like: VmId | None = None,
 ) -> WhatIfReport:
-    """Return the results of all cases, without changing the simulation. `like`: also find out how many more VMs like
-    this one fit.
+    """Return the results of all cases, without changing the simulation.
 
-    If workers fail, the executor's exception is raised.
+    `like`: also find out how many more VMs like this one fit. If workers fail, the executor's exception is raised.
     """
     on_progress = watch or (lambda _done, _total: True)
     if executor is None:
@@ -188,6 +197,9 @@ def _run_in_executor(
     return [outcome for outcomes in ended for outcome in outcomes]
 
 
+# The report and its sentences
+
+
 def report_of(
     cluster: Cluster,
     time_ns: int,
@@ -206,7 +218,7 @@ def report_of(
     verdicts = FailureVerdicts(cluster)
     outcomes = [with_verdict(verdicts, outcome) for outcome in outcomes]
     if present is None:
-        present = assess(cluster, cpu_shares, verdicts=verdicts, of_nodes=_of_simulated_nodes(verdicts, outcomes))
+        present = assess(cluster, cpu_shares, verdicts=verdicts, of_nodes=_simulated_node_verdicts(verdicts, outcomes))
     assessment = with_trials(cluster, present, outcomes)
     survives = tolerated_failures(outcomes, len(verdicts.up))
     limit = _worst_failure(outcomes, survives + 1)
@@ -224,19 +236,19 @@ def report_of(
         room=room,
         survives=survives,
         assessment=assessment,
-        warnings=(*present_warnings(assessment), *trial_warnings(cluster, _without_main_price(outcomes))),
+        warnings=(*present_warnings(assessment), *trial_warnings(cluster, _without_main_drawback(outcomes))),
         conclusion=" ".join((summary, *pool)),
         doubt=reason_clause(cluster, reason) if reason and is_unknown and not survives else "",
         is_short_at_peak=reason is not None and reason.code.verdict is VerdictValue.NO and reason.code in OF_LOAD,
     )
 
 
-def _without_main_price(outcomes: Sequence[WhatIfOutcome]) -> list[WhatIfOutcome]:
-    """Return the outcomes without the kind of trouble that the conclusion begins with."""
+def _without_main_drawback(outcomes: Sequence[WhatIfOutcome]) -> list[WhatIfOutcome]:
+    """Return the outcomes without the drawback that the conclusion begins with, so that no warning repeats it."""
     worst = _worst_failure(outcomes, 1)
     main_aspect = None
     if worst and worst.reasons:
-        main_aspect = _ASPECTS_OF_PRICES.get(worst.reasons[0].code)
+        main_aspect = _ASPECTS_OF_DRAWBACKS.get(worst.reasons[0].code)
     results = list(outcomes)
     for index, outcome in enumerate(outcomes):
         if outcome.case.kind is WhatIfKind.CRASH:
@@ -252,14 +264,15 @@ def _worst_failure(outcomes: Sequence[WhatIfOutcome], count: int) -> FailureVerd
 
 
 def _failures_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], survives: int) -> str:
-    """Return what failures of nodes, sites, racks and drives mean."""
+    """Return the sentences on the failures of nodes, sites, racks and drives."""
     others = _places_text(cluster, outcomes) + _drives_text(cluster, outcomes)
     if others and not any(outcome.case.kind is WhatIfKind.CRASH for outcome in outcomes):
+        # Without a sentence on nodes before it, the first "It" has to become the cluster's name.
         return f"{cluster.name}{others.removeprefix(' It')}"
-    return _price_text(cluster, outcomes) + _nodes_text(cluster, outcomes, survives) + others
+    return _drawback_text(cluster, outcomes) + _nodes_text(cluster, outcomes, survives) + others
 
 
-def _price_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
+def _drawback_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
     """Return the sentence that comes first if a node can only fail at a price. Unclustered VMs have their own."""
     worst = _worst_failure(outcomes, 1)
     if worst is None or worst.value is not VerdictValue.AT_A_PRICE or worst.reasons[0].code is ReasonCode.NOT_CLUSTERED:
@@ -318,7 +331,7 @@ def _drives_text(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
     for kind, noun in ((WhatIfKind.DRIVE, "drive"), (WhatIfKind.NODE_AND_DRIVE, "node together with a drive")):
         tried = [outcome for outcome in outcomes if outcome.case.kind is kind]
         if bad := [outcome for outcome in tried if not outcome.is_survived]:
-            worst = max(bad, key=_badness)
+            worst = max(bad, key=_damage_rank)
             text += (
                 f" It can't sustain the failure of {failed_names(worst.case, cluster)}, which {_damage_text(worst)}."
             )
@@ -372,7 +385,7 @@ def with_trials(cluster: Cluster, present: Assessment, outcomes: Sequence[WhatIf
     verdicts = FailureVerdicts(cluster)
     judged = [with_verdict(verdicts, outcome) for outcome in outcomes]
     simulated = _by_failure(judged)
-    if node_verdicts := _of_simulated_nodes(verdicts, judged):
+    if node_verdicts := _simulated_node_verdicts(verdicts, judged):
         present = replace(
             present, not_checked=tuple(text for text in present.not_checked if text != FURTHER_LOW_MEMORY)
         )
@@ -388,7 +401,7 @@ def _by_failure(outcomes: Sequence[WhatIfOutcome]) -> dict[Failure, FailureVerdi
     return {outcome.verdict.failure: outcome.verdict for outcome in outcomes if outcome.verdict is not None}
 
 
-def _of_simulated_nodes(verdicts: FailureVerdicts, outcomes: Sequence[WhatIfOutcome]) -> list[FailureVerdict]:
+def _simulated_node_verdicts(verdicts: FailureVerdicts, outcomes: Sequence[WhatIfOutcome]) -> list[FailureVerdict]:
     """Return the verdict on each node that is up. Empty: not all of their failures were simulated."""
     simulated = _by_failure(outcomes)
     alone = [Failure((node,)) for node in verdicts.up]
@@ -426,6 +439,7 @@ def conclusion(cluster: str, names: Mapping[NodeId, str], up: int, outcomes: Seq
     restarting = "all virtual machines"
     if any(not fate.is_clustered for crash in crashes for fate in crash.stays_down):
         restarting = "all clustered virtual machines"
+    # The text begins with what the cluster sustains, and goes on to the smallest loss that it doesn't.
     good = ""
     if survives:
         good = f"{cluster} can sustain the failure of any {_node_count_text(survives)}: {restarting} restart"
@@ -433,7 +447,7 @@ def conclusion(cluster: str, names: Mapping[NodeId, str], up: int, outcomes: Seq
     if not bad:
         return _success_text(cluster, good, crashes, survives, up)
     fewest = min(len(crash.case.nodes) for crash in bad)
-    worst = max((crash for crash in bad if len(crash.case.nodes) == fewest), key=_badness)
+    worst = max((crash for crash in bad if len(crash.case.nodes) == fewest), key=_damage_rank)
     lost = " and ".join(names[node] for node in worst.case.nodes)
     begins = f"{good}. It can't sustain" if good else f"{cluster} can't sustain"
     if fewest > survives + 1:
@@ -470,7 +484,7 @@ def _success_text(cluster: str, good: str, crashes: Sequence[WhatIfOutcome], sur
     return f"{begins}. Only {tried} of {failures} {were} simulated."
 
 
-def _badness(outcome: WhatIfOutcome) -> tuple[bool, int, int, int]:
+def _damage_rank(outcome: WhatIfOutcome) -> tuple[bool, int, int, int]:
     return not outcome.has_quorum, len(outcome.clustered_down), len(outcome.offline_volumes), len(outcome.cut_off)
 
 

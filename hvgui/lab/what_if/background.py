@@ -56,7 +56,7 @@ class Study:
         """The finished trials, with the seconds that each took in its worker."""
         self.workers = 1
         """How many trials run at the same time."""
-        self._news: deque[WhatIfOutcome] = deque()
+        self._unread_outcomes: deque[WhatIfOutcome] = deque()
         self._outcomes: dict[int, WhatIfOutcome] = {}
         self._room: RoomLeft | None = None
         self._finished_futures: SimpleQueue[Future[Any] | None] = SimpleQueue()
@@ -70,8 +70,8 @@ class Study:
     def news(self) -> tuple[WhatIfOutcome, ...]:
         """Return the results since the last call."""
         news: list[WhatIfOutcome] = []
-        while self._news:
-            news.append(self._news.popleft())
+        while self._unread_outcomes:
+            news.append(self._unread_outcomes.popleft())
         return tuple(news)
 
     def cancel(self) -> None:
@@ -106,7 +106,7 @@ class Study:
     def take(self, number: int, outcome: WhatIfOutcome) -> None:
         """Record the outcome of a trial."""
         self._outcomes[number] = outcome
-        self._news.append(outcome)
+        self._unread_outcomes.append(outcome)
 
     def hear(self, future: Future[Any]) -> None:
         """Queue a worker's finished future."""
@@ -137,7 +137,7 @@ class StudyRunner:
         self._is_closed = False
 
     def begin(self, seen: Future[World], cases: Sequence[WhatIfCase], like: VmId | None = None) -> Study:
-        """Start an analysis for a state that is passed later."""
+        """Return a new analysis, which starts as soon as the future `seen` has the world to analyze."""
         study = Study(cases, like)
         with self._lock:
             before, self._newest = self._newest, study
@@ -209,7 +209,7 @@ def _run_trials(world: World, data: bytes, study: Study, workers: int) -> None:
 def _collect_results(pool: WorkerPool, study: Study) -> None:
     """Submit all trials and collect their results, until none are left or the study is canceled."""
     numbers: dict[Future[tuple[WhatIfOutcome, float]], int] = {}
-    waiting = len(study.left) + 1
+    waiting = len(study.left) + 1  # the trials, and the remaining capacity
     for number, case in study.left.items():
         future = pool.submit(_timed_trial, case)
         numbers[future] = number

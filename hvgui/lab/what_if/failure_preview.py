@@ -1,4 +1,7 @@
-"""Reads from the trial of any failure what its dialog shows: the answer, where the VMs go, and each one's outage."""
+"""The forecast in the dialog that simulates a failure: a summary, where the VMs go, and each one's outage.
+
+`preview_failure` runs the failure on a copy of the world, and describes what happened there.
+"""
 
 from __future__ import annotations
 
@@ -38,7 +41,7 @@ from hvgui.requests.storage.pool import FailDrive
 
 RANDOM_FAILURES_SECONDS = 1_800.0
 """How long random failures are tried."""
-_UNSEEN = frozenset({"redirected", "shared-disks-lost", "vms-cut-off", "no-heartbeats"})
+_WARNINGS_BEYOND_TRIAL = frozenset({"redirected", "shared-disks-lost", "vms-cut-off", "no-heartbeats"})
 """Codes of the warnings about effects that stop no VM, and which the trial therefore doesn't show."""
 
 
@@ -51,7 +54,7 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
         return time.thread_time() >= deadline
 
     if isinstance(requests[0], StartChaos):
-        return _of_random_failures(world, requests, is_late)
+        return _preview_random_failures(world, requests, is_late)
     failures = [request for request in requests if not isinstance(request, RestoreLater)]
     waits_seconds = [request.after_seconds for request in requests if isinstance(request, RestoreLater)]
     trial = try_failure(world, requests, is_late, min_seconds=max(waits_seconds, default=0.0))
@@ -62,21 +65,21 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
         span = format_seconds(in_seconds(trial.world.now_ns - world.now_ns))
         brief = Brief(f"It isn't known how this ends. The cluster still reacts after {span}, where the forecast stops.")
         return FailurePreview(asked_ns=world.now_ns, brief=brief, is_complete=False)
-    # A verdict is about nodes that stay down, and knows nothing of other failures beside them.
-    judged = None
+    # The rated verdict only covers nodes and places that stay down. Any other failure is described from the trial.
+    rated_failure = None
     if all(isinstance(request, CrashNode | FailPlace) for request in requests):
-        judged = failure_in(trial.before, requests)
-    forecast = forecast_of_trial(trial, failures[-1], judged)
+        rated_failure = failure_in(trial.before, requests)
+    forecast = forecast_of_trial(trial, failures[-1], rated_failure)
     aftermath = forecast.aftermath or aftermath_of(trial.before, trial.world, trial.offline)
     outages = tuple(outages_in(trial.world, trial.recorder))
     was_up = [node.id for node in trial.before.nodes.values() if node.is_up]
     warnings = [problem for failure in failures for problem in failure.check(trial.before)]
     brief = forecast.brief or Brief(forecast.message)
-    if judged is None:
-        brief = _led_by_restarts(brief, trial)
+    if rated_failure is None:
+        brief = _with_restarts_first(brief, trial)
         brief = extended(brief, _remarks(trial, outages, warnings))
     if isinstance(requests[0], PartitionNetwork) and trial.has_quorum:
-        brief = replace(brief, outcome=_sides_text(trial), remarks=(*brief.remarks, *_as_note(brief.outcome)))
+        brief = replace(brief, outcome=_partition_text(trial), remarks=(*brief.remarks, *_as_note(brief.outcome)))
     if len(requests) == 1:
         brief = _with_rebuild(brief, trial, requests[0], pause)
     advice = tuple(dict.fromkeys(str(problem) for problem in warnings if problem.remedy))
@@ -85,7 +88,7 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
         brief=replace(brief, details=(*brief.details, *_as_detail(advice))),
         outages=outages,
         # A VM that was migrating anyway isn't moved by the failure.
-        targets={vm: node for vm, node in aftermath.targets.items() if not _was_on_its_way(trial, vm, node)},
+        targets={vm: node for vm, node in aftermath.targets.items() if not _was_already_migrating(trial, vm, node)},
         offline=aftermath.offline,
         lost_nodes=tuple(node for node in was_up if not aftermath.nodes[node].is_up),
         overloaded_nodes=tuple(node for node, state in aftermath.nodes.items() if state.is_overloaded),
@@ -93,12 +96,12 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
     )
 
 
-def _was_on_its_way(trial: FailureTrial, vm: VmId, node: NodeId) -> bool:
+def _was_already_migrating(trial: FailureTrial, vm: VmId, node: NodeId) -> bool:
     task_id = trial.before.vms[vm].task
     return task_id in trial.before.tasks and trial.before.tasks[task_id].target == node
 
 
-def _led_by_restarts(brief: Brief, trial: FailureTrial) -> Brief:
+def _with_restarts_first(brief: Brief, trial: FailureTrial) -> Brief:
     """Return the answer with the restarts first, because they matter more than a warning about the nodes afterward."""
     if not trial.fates or brief.rating is not Rating.WARNING or not brief.outcome:
         return brief
@@ -121,7 +124,7 @@ def _remarks(trial: FailureTrial, outages: Sequence[IncidentAccount], warnings: 
     if not all(outage.has_all_vms for outage in outages):
         yield Remark(Rating.WARNING, "Some VMs will run without their disks for a while, which guests may notice.")
     for problem in warnings:
-        if problem.code in _UNSEEN:
+        if problem.code in _WARNINGS_BEYOND_TRIAL:
             yield Remark(Rating.WARNING, problem.message)
     gaps = doubts(trial.before, Question.FAILOVER, Question.QUORUM, Question.STORAGE)
     if gaps:
@@ -138,7 +141,7 @@ def _as_detail(advice: tuple[str, ...]) -> Iterator[Detail]:
         yield Detail("Warnings and advice", advice)
 
 
-def _sides_text(trial: FailureTrial) -> str:
+def _partition_text(trial: FailureTrial) -> str:
     after = trial.world.cluster
     running = [node.name for node in after.nodes.values() if node.is_up]
     stopped = [node.name for node in trial.before.nodes.values() if node.is_up and not after.nodes[node.id].is_up]
@@ -167,7 +170,7 @@ def _with_rebuild(brief: Brief, trial: FailureTrial, failure: Request, pause: Ca
     return extended(brief, [Remark(Rating.IN_PROGRESS, repair_text(outcome))])
 
 
-def _of_random_failures(world: World, requests: Sequence[Request], is_late: Callable[[], bool]) -> FailurePreview:
+def _preview_random_failures(world: World, requests: Sequence[Request], is_late: Callable[[], bool]) -> FailurePreview:
     seconds = RANDOM_FAILURES_SECONDS
     trial = try_failure(world, requests, is_late, max_seconds=seconds, min_seconds=seconds)
     outages = tuple(outages_in(trial.world, trial.recorder))

@@ -116,7 +116,7 @@ def requests_of(case: WhatIfCase, cluster: Cluster) -> tuple[Request, ...]:
 
 
 def _with_assessment(outcome: WhatIfOutcome, before: Cluster, after: World) -> WhatIfOutcome:
-    """Return an outcome with the state that it leaves. Its fates already cover VMs, clients and quorum."""
+    """Return an outcome with the overloads and other problems that the case has caused or made worse."""
     now = assess(after.cluster, node_cpu_shares(after), failures=False)
     worsening = only_worse(now, before, after.cluster, failures=False)
     overloads = now.about(Aspect.MEMORY, Aspect.PROCESSORS)
@@ -286,7 +286,7 @@ def remaining_capacity(cluster: Cluster, like: VmId | None = None) -> RoomLeft |
 def remaining_capacity_from_state(
     data: bytes, on_progress: Callable[[float], None], like: VmId | None
 ) -> RoomLeft | None:
-    """Return the same for a saved state. This runs in a separate process."""
+    """Return `remaining_capacity` for a saved state. This runs in a separate process."""
     world = saved_world.restore(data)
     on_progress(0.0)
     return remaining_capacity(world.cluster, like)

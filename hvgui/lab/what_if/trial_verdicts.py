@@ -1,4 +1,8 @@
-"""Gives a simulated failure its verdict: what the trial saw, with the usual peak and with what wasn't read."""
+"""Rates the outcome of a simulated failure.
+
+A trial only shows what happens at the present load. The verdict also considers the usual peak load, and facts that an
+import couldn't read.
+"""
 
 from __future__ import annotations
 
@@ -27,7 +31,7 @@ QUESTIONS_OF_KINDS = {
     WhatIfKind.DRIVE: (Question.STORAGE,),
     WhatIfKind.NODE_AND_DRIVE: (Question.STORAGE, Question.FAILOVER, Question.QUORUM),
 }
-"""The cases without a verdict, and the questions whose gaps leave their result in doubt."""
+"""For the kinds of cases that get no verdict: the questions for which missing facts make their result uncertain."""
 
 
 def with_verdict(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> WhatIfOutcome:
@@ -46,6 +50,7 @@ def with_verdict(verdicts: FailureVerdicts, outcome: WhatIfOutcome) -> WhatIfOut
     verdict = verdict_of_trial(verdicts, outcome, verdicts.loss_of(failure))
     if not outcome.is_survived:
         return replace(outcome, verdict=verdict)
+    # Replace the trial's processor overloads with those at the peak. Nodes that are low on memory stay overloaded.
     troubles = [trouble for trouble in outcome.troubles if trouble.aspect is not Aspect.PROCESSORS]
     low_on_memory = {trouble.node for trouble in troubles if trouble.aspect is Aspect.MEMORY}
     busy_now = {trouble.node for trouble in outcome.troubles if trouble.aspect is Aspect.PROCESSORS}
