@@ -133,14 +133,15 @@ class DutyCycle:
 
 
 class ProcessorShare:
-    """Decides when the simulation may continue after a pause.
+    """Decides when the simulation may continue after a pause, which ends early if the window is idle.
 
-    `others` returns the processor time of the window's thread, or None if it's unknown.
+    A *glance* is a check of how much the window's thread has worked during the pause. `others` returns the processor
+    time of that thread, and is None if the system can't tell.
     """
 
     def __init__(self, others: Callable[[], float] | None) -> None:
-        self._others = others
-        self._others_seconds = 0.0
+        self._window_clock = others
+        self._window_seconds = 0.0
         """The processor time of the window's thread at the last check."""
         self._glance_seconds = GLANCE_SECONDS
         self._full_pause_end = self._glance_at = -math.inf
@@ -148,20 +149,20 @@ class ProcessorShare:
     def worked(self, seconds: float, now: float, *, has_more: bool) -> None:
         """Begin a pause. `has_more`: the simulation has more to do at once."""
         self._full_pause_end = self._glance_at = now + rest_seconds(seconds)
-        if has_more and self._others is not None:
+        if has_more and self._window_clock is not None:
             self._glance_seconds = GLANCE_SECONDS
             self._glance_at = now + self._glance_seconds
-            self._others_seconds = self._others()
+            self._window_seconds = self._window_clock()
 
     def may_work(self, now: float) -> bool:
         """Return whether the pause is over."""
         if now >= self._full_pause_end:
             return True
-        if now < self._glance_at or self._others is None:
+        if now < self._glance_at or self._window_clock is None:
             return False
-        before = self._others_seconds
-        self._others_seconds = self._others()
-        if self._others_seconds - before < IDLE_SHARE * self._glance_seconds:
+        before = self._window_seconds
+        self._window_seconds = self._window_clock()
+        if self._window_seconds - before < IDLE_SHARE * self._glance_seconds:
             return True
         self._glance_seconds = NEXT_GLANCE_SECONDS
         self._glance_at = min(now + self._glance_seconds, self._full_pause_end)

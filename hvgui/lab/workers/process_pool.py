@@ -34,7 +34,7 @@ from hvgui.lab.workers.progress import RemoteCalculation, SharedProgress
 ProgressCallback = Callable[[float], None]
 """Call this often with the progress (0..1). It raises an exception if the result is no longer wanted."""
 
-_NICER = 10
+_NICE_INCREMENT = 10
 _BELOW_NORMAL = 0x00004000
 """`BELOW_NORMAL_PRIORITY_CLASS` of Windows."""
 MAX_ON_WINDOWS = 61
@@ -75,7 +75,7 @@ class _Current(threading.local):
     duty: DutyCycle | None = None
     """Only a thread in the window's process has to pause."""
     place: int | None = None
-    """The number of the calculation that it's working on."""
+    """The slot in `SharedProgress` of the calculation that it's working on."""
 
 
 _current = _Current()
@@ -104,7 +104,7 @@ class WorkerPool(Executor):
         closed_error = closed_error or partial(LabError, CLOSED)
         self._worker = _Worker(RawValue(ctypes.c_bool, False), SharedProgress(), closed_error, load)
         self._lock = threading.Lock()
-        self._ending: threading.Thread | None = None
+        self._shutdown_thread: threading.Thread | None = None
         """Shuts down processes that are no longer usable."""
         self._duty = DutyCycle()
         self._idle_since = time.monotonic()
@@ -153,7 +153,7 @@ class WorkerPool(Executor):
         self.stop()
         with self._lock:
             executor = self._executor
-            ending = self._ending
+            ending = self._shutdown_thread
         if ending is not None and wait:
             ending.join()
         if executor is not None and executor is not self._borrowed:
@@ -162,7 +162,7 @@ class WorkerPool(Executor):
     def _start(self, call: Callable[[], _T], answer: Future[_T]) -> None:
         executor = None
         try:
-            executor = self._ready()
+            executor = self._ensure_executor()
             if isinstance(executor, ThreadPoolExecutor):
                 work = executor.submit(partial(self._in_thread, call))
             else:
@@ -176,6 +176,7 @@ class WorkerPool(Executor):
         work.add_done_callback(partial(self._finish, executor, call, answer))
 
     def _finish(self, executor: Executor, call: Callable[[], _T], answer: Future[_T], work: Future[_T]) -> None:
+        """Pass a worker's result on to `answer`, or repeat the work in a thread if its process has crashed."""
         if work.cancelled():
             answer.cancel()
         error = None if work.cancelled() else work.exception()
@@ -194,7 +195,8 @@ class WorkerPool(Executor):
         else:
             answer.set_exception(error)
 
-    def _ready(self) -> Executor:
+    def _ensure_executor(self) -> Executor:
+        """Return the executor, and start the processes if there is none yet."""
         with self._lock:
             if self._worker.stop.value:
                 raise RuntimeError("the lab has been closed")
@@ -221,8 +223,10 @@ class WorkerPool(Executor):
             broken = self._executor
             self._executor = ThreadPoolExecutor(1, thread_name_prefix="hvgui-worker")
             if broken is not None:
-                self._ending = threading.Thread(target=broken.shutdown, name="hvgui-worker-ending", daemon=True)
-                self._ending.start()
+                self._shutdown_thread = threading.Thread(
+                    target=broken.shutdown, name="hvgui-worker-ending", daemon=True
+                )
+                self._shutdown_thread.start()
         _log.info("a thread replaces the worker processes: %s", error)
         return True
 
@@ -237,6 +241,9 @@ class WorkerPool(Executor):
         finally:
             _current.worker = _current.duty = None
             self._idle_since = time.monotonic()
+
+
+# Functions for work that runs in a pool
 
 
 def between_steps() -> None:
@@ -255,7 +262,7 @@ def worker_data() -> object:
 
 
 def share_news(line: bytes) -> None:
-    """Let whoever waits for the present calculation read a line before it ends. Does nothing outside one."""
+    """Pass a partial result to the main process (`RemoteCalculation.news`). Does nothing outside a calculation."""
     if _current.worker is not None and _current.place is not None:
         _current.worker.progress.add_news(_current.place, line)
 
@@ -282,6 +289,9 @@ def _cancel(reference: weakref.ref[Future[Any]], _answer: Future[Any]) -> None:
     """Cancel work whose answer is no longer wanted. A strong reference would be a cycle that keeps large results."""
     if (work := reference()) is not None:
         work.cancel()
+
+
+# Starting processes
 
 
 def _start_process(worker: _Worker, *, is_low_priority: bool) -> None:
@@ -323,15 +333,15 @@ def lower_priority() -> None:
         kernel.SetPriorityClass.restype = wintypes.BOOL
         kernel.SetPriorityClass(kernel.GetCurrentProcess(), _BELOW_NORMAL)
     else:
-        os.nice(_NICER)
+        os.nice(_NICE_INCREMENT)
 
 
 @contextmanager
 def open_executor(wanted: int | None = None, scheduler: str = "") -> Iterator[Executor | None]:
-    """Return what runs the analysis. None: this process does. `wanted`: the number of processes, by default one for
-    each processor.
+    """Provide the executor for an analysis, or None if it should run in this process.
 
-    Raises LabError if the scheduler can't be used.
+    `wanted`: the number of processes, by default one for each processor. `scheduler`: the address of a Dask scheduler
+    to use instead. Raises LabError if it can't be used.
     """
     if scheduler:
         with _dask(scheduler) as executor:

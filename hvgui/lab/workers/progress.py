@@ -1,7 +1,8 @@
 """The progress of calculations in other processes, and how to cancel them or replace them with newer ones.
 
 A busy process can't answer queries, so both sides share a few cells of memory. The worker writes its progress into one,
-and reads from the other whether it has been canceled. It may also leave lines of news, such as parts of its result.
+and reads from the other whether it has been canceled. It may also leave lines of *news*, such as parts of its result.
+Each calculation has its own slot in that memory, called its *place*.
 """
 
 from __future__ import annotations
@@ -105,14 +106,14 @@ class RemoteCalculation(Generic[_T]):
 
 
 class NewestOnly:
-    """Cancels the last question, unless its answer has begun. Any thread may call it."""
+    """Cancels the pending future of a query when a newer query replaces it. Any thread may call it."""
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._newest: Future[Any] | None = None
 
     def offer(self, answer: Future[Any]) -> None:
-        """Replace the last question by a newer one."""
+        """Remember a new future, and cancel the previous one unless it's already running."""
         with self._lock:
             older, self._newest = self._newest, answer
         if older is not None:
