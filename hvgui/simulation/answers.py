@@ -23,7 +23,7 @@ WHAT_IF_HEADS = ("Scenario", "VMs", "Stay offline", "Longest downtime", "Clients
 
 
 class PrintedAnswer(NamedTuple):
-    """The base of answers that print as a table and a sentence."""
+    """What an answer prints: a table, which may be empty, and a concluding sentence."""
 
     conclusion: str
     heads: tuple[str, ...] = ()

@@ -1,4 +1,4 @@
-"""Capacity for programs. `hvgui capacity` prints the same answer."""
+"""The result of `Lab.capacity`, with plain values instead of the engine's records. `hvgui capacity` prints the same."""
 
 from __future__ import annotations
 
@@ -165,14 +165,13 @@ def _resource_row(resource: CapacityResource) -> tuple[str, ...]:
 
 
 def _room(room: VmRoom) -> LabRoom:
-    memory_bytes, vcpus, disk_bytes = msgspec.structs.astuple(room.size)[:3]
     return LabRoom(
         vms=room.vms,
         limited_by=room.limited_by.value,
         like=room.name or None,
-        memory_bytes=memory_bytes,
-        vcpus=vcpus,
-        disk_bytes=disk_bytes,
+        memory_bytes=room.size.memory_bytes,
+        vcpus=room.size.vcpus,
+        disk_bytes=room.size.disk_bytes,
         why=room.why,
         obstacles=room.obstacles,
         vms_once_fixed=room.vms_once_fixed,
@@ -248,7 +247,7 @@ def capacity_of(
     wishes: Sequence[OptionWish],
     watch: Callable[[float], object] | None,
 ) -> LabCapacity:
-    """Answer on a copy of the simulation. Raises LabError or InventoryError."""
+    """Calculate the capacity on a copy of the simulation. Raises LabError or InventoryError."""
 
     def on_progress(share: float) -> None:
         if watch is not None and watch(share) is False:

@@ -1,4 +1,4 @@
-"""Figures of a lab over time, as numpy columns."""
+"""A lab's performance data over time: `Figures` gives it as numpy columns, and `MetricsRecorder` collects it."""
 
 from __future__ import annotations
 
@@ -150,7 +150,7 @@ class MetricsRecorder(Silent):
 
     @property
     def every_seconds(self) -> int:
-        """See Sink."""
+        """The interval at which the engine should call `tick`. 0: never, while samples are postponed."""
         return 0 if self._is_postponing else self._step_seconds
 
     @contextmanager
@@ -172,7 +172,7 @@ class MetricsRecorder(Silent):
             self._keep_limit()
 
     def tick(self, world: World) -> None:
-        """See Sink.tick."""
+        """Take a sample if one is due."""
         if self.wants(world.now_ns):
             self.take(metrics_sample(world))
 
@@ -185,7 +185,7 @@ class MetricsRecorder(Silent):
         self.take_skipped([sample])
 
     def take_skipped(self, samples: list[MetricsSample]) -> None:
-        """See SampleSink."""
+        """Keep the samples that the engine has calculated together for time that it skipped."""
         self._samples += [msgspec.structs.replace(sample, disks=None) for sample in samples]
         self._values_per_sample = _values_in(samples[-1])
         self._keep_limit()

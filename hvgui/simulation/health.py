@@ -1,4 +1,4 @@
-"""The health check for programs. `hvgui health` prints the same answer."""
+"""The result of `Lab.health`, with names instead of IDs. `hvgui health` prints the same."""
 
 from __future__ import annotations
 

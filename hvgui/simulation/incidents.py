@@ -1,4 +1,4 @@
-"""What happened in a lab, and in the logs of the cluster that it was imported from, for programs."""
+"""The result of `Lab.incidents`: what happened in a lab, and in the logs of the cluster that it was imported from."""
 
 from __future__ import annotations
 
@@ -81,6 +81,7 @@ def incident_records(
 
 
 def _since_ns(since: object, source: DatedIncidents, of_lab: DatedIncidents) -> int:
+    """Return the argument `since` on the clock of `source`. A number means seconds on the lab's own clock."""
     moment = python_value(since)
     if isinstance(moment, int | float) and not isinstance(moment, bool) and abs(moment) < _MAX_SECONDS:
         if source is of_lab:

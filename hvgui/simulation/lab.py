@@ -1,4 +1,8 @@
-"""A simulated cluster with its clock, for programs."""
+"""`Lab`, the main class of the Python API: a simulated cluster with its clock.
+
+This module creates and saves labs, lets time pass, makes requests, and lists what a lab holds. `Lab` inherits the
+shortcuts for common requests from `verbs.py`, and the analyses from `questions.py`.
+"""
 
 from __future__ import annotations
 
@@ -126,12 +130,12 @@ class Lab(Verbs, Questions):
         self.warnings: tuple[Problem, ...] = ()
         """The warnings with which the last request was accepted."""
         self._recorder = recorder
-        self._first: World | None = None
+        self._history_start: World | None = None
         """The state before the first of `_commands`."""
         self._commands: list[LoggedRequest] = []
         if _is_in_outage(world):
             # The rest of that outage belongs to the lab's history, although no request has caused it.
-            self._first = world.fork()
+            self._history_start = world.fork()
 
     @classmethod
     def _of(cls, world: World, recorder: _Recorder) -> Lab:
@@ -143,6 +147,7 @@ class Lab(Verbs, Questions):
     def _built(cls, record: ClusterRecord, seed: int = 1) -> Lab:
         """Return a lab of a cluster that hvgui has built itself, without checking its types again."""
         if cls.__init__ is not Lab.__init__:
+            # A subclass may set up more in its own constructor.
             return cls(record, seed)
         return cls._of(new_world(record, seed), _Recorder())
 
@@ -215,7 +220,7 @@ class Lab(Verbs, Questions):
         fate = NodeFate.CUT_OFF if as_flag("cut_off", cut_off) else NodeFate.FAILED
         seed = as_seed(seed)
         path = as_path("path", path)
-        return cls._built(import_inventory(path, fate=fate).record, seed)._read_from(path)
+        return cls._built(import_inventory(path, fate=fate).record, seed)._with_source_file(path)
 
     @classmethod
     def load(cls, named: str | Path) -> Lab:
@@ -234,14 +239,14 @@ class Lab(Verbs, Questions):
             except ScenarioError as error:
                 raise LabError(str(error)) from None
             return cls._built(scenario.record, scenario.seed)
-        return cls._built(load_cluster(os.fsdecode(named)).cluster.record())._read_from(path)
+        return cls._built(load_cluster(os.fsdecode(named)).cluster.record())._with_source_file(path)
 
     def fork(self, seed: int | None = None) -> Lab:
         """Return an independent copy. With another seed, loads vary differently from here on."""
         world = self.world.fork(None if seed is None else as_seed(seed))
         copy = self._of(world, self._recorder.fork())
         if copy.world.seed == self.world.seed:  # a history with two seeds couldn't be replayed
-            copy._first = self._first
+            copy._history_start = self._history_start
             copy._commands = self._commands.copy()
         return copy
 
@@ -261,13 +266,15 @@ class Lab(Verbs, Questions):
 
     @property
     def _has_history(self) -> bool:
-        return bool(self._commands) or (self._first is not None and _is_in_outage(self._first))
+        return bool(self._commands) or (self._history_start is not None and _is_in_outage(self._history_start))
 
     def _history(self) -> LabHistory | None:
-        if self._first is None or not self._has_history:
+        if self._history_start is None or not self._has_history:
             return None
-        since = (event for event in self._recorder.events if event.serial > self._first.last_event)
-        return LabHistory(self._first, self._commands, [event for event in since if event.code != "request-refused"])
+        since = (event for event in self._recorder.events if event.serial > self._history_start.last_event)
+        return LabHistory(
+            self._history_start, self._commands, [event for event in since if event.code != "request-refused"]
+        )
 
     def save_runbook(self, path: str | Path) -> tuple[Path, Path]:
         """Write the requests that `save` keeps as a script (`.ps1`) with its list of steps (`.html`), and return both.
@@ -277,7 +284,7 @@ class Lab(Verbs, Questions):
         path = as_path("path", path)
         if is_another_page(steps := path.with_suffix(".html")):
             raise LabError(f"Can't save the runbook because its list of steps would replace {steps}. Use another name.")
-        runbook = replay_as_runbook((self._first or self.world).fork(), self._commands, self.world.now_ns)
+        runbook = replay_as_runbook((self._history_start or self.world).fork(), self._commands, self.world.now_ns)
         if not runbook.steps:
             raise LabError(" ".join(("This lab has no steps for a runbook.", *runbook.left_out[:1])))
         return save_runbook(replace(runbook, lab="a Python program", rehearsed=wall_time()[:10]), path)
@@ -316,6 +323,7 @@ class Lab(Verbs, Questions):
         """Let time pass until the lab's clock next shows a time, such as "03:00", "Sat 22:00" or "28 Nov 22:00"."""
         clock = as_clock("clock", clock)
         if re.search("[A-Za-z]|-[0-9]+-", clock):
+            # It has a weekday or a date.
             try:
                 until_ns = self.world.cluster.calendar.parse(clock, self.world.now_ns + 1)
             except ValueError as error:
@@ -440,7 +448,7 @@ class Lab(Verbs, Questions):
         if not self._commands:
             self._finish_instant()
         if not self._has_history:
-            self._first = self.world.fork()
+            self._history_start = self.world.fork()
         command = LoggedRequest(
             len(self._commands) + 1, self.world.now_ns, request, title=request.title(self.world.cluster)
         )
@@ -605,14 +613,15 @@ class Lab(Verbs, Questions):
         tasks = (*self._recorder.stored_tasks, *self._recorder.tasks)
         return account_of_events(self.world.cluster, self.world.now_ns, events, tasks)
 
-    def _read_from(self, path: Path) -> Lab:
+    def _with_source_file(self, path: Path) -> Lab:
+        """Remember the file if it's a recording, for `incidents`, and return this lab."""
         if is_recording(path):
             self._recorder.recording = path.absolute()
         return self
 
     @property
     def tasks(self) -> Records[LabTask]:
-        """Every task since then, those in progress included, in the order of their requests."""
+        """The tasks since this lab was created or opened, those in progress included, in the order of request."""
         known = sorted({*self._recorder.ended, *self.world.cluster.tasks})
         return task_records(LabTask(self, task) for task in known)
 

@@ -1,4 +1,9 @@
-"""A maintenance plan for programs: its options and its results by name, its files, and its ways out."""
+"""The result of `Lab.plan_maintenance`: `LabMaintenancePlan`, at the end of this module, and the records that it lists.
+
+The first part converts between a program's *options*, which use names and minutes, and the planner's *choices*, which
+use IDs and seconds. A *night* is one maintenance of all nodes, and a *way out* is a change of the plan that avoids a
+problem.
+"""
 
 from __future__ import annotations
 
@@ -126,6 +131,7 @@ _SCALED_OPTIONS = {
     "restart_minutes": ("restart_seconds", 60.0),
     "smb_limit_percent": ("smb_limit_share", 0.01),
 }
+"""Options in another unit than their field of the choices: that field, and the factor that converts to it."""
 _NODE_LISTS = ("nodes", "stays_down", "also_fails")
 NAMED_VALUES: dict[str, type[enum.Enum]] = {"unmovable": Unmovable, "transport": Transport, "repair_speed": RepairSpeed}
 """Options that take one of a few words."""

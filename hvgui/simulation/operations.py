@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 
 class LabOperation(WorkInProgress):
-    """An operation of a lab. Its values follow the lab's clock: ask again after time has passed."""
+    """An operation of a lab. Its properties always give the current state, so they change as time passes."""
 
     def __init__(self, lab: Lab, operation: Operation) -> None:
         self._lab = lab

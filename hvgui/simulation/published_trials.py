@@ -20,7 +20,7 @@ from hvgui.lab.scenarios.toml_tables import ScenarioText, Table
 from hvgui.simulation.lab import Lab
 
 FACTOR = 1.5
-"""The rows are mostly rounded single runs, so they can't support a closer claim."""
+"""A forecast counts as near within this factor. Most rows are rounded single runs, and support no closer claim."""
 _RELEASES = {"2012": "2012 R2", "Windows 11": "2025", "Azure Local 24H2": "2025"}
 _MAX_VMS = 1_000
 _MAX_LINKS = 8
@@ -111,13 +111,14 @@ def _forecast(row: PublishedRow) -> float:
 # The lab of a row
 
 
-def _need(row: PublishedRow, *columns: str) -> None:
+def _require_columns(row: PublishedRow, *columns: str) -> None:
     missing = [column for column in columns if not getattr(row, column)]
     if missing:
         raise _NotRunError(f"It lacks {' and '.join(missing)}.")
 
 
-def _fact(row: PublishedRow, key: str, default: float = 0.0) -> float:
+def _number_in_note(row: PublishedRow, key: str, default: float = 0.0) -> float:
+    """Return a number that the row's note gives as `key=value`."""
     try:
         number = float(row.facts.get(key, default))
     except ValueError:
@@ -137,13 +138,13 @@ def _vm_table(row: PublishedRow) -> dict[str, object]:
         memory_gb /= row.vm_count or 1
     table: dict[str, object] = {"node": "A", "memory": _size(memory_gb)}
     load = {"cpu": 0.01} if row.activity == "idle" else {}
-    used_share = row.used_memory_gb / memory_gb or _fact(row, "used_share")
+    used_share = row.used_memory_gb / memory_gb or _number_in_note(row, "used_share")
     if used_share:
         load["memory"] = used_share
         table["zero_share"] = max(0.0, 1.0 - used_share)
     if load:
         table["load"] = load
-    if vcpus := round(_fact(row, "vcpus")):
+    if vcpus := round(_number_in_note(row, "vcpus")):
         table["vcpus"] = vcpus
     return table
 
@@ -172,7 +173,7 @@ def _apply_settings(lab: Lab, row: PublishedRow) -> None:
     settings: dict[str, object] = {}
     if row.transport:
         settings["transport"] = row.transport.split()[0]
-    if simultaneous := round(_fact(row, "simultaneous")):
+    if simultaneous := round(_number_in_note(row, "simultaneous")):
         settings["simultaneous"] = simultaneous
     if settings:
         lab.ask("set-migration", **settings)
@@ -182,7 +183,7 @@ def _apply_settings(lab: Lab, row: PublishedRow) -> None:
         lab.ask("set-odx", san=lab.sans[0].name, supported=True)
 
 
-def _seconds(lab: Lab, request: str, **values: object) -> float:
+def _timed_request(lab: Lab, request: str, **values: object) -> float:
     """Return the time from a request until its last task has ended."""
     began_ns = lab.world.now_ns
     earlier = len(lab.tasks)
@@ -199,9 +200,9 @@ def _seconds(lab: Lab, request: str, **values: object) -> float:
 
 
 def _live_migration(row: PublishedRow) -> float:
-    _need(row, "memory_gb", "link_gbit")
+    _require_columns(row, "memory_gb", "link_gbit")
     lab = _lab(row)
-    seconds = _seconds(lab, "live-migrate", vm="VM*", to="B", queue=True)
+    seconds = _timed_request(lab, "live-migrate", vm="VM*", to="B", queue=True)
     if row.quantity == "duration":
         return seconds
     if row.quantity == "duration at 10 / at 1 Gbit/s":
@@ -224,49 +225,49 @@ def _first_pass(lab: Lab) -> MemoryPass:
 
 
 def _drain(row: PublishedRow) -> float:
-    _need(row, "vm_count", "memory_gb", "link_gbit")
-    return _seconds(_lab(row), "drain-node", node="A")
+    _require_columns(row, "vm_count", "memory_gb", "link_gbit")
+    return _timed_request(_lab(row), "drain-node", node="A")
 
 
 def _quick_migration(row: PublishedRow) -> float:
-    _need(row, "memory_gb")
-    return _seconds(_lab(row), "quick-migrate", vm=_VM, to="B")
+    _require_columns(row, "memory_gb")
+    return _timed_request(_lab(row), "quick-migrate", vm=_VM, to="B")
 
 
 def _save(row: PublishedRow) -> float:
-    _need(row, "memory_gb")
-    return _seconds(_lab(row), "save", vm=_VM)
+    _require_columns(row, "memory_gb")
+    return _timed_request(_lab(row), "save", vm=_VM)
 
 
 def _restore(row: PublishedRow) -> float:
-    _need(row, "memory_gb")
-    return _seconds(_lab(row, state="saved"), "start", vm=_VM)
+    _require_columns(row, "memory_gb")
+    return _timed_request(_lab(row, state="saved"), "start", vm=_VM)
 
 
 def _boot(row: PublishedRow) -> float:
-    return _seconds(_lab(row, state="off"), "start", vm=_VM)
+    return _timed_request(_lab(row, state="off"), "start", vm=_VM)
 
 
 def _fixed_disk(row: PublishedRow) -> float:
-    _need(row, "disk_gb")
+    _require_columns(row, "disk_gb")
     lab = _lab(row)
     disk = {"kind": "fixed", "name": "measured", "size": _size(row.disk_gb), "volume": lab.volumes[0].name}
-    return _seconds(lab, "add-disks", vm=_VM, disks=[disk])
+    return _timed_request(lab, "add-disks", vm=_VM, disks=[disk])
 
 
 def _merge(row: PublishedRow) -> float:
     # The guest writes the stated amount after a checkpoint, which is then deleted.
-    _need(row, "disk_gb")
+    _require_columns(row, "disk_gb")
     lab = _lab(row, disk=_size(40 + 4 * row.disk_gb))
-    _seconds(lab, "take-snapshot", vm=_VM, name="Before")
+    _timed_request(lab, "take-snapshot", vm=_VM, name="Before")
     lab.ask("set-load", vm=_VM, load={"disk_growth": _GROWTH_BYTES_PER_SECOND})
     lab.run(seconds=row.disk_gb * GIB / _GROWTH_BYTES_PER_SECOND)
     lab.ask("set-load", vm=_VM, load={"disk_growth": 0})
-    return _seconds(lab, "delete-snapshot", vm=_VM, snapshot="Before")
+    return _timed_request(lab, "delete-snapshot", vm=_VM, snapshot="Before")
 
 
 def _with_second_volume(row: PublishedRow, **vm_keys: object) -> Lab:
-    _need(row, "disk_gb")
+    _require_columns(row, "disk_gb")
     lab = _lab(row, disk=_size(row.disk_gb), **vm_keys)
     lab.ask("create-lun", san=lab.sans[0].name, name="Second", size=_size(1024 + row.disk_gb))
     lab.ask("add-csv", lun="Second")
@@ -275,18 +276,20 @@ def _with_second_volume(row: PublishedRow, **vm_keys: object) -> Lab:
 
 def _storage_migration(row: PublishedRow) -> float:
     lab = _with_second_volume(row)
-    return _seconds(lab, "move-storage", vm=_VM, volume=lab.volumes[-1].name)
+    return _timed_request(lab, "move-storage", vm=_VM, volume=lab.volumes[-1].name)
 
 
 def _copy(row: PublishedRow) -> float:
     lab = _with_second_volume(row, state="off")
-    return _seconds(lab, "clone-vm", vm=_VM, name="Copy", volume=lab.volumes[-1].name)
+    return _timed_request(lab, "clone-vm", vm=_VM, name="Copy", volume=lab.volumes[-1].name)
 
 
 def _dynamic_memory(row: PublishedRow) -> float:
     """Return the time from the start until the VM first gains memory, or first loses some."""
-    _need(row, "memory_gb")
-    limits: dict[str, str] = {key: _size(_fact(row, key)) for key in ("minimum", "maximum") if key in row.facts}
+    _require_columns(row, "memory_gb")
+    limits: dict[str, str] = {
+        key: _size(_number_in_note(row, key)) for key in ("minimum", "maximum") if key in row.facts
+    }
     memory: dict[str, object] = {"startup": _size(row.memory_gb), "dynamic": True}
     memory.update(limits)
     lab = _lab(row, state="off", memory=memory)
@@ -302,9 +305,9 @@ def _dynamic_memory(row: PublishedRow) -> float:
 
 
 def _failover(row: PublishedRow) -> float:
-    _need(row, "vm_count", "release")
+    _require_columns(row, "vm_count", "release")
     release = _RELEASES.get(row.release, row.release)
-    lab = Lab.new(nodes=round(_fact(row, "nodes", 2)), vms=round(row.vm_count), platform=release)
+    lab = Lab.new(nodes=round(_number_in_note(row, "nodes", 2)), vms=round(row.vm_count), platform=release)
     lab.ask("crash-node", node=lab.nodes[-1].name)
     lab.run(minutes=20)
     downtimes = [vm.down_seconds for incident in lab.incidents() for vm in incident.vms if vm.down_seconds]

@@ -1,4 +1,4 @@
-"""The readings of a lab's real cluster, for programs."""
+"""The result of `Lab.readings`. A *reading* is the state of the real cluster in one inventory."""
 
 from __future__ import annotations
 

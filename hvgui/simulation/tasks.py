@@ -18,7 +18,7 @@ TASK_HEADS = ("task", "VM", "node", "state", "duration", "message")
 
 
 class WorkInProgress(ABC):
-    """A task or an operation. Its values follow the lab's clock: ask again after time has passed."""
+    """The base of tasks and operations. Its properties always give the current state."""
 
     _lab: Lab
 
@@ -66,7 +66,7 @@ class WorkInProgress(ABC):
 
 
 class LabTask(WorkInProgress):
-    """A task of a lab. Its values follow the lab's clock: ask again after time has passed."""
+    """A task of a lab. Its properties always give the current state, so they change as time passes."""
 
     def __init__(self, lab: Lab, task: TaskId) -> None:
         self._lab = lab
