@@ -264,12 +264,13 @@ class DetailsPane(QWidget):
                 tab.hide()
             yield
 
-    def building_capacity(self) -> Iterator[None]:
-        """Build and style the page of Capacity in two steps. It calculates nothing until it is shown."""
-        page = self.capacity.page
-        yield
-        page.ensurePolished()
-        yield
+    def building_cluster_tabs(self) -> Iterator[None]:
+        """Build and style the pages of Health and Capacity in steps. They calculate nothing until they are shown."""
+        for tab in (self.health, self.capacity):
+            page = tab.page
+            yield
+            page.ensurePolished()
+            yield
 
     def _remove_tabs(self) -> None:
         if self.tabs.isAncestorOf(self.window().focusWidget()):

@@ -86,8 +86,8 @@ class SummaryTab(QScrollArea):
             self._columns = columns
             self._build(cluster_view, has_graphs=has_graphs)
             self._building.begin(self._building_cards(sections, columns), at_once=False)
-            # Below the graphs of a new page, hardly anyone sees that the cards come a moment later.
-            if not (Pacing.is_on and has_graphs and is_other_kind):
+            # On a new page, hardly anyone sees that the cards come a moment later.
+            if not (Pacing.is_on and is_other_kind):
                 self._building.finish()
         if self.vm_findings is not None:
             self.vm_findings.show_ref(ref)

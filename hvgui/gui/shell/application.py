@@ -316,8 +316,8 @@ class Application(QObject):
         self._collector.settle()
         if (panes := self.window.panes) is not None:
             vm_tabs = panes.details.building_vm_tabs()
-            capacity = panes.details.building_capacity()
-            self._preloader.start(self._while_lab_is_open(vm_tabs), self._while_lab_is_open(capacity))
+            cluster_tabs = panes.details.building_cluster_tabs()
+            self._preloader.start(self._while_lab_is_open(vm_tabs), self._while_lab_is_open(cluster_tabs))
 
     def _remember_followed(self, recording: Path | None) -> None:
         if self._wanted.cluster:

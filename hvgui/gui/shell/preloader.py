@@ -7,6 +7,7 @@ import gc
 import importlib
 import sys
 import threading
+import time
 from collections.abc import Iterable, Iterator
 from itertools import chain
 
@@ -69,6 +70,7 @@ _PRELOADED_TABS = (
 )
 _QT_NAMES_PER_STEP = 30
 _ICONS_PER_STEP = 8
+_STEP_SECONDS = 0.005
 _PRELOAD_DELAY_MS = 5
 
 
@@ -111,11 +113,21 @@ class Preloader(QObject):
         finally:
             Pacing.is_preloading = False
         for name in (*_PRELOADED_QUESTIONS, *_PRELOADED_DIALOGS, *_PRELOADED_TABS, *_modules_of_commands()):
-            yield from importing_in_parts(name)
+            yield from _merged_if_short(importing_in_parts(name))
         yield from _drawing_command_icons()
         # The modules stay, and the garbage collector would take 40 ms to go through them.
         if not gc.isenabled():
             gc.freeze()
+
+
+def _merged_if_short(steps: Iterator[None]) -> Iterator[None]:
+    """Most modules take less time than the pause after a step."""
+    began = time.thread_time()
+    for _ in steps:
+        if time.thread_time() - began > _STEP_SECONDS:
+            yield
+            began = time.thread_time()
+    yield
 
 
 def _modules_of_commands() -> list[str]:
