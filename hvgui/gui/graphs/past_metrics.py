@@ -58,7 +58,8 @@ class PastMetrics(QObject):
         """Forget the data, because the recorded measurements reach back far enough."""
         self._query.cancel()
         self._until_ns = None
-        for future in (*self._vm_futures.values(), *self._memory_futures.values()):
+        futures: tuple[Future[Any], ...] = (*self._vm_futures.values(), *self._memory_futures.values())
+        for future in futures:
             future.cancel()
         self._nodes = None
         self._vm_futures = {}

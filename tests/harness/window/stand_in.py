@@ -101,6 +101,14 @@ class StandInSession:
         """Never answered."""
         return Future()
 
+    def vm_figures(self, vm: VmId, from_ns: int, to_ns: int) -> Future[object]:
+        """Never answered."""
+        return Future()
+
+    def memory_by_vm(self, node: NodeId, from_ns: int, to_ns: int) -> Future[object]:
+        """Never answered."""
+        return Future()
+
     def keep_arrangement(self, text: str) -> None:
         """See Session.keep_arrangement."""
         self.arrangement = text
