@@ -17,7 +17,10 @@ _HINT_INDENT = 8
 
 
 class JobButtons(BottomRow):
-    """As in every dialog, `cancel` is the button that closes it. `stop` cancels the job."""
+    """The buttons of a job's dialog.
+
+    `cancel` closes the dialog, as in every dialog. `stop` cancels the job.
+    """
 
     def __init__(self, dialog: QDialog) -> None:
         super().__init__(dialog)

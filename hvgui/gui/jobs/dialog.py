@@ -32,7 +32,10 @@ J = TypeVar("J", bound=Job[Any])
 
 
 class JobDialog(GraphDialog, Generic[J]):
-    """Closing it cancels nothing. The page emits `changed` whenever `read_draft` has something new."""
+    """Base class of the dialogs that prepare a job and show its progress.
+
+    Closing the dialog doesn't cancel the job. The page must emit `changed` whenever the result of `read_draft` changes.
+    """
 
     def __init__(
         self, context: CommandContext, job: J, page: Page, graphs: QWidget, form_width: int = FORM_WIDTH

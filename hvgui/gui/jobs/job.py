@@ -42,7 +42,10 @@ _MAX_FINISHED_JOBS = 10
 
 
 class Job(QObject, Generic[D]):
-    """Belongs to the lab's bridge. Each kind of job sets the values below, and says what to forecast in `question`."""
+    """Base class of jobs. A job is owned by the lab's bridge.
+
+    A subclass sets the class attributes below, and overrides `question` to say what to forecast.
+    """
 
     empty_draft: D
     """The draft until a form has given one. A job that was made from a task keeps it."""

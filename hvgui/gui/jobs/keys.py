@@ -12,7 +12,10 @@ _FIELDS = (QLineEdit, QAbstractSpinBox, QComboBox)
 
 
 class HistoryKeys(QObject):
-    """Gives these keys the meaning that they have in the main window. A field first undoes what was typed in it."""
+    """Makes Esc, Ctrl+Z and Ctrl+Y work in a dialog as they do in the main window.
+
+    In a text field, Ctrl+Z first undoes the typing.
+    """
 
     def __init__(self, dialog: QDialog, past: UndoController) -> None:
         super().__init__(dialog)

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class LabBackend(Backend):
-    """All requests of a job are one step for undo."""
+    """Runs jobs in the simulation. All requests of a job form one undo step."""
 
     is_simulated = True
     uses_lab_clock = True

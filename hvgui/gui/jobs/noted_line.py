@@ -10,7 +10,10 @@ _MAX_POINTS = 1_200
 
 
 class NotedLine:
-    """A long job keeps every second point of what it has, then every fourth."""
+    """A time series recorded by a job.
+
+    To limit its size, a long series is thinned to every second point, then to every fourth.
+    """
 
     def __init__(self) -> None:
         self._points: list[tuple[float, float]] = []

@@ -15,7 +15,7 @@ _ALMOST_DONE = 0.99
 
 @dataclass(eq=False)
 class JobPart:
-    """The job's backend keeps it up to date."""
+    """The state of one request of a job, kept up to date by the job's backend."""
 
     request: Request | None
     """None if the job was made from a task."""

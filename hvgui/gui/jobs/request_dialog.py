@@ -19,7 +19,7 @@ from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, PictureArea
 
 
 class RequestDialog(JobDialog[RequestJob]):
-    """`draw_picture` brings the picture up to date with the job."""
+    """Shows a `RequestJob`. `draw_picture` updates the picture from the job."""
 
     def __init__(
         self,

@@ -43,7 +43,7 @@ _STATE_WORDS = {StepState.PENDING: "Waiting", StepState.CURRENT: "In progress", 
 
 
 class RequestJob(Job[Draft]):
-    """`gui/features/storage/extend_dialog.py` is a small example."""
+    """A job whose draft is a form's requests. For a small example, see `gui/features/storage/extend_dialog.py`."""
 
     empty_draft = Draft()
     cancel_text = "Ca&ncel"

@@ -91,7 +91,7 @@ class Refresh(msgspec.Struct):
 
 
 class ClusterView(QObject):
-    """Belongs to a bridge.
+    """The cluster as the window shows it. It is owned by a bridge.
 
     Holds the cluster, the latest measurements, the progress of migrations, and each VM's start time.
     """

@@ -47,7 +47,7 @@ class Depth(enum.IntEnum):
 
 
 class HealthMonitor(QObject):
-    """Belongs to a cluster view, which tells it about changes."""
+    """Updates the health report. It is owned by a cluster view, which notifies it of changes."""
 
     changed = Signal()
     """Emitted when the report, `is_checking` or `error` has changed."""

@@ -24,7 +24,10 @@ class _Look(msgspec.Struct, frozen=True, array_like=True):
 
 
 class LastLook:
-    """What is new stays so for a whole visit to Cluster Events."""
+    """Tracks which incidents are new to the user.
+
+    An incident stays marked as new until the user leaves Cluster Events.
+    """
 
     def __init__(self, path: Path | None) -> None:
         """Without a file, looks are only remembered while the cluster is open."""

@@ -31,7 +31,10 @@ _PRELOAD_LOOK_MS = 30
 
 
 class Pacing:
-    """Tests and scripts turn this off, so that what happens in a turn of the event loop doesn't depend on time."""
+    """The global switch for spreading work over turns of the event loop.
+
+    Tests and scripts turn it off, so that what happens in a turn doesn't depend on time.
+    """
 
     is_on = True
     """Whether deferred work gives way to other work, and dialogs are built in steps."""
@@ -94,7 +97,7 @@ class PreloadedCall(DeferredCall):
 
 
 class Slices(QObject):
-    """Runs one job at a time."""
+    """Runs work in short slices on the main thread, one piece of work at a time."""
 
     def __init__(self, name: str, parent: QObject, *, steps: int = STEPS, delay_ms: int = 0) -> None:
         """`steps`: steps per slice; `delay_ms`: time left to the event loop between slices."""

@@ -65,7 +65,7 @@ class ToldIncident:
 
 
 class ShownAccount:
-    """Belongs to a bridge. The account is only worked out when somebody asks for it after a change."""
+    """Caches a bridge's account of incidents, and recomputes it on the first request after a change."""
 
     def __init__(self, bridge: Bridge) -> None:
         self._bridge = bridge

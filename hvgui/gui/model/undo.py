@@ -42,7 +42,7 @@ def reason_of(timeline: Timeline | None) -> str:
 
 
 class UndoController(QObject):
-    """Belongs to a bridge."""
+    """Carries out undo, redo and moves on the timeline. It is owned by a bridge."""
 
     changed = Signal()
     """Emitted when the timeline has changed, or when a longer operation starts or ends."""
