@@ -1,6 +1,8 @@
-"""Plans maintenance for the window, one plan at a time, and shows each result as soon as it's there.
+"""Calculates maintenance plans for the window in worker processes, one plan at a time.
 
-A user tries one choice after the other, so the processes and the state at the window's start are kept until `release`.
+`PlanRunner.begin` returns a `PlanInProgress`, which the window polls for progress and for the results so far. A user
+tries one choice after the other, so the processes and the simulated state at the start of the maintenance window are
+kept until `PlanRunner.release`.
 """
 
 from __future__ import annotations
@@ -13,7 +15,7 @@ from collections.abc import Callable, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
 from functools import partial
 from queue import SimpleQueue
-from typing import Any
+from typing import Any, NamedTuple
 
 import msgspec
 
@@ -46,8 +48,8 @@ _JOBS_OF_FIRST_RESULT = 2
 _SHARES = {Stage.FIRST_RUN: 0.3, Stage.WAYS_OUT: 0.05, Stage.RANGE: 0.35, Stage.RISKS: 0.1, Stage.SHORTCUTS: 0.2}
 """How much of the progress bar each stage gets. The first gets more than its time, because users wait for it."""
 _SHARE_BEFORE_START = 0.2
-"""Of the first stage."""
-_NEWS = msgspec.json.Decoder(NightSoFar)
+"""The part of the first stage's share that goes to simulating the hours until maintenance starts."""
+_REPORT_DECODER = msgspec.json.Decoder(NightSoFar)
 
 
 class PlanInProgress:
@@ -56,7 +58,7 @@ class PlanInProgress:
     def __init__(self, choices: MaintenanceChoices) -> None:
         self.choices = choices
         self.answer: Future[MaintenanceForecast] = Future()
-        """If planning was canceled, it has the results up to then. It may hold a LabError."""
+        """The final forecast, or the results so far if planning was canceled. It may fail with a LabError."""
         self.cluster: Cluster | None = None
         """The cluster that it is made for. It must not be changed. None until the world has been received."""
         self.state: bytes | None = None
@@ -67,21 +69,21 @@ class PlanInProgress:
         """The progress of all stages, 0..1."""
         self.is_called_off = False
         self.estimate: Night | None = None
-        """The night as `first_estimate` has it, where there is one."""
+        """The rough night from `first_estimate.py`, if one was calculated."""
         self._planner: Planner | None = None
         self._now_ns = 0
-        self._news: Callable[[], bytes] = bytes
+        self._read_reports: Callable[[], bytes] = bytes
         """Returns the progress reports of the run to the window's start, and then those of the first night."""
         self._finished: SimpleQueue[Future[Any] | None] = SimpleQueue()
 
     @property
     def forecast(self) -> MaintenanceForecast | None:
-        """Return what is known so far. It's another object whenever there is news."""
+        """Return the results so far. It's a new object whenever they have changed."""
         return None if self._planner is None else self._planner.forecast
 
     def activity(self) -> tuple[str, float]:
         """Return the text for a progress bar, and its value, 0..1."""
-        so_far = None if self.forecast is not None else self._so_far()
+        so_far = None if self.forecast is not None else self._reported_progress()
         if so_far is None or self.cluster is None:
             return self.progress[0].activity, self.fraction
         start_ns = window_of(self.choices)[0]
@@ -95,10 +97,10 @@ class PlanInProgress:
         return text, _SHARES[Stage.FIRST_RUN] * share
 
     def unfinished(self) -> MaintenanceForecast | None:
-        """Return the estimate, or else the nodes that the first run has done, only for a chart. None: none yet."""
+        """Return a partial forecast for the chart: the estimate, or the nodes simulated so far. None: nothing yet."""
         cluster = self.cluster
         estimate = self.estimate
-        so_far = self._so_far() if estimate is None else NightSoFar(estimate.end_ns, estimate.nodes)
+        so_far = self._reported_progress() if estimate is None else NightSoFar(estimate.end_ns, estimate.nodes)
         if so_far is None or cluster is None or not so_far.nodes:
             return None
         start_ns, end_ns = window_of(self.choices)
@@ -119,10 +121,11 @@ class PlanInProgress:
             stages=(),
         )
 
-    def _so_far(self) -> NightSoFar | None:
+    def _reported_progress(self) -> NightSoFar | None:
+        """Return how far the worker has simulated, according to its reports."""
         if self._planner is None:
             return None
-        reports = _NEWS.decode_lines(self._news())
+        reports = _REPORT_DECODER.decode_lines(self._read_reports())
         _, _, job_count = self.progress
         at_least_ns = window_of(self.choices)[0] if job_count else self._now_ns
         nodes = tuple(node for report in reports for node in report.nodes)
@@ -137,14 +140,15 @@ class PlanInProgress:
     # For the thread that plans
 
     def planner(self, world: World, calculate: _Calculate, workers: int) -> Planner:
-        """Return what calculates this plan. Raises PlanError if the choices aren't valid."""
+        """Create the planner of this plan. Raises PlanError if the choices aren't valid."""
         self.choices = filled_in(world.cluster, world.now_ns, self.choices)
         self.cluster = world.cluster
         self._now_ns = world.now_ns
-        self._planner = Planner(world, self.choices, partial(self._results, calculate, workers), self._watch)
+        self._planner = Planner(world, self.choices, partial(self._run_jobs, calculate, workers), self._on_progress)
         return self._planner
 
-    def _watch(self, stage: Stage, done: int, total: int) -> bool:
+    def _on_progress(self, stage: Stage, done: int, total: int) -> bool:
+        """Update the progress bar's value, and return whether planning should continue."""
         earlier_stages = itertools.takewhile(lambda other: other is not stage, Stage)
         earlier_share = sum(_SHARES[earlier] for earlier in earlier_stages)
         self.progress = (stage, done, total)
@@ -154,7 +158,7 @@ class PlanInProgress:
         self.fraction = max(self.fraction, earlier_share + _SHARES[stage] * share)
         return not self.is_called_off
 
-    def _results(self, calculate: _Calculate, workers: int, state: bytes, jobs: Sequence[Job]) -> Results:
+    def _run_jobs(self, calculate: _Calculate, workers: int, state: bytes, jobs: Sequence[Job]) -> Results:
         # Only as many jobs as there are workers are submitted, so that each can be canceled while it runs.
         waiting = enumerate(jobs)
         running: dict[Future[Any], tuple[int, RemoteCalculation[object]]] = {}
@@ -164,7 +168,7 @@ class PlanInProgress:
                     calculation = calculate(state, job)
                     running[calculation.future] = (number, calculation)
                     if number == 0 and self.forecast is None:
-                        self._news = calculation.news
+                        self._read_reports = calculation.news
                     calculation.future.add_done_callback(self._finished.put)
                 if not running:
                     return
@@ -179,40 +183,47 @@ class PlanInProgress:
                 future.cancel()
 
 
+class _SavedStart(NamedTuple):
+    """The state at the start of a maintenance window, which later plans from the same present can reuse."""
+
+    present_state: bytes
+    start_ns: int
+    state_at_start: bytes
+
+
 class PlanRunner:
     """Calculates plans. A newer one cancels the one before. Any thread may call it."""
 
     def __init__(self, workers: int | None = None, forecasts: ForecastPool | None = None) -> None:
-        """`forecasts` has a process that is running already. It calculates the first result while the others start."""
+        """`forecasts`: a pool whose process runs already. It calculates the first result while our own ones start."""
         self._forecasts = forecasts
         self._workers = pool_size(workers or min(MAX_WORKERS, os.cpu_count() or 1))
         self._lock = threading.Lock()
         self._newest: PlanInProgress | None = None
         self._thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-maintenance")
         self._pool: WorkerPool | None = None
-        self._kept: tuple[bytes, int, bytes] | None = None
-        """A saved state, the start of a window, and the saved state at that time."""
+        self._saved_start: _SavedStart | None = None
 
     def begin(self, seen: Future[World], choices: MaintenanceChoices) -> PlanInProgress:
-        """Start planning for a state that is passed later."""
+        """Start planning as soon as `seen` has a copy of the world."""
         planning = PlanInProgress(choices)
-        self._replace(planning)
+        self._replace_newest(planning)
         seen.add_done_callback(partial(self._start, planning))
         return planning
 
     def release(self) -> None:
         """Cancel planning and end the processes, without waiting. Another plan starts them again."""
-        if self._replace(None):
+        if self._replace_newest(None):
             with contextlib.suppress(RuntimeError):  # It has been closed.
                 self._thread.submit(self._end_processes)
 
     def close(self) -> None:
         """Cancel everything, and wait until all processes have ended."""
-        self._replace(None)
+        self._replace_newest(None)
         self._thread.shutdown()
         self._end_processes()
 
-    def _replace(self, planning: PlanInProgress | None) -> bool:
+    def _replace_newest(self, planning: PlanInProgress | None) -> bool:
         """Cancel the newest plan, and return whether there was one."""
         with self._lock:
             before, self._newest = self._newest, planning
@@ -223,7 +234,7 @@ class PlanRunner:
     def _end_processes(self) -> None:
         pool = self._pool
         self._pool = None
-        self._kept = None
+        self._saved_start = None
         if pool is not None:
             pool.shutdown()
 
@@ -244,39 +255,40 @@ class PlanRunner:
     def _plan(self, planning: PlanInProgress, world: World) -> MaintenanceForecast:
         if planning.is_called_off:
             raise PlanCanceledError
-        is_cold = self._pool is None and len(world.cluster.vms) <= _MAX_VMS_BESIDE_FORECASTS
+        can_borrow = self._pool is None and len(world.cluster.vms) <= _MAX_VMS_BESIDE_FORECASTS
         if self._pool is None:
             self._pool = WorkerPool(self._workers, is_low_priority=True, closed_error=PlanCanceledError)
         pool = self._pool
         # While the plan's own processes start, that of the forecasts calculates the first result.
-        warm = None
-        if is_cold and self._forecasts is not None and self._forecasts.are_in_processes:
-            warm = self._forecasts
+        running_pool = None
+        if can_borrow and self._forecasts is not None and self._forecasts.are_in_processes:
+            running_pool = self._forecasts
 
-        numbers = itertools.count(1)
+        job_numbers = itertools.count(1)
         jobs_of_first_result = _JOBS_OF_FIRST_RESULT
 
         def calculate(state: bytes, job: Job) -> RemoteCalculation[object]:
-            if warm is None or (number := next(numbers)) > jobs_of_first_result:
+            if running_pool is None or (number := next(job_numbers)) > jobs_of_first_result:
                 return pool.calculate(partial(run_job, state, job))
-            calculation = warm.beside(partial(_run_beside, job), state)
+            calculation = running_pool.beside(partial(_run_beside, job), state)
             if number == jobs_of_first_result:
                 calculation.future.add_done_callback(lambda _: _start_processes(pool, 1))
             return calculation
 
         planner = planning.planner(world, calculate, self._workers)
         # Two processors are left for the night and for the job beside it, which starts a process of its own.
-        _start_processes(pool, 0 if warm is None else self._workers - 2)
+        _start_processes(pool, 0 if running_pool is None else self._workers - 2)
         state = planning.state = encoded(world, lambda: planning.is_called_off)
         if state is None:
             raise PlanCanceledError
         start_ns = window_of(planning.choices)[0]
-        if self._kept is None or self._kept[:2] != (state, start_ns):
+        saved = self._saved_start
+        if saved is None or (saved.present_state, saved.start_ns) != (state, start_ns):
             if is_worth_estimating(world, planning.choices):
                 jobs_of_first_result += 1
                 planning.estimate = planner.first_estimate(state)
-            self._kept = (state, start_ns, planner.state_at_start(state))
-        return planner.plan(self._kept[2])
+            saved = self._saved_start = _SavedStart(state, start_ns, planner.state_at_start(state))
+        return planner.plan(saved.state_at_start)
 
 
 def _run_beside(job: Job, state: bytes, on_progress: ProgressCallback) -> object:

@@ -1,4 +1,4 @@
-"""Says which reading a plan rests on, and where its times to install, restart and repair come from."""
+"""The sentences on a plan's inputs: its inventory, and the sources of its install, restart and repair times."""
 
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ def usual_times(cluster: Cluster, *, is_upgrade: bool = False) -> tuple[PatchTim
 
 
 def sources_of_plan(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[str]:
-    """Yield the first sentences of what a plan rests on."""
-    if read := cluster.calendar.reading:
+    """Yield a sentence each on the inventory and the times that a plan uses."""
+    if reading_name := cluster.calendar.reading:
         newer = [reading for reading in cluster.readings.by_date[-1:] if reading is not cluster.readings.own]
         unused = f" The VMs and nodes of the newer reading of {newer[0].name} aren't in it." if newer else ""
-        yield f"The plan rests on the reading of {read}, with any changes made in the lab.{unused}"
+        yield f"The plan rests on the reading of {reading_name}, with any changes made in the lab.{unused}"
     times = zip(
         ("Installing", "A restart"),
         (choices.install_seconds, choices.restart_seconds),
@@ -50,11 +50,11 @@ def sources_of_plan(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[s
 
 
 def fit_text(cluster: Cluster, fit: ResyncFit) -> str:
-    """Return `fitted to 12 November: ...`."""
+    """Return how a pool's repair time was calibrated, such as `fitted to 12 November: a resync factor of ...`."""
     factors = f"a resync factor of {fit.factor:g} instead of the estimated {resync_per_written_byte(cluster.profile):g}"
     return f"fitted to {fit_night(fit)}: {factors}, at {format_bytes(fit.bytes_per_second)}/s per node"
 
 
 def fit_night(fit: ResyncFit) -> str:
-    """Return the day to which a pool was fitted."""
+    """Return the date of the real patch night on which a pool's repair time was calibrated."""
     return format_day(datetime.fromisoformat(fit.began).date())

@@ -1,4 +1,4 @@
-"""The other choices that might remove a finding about a night of maintenance. `ways_out` tries them."""
+"""Proposes changes to a plan's choices that might remove a finding. `ways_out.py` simulates them to see which do."""
 
 from __future__ import annotations
 
@@ -24,11 +24,11 @@ from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_names
 
 MAX_OF_A_KIND = 3
-"""More findings of one kind than this are merged into one."""
+"""With more nodes or rules than this, their findings are merged into one, and leaving the nodes out isn't proposed."""
 
 
 class Candidates:
-    """Proposes the other choices that an administrator would try. None of them is known to help."""
+    """Proposes the changes that an administrator would try. Each method yields those that apply to these choices."""
 
     def __init__(self, cluster: Cluster, choices: MaintenanceChoices) -> None:
         self._cluster = cluster
@@ -36,7 +36,7 @@ class Candidates:
         self._protected = protected_vms(cluster, choices)
 
     def for_other_runs(self, finding: NightFinding) -> Iterator[WayOut]:
-        """Return those for a finding about the runs with other loads."""
+        """Yield the candidates for a finding that only occurs with other random seeds."""
         if finding.vms:
             yield from self._shorter_blackouts()
         elif self._choices.unmovable is Unmovable.STOP_PLAN:

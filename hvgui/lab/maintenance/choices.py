@@ -1,4 +1,7 @@
-"""Fills in the choices of a maintenance plan, turns them into requests, and reads the steps that these have taken."""
+"""Validates what a user has chosen for a maintenance plan, fills in defaults, and turns it into requests.
+
+The *window* is the time allowed for maintenance. `node_nights` reads back the steps that the requests have led to.
+"""
 
 from __future__ import annotations
 
@@ -41,7 +44,7 @@ class PlanError(LabError):
 
 
 def filled_in(cluster: Cluster, now_ns: int, choices: MaintenanceChoices = _USUAL) -> MaintenanceChoices:
-    """Return the choices with their nodes, their window and their times. Raises PlanError if they aren't valid."""
+    """Return the choices with defaults for the nodes, the window and the times. Raises PlanError if they're invalid."""
     calendar = cluster.calendar
     usual_start_ns = calendar.parse(USUAL_START, calendar.present_ns(now_ns))
     start_ns = usual_start_ns if choices.start_ns is None else choices.start_ns
@@ -166,7 +169,7 @@ def protected_vms(cluster: Cluster, choices: MaintenanceChoices) -> set[VmId]:
 
 
 def plan_title(cluster: Cluster, choices: MaintenanceChoices) -> str:
-    """Return `Patch 4 nodes of HCI01`."""
+    """Return the title of a plan, such as `Patch 4 nodes of HCI01`."""
     nodes = choices.nodes or usual_order(cluster, is_upgrade=choices.is_upgrade)
     which = node_name(cluster, nodes[0]) if len(nodes) == 1 else f"{len(nodes):,} nodes"
     return f"{'Upgrade' if choices.is_upgrade else 'Patch'} {which} of {cluster.name}"

@@ -1,4 +1,8 @@
-"""The findings that depend on all runs of a night: whether it fits the window, and what other loads change."""
+"""The findings that depend on all runs of a night: whether it fits the window, and what other loads change.
+
+A night is simulated with the lab's own random seed first. The *other runs* repeat it with other seeds, and so with
+other loads and times. `with_runs` is called again whenever one of them has ended.
+"""
 
 from __future__ import annotations
 
@@ -37,6 +41,7 @@ _QUARTER_HOUR_NS = 15 * MINUTE_NS
 REPAIR_ESTIMATE = "repair estimate"
 PAUSES = "pauses"
 SLOW_END = "slow end"
+"""These three are the subjects of findings that `with_runs` replaces."""
 _REPAIR_MARGIN = 3.0
 """Microsoft's two examples of a resync differ in size by about this factor, so a window should have room for it."""
 _FITTED_REPAIR_MARGIN = 1.5
@@ -50,44 +55,45 @@ def with_runs(
     night: Night,
     others: Sequence[OtherRun],
 ) -> tuple[NightFinding, ...]:
-    """Return the findings with those about the window, the other runs and the VMs that no client misses."""
+    """Return the findings, with those about the window and the other runs calculated anew."""
     replaced = (FindingKind.TOO_LONG, FindingKind.OTHER_RUNS, FindingKind.LONG_BLACKOUT, FindingKind.UNNOTICED)
-    kept = [
+    updated = [
         finding
         for finding in findings
         if finding.kind not in replaced and finding.subject not in (REPAIR_ESTIMATE, PAUSES, SLOW_END)
     ]
     if night.is_completed:
-        kept += _too_long(cluster.calendar, choices, night, others)
-        kept += _in_other_runs(cluster, choices, night, others)
-        kept += _repair_estimate(cluster, choices, night, others)
-        kept += _uninterrupted(cluster, night, others)
-        kept += _pauses(cluster, choices, night, others)
-        kept += _slow_end(cluster.calendar, choices, night, others)
-    return worst_first(tuple(kept))
+        updated += _too_long(cluster.calendar, choices, night, others)
+        updated += _in_other_runs(cluster, choices, night, others)
+        updated += _repair_estimate(cluster, choices, night, others)
+        updated += _uninterrupted(cluster, night, others)
+        updated += _fits_only_without_pauses(cluster, choices, night, others)
+        updated += _fits_only_if_fast(cluster.calendar, choices, night, others)
+    return worst_first(tuple(updated))
 
 
 def _too_long(
     calendar: Calendar, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
+    """Warn if a run ends after the window."""
     start_ns, end_ns = window_of(choices)
     ends = [night.end_ns, *(run.end_ns for run in others if not run.stopped)]
-    late = sum(run_end_ns > end_ns for run_end_ns in ends)
-    if not late:
+    late_runs = sum(run_end_ns > end_ns for run_end_ns in ends)
+    if not late_runs:
         return
     if night.end_ns > end_ns:
-        left = [
+        late_nodes = [
             node_night.name for node_night in night.nodes if node_night.steps and node_night.steps[-1].end_ns > end_ns
         ]
         text = f"Maintenance takes {format_minutes(night.seconds)}, and the window is"
-        text += f" {format_minutes(in_seconds(end_ns - start_ns))} long. {list_names(left)}"
-        is_not = "isn't" if len(left) == 1 else "aren't"
+        text += f" {format_minutes(in_seconds(end_ns - start_ns))} long. {list_names(late_nodes)}"
+        is_not = "isn't" if len(late_nodes) == 1 else "aren't"
         text += f" {is_not} done at {calendar.night_time(end_ns, start_ns)}."
     else:
         slowest_ns = max(ends) + night.later_ns
         minutes = slowest_ns // MINUTE_NS - end_ns // MINUTE_NS  # As the clock shows the two.
-        verb = plural(late, "ends", "end")
-        text = f"{late} of {1 + len(others)} runs {verb} after the window,"
+        verb = plural(late_runs, "ends", "end")
+        text = f"{late_runs} of {1 + len(others)} runs {verb} after the window,"
         text += f" by up to {format_minutes(60 * minutes or in_seconds(slowest_ns - end_ns))}"
         text += " if migrations are slow." if night.later_ns else "."
     # Leave room for the runs that haven't been made yet: the spread of a sum grows with the root of its terms.
@@ -115,7 +121,7 @@ def _longer_window(calendar: Calendar, choices: MaintenanceChoices, until_ns: in
 def _repair_estimate(
     cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
-    """Report how far the least certain part of a night with a pool may be off."""
+    """Report whether the window has room for a storage repair that takes longer than estimated."""
     spare_seconds = in_seconds(window_of(choices)[1] - max([night.end_ns, *(run.end_ns for run in others)]))
     if not cluster.pool.exists:
         return
@@ -146,7 +152,7 @@ def _repair_estimate(
     yield NightFinding(kind, rating, text, ways, subject=REPAIR_ESTIMATE)
 
 
-def _slow_end(
+def _fits_only_if_fast(
     calendar: Calendar, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
     """Warn if the night only fits because a speed that isn't known is assumed to be good."""
@@ -162,7 +168,7 @@ def _slow_end(
         yield NightFinding(FindingKind.ASSUMED, Rating.WARNING, text, ways, subject=SLOW_END)
 
 
-def _pauses(
+def _fits_only_without_pauses(
     cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
     """Warn if the night only fits without the pauses that the last real one had between its steps."""
@@ -185,16 +191,17 @@ def _pauses(
 def _in_other_runs(
     cluster: Cluster, choices: MaintenanceChoices, night: Night, others: Sequence[OtherRun]
 ) -> Iterator[NightFinding]:
+    """Warn of stops and interruptions that only the other runs have."""
     runs_suffix = f"of {1 + len(others)} runs"
     if stopped := [run for run in others if run.stopped]:
         text = f"Maintenance stops in {len(stopped)} {runs_suffix}, which have other loads. {stopped[0].stopped}"
         yield NightFinding(FindingKind.OTHER_RUNS, Rating.WARNING, text, subject="stops")
     in_own_night = {vm_night.vm for vm_night in night.vms if vm_night.is_interrupted}
-    more = {vm for run in others for vm in run.interrupted} - in_own_night
-    if not more:
+    only_in_others = {vm for run in others for vm in run.interrupted} - in_own_night
+    if not only_in_others:
         return
-    protected = more & protected_vms(cluster, choices)
-    for vms, rating in ((protected, Rating.BAD), (more - protected, Rating.WARNING)):
+    protected = only_in_others & protected_vms(cluster, choices)
+    for vms, rating in ((protected, Rating.BAD), (only_in_others - protected, Rating.WARNING)):
         if vms:
             count = sum(not vms.isdisjoint(run.interrupted) for run in others)
             names = vm_names(cluster, list(vms))
@@ -235,7 +242,7 @@ def _longest_blackout_text(vm_nights: Sequence[VmNight], *, is_real: bool) -> st
 
 
 def clients_text(vm_nights: Sequence[VmNight], cluster: Cluster) -> str:
-    """Return the sentence on whose clients notice their live migrations, and for how long, as Drain has it."""
+    """Return the sentence on whose clients notice their live migrations, in the same words as the Drain dialog."""
     longest_first = sorted(vm_nights, key=lambda vm_night: -vm_night.longest_blackout_seconds)
     names = list_names([vm_night.name for vm_night in longest_first], 3)
     worst = longest_first[0]
@@ -254,16 +261,16 @@ def _long_blackouts(noticed: Sequence[VmNight], cluster: Cluster) -> NightFindin
     )
 
 
-def _unnoticed(good: Sequence[VmNight], *, has_others: bool, is_real: bool) -> NightFinding:
-    if len(good) == 1:
-        which = f"{good[0].name} moves"
+def _unnoticed(vm_nights: Sequence[VmNight], *, has_others: bool, is_real: bool) -> NightFinding:
+    if len(vm_nights) == 1:
+        which = f"{vm_nights[0].name} moves"
     elif has_others:
-        which = f"The other {len(good):,} VMs move"
+        which = f"The other {len(vm_nights):,} VMs move"
     else:
-        which = f"{len(good):,} VMs move"
-    blackout = _longest_blackout_text(good, is_real=is_real)
+        which = f"{len(vm_nights):,} VMs move"
+    blackout = _longest_blackout_text(vm_nights, is_real=is_real)
     text = f"{which} without losing a connection. The longest blackout, in which clients wait, is {blackout}."
-    return NightFinding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(vm_night.vm for vm_night in good))
+    return NightFinding(FindingKind.UNNOTICED, Rating.GOOD, text, vms=tuple(vm_night.vm for vm_night in vm_nights))
 
 
 def shows(finding: NightFinding, run: OtherRun) -> bool:

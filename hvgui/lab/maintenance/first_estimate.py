@@ -22,22 +22,22 @@ _MAX_VMS = 200
 
 
 def is_worth_estimating(world: World, choices: MaintenanceChoices) -> bool:
-    """Return whether the hours until the window take longer to simulate than a night. Most pass in an instant."""
+    """Return whether simulating the hours until the window is slow. It only is while Dynamic Memory is active."""
     if window_of(choices)[0] - world.now_ns < _MIN_WAIT_NS or len(world.cluster.vms) > _MAX_VMS:
         return False
     return has_restless_memory(world.cluster)
 
 
 def first_estimate(present: World, pause: Pause, *, choices: MaintenanceChoices) -> Night | None:
-    """The job that estimates a night from the present. None: it wouldn't complete now, which may not hold later."""
+    """Return the night as if it began now, shifted into the window. None: it wouldn't complete if it began now."""
     night = steps_of_night(present, choices, pause)
     if not night.is_completed:
         return None
     later_ns = window_of(choices)[0] - present.now_ns
-    nodes = tuple(_moved(node, later_ns) for node in night.nodes)
+    nodes = tuple(_shifted(node, later_ns) for node in night.nodes)
     return replace(night, start_ns=night.start_ns + later_ns, end_ns=night.end_ns + later_ns, nodes=nodes)
 
 
-def _moved(node: NodeNight, later_ns: int) -> NodeNight:
+def _shifted(node: NodeNight, later_ns: int) -> NodeNight:
     steps = tuple(StepSpan(span.step, span.start_ns + later_ns, span.end_ns + later_ns) for span in node.steps)
     return replace(node, steps=steps)

@@ -18,8 +18,8 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.gaps import gap_clause
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import plural
-from hvgui.lab.maintenance.findings import SHORT_DOWNTIME_SECONDS, downtime_seconds
 from hvgui.lab.maintenance.findings_of_all_runs import PAUSES, REPAIR_ESTIMATE, SLOW_END, clients_text
+from hvgui.lab.maintenance.findings_on_interruptions import SHORT_DOWNTIME_SECONDS, downtime_seconds
 from hvgui.requests.core.problems import vm_names
 
 
@@ -51,7 +51,7 @@ def _obstacles(forecast: MaintenanceForecast, cluster: Cluster, troubles: Sequen
         sentences.append(f"{vm_names(cluster, protected.vms)} must not be interrupted, but would be.")
     downtimes = [finding for finding in troubles if finding.kind is FindingKind.DOWNTIME]
     if sentences and downtimes and has_failure:
-        sentences.append(_in_short(downtimes, night, cluster))
+        sentences.append(_summary_of_worst(downtimes, night, cluster))
     return sentences
 
 
@@ -59,9 +59,9 @@ def _warnings(forecast: MaintenanceForecast, cluster: Cluster, troubles: Sequenc
     """Return the sentences on a plan that works: late runs, its worst trouble, and what is uncertain."""
     too_long = [finding for finding in forecast.findings if finding.kind is FindingKind.TOO_LONG]
     sentences = [finding.text for finding in too_long if finding.rating is Rating.WARNING]
-    if troubles and troubles[0].kind in _SHORT:
-        sentences.append(_in_short(troubles, forecast.night, cluster))
-    sentences += _who_notices(troubles, forecast.night, cluster)
+    if troubles and troubles[0].kind in _SUMMARY_OF_KIND:
+        sentences.append(_summary_of_worst(troubles, forecast.night, cluster))
+    sentences += _client_sentences(troubles, forecast.night, cluster)
     if gaps := [finding.gap for finding in forecast.findings if finding.gap]:
         sentences.append(f"That isn't certain, because {gap_clause(cluster, gaps[0])}.")
     for finding in troubles:
@@ -73,8 +73,8 @@ def _warnings(forecast: MaintenanceForecast, cluster: Cluster, troubles: Sequenc
     return sentences
 
 
-def _who_notices(troubles: Sequence[NightFinding], night: Night, cluster: Cluster) -> list[str]:
-    """Return the sentences on clients. They are what users ask for, so they're told beside worse troubles too."""
+def _client_sentences(troubles: Sequence[NightFinding], night: Night, cluster: Cluster) -> list[str]:
+    """Return the sentences on what clients notice. Users ask for that, so they're added even to worse troubles."""
     sentences = []
     noticed: set[VmId] = set()
     for finding in troubles:
@@ -92,7 +92,7 @@ _DOUBTS = {
     SLOW_END: "With slow migrations, it wouldn't fit.",
     PAUSES: "It has no room for pauses between steps.",
 }
-_SHORT = {
+_SUMMARY_OF_KIND = {
     FindingKind.VOLUME_OFFLINE: "Volumes go offline.",
     FindingKind.DOWNTIME: "",
     FindingKind.RULE: "A rule is broken.",
@@ -103,7 +103,7 @@ _SHORT = {
 }
 
 
-def _downtime_in_short(vms: Sequence[VmId], night: Night, cluster: Cluster) -> str:
+def _downtime_summary(vms: Sequence[VmId], night: Night, cluster: Cluster) -> str:
     count = len(vms)
     text = f"{vm_names(cluster, vms)} {plural(count, 'has', 'have')} downtime"
     longest = (max(map(downtime_seconds, vm_night.downtimes)) for vm_night in night.vms if vm_night.downtimes)
@@ -115,13 +115,14 @@ def _downtime_in_short(vms: Sequence[VmId], night: Night, cluster: Cluster) -> s
     return f"{text} for {up_to}{format_minutes(max(long))}."
 
 
-def _in_short(troubles: Sequence[NightFinding], night: Night, cluster: Cluster) -> str:
+def _summary_of_worst(troubles: Sequence[NightFinding], night: Night, cluster: Cluster) -> str:
+    """Return one sentence on all troubles of the same kind as the first, which is the worst."""
     kind = troubles[0].kind
     alike = [finding for finding in troubles if finding.kind is kind]
     affected = sorted({vm for finding in alike for vm in finding.vms})
     if kind is FindingKind.DOWNTIME:
-        is_for_good = troubles[0].rating is Rating.BAD
-        return "Not all VMs run again." if is_for_good else _downtime_in_short(affected, night, cluster)
+        is_permanent = troubles[0].rating is Rating.BAD
+        return "Not all VMs run again." if is_permanent else _downtime_summary(affected, night, cluster)
     if kind is FindingKind.OVERLOAD:
         state = "low on memory" if alike[0].subject == Aspect.MEMORY.value else "overloaded"
         nodes_are = plural(len(alike[0].nodes), "A node is", "Nodes are")
@@ -130,4 +131,4 @@ def _in_short(troubles: Sequence[NightFinding], night: Night, cluster: Cluster) 
         return "In some runs, VMs are interrupted that must not be."
     if kind is FindingKind.RULE and len(alike) > 1:
         return "Rules are broken."
-    return _SHORT[kind]
+    return _SUMMARY_OF_KIND[kind]

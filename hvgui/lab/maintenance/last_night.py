@@ -46,7 +46,7 @@ _STEP_NAMES = {
 
 
 def without_night(cluster: Cluster) -> NightComparison | None:
-    """Return the answer for a cluster of which no patch night is known. None: one is."""
+    """Return the answer for a cluster that has no past patch night. None: it has one."""
     if cluster.readings.nights:
         return None
     why = cluster.readings.about_nights or (NOT_COLLECTED if cluster.collected else _NO_CLUSTER)
@@ -55,15 +55,15 @@ def without_night(cluster: Cluster) -> NightComparison | None:
 
 
 def compare_from_state(data: bytes, on_progress: Callable[[float], None]) -> NightComparison:
-    """Return the same for a saved state. This runs in a separate process."""
+    """Return `compare_last_night` for a saved state. This runs in a separate process."""
     return compare_last_night(saved_world.restore(data), partial(on_progress, 0.0))
 
 
 def compare_last_night(world: World, pause: Pause = lambda: None) -> NightComparison:
     """Return the last night beside its forecast, without changing the simulation."""
     cluster = world.cluster
-    if (nothing := without_night(cluster)) is not None:
-        return nothing
+    if (answer := without_night(cluster)) is not None:
+        return answer
     night = cluster.readings.nights[-1]
     before = _as_known_before(world, night)
     try:
@@ -74,31 +74,35 @@ def compare_last_night(world: World, pause: Pause = lambda: None) -> NightCompar
         rehearsed = None
         refusal = str(error)
     nodes = _compared(night, None if refusal else rehearsed)
-    real, forecast = _known_sums(nodes)
+    real_seconds, forecast_seconds = _known_sums(nodes)
     if night.is_complete:
-        real = night.seconds
-        forecast = 0.0 if rehearsed is None else rehearsed.seconds
-    predicted = None if refusal else forecast
-    notes = [*night.notes, *sentences_of(cluster.readings.about_nights)]
-    lessons = [*_differences(night, nodes), *_lesson(cluster, night)]
-    notes = [*_waiting(night), *notes]
-    remarks = [*lessons, *notes]
-    if refusal or not night.is_complete:
-        remarks = [refusal, *notes, *lessons]
+        real_seconds = night.seconds
+        forecast_seconds = 0.0 if rehearsed is None else rehearsed.seconds
+    predicted_seconds = None if refusal else forecast_seconds
     details = (Detail(RESTS_ON, tuple(_basis(before.cluster, night))), Detail("Resyncs", tuple(_resyncs(night))))
     brief = Brief(
-        _sentence(night, real, predicted),
-        _rating(night, nodes, real, predicted),
-        tuple(Remark(Rating.WARNING if text == refusal else Rating.IN_PROGRESS, text) for text in remarks if text),
+        _verdict_sentence(night, real_seconds, predicted_seconds),
+        _rating(night, nodes, real_seconds, predicted_seconds),
+        tuple(_remarks(cluster, night, nodes, refusal)),
         tuple(detail for detail in details if detail.lines),
     )
-    return NightComparison(
-        brief, night.began, "" if refusal else _given(night), nodes, real, predicted, night.is_complete
-    )
+    given = "" if refusal else _given_inputs_text(night)
+    return NightComparison(brief, night.began, given, nodes, real_seconds, predicted_seconds, night.is_complete)
+
+
+def _remarks(cluster: Cluster, night: PastNight, nodes: Sequence[ComparedNode], refusal: str) -> Iterator[Remark]:
+    """Yield the remarks on a comparison. If it's incomplete, the reasons come before its results."""
+    notes = [*_waiting_remarks(night), *night.notes, *sentences_of(cluster.readings.about_nights)]
+    results = [*_difference_remarks(night, nodes), *_calibration_remarks(cluster, night)]
+    texts = [*results, *notes]
+    if refusal or not night.is_complete:
+        texts = [refusal, *notes, *results]
+    for text in filter(None, texts):
+        yield Remark(Rating.WARNING if text == refusal else Rating.IN_PROGRESS, text)
 
 
 def _as_known_before(world: World, night: PastNight) -> World:
-    """Return a copy that knows nothing of the night."""
+    """Return a copy of the world without the night, and without what was calibrated on it."""
     fork = world.fork()
     cluster = fork.cluster
     cluster.put(replace(cluster.readings, nights=cluster.readings.nights[:-1]))
@@ -146,14 +150,14 @@ def _known_sums(nodes: Sequence[ComparedNode], steps: Sequence[NightStep] = tupl
     return sum(real or 0.0 for real, _ in known), sum(forecast or 0.0 for _, forecast in known)
 
 
-def _sentence(night: PastNight, real_seconds: float, predicted_seconds: float | None) -> str:
+def _verdict_sentence(night: PastNight, real_seconds: float, predicted_seconds: float | None) -> str:
     lead = night.name if night.is_complete else f"The logs have only part of {night.name}. That part"
-    ours = (
+    prediction = (
         "can't rehearse it in this lab"
         if predicted_seconds is None
         else f"would have said {format_minutes(predicted_seconds)}"
     )
-    return f"{lead} took {format_minutes(real_seconds)}; hvgui {ours}."
+    return f"{lead} took {format_minutes(real_seconds)}; hvgui {prediction}."
 
 
 def _rating(
@@ -168,7 +172,7 @@ def _rating(
     return Rating.GOOD if night.is_complete and not is_luck else Rating.UNKNOWN
 
 
-def _given(night: PastNight) -> str:
+def _given_inputs_text(night: PastNight) -> str:
     given = ["the nodes", "their order", f"the start at {night.start:%H:%M}"]
     if night.at_once > 1:
         given.append(f"{night.at_once} nodes at once")
@@ -177,7 +181,7 @@ def _given(night: PastNight) -> str:
     return f"hvgui was given {list_names(given, len(given))}, but not how long anything took."
 
 
-def _differences(night: PastNight, nodes: Sequence[ComparedNode]) -> Iterator[str]:
+def _difference_remarks(night: PastNight, nodes: Sequence[ComparedNode]) -> Iterator[str]:
     """Yield one remark with the steps that differ most. Errors that cancel out would hide in the total."""
     if not all(node.forecast for node in nodes):
         return
@@ -197,14 +201,14 @@ def _differences(night: PastNight, nodes: Sequence[ComparedNode]) -> Iterator[st
         yield " ".join(sentences)
 
 
-def _waiting(night: PastNight) -> Iterator[str]:
+def _waiting_remarks(night: PastNight) -> Iterator[str]:
     if night.waiting_seconds >= _NOTABLE_SECONDS:
         total = format_minutes(night.seconds)
         between = format_minutes(night.waiting_seconds)
         yield f"From the first step to the last, it took {total}, with {between} of storage repair or pauses."
 
 
-def _lesson(cluster: Cluster, night: PastNight) -> Iterator[str]:
+def _calibration_remarks(cluster: Cluster, night: PastNight) -> Iterator[str]:
     times = zip(("install", "restart"), usual_times(cluster), strict=True)
     learned = [f"{format_seconds(time.seconds)} to {step}" for step, time in times if time.night == night.name]
     if cluster.pool.fit is not None and cluster.pool.fit.start >= night.start:

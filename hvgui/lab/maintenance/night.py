@@ -1,4 +1,7 @@
-"""Simulates one night of a maintenance plan on a copy of the lab. This is what a rehearsal does in the lab itself."""
+"""Simulates one night of a maintenance plan on a copy of the lab. Begin with `run_night`.
+
+A `pause` is a callback that is called between the steps of a simulation. It cancels the job by raising an exception.
+"""
 
 from __future__ import annotations
 
@@ -44,14 +47,14 @@ AFTERMATH_NS = 30 * MINUTE_NS
 
 
 class Tried(msgspec.Struct, frozen=True):
-    """A night, and what to know about it."""
+    """The result of `try_choices`: a simulated night and its findings."""
 
     night: Night
     findings: tuple[NightFinding, ...]
 
 
 class NightRun(msgspec.Struct, frozen=True):
-    """The same, with the world in which maintenance has just ended."""
+    """The result of `run_night`: a simulated night, its findings, and the world at the end of maintenance."""
 
     night: Night
     findings: tuple[NightFinding, ...]
@@ -59,7 +62,7 @@ class NightRun(msgspec.Struct, frozen=True):
 
 
 class _Hourly(Silent):
-    """Lets the engine pass over seconds although it's asked to pause now and then."""
+    """A sink that needs only one second an hour, so that the engine can skip the rest and still be canceled."""
 
     every_seconds = 3600
     ignores_progress = True
@@ -115,25 +118,27 @@ def run_night(
     seed: int | None = None,
     on_step: Callable[[World], None] | None = None,
 ) -> NightRun:
-    """Return the night that begins in a world, which isn't changed.
+    """Simulate the night on a copy of `start`, and return it with its findings.
 
     `on_step` is called when maintenance has begun, and whenever its record has changed.
     """
     world = start.fork(seed)
     watch = NightWatch(world)
     refused = begin_night(world, choices, watch)
-    stopped = refused or _follow(world, watch, pause, on_step)
+    stopped = refused or _run_to_end(world, watch, pause, on_step)
     watch.check_rules(world)
     ended = world.fork()
     _await_vms(world, watch, pause)
-    not_reached = (NodeNight(node, node_name(start.cluster, node), NodeResult.NOT_REACHED) for node in choices.nodes)
-    nodes = not_reached if refused else node_nights(ended.cluster, ended.now_ns)
+    if refused:
+        nodes = tuple(NodeNight(node, node_name(start.cluster, node), NodeResult.NOT_REACHED) for node in choices.nodes)
+    else:
+        nodes = node_nights(ended.cluster, ended.now_ns)
     night = Night(
         world.seed,
         start.now_ns,
         ended.now_ns,
         stopped,
-        tuple(_with_vms(node, watch) for node in nodes),
+        tuple(_with_interruptions(node, watch) for node in nodes),
         watch.vm_nights(ended.cluster),
         tuple(fullest for fullest in watch.fullest if fullest.time_ns <= ended.now_ns),
         tuple(sorted(watch.offline)),
@@ -162,27 +167,28 @@ def steps_of_night(start: World, choices: MaintenanceChoices, pause: Pause, spre
     """Return a night with only the steps of its nodes."""
     world = start.fork()
     watch = NightWatch(world, is_thorough=False)
-    stopped = begin_night(world, choices, watch, spread) or _follow(world, watch, pause, None)
+    stopped = begin_night(world, choices, watch, spread) or _run_to_end(world, watch, pause, None)
     return Night(world.seed, start.now_ns, world.now_ns, stopped, node_nights(world.cluster, world.now_ns))
 
 
 def try_choices(start: World, pause: Pause, *, choices: MaintenanceChoices) -> Tried:
-    """The job that simulates a night."""
+    """Return the night of some choices with its findings. This is a `Job`."""
     tried = run_night(_at_its_start(start, choices, pause), choices, pause)
     return Tried(tried.night, tried.findings)
 
 
 def try_seed(start: World, pause: Pause, *, choices: MaintenanceChoices, seed: int) -> OtherRun:
-    """The job that simulates a night with other loads and times, and only notes its end and the interrupted VMs."""
+    """Return the end and the interrupted VMs of the night with another random seed. This is a `Job`."""
     world = _at_its_start(start, choices, pause).fork(seed)
     watch = NightWatch(world, is_thorough=False)
-    stopped = begin_night(world, choices, watch) or _follow(world, watch, pause, None)
+    stopped = begin_night(world, choices, watch) or _run_to_end(world, watch, pause, None)
     return OtherRun(seed, world.now_ns, stopped, tuple(sorted(watch.interrupted())))
 
 
-def _follow(world: World, watch: NightWatch, pause: Pause, on_step: Callable[[World], None] | None) -> str:
+def _run_to_end(world: World, watch: NightWatch, pause: Pause, on_step: Callable[[World], None] | None) -> str:
     """Let time pass until maintenance ends. Returns why it hasn't completed, or an empty string."""
-    cluster, seen = world.cluster, None
+    cluster = world.cluster
+    seen = None
 
     def is_over() -> bool:
         nonlocal seen
@@ -218,8 +224,8 @@ def _await_vms(world: World, watch: NightWatch, pause: Pause) -> None:
         run.advance_to(world, world.now_ns + AFTERMATH_NS, watch, is_over)
 
 
-def _with_vms(node: NodeNight, watch: NightWatch) -> NodeNight:
-    """Add what the drain of a node and the return of its VMs do to them."""
+def _with_interruptions(node: NodeNight, watch: NightWatch) -> NodeNight:
+    """Return a node's part of the night, with its number of interrupted VMs and its longest blackout."""
     if not node.steps:
         return node
     first_ns = node.steps[0].start_ns
@@ -236,3 +242,34 @@ def _with_vms(node: NodeNight, watch: NightWatch) -> NodeNight:
             interrupted.add(vm)
     blackout = max((task.result.blackout_seconds for task in migrations if task.result is not None), default=0.0)
     return replace(node, vms_interrupted=len(interrupted), longest_blackout_seconds=blackout)
+
+
+# Replaying a night without recording it
+
+
+class QuietSink(Silent):
+    """A sink that needs no particular second, so that the engine can skip all quiet ones."""
+
+    every_seconds = 0
+    ignores_progress = True
+
+
+def advance_until(world: World, until_ns: int, sink: Sink, pause: Pause, is_over: Callable[[], bool]) -> None:
+    """Let time pass until `is_over`. It's only asked when the consequences of a moment have been worked out."""
+
+    def should_stop() -> bool:
+        pause()
+        return not world.pending.is_half_done and is_over()
+
+    if not should_stop():
+        run.advance_to(world, until_ns, sink, should_stop)
+
+
+def advance_to_end_of_plan(world: World, sink: Sink, pause: Pause, look: Callable[[], None] = lambda: None) -> None:
+    """Let time pass until maintenance has ended, for a week at most. `look` is called after each step."""
+
+    def has_ended() -> bool:
+        look()
+        return world.cluster.maintenance.present is None
+
+    advance_until(world, world.cluster.maintenance.began_ns + MAX_DAYS * DAY_NS, sink, pause, has_ended)

@@ -1,4 +1,4 @@
-"""Simulates the patch night that Plan maintenance begins with, as far as that is quick."""
+"""Simulates a patch night with the default choices for a quick verdict, and gives up if that takes too long."""
 
 from __future__ import annotations
 
@@ -21,11 +21,11 @@ class _TooLongError(Exception):
     """The simulation has used up its steps."""
 
 
-class _Steps:
-    """Reports the progress at each step, and counts them."""
+class _StepBudget:
+    """Counts the engine's steps and reports the progress. `take` raises `_TooLongError` when none are left."""
 
-    def __init__(self, most: int, on_nodes_done: Callable[[int], None]) -> None:
-        self._left = most
+    def __init__(self, max_steps: int, on_nodes_done: Callable[[int], None]) -> None:
+        self._left = max_steps
         self._on_nodes_done = on_nodes_done
         self._nodes_done = 0
 
@@ -47,12 +47,12 @@ def patch_night(world: World, on_nodes_done: Callable[[int], None]) -> Tried | N
     try:
         choices = filled_in(world.cluster, world.now_ns)
         try:
-            start = world_at_start(world, window_of(choices)[0], _Steps(_STEPS_TO_EVENING, on_nodes_done).take)
+            start = world_at_start(world, window_of(choices)[0], _StepBudget(_STEPS_TO_EVENING, on_nodes_done).take)
         except _TooLongError:
             # Something is going on in every second until the evening.
             start = world
             choices = filled_in(world.cluster, world.now_ns, MaintenanceChoices(start_ns=world.now_ns))
-        steps = _Steps(_STEPS_OF_NIGHT, on_nodes_done)
+        steps = _StepBudget(_STEPS_OF_NIGHT, on_nodes_done)
         night = run_night(start, choices, steps.take, on_step=steps.count_nodes)
         findings = night.findings
         if not any(finding.rating.is_trouble for finding in findings):

@@ -1,6 +1,13 @@
-"""Plans maintenance in stages: the night itself, ways out, other seeds, risks and shortcuts.
+"""Plans maintenance in stages. `plan_maintenance` is the entry point, and `Planner` runs the stages:
 
-The world is always passed as a saved state, so that the results are the same wherever they are calculated.
+1. The night with the lab's own random seed (`night.py`).
+2. The ways out of its findings (`ways_out.py`).
+3. The same night with other seeds, which gives the range of its end (`findings_of_all_runs.py`).
+4. What happens if a node fails meanwhile (`risks.py`).
+5. Other choices that save time (`shortening.py`).
+
+The simulating is done by *jobs*, which may run in other processes. They always get the world as a saved state, so that
+the results are the same wherever they are calculated.
 """
 
 from __future__ import annotations
@@ -14,7 +21,6 @@ from typing import Any, TypeVar
 import msgspec
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.maintenance_plan import (
     RUNS,
@@ -31,12 +37,13 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
 from hvgui.lab.maintenance.basis import sources_of_plan
+from hvgui.lab.maintenance.can_lose import can_lose_of
 from hvgui.lab.maintenance.choices import filled_in, node_nights, plan_title, window_of
 from hvgui.lab.maintenance.findings_of_all_runs import with_runs
 from hvgui.lab.maintenance.first_estimate import first_estimate
 from hvgui.lab.maintenance.headline import headline_of
 from hvgui.lab.maintenance.night import Job, Rounds, Tried, run_night, try_seed, world_at_start
-from hvgui.lab.maintenance.risks import can_lose_of, with_risks
+from hvgui.lab.maintenance.risks import with_risks
 from hvgui.lab.maintenance.shortening import with_shortcuts
 from hvgui.lab.maintenance.ways_out import is_uncertain, with_ways_out, with_ways_out_of_other_runs
 from hvgui.lab.messages.errors import LabError
@@ -56,12 +63,8 @@ PlanWatcher = Callable[[Stage, int, int], bool]
 _USUAL = MaintenanceChoices()
 _SEED_STEP = 1_000_003
 """Far apart, so that the plans of labs with the seeds 1, 2, 3 ... don't share their other runs."""
-_NEWS_BEFORE_START = 100
-"""How often the run to the window's start tells how far it is, at most."""
-_LATER_STAGES: dict[Stage, Callable[[Cluster, MaintenanceForecast], Rounds[MaintenanceForecast]]] = {
-    Stage.RISKS: with_risks,
-    Stage.SHORTCUTS: with_shortcuts,
-}
+_MAX_REPORTS_BEFORE_START = 100
+"""How many times, at most, the simulation up to the window's start reports its progress."""
 _NEEDS_A_WHOLE_NIGHT = (Stage.RANGE, Stage.SHORTCUTS)
 
 
@@ -96,7 +99,7 @@ class Planner:
     """Calculates one forecast. Its own work is light: the jobs do the simulating."""
 
     def __init__(self, world: World, choices: MaintenanceChoices, workers: Workers, watch: PlanWatcher) -> None:
-        """`choices` are filled in."""
+        """`choices` must come from `filled_in`."""
         self.forecast: MaintenanceForecast | None = None
         """What is known so far. Any thread may read it."""
         self._cluster = world.cluster
@@ -107,7 +110,7 @@ class Planner:
         self._watch = watch
 
     def first_estimate(self, state: bytes) -> Night | None:
-        """Return what `first_estimate` finds for the present saved state."""
+        """Return a rough night to show early, given the present saved state. See `first_estimate.py`."""
         with closing(self._workers(state, (partial(first_estimate, choices=self._choices),))) as results:
             night: Night | None = next(results)[1]
         return night
@@ -125,18 +128,8 @@ class Planner:
             tried, forecast = self._first_stage(start, with_band=Stage.RISKS in stages or Stage.SHORTCUTS in stages)
             later_stages = [stage for stage in Stage if stage in stages and stage is not Stage.FIRST_RUN]
             for stage in later_stages:
-                if stage in _NEEDS_A_WHOLE_NIGHT and not forecast.night.is_completed:
-                    pass
-                elif stage is Stage.WAYS_OUT:
-                    forecast = self._run_rounds(stage, start, with_ways_out(self._cluster, forecast, tried.findings))
-                elif stage is Stage.RANGE:
-                    forecast = self._with_range(forecast, start, runs)
-                else:
-                    if stage is Stage.SHORTCUTS and Stage.WAYS_OUT in stages:
-                        # This may take all seeds again, so it doesn't hold up the risks.
-                        rounds = with_ways_out_of_other_runs(self._cluster, forecast)
-                        forecast = self._publish(self._run_rounds(Stage.WAYS_OUT, start, rounds))
-                    forecast = self._run_rounds(stage, start, _LATER_STAGES[stage](self._cluster, forecast))
+                if forecast.night.is_completed or stage not in _NEEDS_A_WHOLE_NIGHT:
+                    forecast = self._run_stage(stage, start, forecast, tried, runs, stages)
                 forecast = self._publish(replace(forecast, stages=(*forecast.stages, stage)))
         except PlanCanceledError:
             if self.forecast is None:
@@ -144,8 +137,31 @@ class Planner:
             return self.forecast
         return forecast
 
+    def _run_stage(
+        self,
+        stage: Stage,
+        start: bytes,
+        forecast: MaintenanceForecast,
+        tried: Tried,
+        runs: int,
+        stages: Collection[Stage],
+    ) -> MaintenanceForecast:
+        """Return the forecast with the results of one of the later stages."""
+        if stage is Stage.WAYS_OUT:
+            return self._run_rounds(stage, start, with_ways_out(self._cluster, forecast, tried.findings))
+        if stage is Stage.RANGE:
+            return self._with_range(forecast, start, runs)
+        if stage is Stage.RISKS:
+            return self._run_rounds(stage, start, with_risks(self._cluster, forecast))
+        if Stage.WAYS_OUT in stages:
+            # This may take all seeds again, so it comes after the risks, which it would hold up.
+            rounds = with_ways_out_of_other_runs(self._cluster, forecast)
+            forecast = self._publish(self._run_rounds(Stage.WAYS_OUT, start, rounds))
+        return self._run_rounds(stage, start, with_shortcuts(self._cluster, forecast))
+
     def _first_stage(self, start: bytes, *, with_band: bool) -> tuple[Tried, MaintenanceForecast]:
-        """What can be lost is calculated beside the night, which is shown without waiting for it."""
+        """Simulate the night, and beside it how many nodes can be lost. The night doesn't wait for that."""
+        night_job, band_job = 0, 1
         jobs: list[Job] = [partial(_first_run, choices=self._choices)]
         if with_band:
             jobs.append(partial(can_lose_of, choices=self._choices))
@@ -154,10 +170,12 @@ class Planner:
         with closing(self._workers(start, jobs)) as results:
             for number, result in results:
                 by_job[number] = result
-                if 0 in by_job:
-                    forecast = self._publish(replace(self._first_forecast(*by_job[0]), can_lose=by_job.get(1, ())))
+                if night_job in by_job:
+                    tried, basis = by_job[night_job]
+                    band = by_job.get(band_job, ())
+                    forecast = self._publish(replace(self._first_forecast(tried, basis), can_lose=band))
                 self._report(Stage.FIRST_RUN, len(by_job), len(jobs))
-        return by_job[0][0], forecast
+        return tried, forecast
 
     def _first_forecast(self, tried: Tried, basis: str) -> MaintenanceForecast:
         start_ns, end_ns = window_of(self._choices)
@@ -221,7 +239,7 @@ class Planner:
 
 
 def _saved_at_start(world: World, pause: Pause, *, start_ns: int) -> bytes:
-    step_ns = (start_ns - world.now_ns) // _NEWS_BEFORE_START
+    step_ns = (start_ns - world.now_ns) // _MAX_REPORTS_BEFORE_START
     due_ns = world.now_ns
 
     def report_time(fork: World) -> None:
@@ -234,7 +252,7 @@ def _saved_at_start(world: World, pause: Pause, *, start_ns: int) -> bytes:
 
 
 def _first_run(start: World, pause: Pause, *, choices: MaintenanceChoices) -> tuple[Tried, str]:
-    """Return the night with the lab's own seed, and what it rests on."""
+    """Return the night with the lab's own seed, and the sentences on its inputs and assumptions."""
     general = assess(start.cluster, failures=False)
     times = f"each node's times to install and restart vary by up to {100 * USUAL_SPREAD:.0f} %, which is an estimate"
     # The first clause is about average loads, whereas the night has those of its hours.

@@ -43,11 +43,11 @@ def real_night_findings(cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[N
 
 
 def _as_night_finding(warning: FindingWarning, gap: FactGap | None) -> NightFinding:
-    """`gap`: the doubt that the same cause casts on the night."""
+    """Return a warning of Health as a finding. `gap`: an unread fact with the same cause, if there is one."""
     problem = warning.problem
-    objects = dict.fromkeys(thing for finding in warning.findings for thing in finding.objects)
-    vms = tuple(VmId(thing.id) for thing in objects if thing.kind == "vm")
-    nodes = tuple(NodeId(thing.id) for thing in objects if thing.kind == "node")
+    objects = dict.fromkeys(affected for finding in warning.findings for affected in finding.objects)
+    vms = tuple(VmId(affected.id) for affected in objects if affected.kind == "vm")
+    nodes = tuple(NodeId(affected.id) for affected in objects if affected.kind == "node")
     finding = NightFinding(FindingKind.NOTE, Rating.WARNING, str(problem), nodes=nodes, vms=vms, subject=problem.code)
     if gap is not None:
         return replace(finding, kind=FindingKind.ASSUMED, text=problem.message, advice=problem.remedy, gap=gap)

@@ -1,6 +1,9 @@
-"""Make it shorter: tries other choices for a night of maintenance, and offers those that save time, with their price.
+"""The last stage of a plan: tries other choices for the night, and offers those that save time as *shortcuts*.
 
-Each is simulated exactly as planning with it would be, so the minutes that it saves are those that a user then sees.
+An *idea* is a changed set of choices, and a *lever* is the setting that it changes. A *price* is a sentence on what
+gets worse with it. Begin with `with_shortcuts`.
+
+Each idea is simulated exactly as a plan with its choices would be, so a user then sees the minutes that were promised.
 """
 
 from __future__ import annotations
@@ -32,11 +35,10 @@ from hvgui.cluster.rules.pool_capacity import REPAIR_SPEED_FROM
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import format_seconds, nanoseconds
-from hvgui.lab.maintenance.can_lose import rank_of
+from hvgui.lab.maintenance.can_lose import least_to_lose, rank_of
 from hvgui.lab.maintenance.choices import usual_order
 from hvgui.lab.maintenance.findings import new_troubles
 from hvgui.lab.maintenance.night import Rounds, Tried, try_choices, try_seed
-from hvgui.lab.maintenance.risks import least_to_lose
 from hvgui.requests.checks.maintenance_checks import FEWER_AT_ONCE, ONE_AT_A_TIME
 from hvgui.requests.checks.migration_checks import live_migration_limit
 
@@ -51,10 +53,10 @@ _SMB_BYTES_PER_SECOND = 10e9 / 8
 _CERTAIN_SHARE = 0.08
 """A saving of less than this share of the night, without its repairs, has to show with other seeds too."""
 _CHECKED_SEEDS = 2
-_FULLER = 0.05
+_NOTABLE_MEMORY_SHARE = 0.05
 """A fullest node that uses this much more of its memory is named as a price."""
-_LONGER_BLACKOUT = 1.5
-"""So is a blackout that is this many times as long."""
+_NOTABLE_BLACKOUT_FACTOR = 1.5
+"""A blackout that is this many times as long is named as a price."""
 _MAX_WAYS_OUT = 2
 _INTERRUPTS = (FindingKind.DOWNTIME, FindingKind.CLIENTS)
 
@@ -72,10 +74,10 @@ class _Lever(enum.Enum):
 
 
 _SETTINGS = frozenset((_Lever.SIMULTANEOUS, _Lever.TRANSPORT, _Lever.REPAIR_SPEED))
-"""They stay changed after the night, and don't affect which nodes are out or where the VMs are meanwhile."""
-_OF_REPAIRS = frozenset((_Lever.REPAIR_SPEED, _Lever.REPAIR_MEANWHILE))
+"""Settings of the cluster. They stay changed after the night, and don't affect which nodes are out or where VMs are."""
+_REPAIR_LEVERS = frozenset((_Lever.REPAIR_SPEED, _Lever.REPAIR_MEANWHILE))
 _DRASTIC = frozenset((_Lever.STAY, _Lever.AT_ONCE))
-"""They change what the cluster can lose."""
+"""The levers that change how many nodes the cluster can lose."""
 
 
 class _Idea(msgspec.Struct, frozen=True):
@@ -96,12 +98,13 @@ class _Idea(msgspec.Struct, frozen=True):
 
 
 def with_shortcuts(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[MaintenanceForecast]:
-    """Add the shortcuts of a night that completes, and what was tried in vain."""
+    """Add the shortcuts of a night that completes, and sentences on the ideas that didn't help."""
     if forecast.choices.has_failure:
         return forecast
     judge = _Judge(forecast)
     ideas = list(_ideas(cluster, forecast))
     in_vain = list(_not_worth_trying(forecast.night))
+    # First the best idea for each lever.
     yield from judge.simulate(ideas)
     helpful: list[_Idea] = []
     for lever in _Lever:
@@ -113,10 +116,12 @@ def with_shortcuts(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Ma
             helpful.append(best)
         else:
             in_vain.append(judge.why_not(max(lever_ideas, key=judge.saved)))
+    # Small savings must also show with other seeds.
     lucky = yield from judge.lucky(helpful)
     for idea in lucky:
         helpful.remove(idea)
         in_vain.append(f"{idea.subject} saves {judge.saving(idea)} in this run, but not in others.")
+    # Then the helpful ideas together.
     combinations = _combinations(forecast.choices, sorted(helpful, key=judge.saved, reverse=True))
     yield from judge.simulate(combinations)
     for combination in combinations:
@@ -127,6 +132,7 @@ def with_shortcuts(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Ma
             in_vain.append(f"{combination.subject} isn't noticeably quicker than {best_part.phrase} alone.")
         else:
             helpful.append(combination)
+    # Finally their prices, for which the nodes that can be lost have to be calculated.
     risky = [idea for idea in helpful if not idea.levers <= _SETTINGS and judge.enough_to_lose(idea)]
     ranks = yield [partial(least_to_lose, choices=idea.choices, enough=judge.enough_to_lose(idea)) for idea in risky]
     least_of = {idea.choices: rank for idea, rank in zip(risky, ranks, strict=True)}
@@ -143,13 +149,13 @@ def with_shortcuts(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[Ma
 
 
 def _ideas(cluster: Cluster, forecast: MaintenanceForecast) -> Iterator[_Idea]:
-    """Return what the cluster's release and hardware allow. Of the values for one lever, the milder comes first."""
+    """Yield what the cluster's release and hardware allow. Of the values for one lever, the milder comes first."""
     choices, night = forecast.choices, forecast.night
     if _matters(night, NightStep.DRAIN, NightStep.MOVE_BACK):
-        yield from _of_order(cluster, choices)
-        yield from _of_migrations(cluster, choices)
+        yield from _order_ideas(cluster, choices)
+        yield from _migration_ideas(cluster, choices)
     if _matters(night, NightStep.REPAIR):
-        yield from _of_repairs(cluster, choices)
+        yield from _repair_ideas(cluster, choices)
     if _matters(night, NightStep.DRAIN, NightStep.MOVE_BACK) and choices.moves_back:
         price = "VMs stay where the drains have put them, so balance the load afterward."
         yield _idea(
@@ -176,14 +182,14 @@ def _matters(night: Night, *steps: NightStep) -> bool:
 
 
 def _not_worth_trying(night: Night) -> Iterator[str]:
-    """Return sentences on the steps that are too short for any setting to matter."""
+    """Yield sentences on the steps that are too short for any setting to matter."""
     steps_by_title = {"Moving VMs": (NightStep.DRAIN, NightStep.MOVE_BACK), "Storage repair": (NightStep.REPAIR,)}
     for subject, steps in steps_by_title.items():
         if (seconds := _seconds_of(night, *steps)) and not _matters(night, *steps):
             yield f"{subject} takes only {format_minutes(seconds)} in all, so there is little to save."
 
 
-def _of_order(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
+def _order_ideas(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
     usual = usual_order(cluster, is_upgrade=choices.is_upgrade)
     in_usual_order = [node for node in usual if node in choices.nodes]
     fewest = (*in_usual_order, *(node for node in choices.nodes if node not in usual))
@@ -195,18 +201,20 @@ def _of_order(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
             yield _idea(_Lever.ORDER, "Change the order", phrase, replace(choices, nodes=nodes), order)
 
 
-def _of_migrations(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
+def _migration_ideas(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
     if not capabilities(cluster.profile).functional_level:
         return
-    now = choices.simultaneous_migrations or min(live_migration_limit(cluster, node) for node in choices.nodes)
-    most = MAX_SIMULTANEOUS_WITH_POOL if cluster.has_pool else MAX_SIMULTANEOUS
+    present_count = choices.simultaneous_migrations or min(
+        live_migration_limit(cluster, node) for node in choices.nodes
+    )
+    max_count = MAX_SIMULTANEOUS_WITH_POOL if cluster.has_pool else MAX_SIMULTANEOUS
     risks = []
     if cluster.has_pool:
         risks.append("More migrations leave less of the network to the pool, which can slow down storage.")
-    for count in (2 * now, 4 * now):
-        if count <= most:
+    for count in (2 * present_count, 4 * present_count):
+        if count <= max_count:
             other = replace(choices, simultaneous_migrations=count)
-            phrase = f"migrating {count} VMs at once instead of {now}"
+            phrase = f"migrating {count} VMs at once instead of {present_count}"
             yield _idea(_Lever.SIMULTANEOUS, f"Migrate {count} at once", phrase, other, *risks)
     transport = choices.transport or transport_of(cluster)
     if transport is not Transport.COMPRESSION:
@@ -218,10 +226,10 @@ def _of_migrations(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_I
         yield _idea(_Lever.TRANSPORT, "Use SMB", "migrating with SMB", replace(choices, transport=Transport.SMB), price)
 
 
-def _of_repairs(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
-    now = choices.repair_speed or cluster.pool.repair_speed
+def _repair_ideas(cluster: Cluster, choices: MaintenanceChoices) -> Iterator[_Idea]:
+    present_speed = choices.repair_speed or cluster.pool.repair_speed
     for speed in (RepairSpeed.HIGH, RepairSpeed.VERY_HIGH):
-        if cluster.profile.functional_level >= REPAIR_SPEED_FROM and speed.queue_depth > now.queue_depth:
+        if cluster.profile.functional_level >= REPAIR_SPEED_FROM and speed.queue_depth > present_speed.queue_depth:
             other = replace(choices, repair_speed=speed)
             price = "VMs have slower storage during repairs."
             yield _idea(_Lever.REPAIR_SPEED, f"Use {speed.value} speed", f"{speed.value} repair speed", other, price)
@@ -243,13 +251,13 @@ def _combinations(choices: MaintenanceChoices, helpful: Sequence[_Idea]) -> list
     mild = [idea for idea in helpful if not idea.levers & _DRASTIC and idea.choices.transport is choices.transport]
     every = [idea for idea in helpful if not (staying and _Lever.REPAIR_MEANWHILE in idea.levers)]
     selections = [mild] if mild == every else [mild, every]
-    combinations = [_together(choices, parts) for parts in selections if len(parts) > 1]
+    combinations = [_combined(choices, parts) for parts in selections if len(parts) > 1]
     if len(combinations) == 2:
         combinations[0] = replace(combinations[0], label=f"Use these {len(mild)}")
     return combinations
 
 
-def _together(choices: MaintenanceChoices, parts: Sequence[_Idea]) -> _Idea:
+def _combined(choices: MaintenanceChoices, parts: Sequence[_Idea]) -> _Idea:
     changed = {
         name: value
         for part in parts
@@ -291,14 +299,16 @@ class _Judge:
         results = yield [partial(try_seed, choices=idea.choices, seed=run.seed) for idea, run in pairs]
         enough_ns = nanoseconds(self.noticeable_seconds / 2)
         tried = zip(pairs, results, strict=True)
-        failed = [idea for (idea, run), then in tried if then.stopped or run.end_ns - then.end_ns < enough_ns]
+        failed = [
+            idea for (idea, run), other_run in tried if other_run.stopped or run.end_ns - other_run.end_ns < enough_ns
+        ]
         return [idea for idea in small if idea in failed]
 
     def _waits_less(self, idea: _Idea) -> bool:
         """Return whether it's about repairs, and shorter waits for them explain at least half of its saving."""
         before = _seconds_of(self._night, NightStep.REPAIR)
         after = _seconds_of(self._tried[idea.choices].night, NightStep.REPAIR)
-        return idea.levers <= _OF_REPAIRS and 2.0 * (before - after) >= self.saved(idea)
+        return idea.levers <= _REPAIR_LEVERS and 2.0 * (before - after) >= self.saved(idea)
 
     def saving(self, idea: _Idea) -> str:
         """Return the time that it saves or costs, as text."""
@@ -339,7 +349,7 @@ class _Judge:
         return f"{idea.subject} saves only {self.saving(idea)}."
 
     def enough_to_lose(self, idea: _Idea) -> float:
-        """Return how many nodes an idea has to leave to lose, as a rank, so that this isn't its price."""
+        """Return the rank (see `rank_of`) below which the nodes that can be lost are named as an idea's price."""
         least = min((rank_of(part.nodes) for part in self._forecast.can_lose), default=2)
         # With two nodes at once, it's always worth saying that none can be lost.
         if _Lever.AT_ONCE in idea.levers:
@@ -365,7 +375,7 @@ class _Judge:
         return Shortcut(f"{text} {price}".rstrip(), way, self.saved(idea))
 
     def with_ways_to_fit(self, finding: NightFinding, shortcuts: Sequence[Shortcut]) -> NightFinding:
-        """Return a finding, with the first shortcuts that end within the window if that is its subject."""
+        """Return a finding. If it says that the night is too long, the first shortcuts that fit become its ways out."""
         if finding.kind is not FindingKind.TOO_LONG:
             return finding
         forecast = self._forecast
@@ -385,7 +395,7 @@ class _Judge:
         return [trouble for trouble in troubles if trouble.kind is not FindingKind.TOO_LONG]
 
     def _prices(self, idea: _Idea, least: float | None) -> Iterator[str]:
-        """Return the sentences on what is worse in its night."""
+        """Yield the sentences on what is worse in its night."""
         night = self._tried[idea.choices].night
         if least is not None and least < self.enough_to_lose(idea):
             if least == 0:
@@ -400,11 +410,11 @@ class _Judge:
         if len(troubles) > 1:
             more = len(troubles) - 1
             yield plural(more, "There is one more warning.", f"There are {more} more warnings.")
-        if night.fullest_share > self._night.fullest_share + _FULLER:
+        if night.fullest_share > self._night.fullest_share + _NOTABLE_MEMORY_SHARE:
             yield f"The fullest node uses {100 * night.fullest_share:.0f} % of its memory."
         before = _longest_blackout(self._night)
         after = _longest_blackout(night)
-        if after > max(1.0, _LONGER_BLACKOUT * before):
+        if after > max(1.0, _NOTABLE_BLACKOUT_FACTOR * before):
             yield f"The longest blackout is {format_seconds(after)}."
 
 

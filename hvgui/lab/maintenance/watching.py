@@ -1,4 +1,7 @@
-"""Watches a night of maintenance: which VMs stop and why, which rules are broken, and how full the nodes get."""
+"""Records what happens in a night of maintenance: which VMs stop and why, broken rules, and how full the nodes get.
+
+`NightWatch` collects the facts while the night is simulated, and `findings.py` puts them into sentences afterward.
+"""
 
 from __future__ import annotations
 
@@ -32,8 +35,9 @@ from hvgui.requests.checks.stays import Stay
 from hvgui.requests.verdicts.assessment import placement_troubles
 
 _FULLEST_EVERY_NS = 15 * NANOSECONDS
-"""Of the shares within this time, the highest is kept."""
+"""Within this time, the curve of the fullest node keeps only its highest point."""
 _VISIBLE_SHARE = 0.002
+"""A smaller drop in the fullest node's memory gets no point on that curve."""
 
 
 class StopCause(enum.Enum):
@@ -75,14 +79,14 @@ STRAYING = (BALANCED, RECOMMENDED, FAILED_BACK, NOT_BACK)
 
 @dataclass
 class Spell:
-    """The times for which something is wrong."""
+    """The periods in which one thing is wrong, such as a volume that is offline."""
 
     first_ns: int
     since_ns: int | None
     """None: it isn't wrong at present."""
     last_ns: int = 0
     total_ns: int = 0
-    """Of the times that have ended."""
+    """The length of the periods that have ended."""
 
     def mark(self, now_ns: int, *, is_wrong: bool) -> None:
         """Note whether it is wrong from now on."""
@@ -106,7 +110,10 @@ class Trouble:
 
 
 class NightWatch(Silent):
-    """Call `look` after every step of the simulation. Without `is_thorough`, it only notes what VMs go through."""
+    """A sink that records a night. Call `look` after every step of the simulation.
+
+    Without `is_thorough`, it skips the rules, quorum and the fullest node, which is faster.
+    """
 
     ignores_progress = True
 
@@ -114,8 +121,8 @@ class NightWatch(Silent):
         self.before = world.cluster.fork()
         self.moves: Counter[VmId] = Counter()
         self.blackouts: dict[VmId, float] = {}
-        self._longest: dict[VmId, Task] = {}
-        """The live migration that had that blackout."""
+        self._longest_migration: dict[VmId, Task] = {}
+        """For each VM, the live migration with its longest blackout."""
         self.noticed: dict[VmId, Task] = {}
         """The live migration with the longest blackout of those that clients notice."""
         self.migrations: list[Task] = []
@@ -147,10 +154,12 @@ class NightWatch(Silent):
         self._plan = world.cluster.maintenance
         self._checked_ns = world.now_ns
         self._has_moved = False
-        self._known: dict[tuple[Aspect, str], float] = {}
+        self._troubles_at_start: dict[tuple[Aspect, str], float] = {}
         """The amount of each trouble that the cluster has before the night."""
         if is_thorough:
-            self._known = {(trouble.aspect, trouble.subject): trouble.amount for trouble in _troubles(world)}
+            self._troubles_at_start = {
+                (trouble.aspect, trouble.subject): trouble.amount for trouble in _troubles(world)
+            }
         world.cluster.drain_changes()
         self._note_fullest(world)
 
@@ -179,13 +188,14 @@ class NightWatch(Silent):
         blackout = result.blackout_seconds
         self.blackouts[task.vm] = max(blackout, self.blackouts.get(task.vm, 0.0))
         if blackout >= self.blackouts[task.vm]:
-            self._longest[task.vm] = task
+            self._longest_migration[task.vm] = task
         if is_noticed(self.before, task) and (task.vm not in self.noticed or blackout >= self.blackouts[task.vm]):
             self.noticed[task.vm] = task
 
     def look(self, world: World) -> None:
         """Note what has changed since the last call."""
-        cluster, has_vm_changed = world.cluster, False
+        cluster = world.cluster
+        has_vm_changed = False
         for record in cluster.drain_records():
             if type(record) is VirtualMachine:
                 has_vm_changed = True
@@ -234,16 +244,17 @@ class NightWatch(Silent):
             self._note_owner(world, vm)
 
     def _note_owner(self, world: World, vm: VirtualMachine) -> None:
+        """Note whether a VM that has moved has lost a network, or left its preferred owners or its site."""
         cluster = world.cluster
-        first = self.before.vms[vm.id].owner
+        first_owner = self.before.vms[vm.id].owner
         outages = NetworkOutages(cluster) if _has_outages(cluster) else None
-        if outages is not None and outages.network(vm, vm.owner) and not outages.network(vm, first):
+        if outages is not None and outages.network(vm, vm.owner) and not outages.network(vm, first_owner):
             self.cut_off.setdefault(vm.id, outages.cause(vm, vm.owner))
         wrong: dict[Misplacement, bool] = {}
-        if first in vm.preferred_owners:
+        if first_owner in vm.preferred_owners:
             wrong[Misplacement.NOT_PREFERRED] = vm.owner not in vm.preferred_owners
         site = self._has_sites and (storage_site(cluster, vm) or vm.preferred_site or cluster.quorum.preferred_site)
-        if site and self.before.nodes[first].site == site:
+        if site and self.before.nodes[first_owner].site == site:
             wrong[Misplacement.OTHER_SITE] = cluster.nodes[vm.owner].site != site
         for kind, is_wrong in wrong.items():
             if is_wrong or vm.id in self.misplaced[kind]:
@@ -263,9 +274,10 @@ class NightWatch(Silent):
                 self.offline.setdefault(volume.name, Spell(world.now_ns, None)).mark(world.now_ns, is_wrong=is_offline)
 
     def _note_fullest(self, world: World) -> None:
+        """Extend the curve of the fullest node's share of used memory."""
         cluster = world.cluster
         self._memory_changes = cluster.memory_changes
-        shares = [(cluster.assigned_bytes_on(node) / size, node) for node, size in _sizes(cluster)]
+        shares = [(cluster.assigned_bytes_on(node) / size, node) for node, size in _memory_sizes(cluster)]
         share, node = max(shares, default=(0.0, NodeId(0)))
         last = self.fullest[-1] if self.fullest else None
         if last is None or share < last.share - _VISIBLE_SHARE:
@@ -299,10 +311,10 @@ class NightWatch(Silent):
     def _is_new(self, cluster: Cluster, statement: Statement) -> bool:
         if statement.aspect is not Aspect.RULES and statement.node is not None:
             # Loads also vary on their own, so a node only counts while it hosts VMs of others.
-            firsts = (self.before.vms.get(vm) for vm in cluster.vms_on(statement.node) if vm in self._running)
-            if all(vm is None or vm.owner == statement.node for vm in firsts):
+            vms_at_start = (self.before.vms.get(vm) for vm in cluster.vms_on(statement.node) if vm in self._running)
+            if all(vm is None or vm.owner == statement.node for vm in vms_at_start):
                 return False
-        return statement.amount > self._known.get((statement.aspect, statement.subject), -1.0)
+        return statement.amount > self._troubles_at_start.get((statement.aspect, statement.subject), -1.0)
 
     def interrupted(self) -> set[VmId]:
         """Return the VMs that have been unavailable, or whose clients have noticed a migration."""
@@ -320,7 +332,9 @@ class NightWatch(Silent):
                 self.blackouts.get(vm.id, 0.0),
                 tuple(self.downtimes.get(vm.id, ())),
                 vm.id in self.noticed or vm.id in self.cut_off or vm.id in self.downtimes,
-                range_of_task(self.before, self._longest[vm.id]) if vm.id in self._longest else None,
+                range_of_task(self.before, self._longest_migration[vm.id])
+                if vm.id in self._longest_migration
+                else None,
             )
             for vm in sorted(self.before.vms.values(), key=lambda vm: vm.id)
         )
@@ -337,7 +351,7 @@ def _troubles(world: World) -> list[Statement]:
 
 
 @remembered
-def _sizes(cluster: Cluster) -> list[tuple[NodeId, int]]:
+def _memory_sizes(cluster: Cluster) -> list[tuple[NodeId, int]]:
     return [(node.id, max(1, node.memory_for_vms_bytes)) for node in cluster.nodes.values()]
 
 
@@ -353,14 +367,14 @@ def _is_offline(cluster: Cluster, volume: Volume) -> bool:
 
 
 def _why_it_stops(cluster: Cluster, was: VirtualMachine, now: VirtualMachine) -> Stop:
-    cause = _cause(cluster, was, now)
+    cause = _stop_cause(cluster, was, now)
     stay = why_it_stays(cluster, was) if cause is StopCause.STAYS else None
     if stay is not None and restarts_to_move(was):
         stay = replace(stay, reason=f"it uses a GPU of that node, and {stay.reason}")
     return Stop(cause, was.owner, stay)
 
 
-def _cause(cluster: Cluster, was: VirtualMachine, now: VirtualMachine) -> StopCause:
+def _stop_cause(cluster: Cluster, was: VirtualMachine, now: VirtualMachine) -> StopCause:
     task = None if now.task is None else cluster.tasks.get(now.task)
     is_quick = task is not None and task.kind is TaskKind.QUICK_MIGRATION
     cases = (

@@ -1,4 +1,7 @@
-"""Tries the ways out of a plan's findings on forks, and keeps those that help. Without one, a finding gives advice."""
+"""The second stage of a plan: simulates the candidate ways out of each finding, and keeps those that remove it.
+
+A finding for which none helps gets general advice instead.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,8 @@ from hvgui.lab.maintenance.findings import SIMULATED_FAILURE, is_removed, new_tr
 from hvgui.lab.maintenance.findings_of_all_runs import REPAIR_ESTIMATE, shows
 from hvgui.lab.maintenance.night import Rounds, Tried, try_choices, try_seed
 
-_HOUR_NS, _HOURS = 60 * MINUTE_NS, 24
+_HOUR_NS = 60 * MINUTE_NS
+_HOURS = 24
 _QUIETER = 0.9
 """Another start is only tried if the guests have at most this share of the load then."""
 _DEPEND_ON_LOAD = (FindingKind.OVERLOAD, FindingKind.CLIENTS)
@@ -29,7 +33,7 @@ _FIRST_SEEDS = 2
 
 
 def is_uncertain(finding: NightFinding) -> bool:
-    """Return whether its ways out have to be tried. A longer window doesn't change the night."""
+    """Return whether a finding's ways out have to be simulated. A longer window doesn't change the night."""
     return finding.kind is not FindingKind.TOO_LONG and finding.subject not in (SIMULATED_FAILURE, REPAIR_ESTIMATE)
 
 
@@ -60,7 +64,7 @@ def with_ways_out(
             tried = nights[way.choices]
             if _helps(finding, tried, forecast):
                 helpful.append(_with_effect(way, tried, forecast))
-        return _offering(finding, tuple(helpful), forecast)
+        return _with_ways_or_advice(finding, tuple(helpful), forecast)
 
     return replace(forecast, findings=tuple(map(with_helpful_ways, findings)))
 
@@ -68,22 +72,25 @@ def with_ways_out(
 def with_ways_out_of_other_runs(cluster: Cluster, forecast: MaintenanceForecast) -> Rounds[MaintenanceForecast]:
     """Give each finding about other runs the first way out with which no seed has its trouble."""
     findings = list(forecast.findings)
-    for place, finding in enumerate(forecast.findings):
+    for index, finding in enumerate(forecast.findings):
         if finding.kind is FindingKind.OTHER_RUNS:
             ways: tuple[WayOut, ...] = ()
             proposed = Candidates(cluster, forecast.choices).for_other_runs(finding)
             for way in (*_quieter_start(cluster, forecast), *proposed):
-                if ways := (yield from _if_no_run_shows(finding, way, forecast)):
+                if ways := (yield from _verify_with_all_seeds(finding, way, forecast)):
                     break
-            findings[place] = _offering(finding, ways, forecast)
+            findings[index] = _with_ways_or_advice(finding, ways, forecast)
     return replace(forecast, findings=tuple(findings))
 
 
-def _if_no_run_shows(finding: NightFinding, way: WayOut, forecast: MaintenanceForecast) -> Rounds[tuple[WayOut, ...]]:
-    # The seeds that had the trouble come first.
+def _verify_with_all_seeds(
+    finding: NightFinding, way: WayOut, forecast: MaintenanceForecast
+) -> Rounds[tuple[WayOut, ...]]:
+    """Return the way out if no run has the finding's trouble with it, and otherwise nothing."""
+    # The seeds that had the trouble come first, because they are the most likely to have it again.
     seeds = [run.seed for run in sorted(forecast.other_runs, key=lambda run: not shows(finding, run))]
-    for some in (seeds[:_FIRST_SEEDS], seeds[_FIRST_SEEDS:]):
-        runs: list[OtherRun] = yield [partial(try_seed, choices=way.choices, seed=seed) for seed in some]
+    for seed_batch in (seeds[:_FIRST_SEEDS], seeds[_FIRST_SEEDS:]):
+        runs: list[OtherRun] = yield [partial(try_seed, choices=way.choices, seed=seed) for seed in seed_batch]
         if any(shows(finding, run) for run in runs):
             return ()
     tried: Tried = (yield [partial(try_choices, choices=way.choices)])[0]
@@ -93,8 +100,13 @@ def _if_no_run_shows(finding: NightFinding, way: WayOut, forecast: MaintenanceFo
     return (_with_effect(way, tried, forecast),)
 
 
-def _offering(finding: NightFinding, ways: tuple[WayOut, ...], forecast: MaintenanceForecast) -> NightFinding:
-    """Add the advice if no way out keeps all nodes. It isn't meant for the consequences of a simulated failure."""
+def _with_ways_or_advice(
+    finding: NightFinding, ways: tuple[WayOut, ...], forecast: MaintenanceForecast
+) -> NightFinding:
+    """Return a finding with its ways out, and with its advice if all of them leave nodes out.
+
+    The consequences of a simulated failure get no advice.
+    """
     choices = forecast.choices
     if any(way.choices.ejects_isos and not choices.ejects_isos for way in ways):
         # Nobody leaves a node unpatched for a disc.
@@ -128,7 +140,7 @@ def _with_effect(way: WayOut, tried: Tried, forecast: MaintenanceForecast) -> Wa
 
 
 def _quieter_start(cluster: Cluster, forecast: MaintenanceForecast) -> Iterator[WayOut]:
-    """Return the start within the next day at which the guests' processors have the least to do during the night."""
+    """Yield the start within the next day at which the guests' processors have the least to do during the night."""
     vms = [vm for vm in cluster.vms.values() if vm.is_running]
     if not vms:
         return

@@ -21,7 +21,7 @@ from hvgui.engine.procedures.nodes.planned_requests import RequestDue
 from hvgui.engine.state.world import Silent, World
 from hvgui.lab.forecasts.recovery import forecast_recovery
 from hvgui.lab.health.evidence import HealthEvidence
-from hvgui.lab.maintenance import risks
+from hvgui.lab.maintenance import risk_trials
 from hvgui.lab.replay.script import ReplayScript, play
 from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
 from hvgui.lab.what_if.trial import requests_of, run_trial
@@ -127,7 +127,7 @@ def _of_clustered_vms(world: World, outcome: WhatIfOutcome) -> Iterator[tuple[st
     if not first_look.verdicts.is_unsettled:
         yield "Health's first look", set(first_look.losses[node].offline)
     if outcome.clustered_down:
-        yield "the plan", set(risks._harm(world.cluster, outcome, "meanwhile", is_example=False).vms)
+        yield "the plan", set(risk_trials._risk_of_harm(world.cluster, outcome, "meanwhile", is_example=False).vms)
 
 
 def check_every_place(lab: Lab, dice: Random, most_cases: int) -> None:

@@ -21,10 +21,9 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import Silent, World
-from hvgui.lab.maintenance.can_lose import tolerance
+from hvgui.lab.maintenance.can_lose import can_lose_of, tolerance
 from hvgui.lab.maintenance.choices import filled_in
 from hvgui.lab.maintenance.night import begin_night, run_night
-from hvgui.lab.maintenance.risks import can_lose_of
 from hvgui.lab.what_if.analysis import crashes_of, up_nodes
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.failover_rules.n_minus_1 import LossResult, SpareCapacity, surely_fit

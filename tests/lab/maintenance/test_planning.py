@@ -155,7 +155,7 @@ def in_a_thread(monkeypatch: pytest.MonkeyPatch) -> Iterator[PlanRunner]:
 @pytest.mark.thorough
 @pytest.mark.skipif(os.name != "posix", reason="a process is killed")
 def test_session_plans_the_same_although_a_worker_is_killed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    expected, watch = plan_maintenance(new_world(TINY, 3), SOON), PlanInProgress._watch
+    expected, watch = plan_maintenance(new_world(TINY, 3), SOON), PlanInProgress._on_progress
 
     def kills(planning: PlanInProgress, stage: Stage, done: int, whole: int) -> bool:
         if (stage, done) == (Stage.RANGE, 5):
@@ -163,7 +163,7 @@ def test_session_plans_the_same_although_a_worker_is_killed(tmp_path: Path, monk
                 child.kill()
         return watch(planning, stage, done, whole)
 
-    monkeypatch.setattr(PlanInProgress, "_watch", kills)
+    monkeypatch.setattr(PlanInProgress, "_on_progress", kills)
     session = Session.new(TINY, seed=3, path=tmp_path / "lab.hvlab")
     try:
         session.start()
@@ -183,7 +183,7 @@ def test_newer_plan_cancels_the_older_and_reuses_its_start(
     in_a_thread: PlanRunner, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     starts: list[bytes] = []
-    state_at_start, watch = Planner.state_at_start, PlanInProgress._watch
+    state_at_start, watch = Planner.state_at_start, PlanInProgress._on_progress
     newer: Future[PlanInProgress] = Future()
     other = MaintenanceChoices(start_ns=SOON.start_ns, install_seconds=60.0)
 
@@ -200,7 +200,7 @@ def test_newer_plan_cancels_the_older_and_reuses_its_start(
         return watch(planning, stage, done, whole)
 
     monkeypatch.setattr(Planner, "state_at_start", counts)
-    monkeypatch.setattr(PlanInProgress, "_watch", replaces)
+    monkeypatch.setattr(PlanInProgress, "_on_progress", replaces)
     older = in_a_thread.begin(seen(new_world(TINY, 1)), SOON)
     first = older.answer.result(PATIENCE_SECONDS)
     second = newer.result(0).answer.result(PATIENCE_SECONDS)
@@ -221,7 +221,7 @@ def test_first_run_tells_each_node_as_it_is_done(in_a_thread: PlanRunner, monkey
         process_pool.share_news(line)
         planning = started.result(PATIENCE_SECONDS)
         # The thread that plans may not have noted this job yet.
-        while not (planning._news().endswith(line + b"\n") or planning.is_called_off):
+        while not (planning._read_reports().endswith(line + b"\n") or planning.is_called_off):
             process_pool.between_steps()
         told.append(planning.activity())
         drawn.extend(filter(None, [planning.unfinished()]))

@@ -24,9 +24,10 @@ from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.calendar import MINUTE_NS
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.new_world import new_world
+from hvgui.lab.maintenance.can_lose import can_lose_of
 from hvgui.lab.maintenance.choices import PlanError
 from hvgui.lab.maintenance.planning import plan_maintenance
-from hvgui.lab.maintenance.risks import can_lose_of, risks_of
+from hvgui.lab.maintenance.risks import risks_of
 from pool_labs import pool_record
 from small_cluster import small_record, small_vm
 

@@ -1,0 +1,287 @@
+"""The findings on VMs that are interrupted in a night: their downtimes, and the blackouts that clients notice."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from math import inf
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.settings import Unmovable
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.maintenance_plan import (
+    Downtime,
+    FindingKind,
+    MaintenanceChoices,
+    Night,
+    NightFinding,
+    NodeResult,
+    WayOut,
+    format_minutes,
+)
+from hvgui.cluster.results.rating import Rating
+from hvgui.cluster.results.time_range import blackout_text
+from hvgui.cluster.rules.time_ranges import range_of_task
+from hvgui.cluster.rules.vm_hardware import is_imported
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.names import list_names, plural
+from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.lab.incidents.incident_log import is_noticed
+from hvgui.lab.maintenance.candidates import MAX_OF_A_KIND
+from hvgui.lab.maintenance.finding_maker import FindingMaker, it_or_them
+from hvgui.lab.maintenance.watching import (
+    NightWatch,
+    Stop,
+    StopCause,
+)
+from hvgui.requests.checks.maintenance_checks import interruption_text, interruptions
+from hvgui.requests.core.problems import by_priority, vm_names
+from hvgui.requests.core.request import node_name
+
+_MAX_BLACKOUTS = 6
+SHORT_DOWNTIME_SECONDS = 120.0
+"""A shorter downtime is given to the second."""
+_CAUSES = {
+    StopCause.NOT_CLUSTERED: ("isn't clustered and can't move", "aren't clustered and can't move"),
+    StopCause.STAYS: ("can't move", "can't move"),
+    StopCause.RESTARTED: (
+        "uses a GPU of its node, so it's shut down and started on another one",
+        "use GPUs of their nodes, so they're shut down and started on other ones",
+    ),
+    StopCause.LOW_PRIORITY: (
+        "is saved, moved and restored because of its priority",
+        "are saved, moved and restored because of their priority",
+    ),
+    StopCause.MOVE_TYPE: (
+        "is saved, moved and restored because its move type is quick migration",
+        "are saved, moved and restored because their move type is quick migration",
+    ),
+    StopCause.NOT_LIVE: (
+        "can't be live-migrated, so it's saved, moved and restored",
+        "can't be live-migrated, so they're saved, moved and restored",
+    ),
+    StopCause.STORAGE: (
+        "is paused because it can't use its storage",
+        "are paused because they can't use their storage",
+    ),
+    StopCause.OTHER: ("stops running", "stop running"),
+}
+"""What follows the names, for one VM and for several."""
+_ON_THEIR_NODE = (StopCause.STAYS, StopCause.NOT_CLUSTERED)
+_WHILE_MOVING = (StopCause.RESTARTED, StopCause.LOW_PRIORITY, StopCause.MOVE_TYPE, StopCause.NOT_LIVE)
+_SHORTER_BLACKOUTS = "For shorter blackouts, pause heavy work in {} for the night, or use a faster network."
+_ADVICE = {
+    StopCause.NOT_CLUSTERED: "To avoid it, make {} highly available.",
+    StopCause.RESTARTED: "Announce the downtime, or remove the GPU from {} for the night.",
+    StopCause.LOW_PRIORITY: "To avoid it, give {} a higher priority.",
+    StopCause.MOVE_TYPE: "To avoid it, set {} to live migration.",
+    StopCause.NOT_LIVE: "Try a live migration of {} to see what prevents it.",
+    StopCause.STORAGE: "To avoid it, keep {} on storage that doesn't depend on one node.",
+}
+"""Each takes `it` or `them`."""
+
+
+class InterruptionFindings(FindingMaker):
+    """Reports which VMs are interrupted, and what their clients notice."""
+
+    def __init__(self, choices: MaintenanceChoices, night: Night, watch: NightWatch, after: Cluster) -> None:
+        super().__init__(choices, night, watch, after)
+        unfinished = [node_night.node for node_night in night.nodes if node_night.result is not NodeResult.DONE]
+        self.threatened = interruptions(after, unfinished, self._protected)
+        """The protected VMs for which maintenance stops, or would stop if it got that far."""
+
+    def protected(self) -> Iterator[NightFinding]:
+        """Report the VMs that the user has said must not be interrupted, but that would be."""
+        cluster = self._cluster
+        vms = sorted({*self.threatened, *(self._protected & self._watch.interrupted())})
+        if not vms:
+            return
+        first = by_priority(cluster, vms)[0]
+        name = cluster.vms[first].name
+        text = f"{vm_names(cluster, vms)} must not be interrupted, but"
+        if len(vms) > 1:
+            text += " would be. For example,"
+        if self.threatened:
+            text = interruption_text(self._after, self.threatened)
+        elif first in self._watch.downtimes:
+            subject = plural(len(vms), "it", name)
+            text += f" {subject} is unavailable {self._downtimes_text(self._watch.downtimes[first])}."
+        else:
+            subject = plural(len(vms), "its clients", f"clients of {name}")
+            text += f" {subject} notice {self._what_clients_notice(first)}."
+        nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
+        ways = (
+            *self._ejecting(vms),
+            *self._live_migrating(vms),
+            *(() if self.threatened else self._shorter_blackouts()),
+            *self._leaving_out(nodes),
+            *self._allowing(vms),
+        )
+        yield NightFinding(FindingKind.PROTECTED, Rating.BAD, text, ways, nodes, tuple(vms))
+
+    def downtimes(self) -> Iterator[NightFinding]:
+        """Report the VMs that stop running, with a finding for each cause."""
+        by_cause: defaultdict[StopCause, dict[VmId, Stop]] = defaultdict(dict)
+        for vm, stop in self._watch.stops.items():
+            by_cause[stop.cause][vm] = stop
+        findings: list[NightFinding] = []
+        for cause, stops in by_cause.items():
+            by_node: defaultdict[NodeId, dict[VmId, Stop]] = defaultdict(dict)
+            for vm, stop in stops.items():
+                by_node[stop.node][vm] = stop
+            if cause in _ON_THEIR_NODE and len(by_node) <= MAX_OF_A_KIND:
+                for node, stops_there in by_node.items():
+                    findings.append(self._downtime(cause, stops_there, f"{cause.value} {node}"))
+            else:
+                findings.append(self._downtime(cause, stops, cause.value))
+        # A database that is off for an hour comes before test VMs that pause for seconds.
+        yield from sorted(findings, key=self._longest_downtime_seconds, reverse=True)
+
+    def _longest_downtime_seconds(self, finding: NightFinding) -> float:
+        times = (downtime for vm in finding.vms for downtime in self._watch.downtimes[vm])
+        return max(inf if downtime.end_ns is None else downtime_seconds(downtime) for downtime in times)
+
+    def _downtime(self, cause: StopCause, stops: dict[VmId, Stop], subject: str) -> NightFinding:
+        """Return the finding on VMs that stop for the same cause."""
+        cluster = self._cluster
+        vms = sorted(stops)
+        nodes = tuple(dict.fromkeys(stop.node for stop in stops.values()))
+        times = [downtime for vm in vms for downtime in self._watch.downtimes[vm]]
+        ends = [downtime.end_ns for downtime in times if downtime.end_ns is not None]
+        start_ns = min(downtime.start_ns for downtime in times)
+        end_ns = max(ends) if len(ends) == len(times) else None
+        first = by_priority(cluster, vms)[0]
+        stay = stops[first].stay
+        text = f"{vm_names(cluster, vms)} {plural(len(vms), *_CAUSES[cause])}."
+        if stay is not None:
+            node = node_name(cluster, stops[first].node)
+            why = f"{cluster.vms[first].name} can't leave {node} because {stay.reason}."
+            text = why if len(vms) == 1 else f"{text} For example, {why}"
+        text += " " + self._duration_sentence(cause, vms, times, start_ns, end_ns)
+        ways: list[WayOut] = []
+        if cause in (StopCause.LOW_PRIORITY, StopCause.MOVE_TYPE):
+            ways += self._live_migrating(vms)
+        if cause is StopCause.STAYS:
+            ways += (*self._ejecting(vms), *self._gentler())
+        if not ways or cause is StopCause.STAYS:
+            ways += self._leaving_out({cluster.vms[vm].owner for vm in vms})
+        rating = Rating.BAD if end_ns is None else Rating.WARNING
+        advice = _ADVICE.get(cause, "").format(it_or_them(vms)) if stay is None else stay.remedy
+        if stay is not None and stay.remedy_without_shutdown:
+            advice = stay.remedy_without_shutdown  # The plan shuts it down anyway.
+        return NightFinding(
+            FindingKind.DOWNTIME, rating, text, tuple(ways), nodes, tuple(vms), start_ns, end_ns, subject, advice
+        )
+
+    def _duration_sentence(
+        self, cause: StopCause, vms: Sequence[VmId], times: Sequence[Downtime], start_ns: int, end_ns: int | None
+    ) -> str:
+        """Return when and for how long some VMs are unavailable. `end_ns` is None if one doesn't run again."""
+        is_shut_down = cause is StopCause.STAYS and self._choices.unmovable is Unmovable.SHUT_DOWN
+        state = "off" if is_shut_down else "unavailable"
+        if len(vms) == 1:
+            return f"It's {state} {self._downtimes_text(times)}."
+        start = self._clock(start_ns)
+        if end_ns is None:
+            still_down = [vm for vm in vms if self._watch.downtimes[vm][-1].end_ns is None]
+            do_not = plural(len(still_down), "doesn't", "don't")
+            return f"They're {state} from {start}, and {vm_names(self._cluster, still_down)} {do_not} run again."
+        longest = max(map(downtime_seconds, times))
+        length = format_seconds(longest) if longest < SHORT_DOWNTIME_SECONDS else format_minutes(longest)
+        if cause in _WHILE_MOVING:
+            length += " per move"
+        elif len(times) > len(vms):
+            length += " at a time"
+        end = self._clock(end_ns)
+        return f"Each is {state} for up to {length}. The first stops at {start}, and the last runs again at {end}."
+
+    def paused(self) -> Iterator[NightFinding]:
+        """Report VMs that have no downtime because they aren't running, but that are stopped all the same."""
+        paused = (vm for vm in self._cluster.vms.values() if vm.state is VmState.PAUSED)
+        stopped = {vm.id for vm in paused if self._after.vms.get(vm.id, vm).state is not VmState.PAUSED}
+        if vms := sorted(stopped - self._watch.stops.keys()):
+            verb = plural(len(vms), "is", "are")
+            its = plural(len(vms), "its node", "their nodes")
+            text = f"{vm_names(self._cluster, vms)} {verb} paused, and {verb} stopped for the restart of {its}."
+            nodes = tuple(dict.fromkeys(self._cluster.vms[vm].owner for vm in vms))
+            ways = tuple(self._leaving_out(nodes))
+            finding = NightFinding(FindingKind.DOWNTIME, Rating.WARNING, text, ways, nodes, tuple(vms))
+            yield replace(finding, subject="paused", advice=f"Resume or save {it_or_them(vms)} before the night.")
+
+    def _downtimes_text(self, times: Sequence[Downtime]) -> str:
+        """Return when one VM is unavailable: `from 23:39 to 00:07`."""
+        last = times[-1]
+        if last.end_ns is None:
+            return f"from {self._clock(last.start_ns)}, and doesn't run again"
+        if len(times) > 2:
+            between = f"between {self._clock(times[0].start_ns)} and {self._clock(last.end_ns)}"
+            return f"{len(times)} times {between}, for {format_minutes(sum(map(downtime_seconds, times)))} in total"
+        return " and ".join(map(self._downtime_text, times))
+
+    def _downtime_text(self, downtime: Downtime) -> str:
+        seconds = downtime_seconds(downtime)
+        if downtime.end_ns is None or seconds < SHORT_DOWNTIME_SECONDS:
+            return f"for {format_seconds(seconds)} at {self._clock(downtime.start_ns)}"
+        return f"from {self._clock(downtime.start_ns)} to {self._clock(downtime.end_ns)}"
+
+    def clients(self) -> Iterator[NightFinding]:
+        """Report the blackouts that clients notice, and the VMs that clients can't reach after a move."""
+        cluster, watch = self._cluster, self._watch
+        if vms := sorted(watch.noticed):
+            worst = max(vms, key=lambda vm: watch.blackouts[vm])
+            moments = [task.ended_ns or task.asked_ns for task in self._noticed_migrations(*vms)]
+            names = vm_names(cluster, vms)
+            text = f"Clients of {names} notice {self._what_clients_notice(worst)}."
+            if len(vms) > 1:
+                text = f"Clients of {names} notice {len(moments):,} live migrations, the first at"
+                text += f" {self._clock(moments[0])} and the last at {self._clock(moments[-1])}."
+                text += f" Those of {cluster.vms[worst].name} notice {self._what_clients_notice(worst)}."
+            nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
+            ways = (*self._shorter_blackouts(), *self._leaving_out(nodes))
+            finding = NightFinding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms), moments[0])
+            yield replace(finding, end_ns=moments[-1], advice=_SHORTER_BLACKOUTS.format(it_or_them(vms)))
+        if vms := sorted(watch.cut_off):
+            text = f"Clients can't reach {vm_names(cluster, vms)} after a move because {watch.cut_off[vms[0]]}."
+            nodes = tuple(dict.fromkeys(cluster.vms[vm].owner for vm in vms))
+            ways = tuple(self._leaving_out(nodes))
+            finding = NightFinding(FindingKind.CLIENTS, Rating.WARNING, text, ways, nodes, tuple(vms))
+            yield replace(finding, subject="network", advice="Restore that network before the night.")
+
+    def _what_clients_notice(self, vm: VmId) -> str:
+        """Return the object of a sentence that begins with `Clients notice`."""
+        task = self._watch.noticed.get(vm)
+        if task is None or task.result is None:
+            return f"that {self._watch.cut_off[vm]}"
+        tasks = self._noticed_migrations(vm)
+        results = [task.result for task in tasks if task.result is not None]
+        is_only_video = all(result.streams_stalled and not result.connections_lost for result in results)
+        stall = format_seconds(max(result.stall_seconds for result in results))
+        if len(tasks) > 1:
+            stall = f"up to {stall}"
+        blackouts = [
+            f"{self._blackout_text(task, result.blackout_seconds)} at {self._clock(task.ended_ns or task.asked_ns)}"
+            for task, result in zip(tasks, results, strict=True)
+        ]
+        if len(tasks) == 1:
+            effect = f"stalls a video for {stall}" if is_only_video else "ends connections"
+            return f"a blackout of {blackouts[0]}, which {effect}"
+        effect = f"stall a video for {stall}" if is_only_video else "end connections"
+        return f"{len(tasks):,} blackouts, which {effect}: {list_names(blackouts, _MAX_BLACKOUTS)}"
+
+    def _blackout_text(self, task: Task, seconds: float) -> str:
+        return blackout_text(seconds, range_of_task(self._cluster, task), is_real=is_imported(self._cluster))
+
+    def _noticed_migrations(self, *vms: VmId) -> list[Task]:
+        """Return the live migrations of these VMs that their clients notice, in the order of time."""
+        wanted = set(vms)
+        return [task for task in self._watch.migrations if task.vm in wanted and is_noticed(self._cluster, task)]
+
+
+def downtime_seconds(downtime: Downtime) -> float:
+    """Return the length of a downtime, or 0 if it has no end."""
+    if downtime.end_ns is None:
+        return 0.0
+    return in_seconds(downtime.end_ns - downtime.start_ns)
