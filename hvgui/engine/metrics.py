@@ -1,4 +1,8 @@
-"""Metrics: reads performance data and the progress of tasks from a simulation, without changing it."""
+"""Reads figures from a simulation, without changing it.
+
+- Performance data of the present second, for graphs: `metrics_sample`. Its arrays are indexed by VM, node or link.
+- Progress of video streams and of tasks that copy something: `stream_progress` and `migration_progress`.
+"""
 
 from __future__ import annotations
 
@@ -54,6 +58,10 @@ MORE_THAN_NOW = 1.1
 _SMALL_SPREAD_SECONDS = 10.0
 """If the guest's writes add less than this to a migration, a third estimate isn't worth its time."""
 _MAX_FLOWS = 100
+"""A migration that needs more steps than this is taken to never finish."""
+
+
+# Performance data
 
 
 def metrics_sample(world: World) -> MetricsSample:
@@ -67,15 +75,17 @@ def metrics_sample(world: World) -> MetricsSample:
     assigned = guests.assigned_bytes
     wanted = guests.wanted_now(Use.CPU, cluster, world.random_key) * active
     demand = np.where(assigned > 0.0, dynamic_memory.demand_of(world), 0.0)
+
+    # Networks: first the transfers, then the guests' traffic as far as the links have room, then iSCSI and the pool.
     link_sent, link_received = link_rates(world)
     sent, received = (_by_node(world, rates, nodes) for rates in (link_sent, link_received))
     network_demand = guests.wanted_now(Use.NETWORK, cluster, world.random_key) * active
-    traffic = np.bincount(
+    guest_traffic = np.bincount(
         owner, weights=np.minimum(network_demand, guests.most_network_bytes_per_second), minlength=nodes
     )
-    traffic = np.minimum(traffic, np.maximum(_by_node(world, line_rates(world), nodes) - sent, 0.0))
-    sent += traffic
-    _add_guest_traffic(world, link_sent, traffic.astype(np.float64))
+    guest_traffic = np.minimum(guest_traffic, np.maximum(_by_node(world, line_rates(world), nodes) - sent, 0.0))
+    sent += guest_traffic
+    _add_guest_traffic(world, link_sent, guest_traffic.astype(np.float64))
     io = storage_io.io_metrics(world, writes_to_new_disks(world))
     if has_disk_traffic_on_links(world):
         add_disk_traffic(world, storage_io.disk_traffic(world), link_sent, link_received, sent, received)
@@ -193,7 +203,7 @@ def add_disk_traffic(
 
 
 def line_rates(world: World) -> Column:
-    """Return the traffic of each link in one direction."""
+    """Return the speed of each link in one direction, in bytes per second."""
     return np.array(world.flows.sharing.capacities[: 2 * len(world.rows.link_nodes) : 2])
 
 
@@ -215,6 +225,7 @@ def _add_guest_traffic(world: World, sent: Column, traffic: Column) -> None:
     sent += parts
 
 
+# Progress
 def stream_progress(world: World, vm: VmId | None = None) -> tuple[StreamProgress, ...]:
     """Return the present state of every video stream, or that of one VM."""
     wanted = sorted(world.streams) if vm is None else world.streams.keys() & {vm}
@@ -275,14 +286,14 @@ def _live_migration_progress(world: World, migration: LiveMigration) -> Migratio
         return _blackout_progress(world, migration, migration.copy, flow_left, rate)
     copy, _ = worked(world, migration)
     pace = float(world.guests.pace[migration.vm])
-    before = copy.sent_before_bytes
+    earlier_passes_bytes = copy.sent_before_bytes
     low, high = seconds_left(copy, flow_left, rate, pace)
     return MigrationProgress(
         task=migration.task,
         time_ns=world.now_ns,
         phase=Phase.COPYING,
         pass_number=copy.pass_number,
-        pass_sent_bytes=round(precopy.sent_bytes(copy, flow_left) - before),
+        pass_sent_bytes=round(precopy.sent_bytes(copy, flow_left) - earlier_passes_bytes),
         rest_bytes=round(flow_left),
         sent_bytes=round(precopy.sent_bytes(copy, flow_left)),
         dirty_bytes_per_second=precopy.dirty_bytes_per_second(copy) * pace,
@@ -301,7 +312,7 @@ def _live_migration_progress(world: World, migration: LiveMigration) -> Migratio
 def _file_writing_progress(
     world: World, writing: FileWriting, copy_seconds: Mapping[TaskId, float]
 ) -> MigrationProgress:
-    """Return the progress of all files together. Unless `copy_seconds` knows better, the speed stays as it is."""
+    """Return the progress of all files together. A task that isn't in `copy_seconds` keeps its present speed."""
     total_bytes = sum(writing.bytes_of(file) for file in writing.files)
     left = writing.left_bytes(world)
     rate = 0.0
@@ -465,9 +476,9 @@ def _seconds_to_finish(copy: Precopy, left_bytes: float, bytes_per_second: float
     timings = copy.course.timings
     seconds = 0.0
     for _ in range(_MAX_FLOWS):
-        span = left_bytes / bytes_per_second
-        seconds += span
-        step = precopy.end_flow(precopy.advance(copy, span * pace), bytes_per_second)
+        flow_seconds = left_bytes / bytes_per_second
+        seconds += flow_seconds
+        step = precopy.end_flow(precopy.advance(copy, flow_seconds * pace), bytes_per_second)
         if step.blackout is not None:
             return seconds + step.blackout.seconds_at(timings.stop_line_bytes_per_second or bytes_per_second)
         copy = step.state

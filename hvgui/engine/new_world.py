@@ -85,6 +85,7 @@ def new_world(record: ClusterRecord, seed: int = 0, *, shortcuts: bool = True, a
 
 
 def _limit_seen_features(cluster: Cluster) -> None:
+    """Reduce the processor features of VMs in compatibility mode to those that their guests can see."""
     common: dict[NodeId, tuple[str, ...]] = {}
     for vm in list(cluster.vms.values()):
         # A record may say what the node's processor offers, rather than what the VM sees of it.
@@ -117,7 +118,7 @@ def _in_steady_state(vm: VirtualMachine, task: Task | None, now_ns: int) -> Virt
 
 
 settled = new_world
-"""Its name in the first release."""
+"""The name of `new_world` in version 0.1, which programs may still use."""
 
 
 def narrowed(world: World, vms: AbstractSet[VmId]) -> World:

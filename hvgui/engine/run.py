@@ -27,7 +27,7 @@ from hvgui.engine.automation import automatic_moves, drain, failback
 from hvgui.engine.cluster_service import failover, isolation, joining, membership
 from hvgui.engine.cluster_service.restart import start_queued
 from hvgui.engine.procedures import assumptions, dispatch
-from hvgui.engine.procedures.balancing import load_balancing, power_optimization
+from hvgui.engine.procedures.balancing import auto_balancer, load_balancing, power_optimization
 from hvgui.engine.procedures.migration.live_migration import LiveMigration
 from hvgui.engine.procedures.migration.queue import start_waiting
 from hvgui.engine.procedures.nodes import maintenance, shutdown
@@ -70,14 +70,14 @@ PERIODIC_WORK = (
         fast_tick=load_samples.tick,
         due_order=DueOrder.LATE,
     ),
-    PeriodicWork(load_balancing.tick_auto_balancer, next_due=load_balancing.auto_balancer_due),
+    PeriodicWork(auto_balancer.tick_auto_balancer, next_due=auto_balancer.auto_balancer_due),
     PeriodicWork(power_optimization.tick, next_due=power_optimization.next_due),
     PeriodicWork(automatic_moves.tick, next_due=automatic_moves.next_due),
 )
-"""What happens in each whole second, in this order. Each begins with its rule; the named arguments only save time."""
+"""What happens in each whole second, in this order. The first argument is the model; the others only save time."""
 _QUIET_SECONDS = QuietSeconds(PERIODIC_WORK)
 
-_TOGETHER = (
+_BATCHED_ENTRIES = (
     lost_access.DiskDue,
     coordinators.LunDue,
     joining.NodeDue,
@@ -183,8 +183,11 @@ def step(world: World, sink: Sink) -> int:
 
 
 def is_quiet(world: World, *, with_repairs: bool = True) -> bool:
-    """Return whether nothing is in progress: no tasks, missed heartbeats, isolated, restarting or joining nodes,
-    drains, waiting VMs, shutdowns, repairs or maintenance."""
+    """Return whether nothing is in progress.
+
+    That means no tasks, missed heartbeats, isolated, restarting or joining nodes, drains, waiting VMs, shutdowns,
+    repairs or maintenance.
+    """
     moves_vms = world.procedures or world.recoveries or world.drains or world.returns
     nodes_change = world.silent_nodes or world.booting_nodes or world.unplugged_nodes or world.shutdowns
     if moves_vms or nodes_change or (with_repairs and pool.is_busy(world)):
@@ -198,7 +201,7 @@ def is_quiet(world: World, *, with_repairs: bool = True) -> bool:
 
 
 def starts_in_order(world: World) -> bool:
-    """Return whether VMs wait until the sets before theirs have started."""
+    """Return whether VMs wait to start until the group sets that theirs depends on have started."""
     return bool(world.failed_vms) and world.sets_check_ns >= world.now_ns
 
 
@@ -263,7 +266,7 @@ def _handle_entry(world: World, ending_flow: int | None) -> bool:
     entry, counts = agenda.pop_and_check(world)
     if counts:
         HANDLERS[type(entry)](world, entry)
-    if not agenda.is_due(world.now_ns) or not isinstance(entry, _TOGETHER):
+    if not agenda.is_due(world.now_ns) or not isinstance(entry, _BATCHED_ENTRIES):
         return False
     # A loaded world doesn't have obsolete entries, so they mustn't end a series.
     agenda.drop_obsolete(world, world.now_ns)
@@ -272,7 +275,7 @@ def _handle_entry(world: World, ending_flow: int | None) -> bool:
 
 
 def _work_out_consequences(world: World, sink: Sink, should_stop: Callable[[], bool] | None = None) -> bool:
-    """Work off `world.pending`, and deliver the events. Returns False if it was stopped before the end."""
+    """Process `world.pending`, and deliver the events. Returns False if it was stopped before the end."""
     pending = world.pending
     # One reaction may cause the next: a node is lost, so a volume moves, so a VM gets its disk back.
     while pending.has_consequences:

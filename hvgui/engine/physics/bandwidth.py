@@ -33,7 +33,7 @@ _NO_FLOWS: dict[int, int] = {}
 
 
 class Sharing:
-    """Links and flows by number. A flow uses one or two links, and may have a maximum speed."""
+    """The fair rates of all flows. Links and flows are numbers; a flow uses one or two links, and may have a cap."""
 
     __slots__ = (
         "_changed_flows",
@@ -62,14 +62,14 @@ class Sharing:
         self.caps: list[float] = []
         """By open flow. Flows have low numbers, and the innermost loops read a list quicker."""
         self._least_cap = inf
-        """No open flow has a lower maximum speed. It only saves work."""
+        """A lower bound of the caps of all open flows. It's only an optimization."""
         self.rates: dict[int, float] = {}
         self.is_settled = True
         """Whether all speeds are up to date."""
         self._changed_links: dict[int, None] = {}
         self._changed_flows: dict[int, None] = {}
         self._spare: dict[int, float] = {}
-        """How much is left at least of links that aren't full, as far as that is known. It only saves work."""
+        """For links that aren't full: a lower bound of their unused capacity. It's only an optimization."""
 
     def fork(self) -> Sharing:
         """Return an independent copy."""
@@ -106,13 +106,13 @@ class Sharing:
 
         `places[i]` is the new number of link i, or None. `capacities` are those of the new links.
         """
-        nowhere = len(self.capacities)
+        dummy_link = len(self.capacities)
         size = len(capacities)
         before = self.capacities
         self.capacities = capacities
         levels = self.levels
         self.levels = [inf] * (size + 1)
-        moved: dict[int, int] = {nowhere: size}
+        moved: dict[int, int] = {dummy_link: size}
         for link, place in enumerate(places):
             if place is not None:
                 moved[link] = place
@@ -213,36 +213,36 @@ class Sharing:
         queued = {*self._changed_links, len(self.capacities)}
         steps_left = 200 + 20 * len(members)
         while waiting:
-            old, link = heappop(waiting)
+            old_level, link = heappop(waiting)
             queued.remove(link)
             flows = members.get(link, _NO_FLOWS)
-            new = self._level_of(link, flows)
-            if new == old or abs(new - old) <= SAME * old < inf:
+            new_level = self._level_of(link, flows)
+            if new_level == old_level or abs(new_level - old_level) <= SAME * old_level < inf:
                 continue
             steps_left -= 1
             if steps_left < 0:
                 return False
-            levels[link] = new
+            levels[link] = new_level
             # Flows with a lower limit elsewhere never reach this link's level, before or after the change.
             # A link that isn't full stays so if its flow gets slower, or gains less than the link has left.
-            if new < old:
+            if new_level < old_level:
                 for flow, other in flows.items():
                     level = levels[other]
-                    if level > new and caps[flow] > new:
-                        granted[flow] = new
+                    if level > new_level and caps[flow] > new_level:
+                        granted[flow] = new_level
                         if level < inf and other not in queued:
                             queued.add(other)
                             heappush(waiting, (level, other))
                 continue
             for flow, other in flows.items():
                 level = levels[other]
-                if level > old and (cap := caps[flow]) > old:
-                    rate = new if new < cap else cap
+                if level > old_level and (cap := caps[flow]) > old_level:
+                    rate = new_level if new_level < cap else cap
                     granted[flow] = level if level < rate else rate
                     if other in queued:
                         continue
                     if level == inf:
-                        spare[other] = left = spare.get(other, 0.0) - (rate - old)
+                        spare[other] = left = spare.get(other, 0.0) - (rate - old_level)
                         if left > 0.0:
                             continue
                     queued.add(other)
@@ -273,8 +273,8 @@ class Sharing:
 
     def _solve_from_scratch(self) -> None:
         flows = list(self.links_of)
-        nowhere = len(self.capacities)
-        pairs = [(*links, nowhere)[:2] for links in self.links_of.values()]
+        dummy_link = len(self.capacities)
+        pairs = [(*links, dummy_link)[:2] for links in self.links_of.values()]
         ends = np.array(pairs, dtype=np.int64).reshape(-1, 2)
         caps = np.array([self.caps[flow] for flow in flows], dtype=np.float64)
         capacities = np.array([*self.capacities, inf])

@@ -2,8 +2,8 @@
 
 While the video plays, the buffer (in seconds of video) changes by delivered / bit rate - 1 per second. While it stalls,
 the buffer changes by delivered / bit rate. A full buffer takes no more than the bit rate. A stall begins when the
-buffer is empty and ends when it is a quarter full again, as real players do to avoid stuttering. Between two edges,
-everything is linear.
+buffer is empty and ends when it is a quarter full again, as real players do to avoid stuttering. These moments, and the
+one when the buffer is full, are *edges*. Between two edges, everything is linear.
 
 Eleven measured migrations with blackouts up to 0.75 s lost no TCP connection; the longest gap that a client saw was the
 blackout and 6 to 75 ms more. TCP gives up after its time-out (about 20 s), the heartbeat between members of a guest

@@ -84,19 +84,21 @@ def walk_from(spans: DirtySet, cursor_page: float) -> list[DirtySpan]:
 
 def last_pages(walk: Sequence[DirtySpan], pages: float) -> list[DirtySpan]:
     """Return the last ranges with this many changed pages, or all if there are fewer."""
-    kept: list[DirtySpan] = []
+    last_spans: list[DirtySpan] = []
     missing = pages
     for span in reversed(walk):
         if missing <= 0.0:
             break
         span_pages = (span.end_page - span.first_page) * span.share
         if span_pages <= missing:
-            kept.append(span)
+            last_spans.append(span)
         else:
-            kept.append(DirtySpan(span.end_page - missing / span.share, span.end_page, span.share, span.page_bytes))
+            last_spans.append(
+                DirtySpan(span.end_page - missing / span.share, span.end_page, span.share, span.page_bytes)
+            )
         missing -= span_pages
-    kept.reverse()
-    return kept
+    last_spans.reverse()
+    return last_spans
 
 
 def after_bytes(walk: Sequence[DirtySpan], sent_bytes: float) -> list[DirtySpan]:
@@ -200,10 +202,10 @@ def unique_random(size: float, writes_per_second: float, work_seconds: float) ->
 
 
 def place_writers(regions: Sequence[MemoryRegion], memory_pages: float) -> tuple[WrittenRegion, ...]:
-    """Return the regions that are written to, one after the other from address 0. What doesn't fit into the memory is
-    cut off.
+    """Return the regions that are written to, placed one after the other from address 0.
 
-    A truncated region keeps its write rate, so the guest writes the same amount to fewer pages.
+    What doesn't fit into the memory is cut off. A truncated region keeps its write rate, so the guest writes the same
+    amount to fewer pages.
     """
     writers: list[WrittenRegion] = []
     first = 0.0

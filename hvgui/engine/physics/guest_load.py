@@ -8,7 +8,7 @@ reserve. What is left is shared by relative weight, as memory is (see `balloon.w
 in proportion to demand. Limits cap the demand.
 
 Second level address translation costs about 2 % of the processors' time; without it the hypervisor keeps shadow page
-tables, which costs about 10 % (figures of the article and of Microsoft's R2 material).
+tables, which costs about 10 % (figures from Microsoft's material on Windows Server 2008 R2).
 """
 
 from __future__ import annotations
@@ -28,9 +28,9 @@ from hvgui.engine.physics.balloon import water_fill
 from hvgui.engine.physics.randomness import RandomStream, uniform_at, uniform_rows
 
 OVERHEAD_WITH_SLAT = 0.02
-"""Of the processors' time, as in the article and Microsoft's material on R2."""
+"""The share of the processors' time that second level address translation takes. Microsoft's figure."""
 OVERHEAD_WITHOUT_SLAT = 0.10
-"""The same with shadow page tables, also Microsoft's figure."""
+"""The share of the processors' time that shadow page tables take. Microsoft's figure."""
 _ROUNDING = 1e-9
 
 
@@ -203,7 +203,7 @@ def processor_capacity(processor: Processor, used: int | None = None) -> float:
 
 
 class Claims(msgspec.Struct, frozen=True, eq=False):
-    """The weights, reserves and limits of VMs."""
+    """The weights and reserves of VMs, which decide who gets the processors of an overloaded node."""
 
     weight: NDArray[np.float64]
     reserve: NDArray[np.float64]

@@ -67,15 +67,15 @@ def guests_of(
         row, _ = kinds.setdefault((id(memory), assigned), (len(kinds), memory))
         rows.append(row)
     shape = (len(kinds), max((len(memory.regions) for _, memory in kinds.values()), default=0))
-    first = np.zeros(len(kinds))
+    first_pass_bytes = np.zeros(len(kinds))
     size = np.zeros(shape)
     rate = np.zeros(shape)
     cyclic = np.zeros(shape, dtype=np.bool_)
     setup_seconds = np.array([timings.setup_seconds_of(assigned) for _, assigned in kinds], dtype=np.float64)
     page_wire_bytes = float(PAGE_BYTES + timings.page_overhead_bytes)
-    zero = float(timings.zero_page_bytes)
-    busy = page_wire_bytes / timings.busy_compression
-    idle = page_wire_bytes / timings.idle_compression
+    zero_page_bytes = float(timings.zero_page_bytes)
+    busy_page_bytes = page_wire_bytes / timings.busy_compression
+    idle_page_bytes = page_wire_bytes / timings.idle_compression
     for (_, assigned), (row, memory) in kinds.items():
         left = float(assigned)
         wire = 0.0
@@ -84,14 +84,16 @@ def guests_of(
             if taken <= 0.0:
                 break
             left -= taken
-            page = busy if region.write_bytes_per_second > 0.0 else idle
-            wire += taken / PAGE_BYTES * (page + region.zero_share * (zero - page))
+            page = busy_page_bytes if region.write_bytes_per_second > 0.0 else idle_page_bytes
+            wire += taken / PAGE_BYTES * (page + region.zero_share * (zero_page_bytes - page))
             size[row, column], rate[row, column] = taken, region.write_bytes_per_second
             cyclic[row, column] = region.pattern is WritePattern.CYCLIC
         zero_share = max(memory.cold_zero_share, timings.least_zero_share)
-        first[row] = wire + left / PAGE_BYTES * (idle + zero_share * (zero - idle))
+        first_pass_bytes[row] = wire + left / PAGE_BYTES * (
+            idle_page_bytes + zero_share * (zero_page_bytes - idle_page_bytes)
+        )
     kind = np.array(rows, dtype=np.int64)
-    return GuestMemoryColumns(first[kind], size[kind], rate[kind], cyclic[kind], setup_seconds[kind])
+    return GuestMemoryColumns(first_pass_bytes[kind], size[kind], rate[kind], cyclic[kind], setup_seconds[kind])
 
 
 def dirtied_bytes(guests: GuestMemoryColumns, work_seconds: Column) -> Column:
@@ -126,10 +128,11 @@ def predicted(
     rest = copying.rest * copying.wire_share
     in_flight = 0.0 if cap > 0.0 else float(timings.in_flight_bytes)
     blackout_bytes = rest + np.minimum(in_flight, copying.sent) + timings.device_state_bytes
-    own_line = timings.stop_line_bytes_per_second
+    blackout_rate = timings.stop_line_bytes_per_second
     handover = timings.storage_handover_seconds if handover_seconds is None else handover_seconds
     fixed = timings.stop_seconds + timings.resume_seconds + timings.arp_seconds + handover
-    blackout = fixed + blackout_bytes / (own_line if own_line > 0.0 else np.where(has_network, line, 1.0))
+    blackout_speed = blackout_rate if blackout_rate > 0.0 else np.where(has_network, line, 1.0)
+    blackout = fixed + blackout_bytes / blackout_speed
     setup_seconds = timings.setup_seconds if guests.setup_seconds is None else guests.setup_seconds
     seconds = setup_seconds + copying.seconds + blackout - np.minimum(in_flight, copying.sent) / copying.speed
     return Predicted(

@@ -32,8 +32,8 @@ As QEMU 7.2 does it (`migration/ram.c`, `ram_save_pending`, `find_dirty_block`; 
 
 - The sender walks the dirty pages in address order and continues where it stopped, wrapping around; a new pass does not
   begin at address 0.
-- What the guest writes goes into a log, which joins the dirty set only at a gathering. A page written before the
-  sender came to it is sent in its newest state and again in the next pass anyway.
+- What the guest writes goes into a log, which joins the dirty set only when a pass ends (a *gathering*). A page written
+  before the sender came to it is sent in its newest state and again in the next pass anyway.
 - With the THRESHOLD rule the gathering takes place as soon as the rest of the walk fits bandwidth x blackout target,
   not at zero. If rest and log *together* fit, the guest stops; otherwise the next pass begins, with their union. The
   sender looks at the rest only now and then (`LOOK_SECONDS`), so a pass takes at least that long; without that, a run
@@ -296,8 +296,7 @@ def pass_memory_bytes(state: Precopy) -> float:
 
 
 def threshold_bytes(course: Course, bandwidth_bytes_per_second: float) -> float:
-    """Return the amount of changed memory below which the guest is paused: what can be sent, after compression, within
-    the blackout target."""
+    """Return the amount of changed memory below which the guest is paused: what fits into the blackout target."""
     fits_bytes = bandwidth_bytes_per_second * course.rule.blackout_target_seconds * course.timings.busy_compression
     # Less than a page counts as nothing, so that even a blackout target of zero can be met.
     return fits_bytes if fits_bytes > PAGE_BYTES else PAGE_BYTES

@@ -63,7 +63,7 @@ class StorageLayout(msgspec.Struct, frozen=True, eq=False, dict=True):
     is_direct: bool = False
     """Whether every node has DIRECT access to the LUN of every entry."""
 
-    # While a state is saved, these are asked for in every second.
+    # Cached, because they are needed in every second in which a VM is being saved.
 
     @cached_property
     def san_of_entries(self) -> Rows:
@@ -87,7 +87,7 @@ class StorageLayout(msgspec.Struct, frozen=True, eq=False, dict=True):
 
 
 class Wanted(msgspec.Struct, frozen=True, eq=False):
-    """The guests' disk demand at one moment."""
+    """The guests' disk demand at one moment, by entry of a `StorageLayout`."""
 
     iops: Column
     bytes_per_second: Column
@@ -95,7 +95,7 @@ class Wanted(msgspec.Struct, frozen=True, eq=False):
     """The node that the guest is on."""
     way: Rows
     path: Rows
-    """The path that serves it, flat: the guest's own node's, or the coordinator's."""
+    """The index in `path_bytes_per_second` of the path that serves it: its own node's, or the coordinator's."""
 
 
 class Served(msgspec.Struct, frozen=True, eq=False):
@@ -155,7 +155,7 @@ def latency_seconds(base_seconds: Column | float, utilisation: Column | float) -
 
 
 def summed(rows: Rows, figures: Column, size: int) -> Column:
-    """Return the sum for each row."""
+    """Return an array of `size` sums: each figure is added at the index that `rows` has for it."""
     return np.bincount(rows, weights=figures, minlength=size).astype(np.float64, copy=False)
 
 

@@ -15,7 +15,13 @@ from hvgui.cluster.records.balancing import WINDOW_SAMPLES, WatchMode
 from hvgui.cluster.results.metrics import Column
 from hvgui.engine.balancing.score import loads_in
 from hvgui.engine.procedures.balancing import load_balancing
-from hvgui.engine.procedures.balancing.node_loads import by_resource, node_rows, sums_by_node, unit_shares
+from hvgui.engine.procedures.balancing.node_loads import (
+    by_resource,
+    node_rows,
+    present_shares,
+    sums_by_node,
+    unit_shares,
+)
 from hvgui.engine.shortcuts import read_only
 from hvgui.engine.state.world import World
 
@@ -27,7 +33,7 @@ _FEW_VMS = 256
 _MAX_SAMPLES = 256
 """The most samples that are calculated at once."""
 _MAX_VALUES = 2**14
-"""The same for samples times VMs."""
+"""The most samples times VMs that are calculated at once."""
 _LONGER = 8
 """While nothing changes, each block of samples is this many times as long as the last."""
 _ROUNDING = 1e-9
@@ -55,9 +61,9 @@ def tick(world: FastWorld) -> None:
 
 
 def next_sample(world: FastWorld) -> tuple[Column, Column]:
-    """Return what `load_balancing.present_shares` does."""
+    """Return the result of `node_loads.present_shares`, from the samples that were calculated ahead."""
     if world.cluster.vm_rows > _FEW_VMS:
-        return load_balancing.present_shares(world)
+        return present_shares(world)
     ahead = _samples_ahead(world, world.guests.tick)
     row = ahead.ticks.index(world.guests.tick)
     return ahead.sums[row] * unit_shares(world.cluster), ahead.wants[row]

@@ -18,6 +18,7 @@ from hvgui.engine.physics.balloon import AVERAGED_SHARE, BAND_BYTES, BAND_SHARE,
 _FEW_A_SECOND = 24
 """Up to this many averages per second, plain Python is faster than numpy."""
 _NEVER_CALM = (inf, inf)
+"""An empty result of `_calm_range`."""
 
 
 def counts_at_once(before: Column, demand: Column, assigned: Column) -> NDArray[np.bool_]:
@@ -77,6 +78,7 @@ class GuestState(NamedTuple):
     factor: float
     low: float
     high: float
+    """`before` is the last demand, `factor` 1 plus the buffer, and `low` and `high` are the minimum and the maximum."""
     can_change: bool = True
 
 

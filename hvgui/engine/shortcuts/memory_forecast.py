@@ -1,10 +1,12 @@
 """Calculates Dynamic Memory for many seconds at once, either ahead of time or afterward.
 
-`MemoryAhead`: while every node has enough memory, VMs don't affect each other, and most of them don't change at all.
-Their coming changes are calculated once, and then made when their second comes. If a VM starts, stops or migrates,
-only its own are calculated again.
-`MemoryRest`: while no guest can want more than its minimum, the averages of demands affect nothing. They are only
-calculated when somebody reads them.
+There are two ways, and `FastMemory` holds at most one of them:
+
+- A *forecast* (`MemoryAhead`): while every node has enough memory, VMs don't affect each other, and most of them don't
+  change at all. Their coming changes are calculated once, and then made when their second comes. If a VM starts, stops
+  or migrates, only its own are calculated again.
+- A *rest* (`MemoryRest`): while no guest can want more than its minimum, the averages of demands affect nothing. They
+  are only calculated when somebody reads them.
 
 Stale when: a method of `MemoryColumns` changes a row in a way that they didn't expect (see `FastMemory`), or the loads
 or the free memory of nodes have changed (see `quiet_memory`, which uses both).
@@ -42,12 +44,12 @@ _MAX_RESTLESS = 200
 _MAX_OUTDATED = 16
 """If more VMs have to be calculated again at once, a new forecast is quicker."""
 _REMEMBERED_SECONDS = 1024
-"""After so long, a moving average has usually forgotten where it began, down to its last bit."""
+"""After this many seconds, a moving average is usually the same to the last bit, whatever value it began with."""
 _SETTINGS = ("startup", "minimum", "maximum", "buffer_factor", "weight")
 
 
 class FastMemory(MemoryColumns):
-    """`MemoryColumns` with a forecast or a rest. It gives them up when a change of a VM spoils them."""
+    """`MemoryColumns` with a forecast or a rest, which it drops when a change of a VM makes them invalid."""
 
     forecast: MemoryAhead | None = None
     rest: MemoryRest | None = None
@@ -80,8 +82,8 @@ class FastMemory(MemoryColumns):
         return self._last_demand
 
     def targets(self, assigned: Column, average: Column | None = None) -> Column:
-        # At rest, every VM has its target. With many VMs, a long rest is caught up all the same: whoever watches will
-        # also save, which must not have to catch up with more than a block or two at once.
+        # At rest, every VM has its target, so nothing has to be calculated. A long rest with many VMs is caught up
+        # anyway: a watched lab is also saved, and a save must not have to catch up with more than a block or two.
         rest = self.rest
         block_seconds = longest_block(len(assigned))
         if average is None and rest is not None:
@@ -110,7 +112,7 @@ class FastMemory(MemoryColumns):
         return column
 
     def go_to(self, forecast: MemoryAhead, tick: int) -> None:
-        """Take the demands of one of a forecast's seconds."""
+        """Set the average and the last demand to those that a forecast has for a second."""
         row = tick - forecast.first_tick
         self._average = self.for_all_vms(forecast.average[row])
         self._last_demand = self.for_all_vms(forecast.demand[row])
@@ -188,7 +190,7 @@ class FastMemory(MemoryColumns):
         if self._has_settings_of(vm):
             self.update_state(cluster, vm, stands_still=stands_still)
         else:
-            self._give_up()
+            self._drop_caches()
             own_columns(self, _SETTINGS)
             super().update_vm(cluster, vm, stands_still=stands_still)
 
@@ -207,13 +209,13 @@ class FastMemory(MemoryColumns):
             self.rest.update_vm(vm)
         else:
             self.catch_up()
-            self._tell_forecast(vm, can_change=can_change)
+            self._update_forecast(vm, can_change=can_change)
         super()._set_state(vm, can_change=can_change)
         self._any_can_change = True if can_change else None  # None: the other VMs decide.
         if self.forecast is not None and not self.any_can_change:
             self.forecast = None  # From now on no demand is recorded, but the forecast would go on doing so.
 
-    def _tell_forecast(self, vm: VirtualMachine, *, can_change: bool) -> None:
+    def _update_forecast(self, vm: VirtualMachine, *, can_change: bool) -> None:
         forecast, row = self.forecast, vm.id
         if forecast is None:
             return
@@ -229,19 +231,19 @@ class FastMemory(MemoryColumns):
                 self.forecast = None
 
     def grow(self, rows: int) -> None:
-        self._give_up()
+        self._drop_caches()
         super().grow(rows)
 
     def narrow(self, rows: int, kept: Container[int] | None = None) -> None:
-        self._give_up()
+        self._drop_caches()
         super().narrow(rows, kept)
 
     def forget(self, vm: VmId) -> None:
-        self._give_up()
+        self._drop_caches()
         own_columns(self, _SETTINGS)
         super().forget(vm)
 
-    def _give_up(self) -> None:
+    def _drop_caches(self) -> None:
         self.catch_up()
         self.forecast = self._any_can_change = self._dynamic_vms = None
 
@@ -293,10 +295,10 @@ _new_change: Callable[[tuple[int, bool, VmId, int]], MemoryChange] = partial(tup
 
 
 class MemoryAhead:
-    """What dynamic memory will do from `first_tick` on, for as long as every node has enough memory.
+    """A forecast of Dynamic Memory from `first_tick` on, for as long as every node has enough memory.
 
-    Until then VMs don't affect each other, and most of them don't change at all. It is valid for one state of load
-    curves and free memory (`holds_for`), and for this memory of VMs. See `still_has_room` for other free memory.
+    It is valid for the revisions of the load curves and the free memory in `holds_for`, and for the VMs' memory in
+    `assigned`. If only the free memory has changed, `still_has_room` says whether it can be kept.
     """
 
     _TABLES = ("_growth", "_highest", "assigned", "average", "changes", "demand", "outdated", "owner", "restless")
@@ -317,7 +319,7 @@ class MemoryAhead:
         self._growth: Column = np.zeros(0)
         """By VM with dynamic memory: the most that it can gain from any of these seconds on."""
         self._most_growth_bytes = inf
-        """The sum of that. A node with so much free memory needs no closer look."""
+        """The sum of `_growth`. A node with this much free memory can't run short."""
         self.restless: set[int] = set()
         """The VMs whose memory may change in these seconds, or might if they weren't busy."""
         self.outdated: set[VmId] = set()
@@ -329,7 +331,7 @@ class MemoryAhead:
         return self.first_tick + len(self.demand)
 
     def reaches(self, tick: int) -> bool:
-        """Return whether it's too early for the next forecast."""
+        """Return whether a second is covered, or so soon after a shortage that a new forecast isn't worth making."""
         return tick <= self._last_tick
 
     def continue_from(self, before: MemoryAhead | None) -> None:
@@ -344,7 +346,7 @@ class MemoryAhead:
         return self.changes[: bisect_left(self.changes, (tick,))]
 
     def end_before(self, tick: int) -> None:
-        """Give up the seconds from this one on. As after a shortage on a node, the next ones aren't worth a look."""
+        """Drop the seconds from this one on. As after a shortage on a node, the next forecast is put off a little."""
         seconds = tick - self.first_tick
         self.average = self.average[:seconds]
         self.demand = self.demand[:seconds]
@@ -356,7 +358,7 @@ class MemoryAhead:
         return vm not in self.restless
 
     def doubt_room(self) -> None:
-        """Have `still_has_room` asked before the next second."""
+        """Invalidate the revision of the free memory, so that `still_has_room` is called before the next second."""
         self.holds_for = (self.holds_for[0], -1)
 
     def still_has_room(self, memory: FastMemory, owner: Rows, free: dict[NodeId, int]) -> bool:

@@ -1,4 +1,4 @@
-"""Shares the processors only in the seconds in which somebody asks for the result. Most seconds, nobody does.
+"""Shares the processors among guests lazily: only in the few seconds in which something reads the result.
 
 While a VM migrates, the work of skipped seconds is added up afterward, from the demands of the whole stretch.
 

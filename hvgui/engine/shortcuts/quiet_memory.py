@@ -41,7 +41,7 @@ def tick(world: FastWorld) -> None:
         else:
             dynamic_memory.balance(world, memory.for_all_vms(_demands_from(world, second)[0]))
             if memory.forecast is not None:
-                # It has no seconds left that this could spoil, and only says when to look ahead again.
+                # The forecast has no seconds left to invalidate. It's only kept to say when the next one is due.
                 memory.forecast.holds_for = _revisions(world)
     if world.waiting_for_memory:
         dynamic_memory.start_waiting_vms(world)

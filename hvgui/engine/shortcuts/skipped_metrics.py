@@ -229,6 +229,5 @@ def _renumbered_per_second(rows: Rows, size: int, seconds: int) -> Rows:
 def _summed(rows: Rows, table: Column, size: int) -> Column:
     """Return `storage.summed` for each second. It adds in the same order, and so rounds alike."""
     seconds = len(table)
-    return storage.summed(_renumbered_per_second(rows, size, seconds), table.ravel(), seconds * size).reshape(
-        seconds, size
-    )
+    sums = storage.summed(_renumbered_per_second(rows, size, seconds), table.ravel(), seconds * size)
+    return sums.reshape(seconds, size)

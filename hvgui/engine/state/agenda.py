@@ -41,7 +41,7 @@ class AgendaEntry(msgspec.Struct, frozen=True, gc=False):
     """A planned event. `handles` registers the function for each kind."""
 
     has_stamp: ClassVar[bool] = False
-    """Whether each timer of this kind has a number of its own, so that no two entries are equal."""
+    """Whether each timer of this kind has a number of its own (a stamp), so that no two entries are equal."""
 
     def counts(self, world: World) -> bool:
         """Return whether the event still applies. The state may have changed since it was scheduled."""
@@ -126,14 +126,15 @@ class Agenda:
 
 @cache
 def _can_revive(kind: type[AgendaEntry]) -> bool:
+    """Return whether an obsolete entry of this kind could apply again. See `Agenda`."""
     return kind.counts is not AgendaEntry.counts and not kind.has_stamp
 
 
 def handles(kind: type[K]) -> Callable[[Callable[[World, K], R]], Callable[[World, K], R]]:
     """Register a function as the handler of a kind."""
 
-    def enter(handler: Callable[[World, K], R]) -> Callable[[World, K], R]:
+    def register(handler: Callable[[World, K], R]) -> Callable[[World, K], R]:
         HANDLERS[kind] = handler
         return handler
 
-    return enter
+    return register

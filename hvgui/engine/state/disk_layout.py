@@ -1,4 +1,4 @@
-"""Reads from the records where the disk traffic of each guest goes: to which LUNs, and on which way."""
+"""Reads from the records where each guest's disk traffic goes: to which LUNs, and whether directly or redirected."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ class GuestDisks(NamedTuple):
 
 
 class LayoutReader:
-    """Reads the layout whenever it's asked."""
+    """Reads the layout anew at each call. `shortcuts.storage_layout` has a subclass that caches it."""
 
     def fork(self) -> LayoutReader:
         """Return a reader for a copy of the world."""

@@ -1,4 +1,7 @@
-"""Collects the objects that an event is about. A volume and its LUN always go together."""
+"""Builds the `EventDetails` of events: the volumes, LUNs, networks and other objects that an event is about.
+
+An event about a volume is always about its LUN too, and the other way around.
+"""
 
 from __future__ import annotations
 

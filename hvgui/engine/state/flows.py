@@ -4,6 +4,9 @@ A flow's row holds (remaining, rate, since) and is only updated when its rate ch
 linearly. Rates come from `physics.bandwidth`. A flow may be *parked*: it keeps its share of the links but has no
 specific amount to send (a migration between two passes, a video stream). A flow may have *channels*: parked flows over
 other links, whose rates add to its own (SMB Multichannel).
+
+`Flows` is the table of transfers. It knows links and owners only as numbers: `LinkRows` numbers the links, and the
+functions between the two classes number the owners.
 """
 
 from __future__ import annotations
@@ -50,9 +53,7 @@ class Flows:
         self.end_ns: NDArray[np.int64] = np.full(_FIRST_ROWS, NEVER, dtype=np.int64)
         """An array, because it's searched for the first end. The other columns are only used row by row."""
         self.owners: dict[int, int] = {}
-        """What is notified when a flow ends: a task's ID, ~ID of the VM for a stream, or a number for redirected
-        access.
-        """
+        """By row: the number of the task, stream, redirected access or repair that the flow belongs to."""
         self.channels: dict[int, tuple[int, ...]] = {}
         """The channels of each flow that has had any. Its `rate` is then the sum, and `sharing.rates` has the parts."""
         self._flow_of: dict[int, int] = {}
@@ -164,7 +165,7 @@ class Flows:
     # Sending
 
     def carry(self, row: int, size_bytes: float, from_ns: int) -> None:
-        """Assign data to a flow."""
+        """Give a flow this many bytes to send, beginning at `from_ns`."""
         self.remaining[row] = float(size_bytes)
         self.since_ns[row] = from_ns
         rate = self.rate[row]

@@ -45,7 +45,7 @@ _CURVE_OF = {
     Use.GROWTH: attrgetter("disk_growth_bytes_per_second"),
 }
 _RUNNING_STATES = (VmState.RUNNING.value, VmState.STARTING.value, VmState.STOPPING.value)
-"""By value, because states are compared in Python."""
+"""Values instead of members, which are slower to compare."""
 
 
 class SharingSettings(NamedTuple):
@@ -63,7 +63,7 @@ class SharingTerms(NamedTuple):
     """Everything but the demand that decides how nodes share their processors in one second.
 
     It has its own copies of the columns, so that a VM that starts or arrives during that second doesn't change it.
-    Columns are by VM, but for the last.
+    All columns are by VM, except for the last.
     """
 
     owner: Rows
@@ -247,7 +247,7 @@ class Guests(VmColumns):
     def _curves(self, use: Use, cluster: Cluster) -> Curves:
         return load_curves(use, cluster)
 
-    # What a guest pays for running without integration services, and a node for its processor
+    # The costs of emulated devices and of address translation
 
     @property
     def emulation(self) -> Column:

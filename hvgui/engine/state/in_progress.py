@@ -19,11 +19,11 @@ class Stream(msgspec.Struct, frozen=True, gc=False):
     flow: int | None = None
     link: int | None = None
     stamp: int = 0
-    """Counts the scheduled edges, so that older ones can be ignored."""
+    """Counts the timers that were set for the player, so that older ones can be ignored."""
 
 
 class Before(msgspec.Struct, frozen=True, gc=False):
-    """How long a video stream was interrupted before a migration."""
+    """The stalls that a video stream had before a migration, which don't count toward that migration."""
 
     stalls: int = 0
     stall_seconds: float = 0.0

@@ -41,7 +41,7 @@ class LoadColumns:
         return fresh
 
     def add_samples(self, shares: metrics.Column, wants: metrics.Column) -> None:
-        """Add several samples. The first axis is the sample."""
+        """Add several samples of the nodes' loads (`shares`) and the VMs' demands (`wants`), by their first axis."""
         self._grow(shares.shape[2], wants.shape[2])
         self.samples = np.concatenate([self.samples[len(shares) :], shares[-WINDOW_SAMPLES:]])
         self.filled = np.minimum(self.filled + len(shares), WINDOW_SAMPLES)

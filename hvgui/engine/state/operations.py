@@ -1,4 +1,7 @@
-"""Follows operations on nodes, volumes and LUNs until they finish, and remembers finished tasks.
+"""Tracks what the task list shows besides running tasks: operations, and the tasks that have ended.
+
+A *task* works on one VM. An *operation* is any other request that takes time. `begin` starts tracking one, and the
+functions in `ENDINGS` say when it's over:
 
 =======================================  ==============================================================================
 Request                                  It ends when
@@ -13,7 +16,7 @@ turn-on-maintenance,                     the volume is there, or stays because a
 take-volume-offline
 move-coordinator, move-lun               the new owner has it, or it stays
 power-on-node, start-cluster-service,    the node has joined the cluster, or is on without belonging to it. One that
-add-node, force-quorum                   waits for the others is still at it
+add-node, force-quorum                   waits for the others is still in progress
 delete-snapshot                          its files are merged, or wait for what only a person can do
 repair-volume (the pool begins it)       its bytes are copied, or it can't continue for now
 rebalance-pool (likewise)                the new drives have their share of the data
@@ -58,6 +61,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 End = tuple[TaskState, str]
+"""How an operation has ended, and the message for the task list."""
 _OBJECT_GONE: End = (TaskState.CANCELLED, "The object no longer exists.")
 
 
@@ -85,6 +89,7 @@ WITH_PASSES = 6
 _MAX_NS = 2**62
 
 
+# Operations
 def begin(world: World, request: Request) -> TaskId | None:
     """Track an operation that a request started without a task. Returns None if it has already finished."""
     name = str(request.__struct_config__.tag)
@@ -150,7 +155,7 @@ def end_on_node(world: World, request: str, node: NodeId | None, state: TaskStat
             end(world, operation, state, message)
 
 
-# Nodes
+# Results of operations on nodes
 
 
 def _drain_result(world: World, operation: Operation) -> End | None:
@@ -204,10 +209,11 @@ def _cluster_start_result(world: World, operation: Operation) -> End | None:
     return TaskState.SUCCEEDED, f"{cluster.name} has started in {took}{without}.{remark}"
 
 
-def _interrupted(node: Node, before: str) -> End:
+def _interrupted(node: Node, unfinished_work: str) -> End:
+    """Return the end of an operation whose node was resumed or has failed in the meantime."""
     if node.is_up and node.drain is DrainState.NONE:
-        return TaskState.CANCELLED, f"{node.name} was resumed before {before}."
-    return TaskState.FAILED, f"{node.name} {node.fate} before {before}."
+        return TaskState.CANCELLED, f"{node.name} was resumed before {unfinished_work}."
+    return TaskState.FAILED, f"{node.name} {node.fate} before {unfinished_work}."
 
 
 def _join_result(world: World, operation: Operation) -> End | None:
@@ -253,7 +259,7 @@ def _node(world: World, operation: Operation) -> Node | None:
     return world.cluster.nodes.get(operation.node)
 
 
-# Storage
+# Results of operations on storage
 
 
 def _volume(world: World, operation: Operation) -> Volume | None:
@@ -302,7 +308,7 @@ def _owner_change_result(world: World, operation: Operation, name: str, owner: N
     return TaskState.FAILED, f"Can't move {name} to {to} because the node can't access it."
 
 
-# Snapshots
+# Results of operations on checkpoints
 def _merge_result(world: World, operation: Operation) -> End | None:
     vm = world.cluster.vms.get(operation.vm) if operation.vm is not None else None
     if vm is None:
@@ -370,8 +376,9 @@ ENDINGS: dict[str, Callable[[World, Operation], End | None]] = {
 """By request name: a function that returns the result, or None if the operation isn't finished."""
 
 
+# Tasks that have ended
 def remember_task(world: World, task: Task) -> None:
-    """Remember a finished task."""
+    """Remember a finished task. The oldest tasks, and the passes of a VM's older migrations, are dropped for it."""
     world.ended_tasks[task.id] = _with_vm_name(world, task)
     if len(world.ended_tasks) > MAX_ENDED:
         oldest = world.ended_tasks.pop(next(iter(world.ended_tasks))).task

@@ -31,38 +31,38 @@ class PendingWork(msgspec.Struct, kw_only=True, eq=False):
     share_storage: bool = False
     """Whether the bandwidth of storage has to be shared anew. That comes last, and has no further consequences."""
     is_half_done: bool = False
-    """Whether `run` has begun to work this off, but was stopped by its caller or is still at it."""
+    """Whether `run` has begun to process this and hasn't finished, for example because its caller stopped it."""
 
     def connectivity_changed(self) -> None:
-        """A node, link, vote or drive has come or gone."""
+        """Note that a node, link, vote or drive has come or gone."""
         self.check_membership = True
 
     def storage_changed(self, *luns: LunId) -> None:
-        """The access to these LUNs, or their free space, has changed."""
+        """Note that the access to these LUNs, or their free space, has changed."""
         for lun in luns:
             self.changed_luns[lun] = None
 
     def vm_changed(self, *vms: VmId) -> None:
-        """These VMs have other disks, another node or another state."""
+        """Note that these VMs have other disks, another node or another state."""
         for vm in vms:
             self.changed_vms[vm] = None
 
     def capacity_freed(self, *nodes: NodeId) -> None:
-        """These nodes have more free memory, or a free slot for a migration or a start."""
+        """Note that these nodes have more free memory, or a free slot for a migration or a start."""
         for node in nodes:
             self.freed_nodes[node] = None
 
     def host_needed(self, *vms: VmId) -> None:
-        """These VMs have failed, or something that kept them from restarting has changed."""
+        """Note that these VMs have failed, or that something that kept them from restarting has changed."""
         for vm in vms:
             self.retry_placement[vm] = None
 
     def placement_changed(self) -> None:
-        """Something has changed that decides where VMs may run, such as a node's state or a rule."""
+        """Note a change in what decides where VMs may run, such as a node's state or a rule."""
         self.retry_all_placements = True
 
     def transfer_began(self) -> None:
-        """A saved state is being written or read."""
+        """Note that a saved state is being written or read."""
         self.share_storage = True
 
     @property

@@ -96,7 +96,7 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
 
     @property
     def waits_in_turn(self) -> bool:
-        """Return whether its VM starts once the sets before its own have started."""
+        """Return whether its VM waits until the group sets that its own depends on have started."""
         return False
 
     def turn_to_start(self, world: World) -> None:

@@ -230,7 +230,7 @@ def power_on(world: World, vm: VirtualMachine, state: VmState) -> VirtualMachine
     New integration services become active.
     """
     if world.cluster.gaps.gaps and is_assumed_off(world.cluster, vm):
-        # From now on, its state is what the lab makes it.
+        # Its real state wasn't read, but from now on the simulated one counts as known.
         mark_entered(world.cluster, Topic.VM_STATES, vm.id)
     processor = world.cluster.nodes[vm.owner].processor
     vm = replace(attached_again(vm), pending="", is_failed=False, starts_again=False)
@@ -433,9 +433,9 @@ def _move_with_lun(world: World, vm: VirtualMachine, other: VirtualMachine) -> N
 
 
 def with_temporary_owner(vm: VirtualMachine, node: NodeId) -> VirtualMachine:
-    """Return the VM with another owner after a failure or a drain.
+    """Return the VM with a new owner after a failure or a drain.
 
-    It remembers the preferred owner that it came from.
+    It remembers the preferred owner that it came from, for failback.
     """
     order = vm.preferred_owners
     home = vm.fails_back_to

@@ -1,7 +1,7 @@
 """The video streams from VMs to clients, and how long a migration interrupts them.
 
-A stream's flow never ends; it asks for all it can get while the player's buffer fills and for the bit rate once it is
-full. Its agenda entry is the player's next edge.
+A stream's flow never ends. It asks for all it can get while the player's buffer fills, and for the bit rate once it is
+full. Its agenda entry is the player's next *edge*: the moment when the buffer is empty, full, or sufficient to resume.
 """
 
 from __future__ import annotations
@@ -53,21 +53,21 @@ def first_stream(world: World, vm: VirtualMachine, film: VideoStream) -> Stream:
 
 def update_vm(world: World, vm: VirtualMachine) -> None:
     """Connect or disconnect a VM's video stream, depending on its state, owner and clients."""
-    wanted = vm.clients.video
+    video = vm.clients.video
     stream = world.streams.get(vm.id)
-    if wanted is None:
+    if video is None:
         if stream is not None:
             _disconnect(world, vm.id, stream)
             stream_plays(world, vm.id)
             del world.streams[vm.id]
         return
     if stream is None:
-        stream = world.streams[vm.id] = Stream(clients.waiting(wanted, world.now_ns))
+        stream = world.streams[vm.id] = Stream(clients.waiting(video, world.now_ns))
     link = _client_link(world, vm) if _is_reachable(world, vm) else None
     if stream.flow is not None and link != stream.link:
         stream = _disconnect(world, vm.id, stream)
-    if stream.player.video != wanted:
-        stream = _with_player(world, vm.id, stream, _with_new_video(stream.player, wanted, world.now_ns))
+    if stream.player.video != video:
+        stream = _with_player(world, vm.id, stream, _with_new_video(stream.player, video, world.now_ns))
     if vm.state is VmState.OFF and stream.player.mode is not Mode.WAITING:
         stream = _with_player(world, vm.id, stream, clients.closed(stream.player, world.now_ns))
         stream_plays(world, vm.id)
@@ -126,10 +126,10 @@ def _disconnect(world: World, vm: VmId, stream: Stream) -> Stream:
     return _with_player(world, vm, stream, clients.deliver(stream.player, 0.0, world.now_ns))
 
 
-def _with_new_video(player: Player, wanted: VideoStream, now_ns: int) -> Player:
+def _with_new_video(player: Player, video: VideoStream, now_ns: int) -> Player:
     """Return the client with new stream settings, keeping as much of its buffer as possible."""
-    buffer_seconds = min(clients.buffer_at(player, now_ns), wanted.buffer_seconds)
-    return msgspec.structs.replace(player, video=wanted, since_ns=now_ns, buffer_seconds=buffer_seconds)
+    buffer_seconds = min(clients.buffer_at(player, now_ns), video.buffer_seconds)
+    return msgspec.structs.replace(player, video=video, since_ns=now_ns, buffer_seconds=buffer_seconds)
 
 
 def _is_reachable(world: World, vm: VirtualMachine) -> bool:
@@ -137,8 +137,7 @@ def _is_reachable(world: World, vm: VirtualMachine) -> bool:
 
 
 def _client_link(world: World, vm: VirtualMachine) -> int | None:
-    """Return the link that clients of the VM use: that of its first connected adapter, or else the first network for
-    clients."""
+    """Return the link that a VM's clients use: that of its first connected adapter, or of the first client network."""
     for adapter in vm.adapters:
         if adapter.network is not None and has_switch(world.cluster, adapter, vm.owner):
             return world.rows.up((vm.owner, adapter.network))

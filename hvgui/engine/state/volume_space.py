@@ -1,4 +1,4 @@
-"""Books the space of files on volumes, and warns when it runs low.
+"""Accounts for the space that files use on volumes, and warns when it runs low.
 
 A thin volume also takes its space from the pool. A running VM may have a memory file, which Hyper-V reserves to save
 its state, and which grows and shrinks with its memory.
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 def book(world: World, volume: Volume, more_bytes: int) -> int:
-    """Change the used space of a volume as far as there is room, and return what it uses then."""
+    """Change the used space of a volume as far as there is room, and return its new used bytes."""
     cluster = world.cluster
     before = world.cluster.pool
     used_bytes = max(0, volume.used_bytes + min(more_bytes, room_bytes(cluster, volume)))
@@ -63,7 +63,7 @@ def update_memory_file(world: World, before: VirtualMachine | None, after: Virtu
         return
     has_stopped = after is None or not after.state.holds_memory or not new_bytes
     if old_bytes != new_bytes:
-        _watch_lun(world, memory_file_lun(vm), new_bytes - old_bytes, may_help=has_stopped)
+        _check_lun_space(world, memory_file_lun(vm), new_bytes - old_bytes, may_help=has_stopped)
     # If the volume was full, it never got all of the old file.
     counted_bytes = old_bytes - world.uncounted_bytes.pop(vm.id, 0)
     if old_volume != new_volume:
@@ -94,8 +94,8 @@ def _book_on_volume(world: World, volume_id: VolumeId | None, more_bytes: int, *
     return min(more_bytes, old_free_bytes - new_free_bytes)
 
 
-def _watch_lun(world: World, lun_id: LunId | None, more_bytes: int, *, may_help: bool) -> None:
-    """Handle a changed memory file on a dedicated LUN, whose used space is derived from the records."""
+def _check_lun_space(world: World, lun_id: LunId | None, more_bytes: int, *, may_help: bool) -> None:
+    """React to a changed memory file on a dedicated LUN. Its used space follows from the records, so isn't booked."""
     lun = None if lun_id is None else world.cluster.luns.get(lun_id)
     if lun is None:
         return

@@ -213,7 +213,7 @@ class World(PlainState, kw_only=True, eq=False):
         """Make a copy smaller before it is stored. Only a world with `shortcuts` has anything to drop."""
 
     def expect_many_copies(self) -> None:
-        """Say that many copies will go through the same hours. A world with shortcuts lets them share some work."""
+        """Announce that many copies will simulate the same hours. A world with shortcuts lets them share some work."""
 
     def new_rooms(self) -> PlainRooms:
         """Return the room on each node, for one round of placement."""
@@ -308,26 +308,26 @@ class Sink(Protocol):
 
 
 class Silent:
-    """Ignores everything."""
+    """A sink that ignores everything, and the base of those that only need some of the methods."""
 
     def event(self, event: Event) -> None:
-        """See Sink.event."""
+        """Ignore an event."""
 
     def task_ended(self, task: Task) -> None:
-        """See Sink.task_ended."""
+        """Ignore a finished task."""
 
     def tick(self, world: World) -> None:
-        """See Sink.tick."""
+        """Ignore the beginning of a second."""
 
 
 class Unwatched(Silent):
-    """Needs no particular second, so the engine can skip quiet hours even in a run that can be stopped."""
+    """A sink that needs no particular second, so the engine can skip quiet hours even in a run that can be stopped."""
 
     every_seconds = 0
 
 
 class Recorder(Silent):
-    """Collects events and finished tasks."""
+    """A sink that collects events and finished tasks."""
 
     def __init__(self) -> None:
         self.events: list[Event] = []

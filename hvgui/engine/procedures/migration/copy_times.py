@@ -1,7 +1,7 @@
-"""How long the running copies of files still take.
+"""Estimates how long the running copies of files still take.
 
-Their present speed doesn't tell: a copy gets faster when another one on the same storage ends, and slower when a queued
-storage migration begins. So they are played through on a copy of the links. All other traffic stays as it is.
+Their present speed isn't enough for that: a copy gets faster when another one on the same storage ends, and slower when
+a queued storage migration begins. So they are simulated on a copy of the links. All other traffic stays as it is.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ def copy_seconds_left(world: World) -> dict[TaskId, float]:
 
 
 class _CopyRehearsal:
-    """Goes from the end of one copy to that of the next."""
+    """A small simulation of only the file copies, which jumps from the end of one to the end of the next."""
 
     def __init__(self, world: World) -> None:
         self._world = world

@@ -153,7 +153,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
         fail(world, self, f"{title(world, self)} was canceled{where_left(world, self)}", TaskState.CANCELLED)
 
     def link_lost(self, world: World, key: LinkKey) -> None:
-        """See Procedure.link_lost and the table of this module."""
+        """Fail if the migration's own network is cut before the handover. Losing an added one only slows it."""
         node, network = key
         if node not in (self.source, self.target):
             return
@@ -165,7 +165,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
             fail(world, self, f"{title(world, self)} failed: {place}{where_left(world, self)}")
 
     def node_lost(self, world: World, node: NodeId) -> None:
-        """See Procedure.node_lost and the table of this module."""
+        """Handle the loss of the source or the target, as the table at the top of this file says."""
         cause = _node_fate(world, node)
         if node == self.target:
             self._target_lost(world, cause)
@@ -174,7 +174,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
             fail(world, self, f"{title(world, self)} failed: {cause}, together with the virtual machine", lost=True)
 
     def storage_lost(self, world: World, cause: str) -> None:
-        """See Procedure.storage_lost and the table of this module."""
+        """Fail, unless the migration is only queued, is failing already, or the VM has left the source."""
         waits_without_files = self.step is LiveStep.QUEUED and self.files is None
         if waits_without_files or self.step in (LiveStep.STUNNED, LiveStep.ARP):
             return
@@ -188,11 +188,11 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
         return tuple(file for _, file in self.files.files)
 
     def new_files_lost(self, world: World, cause: str) -> None:
-        """See Procedure.new_files_lost: also during the blackout."""
+        """Fail in any step, even during the blackout."""
         fail(world, self, f"{title(world, self)} failed: {cause}")
 
     def guest_gave_up(self, world: World) -> None:
-        """See Procedure.guest_gave_up. A queued migration has nothing left to wait for."""
+        """Fail a queued migration, which has nothing left to wait for."""
         if self.step is LiveStep.QUEUED:
             fail(
                 world,
@@ -286,7 +286,7 @@ def _enqueue(world: World, procedure: LiveMigration) -> None:
 
 
 def make_optional(world: World, task: TaskId | None) -> None:
-    """Mark a migration as automatic, so that it's canceled instead of queued."""
+    """Mark a migration as automatic, so that it's canceled if its target can't host the VM when its turn comes."""
     procedure = world.procedures.get(task) if task is not None else None
     if isinstance(procedure, LiveMigration):
         keep(world, replace(procedure, is_optional=True))
@@ -324,7 +324,7 @@ def _next_setup_slot_ns(world: World, procedure: LiveMigration, apart_ns: int) -
 
 
 def _open_flow(world: World, procedure: LiveMigration) -> None:
-    """Begin to send memory. The speed is calculated at the end of this moment."""
+    """Open the migration's flow. Copying begins when its speed has been calculated, at the end of this instant."""
     links = _links(world, procedure, procedure.network)
     procedure = replace(procedure, most_cores=_compression_cores(world, procedure, links))
     cap = pass_rate(world, procedure)

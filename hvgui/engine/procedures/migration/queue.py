@@ -42,17 +42,17 @@ def start_waiting(world: World, nodes: Iterable[NodeId]) -> None:
     }
     if not waiting:
         return
-    places = {node: free_places(world.cluster, node) for node in freed}
+    free_slots = {node: free_places(world.cluster, node) for node in freed}
     for task_id in sorted(waiting):
-        if all(places[node] <= 0 for node in freed):
+        if all(free_slots[node] <= 0 for node in freed):
             return
         task = waiting[task_id]
         for node in (task.source, task.target):
-            if node not in places:
-                places[node] = free_places(world.cluster, node)
-        if places[task.source] > 0 and places[task.target] > 0 and _start(world, task):
-            places[task.source] -= 1
-            places[task.target] -= 1
+            if node not in free_slots:
+                free_slots[node] = free_places(world.cluster, node)
+        if free_slots[task.source] > 0 and free_slots[task.target] > 0 and _start(world, task):
+            free_slots[task.source] -= 1
+            free_slots[task.target] -= 1
 
 
 def _start(world: World, task: Task) -> bool:
@@ -84,7 +84,7 @@ def _start(world: World, task: Task) -> bool:
             # Windows' own queue, from 2012 on, only waits for a free slot.
             fail(world, procedure, f"{title(world, procedure)} failed: {why}")
         else:
-            _wait_on(world, task, why)
+            _keep_queued(world, task, why)
         return False
     cluster.put(
         replace(
@@ -109,7 +109,7 @@ def _start(world: World, task: Task) -> bool:
     return True
 
 
-def _wait_on(world: World, task: Task, reason: str) -> None:
+def _keep_queued(world: World, task: Task, reason: str) -> None:
     """Keep a migration in the queue and report the reason."""
     if task.message == reason:
         return

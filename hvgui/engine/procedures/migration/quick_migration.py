@@ -82,8 +82,11 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 
+# Quick migration
+
+
 class QuickStep(enum.Enum):
-    """See the table above."""
+    """The steps of a quick migration. See the first table at the top of this file."""
 
     SAVING = "saving"
     FLUSHING = "flushing"
@@ -94,7 +97,7 @@ class QuickStep(enum.Enum):
 
 
 class QuickMigration(Procedure, frozen=True, kw_only=True, tag="quick-migration"):
-    """The state of a quick migration."""
+    """The state of a quick migration, and how it reacts to timers and failures."""
 
     step: QuickStep
     flow: int | None = None
@@ -104,13 +107,13 @@ class QuickMigration(Procedure, frozen=True, kw_only=True, tag="quick-migration"
     def timer(self, world: World) -> None:
         match self.step:
             case QuickStep.SAVING:
-                _flush(world, self)
+                _flush_state(world, self)
             case QuickStep.FLUSHING:
-                _move(world, self)
+                _finish_saving(world, self)
             case QuickStep.MOVING:
                 _read_state(world, self)
             case QuickStep.READING:
-                _start(world, self)
+                _start_processors(world, self)
             case QuickStep.STARTING:
                 _succeed(world, self)
             case QuickStep.WAITING:
@@ -118,12 +121,12 @@ class QuickMigration(Procedure, frozen=True, kw_only=True, tag="quick-migration"
 
     def flow_ended(self, world: World) -> None:
         if self.step is QuickStep.SAVING:
-            _flush(world, self)
+            _flush_state(world, self)
         else:
-            _start(world, self)
+            _start_processors(world, self)
 
     def node_lost(self, world: World, node: NodeId) -> None:
-        """See Procedure.node_lost and the table of this module."""
+        """Handle the loss of the source or the target, as the first table at the top of this file says."""
         vm = world.cluster.vms[self.vm]
         if node == self.source:
             if self.step in (QuickStep.SAVING, QuickStep.FLUSHING):
@@ -153,7 +156,7 @@ class QuickMigration(Procedure, frozen=True, kw_only=True, tag="quick-migration"
         _fail_because(world, self, f"{why}{_restore_sentence(world, self)}")
 
     def storage_lost(self, world: World, cause: str) -> None:
-        """See Procedure.storage_lost and the table of this module."""
+        """Fail if the state is being written or read, or the VM is starting."""
         if self.step in (QuickStep.SAVING, QuickStep.FLUSHING):
             register.stop_critical(world, self.vm, cause)
             _fail_because(world, self, cause)
@@ -165,6 +168,24 @@ class QuickMigration(Procedure, frozen=True, kw_only=True, tag="quick-migration"
         flow = transfers.reroute_state_flow(world, self, self.flow)
         if flow != self.flow:
             keep(world, replace(self, flow=flow))
+
+
+@handles(QuickMigrate)
+def _quick_migrate(world: World, request: QuickMigrate) -> TaskId:
+    """Begin a quick migration of a VM, and of the running VMs that share its LUN."""
+    vm = world.cluster.vms[request.vm]
+    begun = [open_task(world, member, request.to) for member in (vm, *running_neighbours(world, vm))]
+    for procedure in _grouped(begun):
+        save_first(world, procedure, world.cluster.vms[procedure.vm])
+    return begun[0].task
+
+
+def open_task(world: World, vm: VirtualMachine, to: NodeId) -> QuickMigration:
+    """Create the task of a quick migration that hasn't begun yet."""
+    task = register.open_task(world, TaskKind.QUICK_MIGRATION, vm, to, Phase.SAVING, reserved_bytes=vm.assigned_bytes)
+    procedure = QuickMigration(**procedure_fields(world, task, vm, to), step=QuickStep.SAVING)
+    world.procedures[task] = procedure
+    return procedure
 
 
 def save_first(world: World, procedure: QuickMigration, vm: VirtualMachine) -> None:
@@ -179,14 +200,14 @@ def save_first(world: World, procedure: QuickMigration, vm: VirtualMachine) -> N
         keep(world, replace(procedure, flow=flow))
 
 
-def _flush(world: World, procedure: QuickMigration) -> None:
+def _flush_state(world: World, procedure: QuickMigration) -> None:
     if procedure.flow is not None:
         world.flows.close(procedure.flow)
     step = replace(procedure, step=QuickStep.FLUSHING, flow=None)
     keep_until(world, step, world.cluster.profile.timings.quick_flush_seconds)
 
 
-def _move(world: World, procedure: QuickMigration) -> None:
+def _finish_saving(world: World, procedure: QuickMigration) -> None:
     """Move the saved VM as soon as all VMs on its LUN are saved."""
     vm = world.cluster.vms[procedure.vm]
     procedure = replace(procedure, saved_bytes=transfers.saved_state_plan(world.cluster, vm).state_bytes)
@@ -237,7 +258,7 @@ def _read_state(world: World, procedure: QuickMigration) -> None:
         keep(world, procedure)
 
 
-def _start(world: World, procedure: QuickMigration) -> None:
+def _start_processors(world: World, procedure: QuickMigration) -> None:
     if procedure.flow is not None:
         world.flows.close(procedure.flow)
     step = replace(procedure, step=QuickStep.STARTING, flow=None)
@@ -300,38 +321,11 @@ def _title(world: World, procedure: QuickMigration) -> str:
     return f"Quick migration of {cluster.vms[procedure.vm].name} to {cluster.nodes[procedure.target].name}"
 
 
-@handles(QuickMigrate)
-def _quick_migrate(world: World, request: QuickMigrate) -> TaskId:
-    vm = world.cluster.vms[request.vm]
-    begun = [open_task(world, member, request.to) for member in (vm, *running_neighbours(world, vm))]
-    for procedure in _grouped(begun):
-        save_first(world, procedure, world.cluster.vms[procedure.vm])
-    return begun[0].task
-
-
-def open_task(world: World, vm: VirtualMachine, to: NodeId) -> QuickMigration:
-    """Create the task of a quick migration that hasn't begun yet."""
-    task = register.open_task(world, TaskKind.QUICK_MIGRATION, vm, to, Phase.SAVING, reserved_bytes=vm.assigned_bytes)
-    procedure = QuickMigration(**procedure_fields(world, task, vm, to), step=QuickStep.SAVING)
-    world.procedures[task] = procedure
-    return procedure
-
-
-def running_neighbours(world: World, vm: VirtualMachine) -> list[VirtualMachine]:
-    """Return the running VMs on the same LUN, which have to be saved and restored with this one."""
-    return [other for other in neighbours(world.cluster, vm) if other.state is VmState.RUNNING]
-
-
-def _grouped(procedures: list[P]) -> list[P]:
-    """Let the migrations of a group know each other."""
-    tasks = [procedure.task for procedure in procedures]
-    return [
-        replace(procedure, group=tuple(task for task in tasks if task != procedure.task)) for procedure in procedures
-    ]
+# Offline move
 
 
 class MoveStep(enum.Enum):
-    """See the table above."""
+    """The steps of an offline move. See the second table at the top of this file."""
 
     SHUTTING_DOWN = "shutting down"
     WAITING = "waiting"
@@ -340,7 +334,7 @@ class MoveStep(enum.Enum):
 
 
 class Move(Procedure, frozen=True, kw_only=True, tag="move"):
-    """The state of a move."""
+    """The state of an offline move, and how it reacts to timers and failures."""
 
     step: MoveStep
     starts: bool
@@ -372,7 +366,7 @@ class Move(Procedure, frozen=True, kw_only=True, tag="move"):
         _fail_move_because(world, self, f"{why}{_state_after_failure(world, self)}")
 
     def node_lost(self, world: World, node: NodeId) -> None:
-        """See Procedure.node_lost and the table of this module."""
+        """Handle the loss of the source or the target, as the second table at the top of this file says."""
         if node == self.source and self.step is MoveStep.SHUTTING_DOWN:
             register.lose_vm(world, self.vm)
             _fail_move_with_node(world, self, node, ", together with the virtual machine")
@@ -383,13 +377,43 @@ class Move(Procedure, frozen=True, kw_only=True, tag="move"):
             _fail_move_with_node(world, self, node, ", together with the virtual machine")
 
     def storage_lost(self, world: World, cause: str) -> None:
-        """See Procedure.storage_lost and the table of this module."""
+        """Fail if the guest is shutting down or starting."""
         if self.step is MoveStep.SHUTTING_DOWN:
             register.stop_critical(world, self.vm, cause)
             _fail_move_because(world, self, cause)
         elif self.step is MoveStep.STARTING:
             register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
             _fail_move_because(world, self, f"{cause}{_state_after_failure(world, self)}")
+
+
+@handles(MoveVm)
+def _move_vm(world: World, request: MoveVm) -> TaskId:
+    """Begin an offline move of a VM, and a quick migration of the running VMs that share its LUN."""
+    vm = world.cluster.vms[request.vm]
+    runs = vm.state is VmState.RUNNING
+    starts = runs or vm.state is VmState.CRITICAL or request.then_start
+    task = register.open_task(
+        world,
+        TaskKind.MOVE,
+        vm,
+        request.to,
+        Phase.SHUTTING_DOWN if runs else Phase.MOVING_OWNERSHIP,
+        reserved_bytes=vm.memory.settings.startup_bytes if starts else 0,
+    )
+    procedure = Move(
+        **procedure_fields(world, task, vm, request.to),
+        step=MoveStep.SHUTTING_DOWN if runs else MoveStep.MOVING,
+        starts=starts,
+        ran=runs,
+    )
+    world.procedures[task] = procedure
+    partners = [open_task(world, other, request.to) for other in running_neighbours(world, vm)]
+    tasks = tuple(partner.task for partner in partners)
+    for partner in partners:
+        others = (task, *(other for other in tasks if other != partner.task))
+        save_first(world, replace(partner, group=others), world.cluster.vms[partner.vm])
+    take_offline(world, replace(procedure, group=tasks), world.cluster.vms[vm.id])
+    return task
 
 
 def take_offline(world: World, procedure: Move, vm: VirtualMachine) -> None:
@@ -409,7 +433,7 @@ def take_offline(world: World, procedure: Move, vm: VirtualMachine) -> None:
 
 
 def change_group(world: World, procedure: Move) -> None:
-    """Move the stopped VM to the target."""
+    """Move the stopped VM's cluster group to the target, as soon as the other VMs on its LUN have stopped too."""
     if not world.cluster.nodes[procedure.target].is_up:
         _fail_move_with_node(world, procedure, procedure.target, f" meanwhile{_state_after_failure(world, procedure)}")
         return
@@ -503,33 +527,20 @@ def _title_of_move(world: World, procedure: Move) -> str:
     return f"Move of {cluster.vms[procedure.vm].name} to {cluster.nodes[procedure.target].name}"
 
 
-@handles(MoveVm)
-def _move_vm(world: World, request: MoveVm) -> TaskId:
-    vm = world.cluster.vms[request.vm]
-    runs = vm.state is VmState.RUNNING
-    starts = runs or vm.state is VmState.CRITICAL or request.then_start
-    task = register.open_task(
-        world,
-        TaskKind.MOVE,
-        vm,
-        request.to,
-        Phase.SHUTTING_DOWN if runs else Phase.MOVING_OWNERSHIP,
-        reserved_bytes=vm.memory.settings.startup_bytes if starts else 0,
-    )
-    procedure = Move(
-        **procedure_fields(world, task, vm, request.to),
-        step=MoveStep.SHUTTING_DOWN if runs else MoveStep.MOVING,
-        starts=starts,
-        ran=runs,
-    )
-    world.procedures[task] = procedure
-    partners = [open_task(world, other, request.to) for other in running_neighbours(world, vm)]
-    tasks = tuple(partner.task for partner in partners)
-    for partner in partners:
-        others = (task, *(other for other in tasks if other != partner.task))
-        save_first(world, replace(partner, group=others), world.cluster.vms[partner.vm])
-    take_offline(world, replace(procedure, group=tasks), world.cluster.vms[vm.id])
-    return task
+# VMs that share a LUN
+
+
+def running_neighbours(world: World, vm: VirtualMachine) -> list[VirtualMachine]:
+    """Return the running VMs on the same LUN, which have to be saved and restored with this one."""
+    return [other for other in neighbours(world.cluster, vm) if other.state is VmState.RUNNING]
+
+
+def _grouped(procedures: list[P]) -> list[P]:
+    """Return the procedures, each with the tasks of the others as its `group`."""
+    tasks = [procedure.task for procedure in procedures]
+    return [
+        replace(procedure, group=tuple(task for task in tasks if task != procedure.task)) for procedure in procedures
+    ]
 
 
 def hindered_by(world: World, procedure: Procedure) -> str:

@@ -55,15 +55,17 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
     """The state of a storage migration. `files` are those in the new location."""
 
     going: Relocation
+    """Which file goes where."""
     network: NetworkId | None = None
     """The network that carries the files to another node. None: the VM's own node can access both locations."""
     waits: bool = False
+    """Whether it is queued."""
 
     def saying(self, disk: VirtualDisk) -> str:
         return f"{disk.name} is being copied"
 
     def limiting_links(self, world: World, disk: VirtualDisk) -> tuple[int, int] | None:
-        """See FileWriting.limiting_links: the bottleneck on the reading side and the one on the writing side."""
+        """Return the bottleneck on the reading side and the one on the writing side."""
         if self.network is not None:
             up = world.rows.up((self.source, self.network))
             down = world.rows.down((self.target, self.network))
@@ -87,8 +89,7 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         return disk, self._original(world, disk)
 
     def most_rate(self, world: World, disk: VirtualDisk) -> float:
-        """See FileWriting.most_rate: a node's own disk is slower than most storage systems, and either may be slower
-        than the network to another node."""
+        """Return the speed of the slower storage, which may be a node's own disk, and slower than the network."""
         sides = ((self.source, self._original(world, disk)), (self.target, disk))
         if self.network is None:
             is_local = any(file.local_node is not None for _, file in sides)
@@ -96,7 +97,7 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         return min(_storage_rate(world.cluster, node, file) for node, file in sides)
 
     def elsewhere_lost(self, world: World) -> str:
-        """See Procedure.elsewhere_lost: files that go to another node are written there."""
+        """Return why the target can't write the present file. Empty: it can."""
         disk = self.now
         if disk is not None:
             return lost_disk(world.cluster, self.target, disk)
@@ -169,17 +170,17 @@ def _move_storage(world: World, request: MoveStorage) -> TaskId:
     vm = world.cluster.vms[request.vm]
     target = vm.owner if request.to is None else request.to
     waits = bool(busy_nodes(cluster, vm.owner, target))
-    going = relocation(cluster, vm, request)
+    planned = relocation(cluster, vm, request)
     network = migration_network(cluster, vm, target) if target != vm.owner else None
     network_id = None if network is None else network.id
     phase = Phase.QUEUED if waits else Phase.COPYING_FILES
     task = register.open_task(world, TaskKind.STORAGE_MIGRATION, vm, target, phase, network=network_id)
-    growth.reserve_relocation(world, going)
-    cluster.put(replace(cluster.tasks[task], moving_in=going.bytes_by_volume))
+    growth.reserve_relocation(world, planned)
+    cluster.put(replace(cluster.tasks[task], moving_in=planned.bytes_by_volume))
     procedure = StorageMigration(
         **procedure_fields(world, task, vm, target),
-        files=tuple(file for _, file in going.files),
-        going=going,
+        files=tuple(file for _, file in planned.files),
+        going=planned,
         network=network_id,
         waits=waits,
     )
@@ -245,15 +246,15 @@ def _migrate_to_files(world: World, procedure: StorageMigration) -> None:
     _start_others(world, procedure)
 
 
-def _fail(world: World, procedure: StorageMigration, how: str, state: TaskState = TaskState.FAILED) -> None:
+def _fail(world: World, procedure: StorageMigration, outcome_text: str, state: TaskState = TaskState.FAILED) -> None:
     """Fail the migration. The VM's files stay in their original location."""
     growth.reserve_relocation(world, procedure.going, -1)
-    _end(world, procedure, state, how)
+    _end(world, procedure, state, outcome_text)
 
 
-def _end(world: World, procedure: StorageMigration, state: TaskState, how: str) -> None:
+def _end(world: World, procedure: StorageMigration, state: TaskState, outcome_text: str) -> None:
     procedure.close_flow(world)
-    register.end_task(world, procedure.task, state, f"{_title(world, procedure)} {how}")
+    register.end_task(world, procedure.task, state, f"{_title(world, procedure)} {outcome_text}")
     _start_others(world, procedure)
 
 

@@ -20,12 +20,14 @@ RETURNING   its VMs move back, with failback;    those that haven't yet stay whe
 
 If volumes of the pool go offline meanwhile, the plan brings its present nodes back and then fails.
 
-The plan's record notes when each step of each node began and ended. Forecasts, progress and results all read that.
+A *turn* is the part of the plan that one node goes through. `advance` is called after every change of the cluster, and
+asks the function in `_CONTINUE_STEP` whether the present step is over. `maintenance_record.py` notes the times of the
+steps, and `unmovable_vms.py` stops and starts the VMs that can't leave their node.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -40,24 +42,25 @@ from hvgui.cluster.records.settings import (
     PlanState,
     PlanStep,
     RepairWait,
-    StepTime,
     Unmovable,
 )
-from hvgui.cluster.records.tasks import Phase
-from hvgui.cluster.records.vm_settings import StopAction
-from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import capabilities
 from hvgui.cluster.rules.calibration import with_calibration
-from hvgui.cluster.rules.pool_health import why_offline
 from hvgui.cluster.rules.versions import next_release
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import plural
 from hvgui.cluster.values.units import format_seconds, nanoseconds
-from hvgui.engine.cluster_service import failover, offline_vms
 from hvgui.engine.physics.randomness import RandomStream, uniform
-from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.nodes import failures, membership, pause_and_drain, shutdown
-from hvgui.engine.procedures.vms import lifecycle
+from hvgui.engine.procedures.nodes.maintenance_record import (
+    begin_step,
+    end_step,
+    end_turn,
+    note_offline_volumes,
+    note_stopped,
+    store_turn,
+)
+from hvgui.engine.procedures.nodes.unmovable_vms import are_stopped_vms_starting, start_stopped_vms, stop_unmovable
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.engine.state.event_details import about_unhealthy_volumes
@@ -70,11 +73,9 @@ from hvgui.requests.checks.maintenance_checks import (
     restart_problems,
     together_problems,
 )
-from hvgui.requests.checks.migration_checks import neighbours
-from hvgui.requests.checks.pool_checks import heals_by_itself, turn_problems, unhealthy_problems, volume_names
-from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.checks.pool_checks import heals_by_itself, turn_problems, unhealthy_problems
 from hvgui.requests.core.guesses import obstacles
-from hvgui.requests.core.problems import blockers, vm_names
+from hvgui.requests.core.problems import vm_names
 from hvgui.requests.core.request import node_names
 from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes, UpdateFunctionalLevel, UpgradeNodes
 from hvgui.requests.nodes.pause_and_drain import DrainNode
@@ -82,18 +83,16 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
-_STOP_ACTIONS = {Unmovable.SHUT_DOWN: StopAction.SHUT_DOWN, Unmovable.SAVE: StopAction.SAVE}
-
 
 @handles(PatchNodes)
 def begin(world: World, request: PatchNodes) -> None:
     """Begin a plan with its first nodes."""
-    wanted = request.meant(world.cluster)
+    nodes = request.meant(world.cluster)
     before = world.cluster.maintenance
     release = _target_release(world, request)
     plan = MaintenancePlan(
         PlanState.RUNNING,
-        wanted,
+        nodes,
         restarts=request.restarts or bool(release),
         offline_seconds=request.offline_seconds,
         began_ns=world.now_ns,
@@ -103,18 +102,18 @@ def begin(world: World, request: PatchNodes) -> None:
         install_seconds=request.install_seconds,
         restart_seconds=request.restart_seconds,
         spread=request.spread,
-        at_once=min(request.at_once, len(wanted)),
+        at_once=min(request.at_once, len(nodes)),
         repair_wait=request.repair_wait,
         unmovable=request.unmovable,
         protected=request.protected,
         restart_limit_seconds=request.restart_limit_seconds,
         stays_down=request.stays_down,
         also_fails=request.also_fails,
-        turns=tuple(NodeTurn(node) for node in wanted),
+        turns=tuple(NodeTurn(node) for node in nodes),
         resting=before.resting,
     )
     world.cluster.put(plan)
-    world.log_event("maintenance-began", f"{plan.title(node_names(world.cluster, wanted))} started")
+    world.log_event("maintenance-began", f"{plan.title(node_names(world.cluster, nodes))} started")
     _begin_batch(world)
 
 
@@ -137,68 +136,11 @@ def advance(world: World) -> None:
     if world.cluster.maintenance.saved:
         shutdown.start_again(world)
     if world.cluster.maintenance.resting:
-        _start_stopped_vms(world)
+        start_stopped_vms(world)
     plan = world.cluster.maintenance
     if plan.present is not None:
-        _note_offline_volumes(world)
+        note_offline_volumes(world)
         _CONTINUE_STEP[plan.step](world)
-
-
-# The record
-
-
-def _store_turn(world: World, turn: NodeTurn) -> None:
-    plan = world.cluster.maintenance
-    turns = {known.node: known for known in plan.turns} | {turn.node: turn}
-    world.cluster.put(replace(plan, turns=tuple(turns.values())))
-
-
-def _begin_step(world: World, step: PlanStep, nodes: Iterable[NodeId] | None = None) -> None:
-    """Take the batch to its next step. `nodes`: those that it applies to, if not all."""
-    plan = world.cluster.maintenance
-    world.cluster.put(replace(plan, step=step, step_since_ns=world.now_ns))
-    for node in plan.batch:
-        _end_step(world, node)
-    beginning = plan.batch if nodes is None else nodes
-    for node in beginning:
-        turn = world.cluster.maintenance.turn_of(node)
-        _store_turn(
-            world, replace(turn, steps=(*turn.steps, StepTime(step, world.now_ns)), outcome=NodeOutcome.RUNNING)
-        )
-
-
-def _end_step(world: World, node: NodeId) -> None:
-    """Note that a node has finished its step, unless that is known."""
-    turn = world.cluster.maintenance.turn_of(node)
-    vms = world.cluster.vms
-    if turn.step is None:
-        return
-    if turn.step is PlanStep.DRAINING:
-        moved_away = (vm for vm in turn.vms if vm in vms and vms[vm].owner != node)
-        turn = replace(turn, moved=tuple(vm for vm in moved_away if vm not in turn.stopped))
-    _store_turn(world, replace(turn, steps=(*turn.steps[:-1], replace(turn.steps[-1], ended_ns=world.now_ns))))
-
-
-def _end_turn(world: World, node: NodeId, outcome: NodeOutcome, message: str = "") -> None:
-    _end_step(world, node)
-    turn = world.cluster.maintenance.turn_of(node)
-    vms = world.cluster.vms
-    returned = tuple(vm for vm in turn.moved if vm in vms and vms[vm].owner == node)
-    _store_turn(world, replace(turn, outcome=outcome, message=message, returned=returned, held_back=()))
-
-
-def _note_offline_volumes(world: World) -> None:
-    cluster = world.cluster
-    offline = [volume.lun for volume in cluster.pool.volumes if not cluster.luns[volume.lun].up]
-    if offline and not cluster.maintenance.message:
-        text = f"{volume_names(cluster, offline)} went offline because {why_offline(cluster, offline[0])}."
-        cluster.put(replace(cluster.maintenance, message=text))
-
-
-def _note_stopped(world: World, node: NodeId, vms: Iterable[VmId]) -> None:
-    turn = world.cluster.maintenance.turn_of(node)
-    if new := tuple(vm for vm in vms if vm not in turn.stopped):
-        _store_turn(world, replace(turn, stopped=(*turn.stopped, *new)))
 
 
 # Waiting and draining
@@ -210,22 +152,22 @@ def _begin_batch(world: World) -> None:
     plan = world.cluster.maintenance
     if (unhealthy := unhealthy_problems(cluster, plan.batch)) and heals_by_itself(cluster, plan.batch):
         if plan.step is not PlanStep.WAITING:
-            _begin_step(world, PlanStep.WAITING)
+            begin_step(world, PlanStep.WAITING)
             text = f"{plan.title()} waits before it drains {batch_names(cluster, plan.batch)}. {unhealthy[0].message}"
             world.log_event("maintenance-waits", text, node=plan.present, details=about_unhealthy_volumes(cluster))
         return
-    _begin_step(world, PlanStep.DRAINING)
+    begin_step(world, PlanStep.DRAINING)
     if reasons := _why_not_drained(world):
         _fail(world, reasons)
         return
     # All are paused before the first VM leaves, so that none moves to another node of the batch.
     for node in plan.batch:
         vms = tuple(sorted(vm.id for vm in still_there(cluster, node)))
-        _store_turn(world, replace(cluster.maintenance.turn_of(node), vms=vms))
+        store_turn(world, replace(cluster.maintenance.turn_of(node), vms=vms))
         pause_and_drain.drain(world, node, DrainKind.PAUSE)
     if plan.unmovable is not Unmovable.STOP_PLAN:
         for node in plan.batch:
-            _stop_unmovable(world, node, bound_vms(cluster, node))
+            stop_unmovable(world, node, bound_vms(cluster, node))
 
 
 def _why_not_drained(world: World) -> dict[NodeId, str]:
@@ -256,7 +198,7 @@ def _after_drain(world: World) -> None:
             _fail(world, {node: f"{record.name} {why} while it was being drained."})
             return
         if record.drain is DrainState.COMPLETED:
-            _end_step(world, node)
+            end_step(world, node)
         elif record.drain is DrainState.FAILED and not _drain_again(world, node):
             return
     if any(cluster.nodes[node].drain is not DrainState.COMPLETED for node in plan.batch):
@@ -278,89 +220,13 @@ def _drain_again(world: World, node: NodeId) -> bool:
     left = still_there(cluster, node)
     if protected := [vm for vm in left if vm.id in plan.protected]:
         why = interruption_text(cluster, {vm.id: why_it_stays(cluster, vm, world.silent_nodes) for vm in protected})
-    elif _is_paused(world, node) and _stop_unmovable(world, node, [vm.id for vm in left]):
+    elif _is_paused(world, node) and stop_unmovable(world, node, [vm.id for vm in left]):
         pause_and_drain.drain(world, node, DrainKind.PAUSE)
         return True
     else:
         why = stay_texts(cluster, left, world.silent_nodes) or f"{cluster.nodes[node].name} couldn't be drained."
     _fail(world, {node: why})
     return False
-
-
-# VMs that can't move
-
-
-def _stop_unmovable(world: World, node: NodeId, vms: Iterable[VmId]) -> bool:
-    """Shut down or save VMs for the turn of their node. Each is tried once. Returns whether any is being stopped."""
-    cluster = world.cluster
-    plan = world.cluster.maintenance
-    action = _STOP_ACTIONS.get(plan.unmovable)
-    spared = (*plan.protected, *plan.turn_of(node).stopped)
-    stopped: list[VmId] = []
-    for vm_id in vms:
-        vm = cluster.vms[vm_id]
-        if action is None or vm_id in spared or vm.state is not VmState.RUNNING:
-            continue
-        if (request := shutdown.stop_of(cluster, vm, action)) is not None:
-            dispatch.begin(world, request)
-            stopped.append(vm_id)
-    if stopped:
-        cluster.put(replace(plan, resting=(*plan.resting, *((vm, node) for vm in stopped))))
-        _note_stopped(world, node, stopped)
-        they_are = plural(len(stopped), "it is", "they are")
-        name = cluster.nodes[node].name
-        text = f"{vm_names(cluster, stopped)} can't leave {name}, so {they_are} stopped until the node is back"
-        world.log_event("maintenance-stops-vms", text, Level.WARNING, node=node)
-    return bool(stopped)
-
-
-def _start_stopped_vms(world: World) -> None:
-    """Start the VMs that were stopped for a node's turn when the node is back, even if the plan has ended."""
-    before = world.cluster.maintenance.resting
-    left = tuple((vm, home) for vm, home in before if _start_or_keep_waiting(world, vm, home))
-    if left != before:
-        world.cluster.put(replace(world.cluster.maintenance, resting=left))
-
-
-def _start_or_keep_waiting(world: World, vm_id: VmId, home: NodeId) -> bool:
-    """Start a VM on its node if possible. Returns whether it still has to wait."""
-    cluster = world.cluster
-    plan = world.cluster.maintenance
-    vm = cluster.vms.get(vm_id)
-    if vm is None or vm.state not in (VmState.STOPPING, VmState.OFF, VmState.SAVING, VmState.SAVED):
-        return False
-    home = home if home in cluster.nodes else vm.owner
-    is_out = home in plan.batch and plan.step.keeps_node_out and plan.turn_of(home).outcome is NodeOutcome.RUNNING
-    if vm.task is not None or is_out:
-        return True
-    if not cluster.nodes[home].takes_vms:
-        failover.mark_waiting(
-            world, vm, f"{vm.name} was stopped for maintenance, and starts when {cluster.nodes[home].name} is up"
-        )
-        return True
-    # The drain has given the stopped VM to another node.
-    is_tied = any(other.state.holds_memory or other.task is not None for other in neighbours(cluster, vm))
-    if vm.owner != home and not is_tied and offline_vms.can_move_to(world, vm, home):
-        register.change_owner(world, replace(vm, owner=home, fails_back_to=None))
-        vm = cluster.vms[vm_id]
-    if problems := blockers(start_problems(cluster, vm)):
-        if plan.present is None:
-            # The cluster may save other VMs to make room, which a plan in progress might have to protect.
-            register.start_again(world, vm_id)
-            return False
-        failover.mark_waiting(world, vm, f"{vm.name} can't start: {problems[0].message}")
-        return True
-    lifecycle.start(world, vm_id)
-    return False
-
-
-def _are_starting(world: World, node: NodeId) -> bool:
-    """Return whether VMs that were stopped for a node's turn are starting. One that lacks memory may never."""
-    stopped = world.cluster.maintenance.turn_of(node).stopped
-    if not stopped:
-        return False
-    tasks = (task for task in world.cluster.tasks.values() if task.vm in stopped)
-    return any(task.is_start and task.phase is not Phase.WAITING_FOR_MEMORY for task in tasks)
 
 
 # Installing and restarting
@@ -381,7 +247,7 @@ def _installed_ns(world: World, node: NodeId) -> int:
 
 def _install(world: World) -> None:
     plan = world.cluster.maintenance
-    _begin_step(world, PlanStep.INSTALLING)
+    begin_step(world, PlanStep.INSTALLING)
     for node in plan.batch:
         if plan.release:
             _switch_off(world, node)
@@ -421,7 +287,7 @@ def _after_install(world: World) -> None:
             _fail(world, {node: f"{record.name} {why}."})
             return
         if world.now_ns >= _installed_ns(world, node):
-            _end_step(world, node)
+            end_step(world, node)
     if all(world.cluster.maintenance.turn_of(node).step is None for node in plan.batch):
         if plan.release:
             _restart(world)
@@ -453,7 +319,7 @@ def _may_switch_off(world: World) -> bool:
     for node in plan.batch:
         running = [vm for vm in not_clustered(cluster, node) if cluster.vms[vm].is_running]
         is_busy = shutdown.save_rest(world, node) or is_busy
-        _note_stopped(world, node, running)
+        note_stopped(world, node, running)
     return not is_busy
 
 
@@ -498,7 +364,7 @@ def _crash_planned_node(world: World) -> None:
 
 def _restart(world: World) -> None:
     plan = world.cluster.maintenance
-    _begin_step(world, PlanStep.RESTARTING)
+    begin_step(world, PlanStep.RESTARTING)
     for node in plan.batch:
         if world.cluster.nodes[node].has_power:
             _switch_off(world, node)
@@ -559,7 +425,7 @@ def _after_restart(world: World) -> None:
     away = [node for node in plan.batch if not cluster.nodes[node].is_up]
     for node in plan.batch:
         if node not in away:
-            _end_step(world, node)
+            end_step(world, node)
     limit = plan.restart_limit_seconds
     is_late = limit is not None and world.now_ns >= plan.step_since_ns + nanoseconds(limit)
     if away and limit is not None and is_late:
@@ -580,16 +446,15 @@ def _resume(world: World) -> None:
     plan = world.cluster.maintenance
     repairs_first = plan.repair_wait is RepairWait.BEFORE_FAILBACK and bool(unhealthy_problems(cluster))
     for node in plan.batch:
-        _end_step(world, node)
+        end_step(world, node)
         if _is_paused(world, node):
             if plan.failback and repairs_first:
-                _store_turn(
-                    world, replace(cluster.maintenance.turn_of(node), held_back=cluster.nodes[node].drained_vms)
-                )
+                turn = cluster.maintenance.turn_of(node)
+                store_turn(world, replace(turn, held_back=cluster.nodes[node].drained_vms))
             pause_and_drain.resume(world, node, failback=plan.failback and not repairs_first)
     # The nodes aren't out anymore. Their stopped VMs get memory before others move back.
     cluster.put(replace(cluster.maintenance, step=PlanStep.RETURNING))
-    _start_stopped_vms(world)
+    start_stopped_vms(world)
     if repairs_first:
         _wait_for_repair(world)
     else:
@@ -599,7 +464,7 @@ def _resume(world: World) -> None:
 def _wait_for_repair(world: World) -> None:
     plan = world.cluster.maintenance
     unhealthy = unhealthy_problems(world.cluster)
-    _begin_step(world, PlanStep.REPAIRING)
+    begin_step(world, PlanStep.REPAIRING)
     text = f"{plan.title()} waits for the repair after {batch_names(world.cluster, plan.batch)}."
     world.log_event(
         "maintenance-waits",
@@ -622,17 +487,17 @@ def _after_repair(world: World) -> None:
         turn = cluster.maintenance.turn_of(node)
         if turn.held_back:
             pause_and_drain.move_back(world, node, turn.held_back)
-            _store_turn(world, replace(turn, held_back=()))
+            store_turn(world, replace(turn, held_back=()))
     _begin_return(world)
 
 
 def _is_returning(world: World, node: NodeId) -> bool:
-    return node in world.returns or _are_starting(world, node)
+    return node in world.returns or are_stopped_vms_starting(world, node)
 
 
 def _begin_return(world: World) -> None:
     if nodes := [node for node in world.cluster.maintenance.batch if _is_returning(world, node)]:
-        _begin_step(world, PlanStep.RETURNING, nodes)
+        begin_step(world, PlanStep.RETURNING, nodes)
     else:
         _finish_batch(world)
 
@@ -642,7 +507,7 @@ def _after_return(world: World) -> None:
     batch = world.cluster.maintenance.batch
     finished = [node for node in batch if not _is_returning(world, node)]
     for node in finished:
-        _end_step(world, node)
+        end_step(world, node)
     if len(finished) == len(batch):
         _finish_batch(world)
 
@@ -658,7 +523,7 @@ def _finish_batch(world: World) -> None:
         _fail(world, dict.fromkeys(plan.batch, plan.message))
         return
     for node in plan.batch:
-        _end_turn(world, node, NodeOutcome.DONE)
+        end_turn(world, node, NodeOutcome.DONE)
     plan = replace(cluster.maintenance, nodes=plan.nodes[plan.at_once :], done=(*plan.done, *plan.batch))
     cluster.put(plan)
     if plan.nodes:
@@ -686,7 +551,7 @@ _CONTINUE_STEP = {
 def _fail(world: World, reasons: Mapping[NodeId, str], outcome: NodeOutcome = NodeOutcome.FAILED) -> None:
     """Stop the plan because of some of its present nodes."""
     for node, reason in reasons.items():
-        _end_turn(world, node, outcome, reason)
+        end_turn(world, node, outcome, reason)
     node, why = next(iter(reasons.items()))
     world.cluster.put(replace(world.cluster.maintenance, message=why))
     _end(world, PlanState.FAILED, f"{world.cluster.maintenance.title()} stopped. {why}", node)
@@ -698,7 +563,7 @@ def _end(world: World, state: PlanState, text: str, about: NodeId | None = None)
     plan = world.cluster.maintenance
     for node in plan.batch:
         if plan.turn_of(node).outcome is NodeOutcome.RUNNING:
-            _end_turn(world, node, NodeOutcome.CANCELLED)
+            end_turn(world, node, NodeOutcome.CANCELLED)
     cluster.put(replace(cluster.maintenance, state=state, ended_ns=world.now_ns))
     level = Level.ERROR if state is PlanState.FAILED else Level.INFORMATION
     details = NO_DETAILS
@@ -715,7 +580,7 @@ def _end(world: World, state: PlanState, text: str, about: NodeId | None = None)
             cluster.put(replace(record, resumes_paused=False))
         if plan.release and plan.step is PlanStep.INSTALLING and not record.has_power:
             _boot_later(world, node, max(world.now_ns, _installed_ns(world, node)))
-    _start_stopped_vms(world)
+    start_stopped_vms(world)
 
 
 @handles(UpdateFunctionalLevel)
