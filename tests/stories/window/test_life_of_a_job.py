@@ -436,6 +436,17 @@ def test_story_has_every_kind_of_job(qtbot, furnished):
     assert kinds == set(DIALOGS)
 
 
+@pytest.mark.thorough
+def test_checkpoint_of_a_vm_with_unread_writes_shows_examples_for_a_week(qtbot, furnished, record):
+    user = JobUser(qtbot, furnished(record), JobCase("vm.snapshot"))
+    user.opens_form()
+    user.dialog.redraw()
+    assert "wasn't read" in user.dialog.graph.note.text()
+    (curve,) = user.dialog.graph.chart.curves
+    (_, busy), (_, quiet) = curve.edges
+    assert busy[-1] < quiet[-1] < quiet[0]
+
+
 def _assert_first_graph_moves(user):
     """Some solid line rises or falls by a tenth of the graph's height, from just before the job to just after it."""
     dialog, job = user.dialog, user.dialog.job

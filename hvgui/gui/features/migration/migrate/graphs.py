@@ -253,7 +253,9 @@ class MigrationGraphs(QWidget):
         if has_room_for_all:
             share = _PASSES_SHARE_ABOVE_ALL
         height = max(self.passes.height_for(PLOT_HEIGHT), round(share * self.height()))
-        # Findings and ranges take room from both pictures, and not only from the graph.
+        if not is_imported(self._bridge.cluster):
+            return self.passes, height
+        # There, the passes are rough, and the graph needs room for the band of its range.
         height = min(height, self.height() - _SPACING - _GRAPH_HEIGHT)
         return self.passes, max(height, self.passes.height_for(_MIN_PASSES_HEIGHT))
 
