@@ -7,7 +7,6 @@ The times that users read come from trying the plan on a copy of the simulation,
 from __future__ import annotations
 
 import enum
-import time
 from collections.abc import Callable, Sequence
 
 from msgspec.structs import replace
@@ -33,8 +32,11 @@ __all__ = [
 ]
 """The window takes `Wish` from here, because it must not import the engine."""
 
-MAX_TRIAL_SECONDS = 3.0
-"""Processor time after which the remaining moves keep the planner's estimate."""
+MAX_TRIAL_STEPS = 10_000
+"""Steps of the engine after which the remaining moves keep the planner's estimate.
+
+They take a few seconds. A limit in time would make the plan depend on the computer.
+"""
 _HORIZON_NS = 86_400 * NANOSECONDS
 _ESTIMATED = "the times of moves that weren't simulated are those of a rough estimate"
 
@@ -63,11 +65,13 @@ def _with_simulated_times(world: World, estimated: BalancePlan, on_progress: Pro
     if not estimated.moves:
         return estimated
     fork = world.fork()
-    deadline = time.thread_time() + MAX_TRIAL_SECONDS
+    steps = 0
 
     def is_late() -> bool:
+        nonlocal steps
         on_progress(1.0)
-        return time.thread_time() >= deadline
+        steps += 1
+        return steps > MAX_TRIAL_STEPS
 
     moves: list[PlannedMove] = []
     seconds = 0.0

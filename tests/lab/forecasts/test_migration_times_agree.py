@@ -78,7 +78,7 @@ def test_shutdown_of_a_node_has_a_range_like_its_drain(world: World) -> None:
 
 def test_plan_that_is_too_long_to_try_says_so(world: World, monkeypatch: pytest.MonkeyPatch) -> None:
     assert "rough estimate" not in plan_balance(world, EMPTY_IT).assessment.basis
-    monkeypatch.setattr(balancing, "MAX_TRIAL_SECONDS", 0.0)
+    monkeypatch.setattr(balancing, "MAX_TRIAL_STEPS", 0)
     plan = plan_balance(world, EMPTY_IT)
     assert "rough estimate" in plan.assessment.basis
     assert range_of_moves(world.cluster, plan.moves, plan.seconds) is not None
