@@ -373,7 +373,7 @@ class Breaking(ProcessPoolExecutor):
 def test_dead_pool_is_shut_down_from_another_thread(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("hvgui.lab.workers.process_pool.ProcessPoolExecutor", Breaking)
     pool = ForecastPool()
-    executor = pool._workers._ready()
+    executor = pool._workers._ensure_executor()
     assert isinstance(executor, Breaking)
     found = pool.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(PATIENCE_SECONDS)
     assert found.result == "succeeded"

@@ -507,8 +507,8 @@ def test_a_lab_whose_file_vanished_says_so_until_it_is_saved_under_another_name(
     assert (tmp_path / "saved.hvlab").exists()
     assert story.window.panes is not None
     story.window.panes.show_tab(Ref(Kind.CLUSTER), "summary")
-    labels = story.window.panes.details.findChildren(QLabel)
-    assert any(label.text().endswith("saved.hvlab") for label in labels)
+    details = story.window.panes.details
+    story.until(lambda: any(label.text().endswith("saved.hvlab") for label in details.findChildren(QLabel)))
 
 
 @pytest.mark.thorough

@@ -468,8 +468,8 @@ def test_live_and_quick_are_compared_as_forecast_and_as_they_happened(
 ) -> None:
     room = office(first_lab())
     window = show_migrations(room.window, room.bridge, VmId(0))
+    room.until(lambda: isinstance(window.page, MigrationComparison))
     dialog = window.page
-    assert isinstance(dialog, MigrationComparison)
     live, quick = dialog.sides
     room.until(lambda: live.forecast is not None and quick.forecast is not None)
     assert live.verdict.text().startswith("Clients don't notice: ")
@@ -503,6 +503,7 @@ def test_after_a_migration_both_kinds_are_compared_from_the_node_that_it_left(
     room.go(dialog)
     room.until(lambda: room.bridge.cluster.vms[VmId(0)].owner == 1 and not room.bridge.cluster.tasks)
     dialog.compare()
+    room.until(lambda: bool(room.window.findChildren(MigrationComparison)))
     (comparison,) = room.window.findChildren(MigrationComparison)
     room.until(lambda: all(side.forecast is not None for side in comparison.sides))
     assert comparison.subtitle.text().startswith("From NODE1 to NODE2. ")

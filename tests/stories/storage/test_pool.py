@@ -229,8 +229,8 @@ def test_second_node_is_forecast_to_take_the_volumes_offline(qtbot: QtBot, furni
     _band_says(qtbot, app, "The drives of NODE1 are suspended")
     select_object(app, VOLUME)
     panes.details.open_tab("summary")
-    said = {one.accessibleName() for one in panes.details.findChildren(QLabel)}
-    assert {"Resiliency: Three-way mirror", "Health: Degraded because NODE1 has its drives suspended"} <= said
+    expected = {"Resiliency: Three-way mirror", "Health: Degraded because NODE1 has its drives suspended"}
+    qtbot.waitUntil(lambda: expected <= {label.accessibleName() for label in panes.details.findChildren(QLabel)})
     select_object(app, node_ref(1))
     run_command(app, "node.shut-down")
     dialog = visible_widget(app, DrainDialog)
