@@ -82,7 +82,7 @@ def test_a_pool_has_no_more_processes_than_the_system_allows(
     for wanted in (None, 200, 3):
         with process_pool.open_executor(wanted) as pool:
             assert isinstance(pool, process_pool.WorkerPool)
-            pool._ready()
+            pool._ensure_executor()
     assert asked == [most, most, 3]
     assert pool_size(0) == 1
 
