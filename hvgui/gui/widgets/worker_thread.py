@@ -10,10 +10,8 @@ from typing import TYPE_CHECKING, Any
 
 from PySide6.QtCore import QObject, Signal
 
-from hvgui.exchange.vhd.errors import StoppedError, VhdError
 from hvgui.gui.model.scheduling import timer
 from hvgui.gui.style.translate import tr
-from hvgui.requests.core.problems import capitalized
 
 if TYPE_CHECKING:
     from hvgui.exchange.vhd.writing import Watch
@@ -36,6 +34,8 @@ class Channel:
         """Report progress from the thread. Raises StoppedError if the work was canceled."""
         self.news.append(news)
         if self.is_stopped:
+            from hvgui.exchange.vhd.errors import StoppedError  # noqa: PLC0415  the start page needs this module
+
             raise StoppedError
 
 
@@ -156,6 +156,9 @@ class FileWork(BackgroundWork):
 
 def error_sentence(error: BaseException) -> str:
     """Return an error as a sentence."""
+    from hvgui.exchange.vhd.errors import StoppedError, VhdError  # noqa: PLC0415  the start page needs this module
+    from hvgui.requests.core.problems import capitalized  # noqa: PLC0415
+
     if isinstance(error, StoppedError):
         return tr("Canceled. Nothing was changed.")
     if isinstance(error, OSError):

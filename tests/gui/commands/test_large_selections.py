@@ -334,7 +334,7 @@ def test_dialogs_of_many_vms_are_complete_after_their_steps(qtbot: QtBot, window
     settle(qtbot, window)
     for name in settings.listed:
         lines = {settings._class_of(name).summary(cluster, vm) for vm in cluster.vms.values()}
-        assert settings._lines[name] == (lines.pop() if len(lines) == 1 else "Different values")
+        assert settings._summaries[name] == (lines.pop() if len(lines) == 1 else "Different values")
     settings.close()
 
 

@@ -289,8 +289,8 @@ def test_no_node_is_added_in_the_past_and_the_dialog_closes_with_its_lab(qtbot: 
     assert not dialog.buttons.main.isEnabled()
     bridge.session.return_to_present()
     qtbot.waitUntil(dialog.buttons.main.isEnabled)
-    app.window.drop_lab()
-    assert not dialog.isVisible()
+    with qtbot.waitSignal(dialog.finished):
+        app._close_session()
 
 
 @pytest.mark.thorough

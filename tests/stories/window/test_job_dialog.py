@@ -8,7 +8,8 @@ import numpy as np
 import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QLabel, QStyleOptionComboBox
+from PySide6.QtGui import QColor
+from PySide6.QtWidgets import QStyleOptionComboBox
 
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.cluster.results.brief import Brief
@@ -21,11 +22,12 @@ from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.job import Job
 from hvgui.gui.model.live_query import LiveQuery
-from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.theme import colors
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 from hvgui.gui.widgets.forms.fields import check_box, number
 from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.section import Section
+from hvgui.gui.widgets.icon_widgets import ToneIcon
 from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
@@ -163,12 +165,19 @@ def test_fields_keep_their_width_when_an_opened_section_is_scrolled_into_view(qt
 
 @pytest.mark.thorough
 def test_icon_of_the_verdict_follows_the_theme(qtbot, app, dialog):
-    sign = next(one for one in dialog.verdict.findChildren(QLabel) if not one.pixmap().isNull())
-    light = sign.pixmap().toImage()
+    (sign,) = dialog.verdict.findChildren(ToneIcon)
+
+    def shows_good() -> bool:
+        image = sign.grab().toImage()
+        pixels = (image.pixelColor(x, y) for x in range(image.width()) for y in range(image.height()))
+        return QColor(colors().good) in pixels
+
+    light = colors().good
+    assert shows_good()
     app.theme.apply("dark")
     try:
-        qtbot.waitUntil(lambda: sign.pixmap().toImage() != light)
-        assert sign.pixmap().toImage() == pixmap("circle-check", "good", 16).toImage()
+        assert colors().good != light
+        qtbot.waitUntil(shows_good)
     finally:
         app.theme.apply("light")
 
