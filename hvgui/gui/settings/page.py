@@ -145,7 +145,7 @@ class SettingsPage(FormPage, Generic[R]):
             setting.is_unread = self.is_unread
         return setting
 
-    def card(self, title: str, *rows: Row, aside: QWidget | None = None) -> None:
+    def card(self, title: str, *rows: Row, aside: QWidget | None = None, notes_below: bool = False) -> None:
         """Add a card with its heading."""
         placed: list[Row] = []
         settings: list[Setting[Any]] = []
@@ -156,7 +156,7 @@ class SettingsPage(FormPage, Generic[R]):
                 settings.append(cell)
             else:
                 settings += map(self._as_built, cell.findChildren(Field))
-        card = Card(placed, aside, self)
+        card = Card(placed, aside, self, notes_below=notes_below)
         self._wheel_guard.protect(card)
         self.settings += tuple(settings)
         with self.filling():
@@ -276,16 +276,24 @@ class Card(QFrame):
     them.
     """
 
-    def __init__(self, rows: Sequence[Row], aside: QWidget | None = None, parent: QWidget | None = None) -> None:
+    def __init__(
+        self,
+        rows: Sequence[Row],
+        aside: QWidget | None = None,
+        parent: QWidget | None = None,
+        *,
+        notes_below: bool = False,
+    ) -> None:
         super().__init__(parent)
         self.setProperty("role", "card")
+        notes_below = notes_below or aside is not None
         grid = QGridLayout()
         grid.setHorizontalSpacing(_GAP)
         grid.setVerticalSpacing(8)
         grid.setColumnStretch(2, 1)
         for number, row in enumerate(rows):
             if isinstance(row, Setting):
-                self._place(grid, number, row, is_narrow=aside is not None or not row.has_note)
+                self._place(grid, number, row, is_narrow=notes_below or not row.has_note)
             else:
                 grid.addWidget(row, number, 0, 1, 3)
         grid.setRowStretch(len(rows), 1)

@@ -48,6 +48,8 @@ from hvgui.requests.vms.lifecycle import StartVm
 _RECORDS_PER_STEP = 50
 _STEPS_PER_SLICE = 8
 _ANSWER_LINES = 4
+_SCREEN_SHARE = 0.78
+"""On a tall screen, the window has this share of the height, so that fewer pages scroll."""
 
 
 class SettingsWindow(SecondaryWindow):
@@ -115,7 +117,8 @@ class SettingsWindow(SecondaryWindow):
         right = vbox((self.stack, 1), self.answer, margins=0, spacing=0)
         sides = hbox(self.rows, line, (right, 1), margins=0, spacing=0)
         self.setLayout(vbox((sides, 1), self.buttons, margins=0, spacing=0))
-        self.resize(SIZE * text_scale(self))
+        size = SIZE * text_scale(self)
+        self.resize(size.width(), max(size.height(), round(_SCREEN_SHARE * self.screen().availableSize().height())))
         shrink_to_screen(self)
 
     def _connect(self) -> None:

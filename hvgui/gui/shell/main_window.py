@@ -240,7 +240,9 @@ class MainWindow(QMainWindow):
     def keyPressEvent(self, event: QKeyEvent) -> None:
         """Answer Ctrl+M and its like if their command is unavailable. Qt passes such keys on as ordinary ones."""
         has_control = bool(event.modifiers() & Qt.KeyboardModifier.ControlModifier)
-        if not (has_control and self.registry.explain_keys(QKeySequence(event.keyCombination()))):
+        if event.key() == Qt.Key.Key_Return and event.modifiers() == Qt.KeyboardModifier.AltModifier:
+            self.registry.open_settings()
+        elif not (has_control and self.registry.explain_keys(QKeySequence(event.keyCombination()))):
             super().keyPressEvent(event)
 
     def dragEnterEvent(self, event: QDragEnterEvent) -> None:

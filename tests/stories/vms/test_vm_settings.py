@@ -25,7 +25,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.release_change import on_release
 from hvgui.cluster.values.ids import NetworkId, VmId
-from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.settings.page import SettingsPage
 from hvgui.gui.settings.window import SettingsWindow
 from hvgui.gui.shell.application import Application
@@ -380,3 +380,12 @@ def test_gpu_is_assigned_and_removed(qtbot: QtBot, furnished: Furnish) -> None:
     page["remove devices"].value = True
     press(qtbot, page)
     qtbot.waitUntil(lambda: not vms[VM].devices)
+
+
+@pytest.mark.thorough
+@pytest.mark.parametrize("ref", [Ref(Kind.NODE, 0), Ref(Kind.CLUSTER)])
+def test_the_keys_for_settings_work_on_other_objects_too(qtbot: QtBot, furnished: Furnish, ref: Ref) -> None:
+    app = furnished(memory_record([dynamic_guest(0)]))
+    select_object(app, ref)
+    qtbot.keyClick(app.window.panes.inventory.tree, Qt.Key.Key_Return, Qt.KeyboardModifier.AltModifier)
+    assert visible_widget(app, SettingsWindow).subject.refs == (ref,)

@@ -53,6 +53,7 @@ _EXPANDS_BY_KEY: dict[int, bool | None] = {
 """Whether a key expands or collapses a group. None means that it toggles."""
 
 DETAILS_WIDTH = 480
+_MIN_LOG_WIDTH = 320
 _REST_OF_WINDOW = 540
 """The height that the window needs for everything but the explanation's text."""
 _LEVELS = {Level.INFORMATION: "All levels", Level.WARNING: "Warnings and errors", Level.ERROR: "Errors"}
@@ -78,6 +79,8 @@ class EventArea(QWidget):
     """See EventDetailsPanel.time_wanted."""
     task_wanted = Signal(object)
     """See EventDetailsPanel.task_wanted."""
+    room_wanted = Signal()
+    """Emitted when an event is selected whose explanation doesn't fit beside the log."""
 
     def __init__(self, bridge: Bridge, parent: QWidget | None = None, model: EventModel | None = None) -> None:
         """`model`: an existing one, which has collected the events from before the area was built."""
@@ -137,12 +140,14 @@ class EventArea(QWidget):
         """Follow the arrow keys without hiding the log."""
         selection = self.pane.view.selectionModel()
         index = self.pane.view.currentIndex()
+        if selection.isSelected(index) and not self._has_room_for_both:
+            self.room_wanted.emit()
         if selection.isSelected(index) and (self._has_details_open or self._has_room_for_both):
             self._show(index)
 
     @property
     def _has_room_for_both(self) -> bool:
-        return self.width() >= DETAILS_WIDTH + self.pane.minimumSizeHint().width()
+        return self.width() >= DETAILS_WIDTH + max(_MIN_LOG_WIDTH, self.pane.minimumSizeHint().width())
 
     def _show(self, index: QModelIndex) -> None:
         row = self.pane.model.row_at(index)

@@ -196,7 +196,9 @@ def _disks(cluster: Cluster) -> list[Choice[LunId | None]]:
         wrong = witness_disk_problems(cluster, lun.id, active)
         why = next((str(problem) for problem in wrong if problem.code in ("lun-in-use", "no-path")), "")
         disks.append(Choice(lun.id, f"{lun.name}, {format_bytes(lun.size_bytes)}", reason=why))
-    return sorted(disks, key=lambda disk: bool(disk.reason)) or [Choice(None, tr("No LUN is available"))]
+    if all(disk.reason for disk in disks):
+        disks.append(Choice(None, tr("No LUN is available")))
+    return sorted(disks, key=lambda disk: bool(disk.reason))
 
 
 class HeartbeatsPage(SettingsPage[Cluster]):

@@ -66,7 +66,7 @@ class SnapshotsPage(VmPage):
             lambda vm: vm.guest.is_domain_controller,
             note=tr("Only production checkpoints are supported for domain controllers."),
         )
-        self.now(self.kind, self.controller)
+        self.now(self.kind, self.controller, notes_below=True)
         if not self.subject.is_one:
             return
         buttons = CommandButtons(self.subject, commands_named(COMMANDS, "vm.snapshot", "vm.revert"))

@@ -29,9 +29,9 @@ _STOPPED = (VmState.OFF, VmState.CRITICAL)
 class VmPage(SettingsPage[VirtualMachine]):
     """A page of the Settings of VMs, whose cards say whether their values can be changed while the VMs run."""
 
-    def now(self, *rows: Row) -> None:
+    def now(self, *rows: Row, notes_below: bool = False) -> None:
         """Add values that can be changed at any time."""
-        self.card(tr("Can be changed now"), *rows)
+        self.card(tr("Can be changed now"), *rows, notes_below=notes_below)
 
     def off(self, *rows: Row) -> None:
         """Add values that can be changed only while the VM is off."""

@@ -207,6 +207,13 @@ class CommandRegistry(QObject):
         menu.aboutToHide.connect(menu.deleteLater)
         return menu
 
+    def open_settings(self) -> None:
+        """Open the Settings of the selection, if its kind has any. Only the command for VMs has the shortcut."""
+        for ref in self.context.refs[:1]:
+            action = self.actions.get(f"{ref.kind.name.lower()}.settings")
+            if action is not None:
+                self.give(action.command)
+
     def explain_keys(self, keys: QKeySequence) -> bool:
         """Say why the command with this shortcut is unavailable, and return whether there is one."""
         for action in self.actions.with_shortcuts():

@@ -75,6 +75,7 @@ class ActivityPane(QWidget):
         self.event_area = EventArea(view.bridge, for_events)
         for_tasks.hold(self.tasks, self.tasks.tools)
         for_events.hold(self.event_area, self.event_area.pane.tools)
+        self.event_area.room_wanted.connect(self._widen_events)
         self.chips = JobChips(view, self)
         self.chips.list_wanted.connect(partial(self.open_at, "tasks"))
         self._fold = IconButton("chevron-up", "fold activity", self)
@@ -147,6 +148,12 @@ class ActivityPane(QWidget):
             self._shown = tab
             remember("activity/shown", self._columns[tab].name)
             self._arrange()
+
+    def _widen_events(self) -> None:
+        """Give the log and its explanation the larger share."""
+        events_width = round(_SHARE_OF_TASKS * self.width())
+        if self._is_wide and self.event_area.width() < events_width:
+            self._split.setSizes([self.width() - events_width, events_width])
 
     def _arrange(self) -> None:
         were_both_shown = not any(column.isHidden() for column in self._columns)
