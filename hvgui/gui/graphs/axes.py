@@ -167,7 +167,7 @@ def ticks_since(began_seconds: float, end_seconds: float, max_ticks: int) -> Tic
 def _distance_label(seconds: float) -> str:
     if not seconds:
         return tr("now")
-    size, unit = next((pair for pair in ((3600, "h"), (60, "min")) if seconds % pair[0] == 0), (1, "s"))
+    size, unit = next((pair for pair in ((86_400, "d"), (3600, "h"), (60, "min")) if seconds % pair[0] == 0), (1, "s"))
     return f"{seconds / size:+.4g} {unit}"
 
 

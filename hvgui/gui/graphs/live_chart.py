@@ -56,6 +56,8 @@ _EDGE_LABELS = {
     Guess.FILE_SIZE: ("empty file", "full file"),
 }
 _LABEL_GAP = 6
+_LOW_SHARE = 0.15
+"""An edge that ends lower than this share of the other has no room for a label below it."""
 
 
 @dataclass(frozen=True, eq=False)
@@ -392,7 +394,15 @@ class _LivePlot(Plot):
         if band_pixels < fast_size.width() + slow_size.width() + 6 * _LABEL_GAP:
             fast_left = min(-_LABEL_GAP, band_pixels - slow_size.width() - 5 * _LABEL_GAP) - fast_size.width()
         top = -fast_size.height() - 2
-        fast.setTransform(QTransform.fromTranslate(fast_left, top))
+        fast_top = top
+        fast_end, slow_end = (float(values[-1]) for _, values in curve.edges)
+        if fast_end != slow_end:  # The band is still open at the end of the axis, so each label goes beside its edge.
+            fast.setY(fast_end)
+            slow.setY(slow_end)
+            fast_left = -fast_size.width() - 4 * _LABEL_GAP
+            if fast_end > _LOW_SHARE * slow_end:
+                fast_top = 2.0
+        fast.setTransform(QTransform.fromTranslate(fast_left, fast_top))
         slow.setTransform(QTransform.fromTranslate(-slow_size.width() - 4 * _LABEL_GAP, top))
 
     def _style_label(self, label: QGraphicsSimpleTextItem, text: str, color: QColor) -> None:

@@ -12,7 +12,7 @@ from hvgui.cluster.records.tasks import EndedTask, Phase, Task
 from hvgui.cluster.results.metrics import MigrationProgress, StreamProgress
 from hvgui.cluster.values.ids import TaskId, VmId
 from hvgui.cluster.values.units import in_seconds
-from hvgui.gui.graphs.plot import Line
+from hvgui.gui.graphs.plot import EMPTY_LINE, Line
 from hvgui.gui.graphs.ring_buffers import RowRing, Series, ThinningRing
 
 RECORDED_AT_ONCE = 64
@@ -57,6 +57,8 @@ class MigrationRecording:
         """The time of the request, which distinguishes it from tasks with the same number on other branches."""
         self._ring = ThinningRing(_ROWS, COLUMNS)
         self.latest: MigrationProgress | None = None
+        self.sent_while_skipping = EMPTY_LINE
+        """What the source node sent in the gaps that were filled."""
         self._filled_seconds = -np.inf
 
     def add(self, progress: MigrationProgress) -> None:

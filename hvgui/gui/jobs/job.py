@@ -235,7 +235,7 @@ class Job(QObject, Generic[D]):
         """Return why none of these parts can be canceled, or an empty string."""
         if reason := self.why_frozen():
             return reason
-        reason = tr("Nothing is in progress that can be canceled.")
+        reason = tr("This can't be canceled now.")
         for cancellation in self.cancellations(parts):
             reason = self.backend.objection_to(cancellation)
             if not reason:
@@ -298,12 +298,15 @@ class Job(QObject, Generic[D]):
             self.forecast.release()
         self.ended_ns = None
         if phase.is_over:
-            ends_ns = [part.work.ended_ns or 0 for part in self.parts if part.work is not None]
-            self.ended_ns = max(ends_ns, default=0) or self.bridge.time_ns
+            self.ended_ns = max(self.ends_ns(), default=0) or self.bridge.time_ns
         if phase is JobPhase.DONE and self.bytes_left.last_value:
             self.bytes_left.add(in_seconds(self.ended_ns or 0), 0.0)
         self.phase = phase
         self.phase_changed.emit()
+
+    def ends_ns(self) -> list[int]:
+        """Return when each piece of its work has ended."""
+        return [part.work.ended_ns or 0 for part in self.parts if part.work is not None]
 
     @property
     def has_current_forecast(self) -> bool:
@@ -345,9 +348,9 @@ class Job(QObject, Generic[D]):
         own = [progress_by_task[task.id] for task in self.running_tasks() if task.id in progress_by_task]
         writing = [progress for progress in own if progress.phase is not Phase.FORMATTING]
         if writing:
-            self.bytes_left.add(
-                self.now_seconds, sum(progress.rest_bytes / progress.times_sent for progress in writing)
-            )
+            # While the lab runs fast, several frames repeat one reading.
+            read_seconds = in_seconds(max(progress.time_ns for progress in writing))
+            self.bytes_left.add(read_seconds, sum(progress.rest_bytes / progress.times_sent for progress in writing))
         elif self.bytes_left.last_value and self.running_tasks():
             self.bytes_left.add(self.now_seconds, 0.0)
 

@@ -48,6 +48,7 @@ class RequestJob(Job[Draft]):
     empty_draft = Draft()
     cancel_text = "Ca&ncel"
     has_real_step = False
+    _sent_plan: tuple[tuple[str, str], ...] = ()
 
     # What each kind adds
 
@@ -70,6 +71,11 @@ class RequestJob(Job[Draft]):
     def plan_of_steps(self) -> Iterable[tuple[str, str]]:
         """Return the title and the explanation of each step that the draft will take."""
         return ()
+
+    @property
+    def lasting_step(self) -> int:
+        """The index of the planned step that takes the time."""
+        return 0
 
     def space(self) -> tuple[StoragePlace | None, SpaceChange]:
         """Return the place whose space bar goes with the view of free space, and what the job does to it."""
@@ -103,6 +109,10 @@ class RequestJob(Job[Draft]):
         return None
 
     # Its tasks
+
+    def begin(self, draft: Draft) -> None:
+        self._sent_plan = tuple(self.plan_of_steps()) if draft.wanted else ()
+        super().begin(draft)
 
     def running_tasks(self) -> list[Task]:
         tasks = [*super().running_tasks(), *(task for task in self.later_tasks() if not task.state.has_ended)]
@@ -182,6 +192,8 @@ class RequestJob(Job[Draft]):
             plan = self.plan_of_steps() if self.draft.wanted else ()
             return tuple(ListedStep(title, explanation) for title, explanation in plan)
         parts = self.parts
+        if len(parts) == 1 and len(self._sent_plan) > 1 and self.draft is not self.empty_draft:
+            return self._plan_under_way(self.step_of(parts[0]))
         if len(parts) <= _MAX_STEPS:
             return tuple(map(self.step_of, parts))
         parts = tuple(sorted(parts, key=lambda part: part.phase is JobPhase.DONE))
@@ -191,6 +203,21 @@ class RequestJob(Job[Draft]):
             state = StepState.DONE
         others = ListedStep(tr("{count} more", count=len(rest)), "", state=state)
         return (*map(self.step_of, parts[: _MAX_STEPS - 1]), others)
+
+    def _plan_under_way(self, whole: ListedStep) -> tuple[ListedStep, ...]:
+        """Return the plan of a single request, in which one step takes all of its time."""
+        if whole.state not in (StepState.CURRENT, StepState.DONE) or not self.backend.is_simulated:
+            return (whole,)
+        lasting = self.lasting_step % len(self._sent_plan)
+        steps = []
+        for number, (title, explanation) in enumerate(self._sent_plan):
+            if number == lasting:
+                steps.append(ListedStep(title, explanation, whole.seconds, whole.state, whole.done_share))
+            elif number < lasting or whole.state is StepState.DONE:
+                steps.append(ListedStep(title, explanation, state=StepState.DONE))
+            else:
+                steps.append(ListedStep(title, explanation))
+        return tuple(steps)
 
     def step_title(self, part: JobPart) -> str:
         """Return what a part does."""

@@ -7,9 +7,11 @@ from typing import NamedTuple
 
 import numpy as np
 
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind
+from hvgui.cluster.releases.profiles import MigrationTimings
 from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.gui.graphs.plot import EMPTY_LINE, Line
-from hvgui.gui.moves.move import VmMove
+from hvgui.gui.moves.move import MoveCourse, VmMove
 
 _MIN_SECONDS = 0.001
 
@@ -39,8 +41,10 @@ def falling_line(total: float, drops: Sequence[Drop], first_seconds: float, last
     return times, np.maximum(0.0, total - np.interp(times, corners, gone))
 
 
-def remaining_memory(moves: Sequence[VmMove], first_seconds: float, now_seconds: float) -> tuple[Line, Line]:
-    """Return the bytes so far, and their forecast. A VM counts less with the progress of its migration."""
+def remaining_memory(
+    moves: Sequence[VmMove], timings: MigrationTimings, first_seconds: float, now_seconds: float
+) -> tuple[Line, Line]:
+    """Return the bytes left so far, and their forecast. A VM counts less once its migration is set up."""
     past: list[Drop] = []
     future: list[Drop] = []
     total_bytes = 0.0
@@ -48,12 +52,11 @@ def remaining_memory(moves: Sequence[VmMove], first_seconds: float, now_seconds:
         total_bytes += move.size_bytes
         done_bytes = 0.0
         if move.task is not None and (move.has_arrived or move.is_running):
-            start_seconds = in_seconds(move.task.started_ns or move.task.asked_ns)
-            end_seconds = now_seconds if move.task.ended_ns is None else in_seconds(move.task.ended_ns)
-            done_bytes = move.size_bytes * (1.0 if move.has_arrived else move.done_share(nanoseconds(now_seconds)))
-            past.append(Drop(start_seconds, end_seconds, done_bytes))
+            drop = _drop_so_far(move, move.task, timings, now_seconds)
+            done_bytes = drop.amount
+            past.append(drop)
         if move.expected is not None and move.is_ahead:
-            start_seconds = max(now_seconds, in_seconds(move.expected.start_ns))
+            start_seconds = max(now_seconds, _copy_start_seconds(move, move.expected, timings))
             end_seconds = max(start_seconds, in_seconds(move.expected.end_ns))
             future.append(Drop(start_seconds, end_seconds, move.size_bytes - done_bytes))
     so_far = falling_line(total_bytes, past, first_seconds, max(first_seconds, now_seconds))
@@ -61,6 +64,33 @@ def remaining_memory(moves: Sequence[VmMove], first_seconds: float, now_seconds:
         return so_far, EMPTY_LINE
     end_seconds = max(drop.end_seconds for drop in future) + _MIN_SECONDS
     return so_far, falling_line(float(so_far[1][-1]), future, now_seconds, end_seconds)
+
+
+def _drop_so_far(move: VmMove, task: Task, timings: MigrationTimings, now_seconds: float) -> Drop:
+    """Return what has moved of a VM that is under way or has arrived."""
+    if move.has_arrived:
+        course = MoveCourse.of_task(task)
+        return Drop(_copy_start_seconds(move, course, timings), in_seconds(course.end_ns), move.size_bytes)
+    if task.phase is Phase.SETUP:
+        return Drop(now_seconds, now_seconds, 0.0)
+    expected = move.expected
+    if expected is None or in_seconds(expected.end_ns) <= now_seconds:
+        start_seconds = in_seconds(task.started_ns or task.asked_ns)
+        return Drop(start_seconds, now_seconds, move.size_bytes * move.done_share(nanoseconds(now_seconds)))
+    start_seconds = min(now_seconds, _copy_start_seconds(move, expected, timings))
+    share = (now_seconds - start_seconds) / (in_seconds(expected.end_ns) - start_seconds)
+    return Drop(start_seconds, now_seconds, move.size_bytes * share)
+
+
+def _copy_start_seconds(move: VmMove, course: MoveCourse, timings: MigrationTimings) -> float:
+    """Return when the first memory is sent."""
+    result = course.task.result if course.task else None
+    if result is not None and result.memory_passes:
+        return in_seconds(result.memory_passes[0].started_ns)
+    setup_seconds = timings.setup_seconds_of(move.size_bytes)
+    if course.kind is not TaskKind.LIVE_MIGRATION or setup_seconds >= course.seconds:
+        return in_seconds(course.start_ns)
+    return in_seconds(course.start_ns) + setup_seconds
 
 
 def remaining_count(count: int, ends_seconds: Sequence[float], first_seconds: float, last_seconds: float) -> Line:

@@ -80,8 +80,8 @@ class MovesView(QWidget):
             now_seconds = in_seconds(forecast_ns)
         start_seconds = now_seconds if job.began_seconds is None else job.began_seconds
         span = steady_span(start_seconds, self._duration_seconds(moves, start_seconds))
-        so_far, forecast = remaining_memory(moves, span[0], now_seconds)
-        curve = Curve(tr("So far"), ColorRole.MAIN, so_far, forecast, tr("Forecast"), filled=True)
+        so_far, forecast = remaining_memory(moves, job.cluster.profile.timings, span[0], now_seconds)
+        curve = Curve(tr("Left"), ColorRole.MAIN, so_far, forecast, tr("Forecast"), filled=True)
         if job.drawn_range is not None:
             curve = curve.with_range(start_seconds, job.drawn_range)
         self.switch_to(self.chart)

@@ -7,6 +7,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import Changes
 from hvgui.cluster.records.tasks import Operation, Operations, Phase, TaskKind, TaskState
+from hvgui.cluster.results.metrics import MigrationProgress
 from hvgui.cluster.results.rating import Rating
 from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
 from hvgui.gui.jobs.button_states import button_states_of
@@ -104,6 +105,14 @@ def test_job_ends_as_its_task_does_even_without_a_dialog(lab, state, phase):
     assert job_with_task(lab.bridge, TASK) is job
     job.start_over()
     assert job.phase is JobPhase.DRAFTING
+
+
+def test_reading_that_later_frames_repeat_is_drawn_once(lab):
+    job = lab.running_job()
+    for now_seconds, read_seconds in ((1, 1), (5, 1), (9, 9)):
+        progress = MigrationProgress(TASK.id, read_seconds * 10**9, Phase.COPYING, 1, 0, 100 - read_seconds, 0, 0, 0)
+        play(lab.bridge, lab.session, [Frame(now_seconds * 10**9, Pace(), migrations=(progress,))])
+    assert [column.tolist() for column in job.bytes_left.line(9.0)] == [[1, 9], [99, 91]]
 
 
 def test_sent_job_keeps_its_draft_and_isnt_sent_twice(lab):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import dataclasses
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -30,10 +31,13 @@ from hvgui.cluster.values.units import GIB, MIB, nanoseconds
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.migration.comparison import MigrationComparison
 from hvgui.gui.features.migration.migrate.answer import figures_of
+from hvgui.gui.features.migration.migrate.course import CourseBuilder
+from hvgui.gui.features.migration.migrate.curves import network_curves
 from hvgui.gui.features.migration.migrate.dialog import MigrateDialog
 from hvgui.gui.features.migration.migrate.figures import ForecastComparison
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.graphs.history import history_of
+from hvgui.gui.graphs.plot import EMPTY_LINE
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
@@ -550,6 +554,14 @@ def test_graphs_have_the_stretch_that_was_skipped(office: Callable[[ClusterRecor
     assert dialog.graphs.network.curve("Memory changes").measured[0][-1] > expected_times[-1] - 2.0, (
         "also up to its end"
     )
+    sent = dialog.graphs.network.curves[0].measured
+    scene = dialog.job.scene()
+    history = history_of(user.bridge)
+    reopened = CourseBuilder(user.bridge).course_of(scene)
+    assert np.array_equal(network_curves(reopened, history, 0.0)[0].measured, sent)
+    unwatched = dataclasses.replace(reopened, sent_while_skipping=EMPTY_LINE)
+    times, rates = network_curves(unwatched, history, 0.0)[0].measured
+    assert times[rates > 0][-1] == pytest.approx(reopened.so_far.blackout[0], abs=2.0)
 
 
 @pytest.mark.thorough

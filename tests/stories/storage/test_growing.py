@@ -129,3 +129,20 @@ def test_pool_gets_drives_a_volume_is_extended_and_a_node_gets_memory(qtbot, fur
     assert "would have to be drained" in answer_text(page), "the forecast doesn't hide the warning"
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster_of(app).nodes[node.id].memory_bytes == 2 * node.memory_bytes)
+
+
+@pytest.mark.thorough
+def test_new_drives_are_done_when_the_pool_has_copied_its_data(qtbot, furnished):
+    app = furnished(sample("hyperconverged"))
+    dialog = opened(app, node_ref(0), "pool.add-drives", RequestDialog)
+    dialog.form["drive size"].value = 100e9
+    until_verdict(qtbot, dialog, "will have copied")
+    job = dialog.job
+    forecast_seconds = job.forecast.preview.duration_seconds
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: job.bytes_left.last_value > 0)
+    app.bridge.skip_to(round(2 * forecast_seconds) * 10**9)
+    until_verdict(qtbot, dialog, "It took")
+    times, left = job.bytes_left.line(job.now_seconds)
+    assert times[-1] == job.ended_ns / 10**9 == pytest.approx(forecast_seconds, rel=0.2)
+    assert left[0] > left[-1] == 0

@@ -369,3 +369,19 @@ def test_command_deletes_the_current_snapshot(qtbot: QtBot, furnished: Furnish) 
     run_command(app, "vm.merge-snapshots")
     send_job(qtbot, app)
     qtbot.waitUntil(lambda: not shown(_bridge(app).cluster.vms[VM].snapshots))
+
+
+@pytest.mark.thorough
+def test_the_planned_steps_are_ticked_off(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(busy_guest()))
+    qtbot.mouseClick(_tab(app).buttons["take"], Qt.MouseButton.LeftButton)
+    dialog = visible_page(app, "name snapshot").window()
+    job = dialog.job
+    qtbot.waitUntil(dialog.buttons.main.isEnabled)
+    titles = [step.title for step in job.steps()]
+    dialog.buttons.main.click()
+    qtbot.waitUntil(lambda: bool(job.running_tasks()))
+    assert [step.state.name for step in job.steps()] == ["DONE", "DONE", "CURRENT"]
+    _bridge(app).skip_to(600 * 10**9)
+    qtbot.waitUntil(lambda: job.phase.is_over)
+    assert [(step.title, step.state.name) for step in job.steps()] == [(title, "DONE") for title in titles]

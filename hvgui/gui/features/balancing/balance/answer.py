@@ -84,6 +84,8 @@ def _during(job: BalanceJob, moves: Sequence[VmMove]) -> Brief:
 def _after(job: BalanceJob, moves: Sequence[VmMove]) -> Brief:
     moved = sum(move.has_arrived for move in moves)
     count = tr("{moved} of {count} migrations were completed.", moved=moved, count=len(moves))
+    if moved == len(moves) == 1:
+        count = tr("{vm} has moved.", vm=moves[0].name)
     remarks = [Remark(Rating.BAD, part.refusal) for part in job.parts if part.refusal and part.phase is JobPhase.FAILED]
     if job.hindrance:
         remarks.append(Remark(Rating.BAD, job.hindrance))

@@ -63,24 +63,22 @@ class CourseBuilder:
         self._bridge = bridge
         self._recordings = history_of(bridge).migrations
         self._last_run: _PreviewedRun | None = None
-        self._skipped_task: Task | None = None
-        self._sent_while_skipping = EMPTY_LINE
 
     def course_of(self, scene: MigrationScene) -> MigrationCourse:
         """Return the course at the moment that is shown."""
-        if not _is_same(scene.task, self._skipped_task):
-            self._skipped_task = scene.task
-            self._sent_while_skipping = EMPTY_LINE
         so_far = None
+        sent_while_skipping = EMPTY_LINE
         if scene.task is not None and scene.task.started_ns is not None:
             self._fill_gaps(scene.task)
             so_far = series_of(self._bridge, scene.task)
+            if recording := self._recordings.of_task(scene.task.id):
+                sent_while_skipping = recording.sent_while_skipping
         ahead = None
         shift_seconds = 0.0
         if scene.expected is not None:
             shift_seconds = in_seconds(scene.asked_ns(self._bridge.time_ns) - scene.expected.asked_ns)
             ahead = self._expected_series(scene, scene.expected).shifted(shift_seconds)
-        return MigrationCourse(scene, so_far, ahead, shift_seconds, self._sent_while_skipping)
+        return MigrationCourse(scene, so_far, ahead, shift_seconds, sent_while_skipping)
 
     def _expected_series(self, scene: MigrationScene, expected: Task) -> MigrationSeries:
         """Return the forecast, at the times of its own run."""
@@ -123,7 +121,7 @@ class CourseBuilder:
         times, sent = _line_of(run.preview, sent_metric)
         for start_seconds, end_seconds in gaps:
             inside = (times > start_seconds) & (times < end_seconds)
-            self._sent_while_skipping = merged(self._sent_while_skipping, (times[inside], sent[inside]))
+            recording.sent_while_skipping = merged(recording.sent_while_skipping, (times[inside], sent[inside]))
 
 
 def _line_of(preview: Preview | None, metric: Metric) -> Line:

@@ -25,6 +25,7 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.style.translate import tr
 
 _REFILL_SECONDS = 0.001
+_NEAR_SECONDS = 2.0
 
 
 def remaining_memory(course: MigrationCourse, history: GraphHistory, since_seconds: float) -> Curve:
@@ -87,11 +88,25 @@ def network_curves(course: MigrationCourse, history: GraphHistory, since_seconds
     times, _, _, sent, _ = history.node_series(scene.source, since_seconds)
     if len(course.sent_while_skipping[0]):
         times, sent = history.up_to_now(*merged((times, sent), course.sent_while_skipping))
+    if course.so_far is not None and course.so_far.has_ended:
+        times, sent = _with_end_of_copying((times, sent), course.so_far)
     sent_metric, _ = metrics_of(scene.vm.id, scene.source)
     curves = [Curve(tr("Sent"), ColorRole.MAIN, (times, sent), course.previewed(sent_metric), filled=True)]
     if scene.kind is TaskKind.LIVE_MIGRATION:
         curves.append(_memory_changes(course, history))
     return curves
+
+
+def _with_end_of_copying(sent: Line, series: MigrationSeries) -> Line:
+    """Add the end of the last pass if a skip has left no sample there, or the rate would seem to drop earlier."""
+    passes = [span for span in series.passes if span.end_seconds > span.start_seconds]
+    if not passes:
+        return sent
+    last = passes[-1]
+    times, _ = sent
+    if ((times > last.end_seconds - _NEAR_SECONDS) & (times <= last.end_seconds)).any():
+        return sent
+    return merged(sent, _point(last.end_seconds, last.sent_bytes / (last.end_seconds - last.start_seconds)))
 
 
 def _memory_changes(course: MigrationCourse, history: GraphHistory) -> Curve:

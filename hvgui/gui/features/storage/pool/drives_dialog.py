@@ -98,15 +98,14 @@ class DrivesJob(RequestJob):
             return not has_ended_before and task.asked_ns <= (self.ended_ns or task.asked_ns)
         return super().has_task(task)
 
-    def update(self) -> None:
-        super().update()
-        if self.ended_ns is not None:
-            copies = filter(self.has_task, self.cluster.operations.ended)
-            self.ended_ns = max([self.ended_ns, *(copy.ended_ns or 0 for copy in copies)])
+    def ends_ns(self) -> list[int]:
+        copies = filter(self.has_task, self.cluster.operations.ended)
+        return [*super().ends_ns(), *(copy.ended_ns or 0 for copy in copies)]
 
     def follow(self, frame: Frame) -> None:
         del frame
-        self.bytes_left.add(self.now_seconds, self._progress.left_bytes)
+        if left_bytes := self._progress.left_bytes:
+            self.bytes_left.add(self.now_seconds, left_bytes)
 
     def question(self) -> PreviewQuestion | None:
         if self.phase is JobPhase.DRAFTING:
@@ -150,7 +149,13 @@ class DrivesJob(RequestJob):
         if self.phase is JobPhase.DRAFTING:
             return super().steps()
         state = step_state_of(self.phase)
-        return (*super().steps(), ListedStep(tr("Copy the data"), "", None, state, repair_share(self._progress)))
+        explanation = ""
+        has_added = any(isinstance(part.request, AddDrives) for part in self.parts)
+        if has_added and self.now_seconds < self.start_seconds + REBALANCE_AFTER_SECONDS:
+            wait = format_seconds(REBALANCE_AFTER_SECONDS)
+            explanation = tr("After a wait of {time} for more drives", time=wait)
+        copying = ListedStep(tr("Copy the data"), explanation, None, state, repair_share(self._progress))
+        return (*map(self.step_of, self.parts), copying)
 
     def answer(self) -> Brief:
         if self.phase is not JobPhase.RUNNING:

@@ -179,6 +179,10 @@ class TakeCheckpointJob(CheckpointJob):
         frozen_bytes = sum(disk.file_bytes for disk in self.vm.disks if place.holds(disk))
         return place, SpaceChange(memory_bytes, memory_bytes + frozen_bytes, tr("Snapshot"))
 
+    @property
+    def lasting_step(self) -> int:
+        return -1
+
     def plan_of_steps(self) -> Iterator[tuple[str, str]]:
         yield tr("Freeze the disk files"), tr("They keep the current state")
         yield tr("Add differencing disks"), tr("They grow until you delete it")
@@ -237,6 +241,10 @@ class ApplyCheckpointJob(CheckpointJob):
     @property
     def _takes_first(self) -> bool:
         return any(isinstance(request, ApplySnapshot) and request.takes_first for request in self.draft.wanted)
+
+    @property
+    def lasting_step(self) -> int:
+        return 0 if self._takes_first else -1
 
     def plan_of_steps(self) -> Iterator[tuple[str, str]]:
         if self._takes_first:

@@ -41,7 +41,7 @@ def week_views(job: Job[Any], vm: VirtualMachine, place: StoragePlace) -> list[G
     curve = Curve(
         tr("Free"),
         ColorRole.MAIN,
-        (np.array([now - 1.0, now]), np.array([free_bytes, free_bytes])),
+        (np.array([span[0], now]), np.array([free_bytes, free_bytes])),
         edges=tuple(map(line_at, _DAILY_SHARES)),
         edge_labels=tuple(tr("{share} a day", share=format_percent(share)) for share in _DAILY_SHARES),
     )

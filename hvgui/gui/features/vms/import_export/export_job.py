@@ -202,6 +202,10 @@ class ExportJob(RequestJob):
             size_bytes = sum(plan.shown_bytes for plan in plans)
         return tr("The export of {vms} will take about {size} on disk.", vms=vms, size=format_bytes(size_bytes))
 
+    @property
+    def lasting_step(self) -> int:
+        return -1
+
     def plan_of_steps(self) -> Iterator[tuple[str, str]]:
         yield tr("Write the configuration"), tr("With the IDs that an import can replace")
         if count := sum(len(plan.disks) for plan in self.plan.plans):
