@@ -161,7 +161,7 @@ def test_the_dialog_says_why_on_hover_and_by_keyboard(
     row = targets.rows.index(roomy)
     item = targets.topLevelItem(row)
     assert item is not None
-    assert all(item.toolTip(column) == roomy.spoken for column in range(4))
+    assert all(item.toolTip(column) == roomy.spoken for column in range(targets.columnCount()))
     assert item.data(0, Qt.ItemDataRole.AccessibleDescriptionRole) == roomy.spoken
     targets.setCurrentItem(item)
     targets.setFocus()

@@ -130,7 +130,7 @@ def test_larger_text_reaches_cards_and_axes_and_is_remembered(newcomer: Newcomer
     cards, normal = window.panes.details.overview.cards, QApplication.font()
     tile = vm_ref(user.vm("FS01").id)
     user.until(lambda: cards.placed.rect_of(tile) is not None)
-    ruler = Ruler(window, upright=True)
+    ruler = Ruler(window, is_vertical=True)
     ruler.show()
     height, ruler_points = cards.fontMetrics().height(), ruler.label_font().pointSizeF()
     assert not window.registry.actions["view.smaller-text"].isEnabled()

@@ -88,7 +88,7 @@ def test_untouched_copy_is_replaced_and_one_with_work_is_offered(newcomer: Newco
 @pytest.mark.thorough
 def test_one_card_leads_to_reading_connecting_and_practicing(newcomer: Newcomer) -> None:
     user = newcomer
-    for way, word in (("read", "Read"), ("connect", "Connect")):
+    for way, word in (("read-cluster", "Read"), ("connect", "Connect")):
         user.clicks("welcome own")
         user.sees(OwnClusterDialog).way.value = way
         user.clicks("apply")
