@@ -110,16 +110,16 @@ def forecast_snapshot_request(
     vm = fork.cluster.vms.get(request.vm)
     if vm is None:
         return None
-    used_before_bytes = _used_bytes(vm)
+    used_before_bytes = _used_bytes(world.cluster, vm.id)
     recorder = Recorder()
     if not run.apply(fork, request, recorder).accepted:
         return None
     if isinstance(request, DeleteSnapshot):
-        freed_bytes = used_before_bytes - _used_bytes(fork.cluster.vms[vm.id])
+        freed_bytes = used_before_bytes - _used_bytes(fork.cluster, vm.id)
         return _merge_forecast(fork, vm.id, freed_bytes, recorder, clock() + _MAX_SECONDS, clock)
     takes_snapshot = isinstance(request, TakeSnapshot) or (isinstance(request, ApplySnapshot) and request.takes_first)
     written_bytes = memory_to_keep(vm, world.cluster) if takes_snapshot else 0
-    freed_bytes = 0 if takes_snapshot else max(0, used_before_bytes - _used_bytes(fork.cluster.vms[vm.id]))
+    freed_bytes = 0 if takes_snapshot else max(0, used_before_bytes - _used_bytes(fork.cluster, vm.id))
     snapshot = _applied_snapshot(vm, request)
     released_bytes = 0
     if snapshot is not None:
@@ -127,9 +127,12 @@ def forecast_snapshot_request(
         released_bytes = memory_file_bytes(world.cluster.profile, vm) - snapshot.memory_bytes
     place_name = ""
     free_bytes = 0
-    if vm.disks and (place := place_of(world.cluster, vm.disks[0])):
-        place_name, _, free_before_bytes = place
-        free_bytes = max(0, free_before_bytes - written_bytes + freed_bytes + released_bytes)
+    # Without a snapshot to take, the fork has the result already.
+    counted_in = world.cluster if takes_snapshot else fork.cluster
+    if vm.disks and (place := place_of(counted_in, vm.disks[0])):
+        place_name, _, free_bytes = place
+        if takes_snapshot:
+            free_bytes = max(0, free_bytes - written_bytes + released_bytes)
     return SnapshotForecast(
         written_bytes=written_bytes,
         freed_bytes=freed_bytes,
@@ -162,9 +165,11 @@ def _interruption_text(vm: VirtualMachine) -> str:
     return ""
 
 
-def _used_bytes(vm: VirtualMachine) -> int:
-    """Return the total size of a VM's files and those of its snapshots."""
-    return sum(disk.file_bytes for disk in vm.disks) + sum(file_bytes(snapshot) for snapshot in vm.snapshots)
+def _used_bytes(cluster: Cluster, vm_id: VmId) -> int:
+    """Return the size of the files of a VM and its snapshots, and of detached disks: a disk that it loses is kept."""
+    vm = cluster.vms[vm_id]
+    disks = (*vm.disks, *(detached.disk for detached in cluster.detached_disks.values()))
+    return sum(disk.file_bytes for disk in disks) + sum(file_bytes(snapshot) for snapshot in vm.snapshots)
 
 
 def _merge_forecast(

@@ -5,11 +5,14 @@ from __future__ import annotations
 import pytest
 
 from engine_world import STATE_BYTES
+from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB
 from hvgui.engine.saving import saved_world
 from hvgui.lab.forecasts.forecast import forecast, forecast_of
 from hvgui.lab.forecasts.reduced_world import reduced_state
+from hvgui.requests.checks.disk_plan import NewDisk
+from hvgui.requests.storage.disks import AddDisks
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
 from snapshot_labs import R2, TODAY, VM, limit_free_space, machine, snapshot_lab, take_snapshot
@@ -40,6 +43,21 @@ def test_reverting_frees_later_changes() -> None:
     first = forecast(lab.world, ApplySnapshot(VM, one, takes_first=True))
     assert first.snapshots is not None
     assert (first.snapshots.written_bytes, first.snapshots.freed_bytes) == (2 * GIB, 0)
+
+
+@pytest.mark.parametrize("state", [VmState.OFF, VmState.RUNNING])
+def test_disk_that_the_snapshot_lacks_is_kept_and_frees_nothing(state: VmState) -> None:
+    lab = snapshot_lab(profile=TODAY, state=state)
+    request = ApplySnapshot(VM, take_snapshot(lab))
+    lab.ask(AddDisks(VM, (NewDisk(DiskKind.FIXED, "data", 4 * GIB, volume=VOLUME1),)))
+    lab.run(300)
+    seen = forecast_of(reduced_state(lab.world, request), request).snapshots
+    lab.ask(request)
+    assert lab.world.cluster.detached_disks
+    volume = lab.world.cluster.volumes[VOLUME1]
+    assert seen is not None
+    assert seen.freed_bytes < GIB
+    assert seen.free_bytes == volume.size_bytes - volume.used_bytes
 
 
 @pytest.mark.parametrize("profile", [R2, TODAY])
