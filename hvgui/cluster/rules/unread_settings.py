@@ -2,20 +2,48 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import AutoBalancer
+from hvgui.cluster.records.failover import ResiliencySettings
 from hvgui.cluster.records.gaps import OptionalSetting, Topic
 from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.quorum import usual_heartbeat
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.storage import Volume
-from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.records.vm_settings import Scheduling, StopAction
+from hvgui.cluster.records.vms import Failback, Priority, VirtualMachine
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.gap_topics import TOPICS
 from hvgui.cluster.rules.gaps import open_part
 from hvgui.cluster.rules.sources import Subject, inputs_of, origin_of
 
 Fact = Topic | OptionalSetting | Input | str
 """A text is the name of a value that hvgui never reads, such as `the boot order`."""
+
+_IS_CHANGED_IN_VM: dict[OptionalSetting, Callable[[VirtualMachine], bool]] = {
+    OptionalSetting.PRIORITY: lambda vm: vm.priority is not Priority.MEDIUM,
+    OptionalSetting.PREFERRED_OWNERS: lambda vm: bool(vm.preferred_owners),
+    OptionalSetting.MAXIMUM_FAILURES: lambda vm: vm.failover.most_failures is not None,
+    OptionalSetting.FAILBACK: lambda vm: vm.failover.failback is not Failback.PREVENT,
+    OptionalSetting.ISOLATION_WAIT: lambda vm: bool(vm.resiliency_seconds),
+    OptionalSetting.STORAGE_WAIT: lambda vm: vm.storage_pause_seconds is not None,
+    OptionalSetting.RESOURCE_CONTROL: lambda vm: vm.scheduling != Scheduling(),
+    OptionalSetting.COMPATIBILITY: lambda vm: vm.processor_compatibility,
+    OptionalSetting.DVD_DRIVES: lambda vm: vm.dvd is not None,
+    OptionalSetting.DEVICES: lambda vm: bool(vm.devices),
+    OptionalSetting.INTEGRATION_SERVICES: lambda vm: bool(vm.services_off),
+    OptionalSetting.CHECKPOINT_TYPE: lambda vm: vm.checkpoints is not None,
+    OptionalSetting.AUTOMATIC_ACTIONS: lambda vm: vm.automatic.stop is not StopAction.SAVE,
+}
+_IS_CHANGED_IN_CLUSTER: dict[OptionalSetting, Callable[[Cluster], bool]] = {
+    OptionalSetting.HEARTBEATS: lambda cluster: cluster.heartbeat not in map(usual_heartbeat, PROFILES.values()),
+    OptionalSetting.RESILIENCY: lambda cluster: cluster.resiliency != ResiliencySettings(),
+    OptionalSetting.BALANCER: lambda cluster: cluster.auto_balancer != AutoBalancer(),
+    OptionalSetting.ANTI_AFFINITY: lambda cluster: cluster.affinity.enforces_classes,
+    OptionalSetting.TRANSPORT: lambda cluster: cluster.migration.transport is not None,
+}
 
 
 def unread_names(cluster: Cluster, facts: Iterable[Fact], record: object) -> list[str]:
@@ -39,7 +67,8 @@ def _is_unread(cluster: Cluster, fact: Fact, record: object) -> bool:
     if isinstance(fact, Topic):
         return _has_gap(cluster, fact, record)
     if isinstance(fact, OptionalSetting):
-        return _is_absent(cluster, fact, record) or _has_gap(cluster, Topic.SETUP, record)
+        is_missing = _is_absent(cluster, fact, record) or _has_gap(cluster, Topic.SETUP, record)
+        return is_missing and not _was_changed(cluster, fact, record)
     if isinstance(fact, Input):
         if not isinstance(record, Subject) or fact not in inputs_of(record):
             return False
@@ -64,6 +93,15 @@ def _has_gap(cluster: Cluster, topic: Topic, record: object) -> bool:
         if is_concerned:
             return True
     return False
+
+
+def _was_changed(cluster: Cluster, setting: OptionalSetting, record: object) -> bool:
+    """A setting that wasn't read gets its default, so any other value is the user's."""
+    if setting in _IS_CHANGED_IN_CLUSTER:
+        return _IS_CHANGED_IN_CLUSTER[setting](cluster)
+    if isinstance(record, Node):
+        return setting is OptionalSetting.GPUS and record.gpu_count > 0
+    return isinstance(record, VirtualMachine) and setting in _IS_CHANGED_IN_VM and _IS_CHANGED_IN_VM[setting](record)
 
 
 def _is_absent(cluster: Cluster, setting: OptionalSetting, record: object) -> bool:
