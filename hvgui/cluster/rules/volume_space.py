@@ -11,6 +11,7 @@ from hvgui.cluster.records.storage import DiskKey, DiskKind, VirtualDisk
 from hvgui.cluster.records.vms import VirtualMachine, memory_file_bytes, memory_file_lun, memory_file_volume
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.thin_volumes import room_bytes
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size
 from hvgui.cluster.rules.volume_facts import is_use_known
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 
@@ -133,6 +134,8 @@ class VmSpace(NamedTuple):
     """Those of its disks that other VMs may count too."""
     arriving_bytes: int = 0
     """The part of `disk_bytes` that is still being written."""
+    is_minimum: bool = False
+    """Whether the size of one of its files wasn't read, and counts as 0."""
 
     @property
     def total_bytes(self) -> int:
@@ -155,7 +158,8 @@ def vm_space(cluster: Cluster, vm: VirtualMachine, place: StoragePlace) -> VmSpa
         disk_bytes, checkpoint_bytes = _disk_and_checkpoint_bytes(vm, place)
     if _holds_memory_file(place, vm):
         memory_bytes = memory_file_bytes(cluster.profile, vm)
-    return VmSpace(vm.id, disk_bytes, checkpoint_bytes, memory_bytes, growth_bytes, shared_disks)
+    is_minimum = has_unread_file_size(cluster, vm)
+    return VmSpace(vm.id, disk_bytes, checkpoint_bytes, memory_bytes, growth_bytes, shared_disks, is_minimum=is_minimum)
 
 
 def _holds_memory_file(place: StoragePlace, vm: VirtualMachine) -> bool:

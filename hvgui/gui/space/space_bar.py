@@ -79,9 +79,14 @@ class SpaceBar(PaintedChart):
             return tr("The free space of a local disk isn't known")
         if picture.size is None:
             return tr("The size and the free space weren't read")
-        if not picture.growth_bytes or self._change.is_leaving:
-            return ""
-        return tr("The disks can grow to {size}", size=format_bytes(picture.taken_bytes + picture.growth_bytes))
+        sentences = []
+        if picture.excess_bytes:
+            excess = format_bytes(picture.excess_bytes)
+            sentences.append(tr("The used space doesn't include {size} of memory files", size=excess))
+        if picture.growth_bytes and not self._change.is_leaving:
+            grown = format_bytes(picture.taken_bytes + picture.growth_bytes)
+            sentences.append(tr("The disks can grow to {size}", size=grown))
+        return ". ".join(sentences)
 
     def sizeHint(self) -> QSize:
         return QSize(240, round(self._hatch_top + _HATCH_HEIGHT + self.inks.line + 3))
@@ -158,10 +163,10 @@ class SpaceBar(PaintedChart):
             ink = self._paint_box(painter, part, rect.adjusted(0.75, 1, -0.75, -1))
             if self._label_width(part) <= rect.width():
                 self._paint_label(painter, part, rect, ink)
-            elif part.size_bytes and part.kind in _OF_JOB:
-                unlabeled.insert(0, f"{part.label}: {format_bytes(part.size_bytes)}")
+            elif (part.size_bytes or part.is_minimum) and part.kind in _OF_JOB:
+                unlabeled.insert(0, f"{part.label}: {part.size_text}")
             elif part.size_bytes and (part.kind is SpacePartKind.NO_VM or self._focus is None):
-                unlabeled.append(f"{part.label}: {format_bytes(part.size_bytes)}")
+                unlabeled.append(f"{part.label}: {part.size_text}")
         if size is not None:
             self._paint_growth(painter, whole.right())
             self._paint_end(painter, whole, size.size_bytes, size.used_bytes)
@@ -203,7 +208,7 @@ class SpaceBar(PaintedChart):
     def _label_width(self, part: SpacePart) -> int:
         """A long name may be shortened, but not until it can't be recognized."""
         name_width = text_width(self.inks.tiny, part.label[:_MIN_LABEL_LETTERS])
-        return max(name_width, text_width(self.inks.small, format_bytes(part.size_bytes))) + 4
+        return max(name_width, text_width(self.inks.small, part.size_text)) + 4
 
     def _paint_label(self, painter: QPainter, part: SpacePart, rect: QRectF, ink: QColor) -> None:
         inks = self.inks
@@ -215,7 +220,7 @@ class SpaceBar(PaintedChart):
         if text_width(font, part.label) > upper.width():
             font = inks.tiny
         write(painter, upper, part.label, font, ink, CENTER)
-        write(painter, upper.translated(0, line_height), format_bytes(part.size_bytes), inks.small, ink, CENTER)
+        write(painter, upper.translated(0, line_height), part.size_text, inks.small, ink, CENTER)
 
     def _paint_growth(self, painter: QPainter, end_x: float) -> None:
         if self._change.is_leaving:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import enum
 import heapq
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from dataclasses import dataclass, replace
 from operator import attrgetter
 
@@ -43,11 +43,22 @@ class SpacePart:
     size_bytes: int
     note: str = ""
     vm: VmId | None = None
+    is_minimum: bool = False
+    """Whether it has files whose size wasn't read."""
+
+    @property
+    def size_text(self) -> str:
+        """Its size, as far as it is known."""
+        if not self.is_minimum:
+            return format_bytes(self.size_bytes)
+        if not self.size_bytes:
+            return tr("Not read")
+        return f"≥ {format_bytes(self.size_bytes)}"
 
     @property
     def tooltip(self) -> str:
         """Its label, its size and what else is worth knowing."""
-        return f"{self.label}: {format_bytes(self.size_bytes)}. {self.note}".rstrip()
+        return f"{self.label}: {self.size_text}. {self.note}".rstrip()
 
 
 @dataclass(frozen=True)
@@ -63,6 +74,10 @@ class SpaceChange:
     """Whether the volume's used space includes the new files already."""
     is_leaving: bool = False
     """Whether the VMs in focus move elsewhere."""
+    late_bytes: int = 0
+    """The part of booked files that only takes its space at the end, as the memory file of a moved VM does."""
+    is_minimum: bool = False
+    """Whether the size of a file that is copied wasn't read."""
 
 
 NO_CHANGE = SpaceChange()
@@ -79,6 +94,8 @@ class SpacePicture:
     """What is in use once the job has added its files."""
     growth_bytes: int = 0
     """How much more the dynamic disks can take."""
+    excess_bytes: int = 0
+    """By how much the calculated memory files make the parts larger than the used space."""
 
 
 def space_picture(
@@ -102,34 +119,37 @@ def space_picture(
 
     # Booked files belong to no VM while they are written, and to their VM afterward. They must be drawn only once.
     attached_bytes = 0
-    could_be_unattached = unexplained_bytes != 0 and unexplained_bytes + memory_bytes >= change.added_bytes
+    booked_bytes = change.added_bytes - change.late_bytes
+    used_bytes += change.late_bytes
+    is_counted_for_vms = not focus and any(space.arriving_bytes for space in use.vms)
+    could_be_unattached = unexplained_bytes != 0 and unexplained_bytes + memory_bytes >= booked_bytes
     if not change.is_booked:
         used_bytes += change.added_bytes
-    elif change.done_share < 1.0 and could_be_unattached:
-        unexplained_bytes -= change.added_bytes
+    elif change.done_share < 1.0 and could_be_unattached and not is_counted_for_vms:
+        unexplained_bytes -= booked_bytes
     else:
-        attached_bytes = change.added_bytes
+        attached_bytes = booked_bytes
     if not attached_bytes:
         growth_bytes += max(0, change.max_bytes - change.added_bytes)
 
-    # Memory files are only calculated. If the used space doesn't include them, they get what is left of it.
-    excess_bytes = min(-unexplained_bytes, memory_bytes)
+    # Memory files are only calculated. Even if the used space doesn't include them, a named VM has its whole size.
+    excess_bytes = max(0, min(-unexplained_bytes, memory_bytes))
     without_vm = list(_parts_without_vm(use, unexplained_bytes, whole_bytes))
-    vms = _with_less_memory(use.vms, memory_bytes, excess_bytes)
     if focus is None:
-        parts = [*_largest_vms(cluster, vms, min_share * whole_bytes), *without_vm]
-    elif not change.is_booked:
-        others, own = _others_and_focus(cluster, vms, frozenset(focus), attached_bytes, change)
-        parts = [others, *without_vm, own]
+        parts = [*_largest_vms(cluster, use.vms, min_share * whole_bytes), *without_vm]
     else:
         others, own = _others_and_focus(cluster, use.vms, frozenset(focus), attached_bytes, change)
-        parts = [_fitted(others, excess_bytes), *without_vm, own]
-    parts = [part for part in parts if part.size_bytes > 0]
+        if excess_bytes < others.size_bytes:
+            others = replace(others, size_bytes=others.size_bytes - excess_bytes)
+            excess_bytes = 0
+        parts = [others, *without_vm, own]
+    parts = [part for part in parts if part.size_bytes > 0 or (part.is_minimum and part.vm is not None)]
     if change.added_bytes or change.max_bytes:
-        parts.append(SpacePart(SpacePartKind.NEW, change.label, change.added_bytes, _growth_note(change)))
+        note = _growth_note(change)
+        parts.append(SpacePart(SpacePartKind.NEW, change.label, change.added_bytes, note, is_minimum=change.is_minimum))
     if use.size is not None:
         parts += _free_parts(use.size, used_bytes)
-    return SpacePicture(tuple(parts), use.size, used_bytes, growth_bytes)
+    return SpacePicture(tuple(parts), use.size, used_bytes, growth_bytes, excess_bytes)
 
 
 def _with_arriving_files(use: SpaceUse, drawn_apart: Collection[VmId]) -> SpaceUse:
@@ -149,19 +169,6 @@ def _with_arriving_files(use: SpaceUse, drawn_apart: Collection[VmId]) -> SpaceU
     return use._replace(vms=list(spaces.values()))
 
 
-def _with_less_memory(vms: list[VmSpace], memory_bytes: int, excess_bytes: int) -> list[VmSpace]:
-    if excess_bytes <= 0:
-        return vms
-    kept_bytes = memory_bytes - excess_bytes
-    return [space._replace(memory_bytes=space.memory_bytes * kept_bytes // memory_bytes) for space in vms]
-
-
-def _fitted(part: SpacePart, excess_bytes: int) -> SpacePart:
-    if not 0 < excess_bytes < part.size_bytes:
-        return part
-    return replace(part, size_bytes=part.size_bytes - excess_bytes)
-
-
 def _largest_vms(cluster: Cluster, vms: list[VmSpace], min_bytes: float) -> Iterator[SpacePart]:
     """Yield the VMs that are large enough for a label, each with its checkpoints, and then the rest together."""
     largest = heapq.nlargest(_MAX_NAMED_VMS, vms, key=attrgetter("total_bytes"))
@@ -174,7 +181,7 @@ def _largest_vms(cluster: Cluster, vms: list[VmSpace], min_bytes: float) -> Iter
     for space in named:
         own_bytes = space.disk_bytes + space.memory_bytes
         name = vm_label(cluster, cluster.vms[space.vm])
-        yield SpacePart(SpacePartKind.VM, name, own_bytes, _vm_note(space), space.vm)
+        yield SpacePart(SpacePartKind.VM, name, own_bytes, _vm_note(space), space.vm, space.is_minimum)
         yield _checkpoint_part(cluster, [space])
     named_ids = {space.vm for space in named}
     rest = [space for space in vms if space.vm not in named_ids]
@@ -182,7 +189,8 @@ def _largest_vms(cluster: Cluster, vms: list[VmSpace], min_bytes: float) -> Iter
         label = counted(len(rest), "{count} more VM", "{count} more VMs")
     else:
         label = counted(len(rest), "{count} VM", "{count} VMs")
-    yield SpacePart(SpacePartKind.GATHERED, label, sum(space.disk_bytes + space.memory_bytes for space in rest))
+    rest_bytes = sum(space.disk_bytes + space.memory_bytes for space in rest)
+    yield SpacePart(SpacePartKind.GATHERED, label, rest_bytes, is_minimum=_has_unread_files(rest))
     yield _checkpoint_part(cluster, [space for space in rest if space.checkpoint_bytes])
 
 
@@ -205,14 +213,20 @@ def _others_and_focus(
     own_bytes = sum(space.total_bytes for space in own)
     other_bytes = sum(map(attrgetter("total_bytes"), vms)) - max(own_bytes, attached_bytes)
     count = counted(len(vms) - len(own), "{count} virtual machine.", "{count} virtual machines.")
-    others = SpacePart(SpacePartKind.GATHERED, tr("Other VMs"), other_bytes, count)
+    is_minimum = _has_unread_files(space for space in vms if space.vm not in focus)
+    others = SpacePart(SpacePartKind.GATHERED, tr("Other VMs"), other_bytes, count, is_minimum=is_minimum)
     kind = SpacePartKind.FOCUS
     if change.is_leaving:
         kind = SpacePartKind.LEAVING
     if len(own) != 1:
-        return others, SpacePart(kind, tr("{count:,} VMs", count=len(own)), own_bytes - attached_bytes)
+        label = tr("{count:,} VMs", count=len(own))
+        return others, SpacePart(kind, label, own_bytes - attached_bytes, is_minimum=_has_unread_files(own))
     vm = cluster.vms[own[0].vm]
-    return others, SpacePart(kind, vm.name, own_bytes - attached_bytes, _vm_note(own[0]), vm.id)
+    return others, SpacePart(kind, vm.name, own_bytes - attached_bytes, _vm_note(own[0]), vm.id, own[0].is_minimum)
+
+
+def _has_unread_files(vms: Iterable[VmSpace]) -> bool:
+    return any(map(attrgetter("is_minimum"), vms))
 
 
 def _parts_without_vm(use: SpaceUse, unexplained_bytes: int, whole_bytes: int) -> Iterator[SpacePart]:
@@ -223,7 +237,8 @@ def _parts_without_vm(use: SpaceUse, unexplained_bytes: int, whole_bytes: int) -
             "No known file of a VM explains this space. It may be needed: for ISO files, backups, "
             "a copy in progress, or disks whose size wasn't read."
         )
-        yield SpacePart(SpacePartKind.NO_VM, tr("No VM"), unexplained_bytes, note)
+        label = tr("Unread files") if _has_unread_files(use.vms) else tr("No VM")
+        yield SpacePart(SpacePartKind.NO_VM, label, unexplained_bytes, note)
 
 
 def _free_parts(size: PlaceSize, taken_bytes: int) -> Iterator[SpacePart]:

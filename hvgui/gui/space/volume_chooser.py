@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Unpack
 
+from msgspec.structs import replace
 from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRectF, QSize, QStringListModel, Qt, Signal
 from PySide6.QtGui import QColor, QHelpEvent, QPainter, QResizeEvent
 from PySide6.QtWidgets import (
@@ -75,8 +76,10 @@ class VolumeChooser(QListView):
         if self.currentIndex().row() != row_before:
             self.chosen_changed.emit()
 
-    def offer(self, options: Sequence[VolumeOption]) -> None:
-        """Show these options, without a signal."""
+    def offer(self, options: Sequence[VolumeOption], *, may_need_more: bool = False) -> None:
+        """Show these options, without a signal. `may_need_more`: the size of one of the files wasn't read."""
+        if may_need_more:
+            options = [replace(option, may_need_more=True) for option in options]
         if tuple(options) == self.options:
             return
         rows_before = _rows_of(self.options)
@@ -149,6 +152,8 @@ def _figure(option: VolumeOption) -> str:
         return tr("Space unknown")
     if option.left_bytes < 0:
         return tr("Lacks {size}", size=format_bytes(-option.left_bytes))
+    if option.may_need_more:
+        return tr("Leaves under {size}", size=format_bytes(option.left_bytes))
     return tr("Leaves {size}", size=format_bytes(option.left_bytes))
 
 
@@ -173,7 +178,7 @@ def _spoken_text(option: VolumeOption) -> str:
 def _tooltip(option: VolumeOption) -> str:
     if option.rating.is_trouble:
         return option.obstacle or option.concern
-    if option.size is None:
+    if option.size is None or option.may_need_more:
         return _spoken_text(option)
     return tr(
         "{volume} is {before} full, and would be {after} full.",

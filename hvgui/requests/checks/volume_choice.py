@@ -40,6 +40,8 @@ class VolumeOption(msgspec.Struct, frozen=True):
     is_redirected: bool = False
     home_of: str = ""
     """The name of the VM that the files are for, if its other disks are here."""
+    may_need_more: bool = False
+    """Whether the size of one of the files wasn't read, so that `needed_bytes` is a minimum."""
 
     @property
     def is_known(self) -> bool:

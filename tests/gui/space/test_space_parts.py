@@ -5,9 +5,11 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
+from barely_read import barely_read_record
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import Snapshot
 from hvgui.cluster.records.storage import DetachedDisk, DiskKind
-from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace
+from hvgui.cluster.rules.volume_space import PlaceSize, SpaceLedger, StoragePlace
 from hvgui.cluster.values.units import GIB
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
@@ -105,8 +107,32 @@ def test_files_that_are_being_written_belong_to_their_vm(request_, reserved_giga
 
 
 @pytest.mark.parametrize("focus", [None, (0,)])
-def test_memory_files_never_make_the_parts_larger_than_the_used_space(focus):
+def test_vm_keeps_its_size_if_the_used_space_lacks_the_memory_files(focus):
     cluster = cluster_with(guest_of(0, 100), guest_of(1, 300))
     add_foreign_files(cluster, -3)
     picture = _picture(cluster, SpaceChange(), focus)
-    assert sum(part.size_bytes for part in picture.parts) == picture.size.size_bytes
+    assert [part.size_bytes for part in picture.parts if part.vm == 0] == [100 * GIB]
+    assert picture.excess_bytes == (0 if focus else 3 * GIB)
+    assert sum(part.size_bytes for part in picture.parts) - picture.excess_bytes == picture.size.size_bytes
+
+
+@pytest.mark.parametrize("foreign_gigabytes", [0, 50, 400])
+def test_target_of_a_move_looks_the_same_before_and_during_it(foreign_gigabytes):
+    cluster = cluster_with(guest_of(0, 100), guest_of(1, 300, VOLUME2))
+    add_foreign_files(cluster, foreign_gigabytes)
+    before = _picture(cluster, SpaceChange(300 * GIB), ())
+    world = new_world(cluster.record())
+    run.apply(world, MoveStorage(1, VOLUME1), Silent())
+    change = SpaceChange(300 * GIB, is_booked=True, late_bytes=cluster.vms[1].memory_bytes)
+    assert _gigabytes(_picture(world.cluster, change, ())) == _gigabytes(before)
+
+
+def test_file_whose_size_was_not_read_is_not_called_empty_or_left_over(tmp_path):
+    cluster = Cluster(barely_read_record(tmp_path))
+    vm = next(vm for vm in cluster.vms.values() if vm.name == "WEB02")
+    use = SpaceLedger(StoragePlace.of(vm.disks[0])).use_in(cluster)
+    use = use._replace(size=PlaceSize(9000 * GIB, 8000 * GIB, 1000 * GIB))
+    parts = space_picture(cluster, use, SpaceChange(is_leaving=True), (vm.id,)).parts
+    (own,) = (part for part in parts if part.vm == vm.id)
+    assert own.size_text.startswith(("≥", "Not read"))
+    assert [part.label for part in parts if part.kind is SpacePartKind.NO_VM] == ["Unread files"]

@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 import pytest
+from msgspec.structs import replace
 
 from barely_read import barely_read, barely_read_record
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import OptionalSetting
+from hvgui.cluster.records.vm_settings import Scheduling
+from hvgui.cluster.rules.unread_settings import unread_names
 from hvgui.exchange.inventory.accounting.gap_search import OPTIONAL_PROPERTIES
 from hvgui.exchange.inventory.format.properties import properties as inventory_properties
 from hvgui.gui.details.properties import properties
 from hvgui.gui.details.unread_rows import FACTS_OF_ROWS
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.space.volume_chooser import VolumeChooser
 from user_actions import answer_text, label_text, open_settings, run_command, select_object, visible_widget
 
 
@@ -23,6 +28,17 @@ def _rows(app, ref):
 def test_every_optional_setting_has_properties_of_the_format():
     assert OPTIONAL_PROPERTIES.keys() == set(OptionalSetting)
     assert {path for paths in OPTIONAL_PROPERTIES.values() for path in paths} <= inventory_properties().keys()
+
+
+def test_setting_that_was_changed_is_no_longer_called_unread(tmp_path):
+    cluster = Cluster(barely_read_record(tmp_path))
+    vm = next(iter(cluster.vms.values()))
+    facts = (OptionalSetting.RESOURCE_CONTROL, OptionalSetting.PRIORITY)
+    assert unread_names(cluster, facts, vm) == ["the resource control", "the priority"]
+    assert unread_names(cluster, facts, replace(vm, scheduling=Scheduling(limit_percent=10))) == ["the priority"]
+    assert unread_names(cluster, (OptionalSetting.RESILIENCY,), cluster)
+    cluster.put(replace(cluster.resiliency, quarantine_threshold=5))
+    assert not unread_names(cluster, (OptionalSetting.RESILIENCY,), cluster)
 
 
 def test_properties_that_were_not_read_say_so(furnished, tmp_path):
@@ -64,3 +80,5 @@ def test_copy_of_an_unread_file_has_a_range_of_size_and_time(qtbot, furnished, t
     dialog = visible_widget(app, JobDialog)
     qtbot.waitUntil(lambda: " to 90 min" in answer_text(dialog))
     assert "up to 120 GB" in answer_text(dialog)
+    for chooser in dialog.findChildren(VolumeChooser):
+        assert all(option.may_need_more for option in chooser.options)

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size
 from hvgui.cluster.rules.vm_lookup import vm_label
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
@@ -80,7 +81,8 @@ class MoveStorageForm(JobForm):
             # Without another place, the present one stays in the list, so that the check can say so.
             places = [place for place in places if not all(_is_all_on(vm, place) for vm in vms)] or places
         needed_bytes = sum(self._stored_bytes.values())
-        self._chooser.offer(volume_options(cluster, needed_bytes, writer, places=places))
+        is_unread = any(has_unread_file_size(cluster, vm) for vm in vms)
+        self._chooser.offer(volume_options(cluster, needed_bytes, writer, places=places), may_need_more=is_unread)
 
 
 def _about(vms: list[VirtualMachine]) -> str:

@@ -8,11 +8,13 @@ from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import memory_file_bytes
 from hvgui.cluster.results.brief import Brief, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.volume_space import StoragePlace, rating_of_share, vm_space
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.jobs.draft import Draft
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.jobs.request_job import RequestJob
@@ -28,16 +30,17 @@ _MAX_NAMED_PLACES = 3
 
 
 class MovedBytes(NamedTuple):
-    """By place: what leaves it, what arrives there, and how much that can grow."""
+    """By place: what leaves it, what arrives there, how much that can grow, and the memory files among it."""
 
     leaving: Counter[StoragePlace]
     arriving: Counter[StoragePlace]
     growth: Counter[StoragePlace]
+    memory: Counter[StoragePlace]
 
 
 def moved_bytes(cluster: Cluster, moves: Sequence[MoveStorage]) -> MovedBytes:
     """Add up the files that change their place."""
-    moved = MovedBytes(Counter(), Counter(), Counter())
+    moved = MovedBytes(Counter(), Counter(), Counter(), Counter())
     for move in moves:
         vm = cluster.vms[move.vm]
         target = StoragePlace(move.volume, move.lun)
@@ -47,6 +50,7 @@ def moved_bytes(cluster: Cluster, moves: Sequence[MoveStorage]) -> MovedBytes:
                 moved.leaving[source] += space.total_bytes
                 moved.arriving[target] += space.total_bytes
                 moved.growth[target] += space.growth_bytes
+                moved.memory[target] += space.memory_bytes
     return moved
 
 
@@ -82,6 +86,13 @@ class MoveStorageJob(RequestJob):
         reserved = [StoragePlace(volume) for task in tasks for volume, _ in task.moving_in]
         vms = [self.cluster.vms[vm] for vm in self.vms if vm in self.cluster.vms]
         return reserved or [StoragePlace.of(disk) for vm in vms[:1] for disk in vm.disks[:1]]
+
+    def memory_bytes_bound_for(self, target: StoragePlace) -> int:
+        """Return the size of the memory files that have yet to get there. They aren't copied, but created."""
+        cluster = self.cluster
+        moves = (move for move in self.moves if StoragePlace(move.volume, move.lun) == target)
+        vms = (cluster.vms[move.vm] for move in moves if move.vm in cluster.vms)
+        return sum(memory_file_bytes(cluster.profile, vm) - vm_space(cluster, vm, target).memory_bytes for vm in vms)
 
     def views(self) -> list[GraphView]:
         place = next(iter(self.targets), self.source)
@@ -119,8 +130,11 @@ class MoveStorageJob(RequestJob):
 
     def plan_of_steps(self) -> Iterator[tuple[str, str]]:
         if self.source is None:  # Otherwise the list of VMs needs the room.
+            switching = tr("Once both copies are the same")
+            if memory_bytes := self.moved.memory.total():
+                switching = tr("Adds {size} for memory, without copying", size=format_bytes(memory_bytes))
             yield tr("Copy the disks"), tr("New writes go to both places")
-            yield tr("Switch over"), tr("Once both copies are the same")
+            yield tr("Switch over"), switching
             yield tr("Delete the old files"), tr("Only then is their space free")
 
     def result(self) -> Brief:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import NamedTuple
 
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size
 from hvgui.cluster.rules.volume_space import StoragePlace, place_size
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_percent
@@ -50,7 +52,8 @@ class MovePicture(QWidget):
             bar.setVisible(number < len(rows))
             if number < len(rows):
                 row = rows[number]
-                heading.setText(_heading(cluster, row.place, row.more_bytes))
+                more_bytes = 0 if self._has_unread_files(self._vms()) else row.more_bytes
+                heading.setText(_heading(cluster, row.place, more_bytes))
                 bar.show_place(cluster, row.place, row.change, row.focus)
         left_out = len(rows) - _MAX_BARS
         self._more.setText(counted(left_out, "The rest goes to another volume.", "The rest goes to {count} volumes."))
@@ -79,13 +82,19 @@ class MovePicture(QWidget):
         label = counted(len(vms), "{vm}", "{count} VMs", vm=vm_name(job.cluster, vms[0]))
         size_bytes = job.moved.arriving[target]
         max_bytes = size_bytes + job.moved.growth[target]
+        change = SpaceChange(size_bytes, max_bytes, label, is_minimum=self._has_unread_files(vms))
         if job.phase is not JobPhase.RUNNING:
-            return _PlaceRow(target, size_bytes, SpaceChange(size_bytes, max_bytes, label), [])
+            return _PlaceRow(target, size_bytes, change, [])
         # A volume reserves the space for a file from the start.
         done_share = sum(part.done_share for part in job.parts) / len(job.parts)
-        return _PlaceRow(
-            target, 0, SpaceChange(size_bytes, max_bytes, label, done_share, target.volume is not None), []
-        )
+        change = replace(change, done_share=done_share)
+        if target.volume is not None:
+            change = replace(change, is_booked=True, late_bytes=job.memory_bytes_bound_for(target))
+        return _PlaceRow(target, 0, change, [])
+
+    def _has_unread_files(self, vms: list[VmId]) -> bool:
+        cluster = self._job.cluster
+        return any(has_unread_file_size(cluster, cluster.vms[vm]) for vm in vms if vm in cluster.vms)
 
     def _vms(self) -> list[VmId]:
         return [move.vm for move in self._job.moves] or list(self._job.vms)

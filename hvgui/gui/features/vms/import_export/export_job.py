@@ -197,9 +197,10 @@ class ExportJob(RequestJob):
         del time
         plans = self.plan.plans
         vms = counted(len(plans), "{vm}", "{count} virtual machines", vm=plans[0].vm.name)
-        size_bytes = self.plan.needed_bytes
-        if not self.backend.is_simulated:
-            size_bytes = sum(plan.shown_bytes for plan in plans)
+        if self.backend.is_simulated:
+            size = format_bytes(self.plan.needed_bytes)
+            return tr("The export of {vms} will write about {size} of files to this computer.", vms=vms, size=size)
+        size_bytes = sum(plan.shown_bytes for plan in plans)
         return tr("The export of {vms} will take about {size} on disk.", vms=vms, size=format_bytes(size_bytes))
 
     @property

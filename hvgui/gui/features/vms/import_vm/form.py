@@ -12,6 +12,7 @@ from PySide6.QtWidgets import QAbstractButton, QWidget
 from hvgui.cluster.records.vms import VirtualMachine, VmState, first_memory_file_bytes
 from hvgui.cluster.rules.guests import is_linux
 from hvgui.cluster.rules.switches import possible_switches
+from hvgui.cluster.rules.unread_sizes import has_unread_file_size
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.export.plan import safe_file_name
@@ -349,7 +350,10 @@ class ImportForm(FormPage):
         max_bytes = self._copy_count * sum(disk.size_bytes for disk in disks)
         # The copy of a VM can only get onto a local disk by staying where the original is.
         offers_local = self._has_export() or all(disk.local_node is not None for disk in disks)
-        self.volumes.offer(place_options(self._bridge.cluster, needed_bytes, max_bytes, offers_local=offers_local))
+        cluster = self._bridge.cluster
+        is_unread = not self._has_export() and any(has_unread_file_size(cluster, vm) for vm in originals)
+        options = place_options(cluster, needed_bytes, max_bytes, offers_local=offers_local)
+        self.volumes.offer(options, may_need_more=is_unread)
 
     def _offer_nodes(self) -> None:
         cluster = self._bridge.cluster
