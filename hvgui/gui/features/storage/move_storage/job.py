@@ -96,7 +96,8 @@ class MoveStorageJob(RequestJob):
 
     def views(self) -> list[GraphView]:
         place = next(iter(self.targets), self.source)
-        return [*work_views(self, tr("Left to copy"), self.moved.arriving.total()), *storage_views(self, place)]
+        copied_bytes = self.moved.arriving.total() - self.moved.memory.total()
+        return [*work_views(self, tr("Left to copy"), copied_bytes), *storage_views(self, place)]
 
     def promise(self, time: str) -> str:
         return counted(
