@@ -157,6 +157,8 @@ def _infrastructure_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]
         return ("switch", switch_tint(cluster, ref))
     if ref.kind in (Kind.VOLUME, Kind.LUN, Kind.SAN, Kind.POOL):
         return _storage_icon(cluster_view, ref)
+    if ref.kind is Kind.DRIVE:
+        return ("disc", "text")
     if ref.kind is Kind.PLACE:
         place = place_at(cluster, ref)
         return ("columns-3", "muted" if place is None else place_tint(cluster, place))
