@@ -34,6 +34,12 @@ from hvgui.requests.verdicts.failure_text import failure_sentence
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MAX_REASONS = 8
+_PLACEMENT_RULE = (
+    "Unless its owners, site or affinity rules say otherwise, each VM goes to the node with the fewest VMs on which it "
+    "fits, however little memory that leaves.",
+    "Microsoft documents this rule for failovers in Windows Server 2008 R2. Later versions also consider memory, so a "
+    "real cluster may spread the VMs more evenly.",
+)
 
 
 def aftermath_of(before: Cluster, after: World, offline: Sequence[VmId] | None = None) -> Aftermath:
@@ -59,6 +65,11 @@ def aftermath_of(before: Cluster, after: World, offline: Sequence[VmId] | None =
         },
         has_quorum=bool(quorum_status(cluster).active),
     )
+
+
+def why_these_nodes(worsening: Assessment) -> Detail:
+    """Explain the choice of nodes if it leaves one low on memory. Otherwise, the detail is empty."""
+    return Detail("Why these nodes?", _PLACEMENT_RULE if worsening.about(Aspect.MEMORY) else ())
 
 
 def _has_made_room(before: Cluster, after: Cluster, vm: VirtualMachine) -> bool:
@@ -112,6 +123,7 @@ def failure_brief(
     details = (
         Detail("Why offline?", offline_reasons),
         Detail(f"Why {duration_text(restarts.seconds)}?", restarts.phases),
+        why_these_nodes(worsening),
         rests_on(worsening),
     )
     if verdict is None:

@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import TaskId
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, World
-from hvgui.lab.forecasts.aftermath import aftermath_of
+from hvgui.lab.forecasts.aftermath import aftermath_of, why_these_nodes
 from hvgui.lab.forecasts.consequences import consequences
 from hvgui.lab.forecasts.deadlines import HORIZON_SECONDS, deadline_check
 from hvgui.lab.forecasts.finding_remarks import critical_warnings, with_warnings
@@ -124,7 +124,8 @@ def _message_and_brief(
     basis = rests_on(draft.consequences)
     if estimate := unmeasured_speed_text(before, draft.tasks):
         basis = Detail(basis.link, (estimate, *basis.lines))
-    brief = with_warnings(brief_of(text, rating, remarks, (basis,)), critical_warnings(before, drains))
+    details = (why_these_nodes(draft.consequences), basis)
+    brief = with_warnings(brief_of(text, rating, remarks, details), critical_warnings(before, drains))
     return " ".join(filter(None, sentences)), brief
 
 

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from hvgui.cluster.records.gaps import Question
 from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.assessment import Aspect, Assessment
 from hvgui.cluster.results.brief import Brief, Detail, Remark, extended
 from hvgui.cluster.results.failure_preview import FailurePreview
 from hvgui.cluster.results.incident import IncidentAccount, VmRecovery
@@ -78,6 +79,7 @@ def preview_failure(world: World, requests: Sequence[Request], pause: Callable[[
     if rated_failure is None:
         brief = _with_restarts_first(brief, trial)
         brief = extended(brief, _remarks(trial, outages, warnings))
+    brief = _with_full_nodes(brief, forecast.consequences)
     if isinstance(requests[0], PartitionNetwork) and trial.has_quorum:
         brief = replace(brief, outcome=_partition_text(trial), remarks=(*brief.remarks, *_as_note(brief.outcome)))
     if len(requests) == 1:
@@ -106,6 +108,15 @@ def _with_restarts_first(brief: Brief, trial: FailureTrial) -> Brief:
     if not trial.fates or brief.rating is not Rating.WARNING or not brief.outcome:
         return brief
     return Brief(brief.outcome, Rating.WARNING, brief.reasons, brief.details)
+
+
+def _with_full_nodes(brief: Brief, worsening: Assessment) -> Brief:
+    """Return the answer with the nodes that the restarts leave low on memory, which the picture marks as overloaded."""
+    nodes = sorted(statement.subject for statement in worsening.about(Aspect.MEMORY) if statement.node is not None)
+    if not nodes or brief.rating is not Rating.GOOD:
+        return brief
+    sentence = f"{brief.sentence} {list_names(nodes)} will be low on memory."
+    return replace(brief, sentence=sentence, rating=Rating.WARNING)
 
 
 def _remarks(trial: FailureTrial, outages: Sequence[IncidentAccount], warnings: Sequence[Problem]) -> Iterator[Remark]:

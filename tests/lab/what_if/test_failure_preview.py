@@ -9,7 +9,7 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.incident_text import down_text
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
-from hvgui.cluster.values.units import nanoseconds
+from hvgui.cluster.values.units import GIB, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
@@ -122,3 +122,14 @@ def test_failure_is_not_green_if_a_fact_was_not_read():
     assert _preview(world, *requests).brief.rating is Rating.GOOD
     world.cluster.put(FactGaps((FactGap(Topic.QUORUM, GapCause.FAILED),)))
     assert _preview(world, *requests).brief.rating is Rating.UNKNOWN
+
+
+def test_restarts_that_fill_a_node_are_not_green():
+    record = small_record(nodes=3, profile=PROFILES["2022"])
+    gigabytes = record.nodes[0].memory_for_vms_bytes // GIB
+    vms = (small_vm(0, 0, gigabytes=2), small_vm(1, 1, gigabytes=gigabytes - 2), small_vm(2, 2), small_vm(3, 2))
+    preview = _preview(new_world(small_record(vms, nodes=3, profile=PROFILES["2022"])), CrashNode(NODE1))
+    assert preview.overloaded_nodes == (NODE2,)
+    assert preview.brief.rating is Rating.WARNING
+    assert preview.brief.sentence.endswith("None stays offline. NODE2 will be low on memory.")
+    assert "Why these nodes?" in [detail.link for detail in preview.brief.details]

@@ -8,6 +8,8 @@ from PySide6.QtCore import Qt
 
 from endangered_requests import AILMENTS
 from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB, NANOSECONDS
@@ -20,6 +22,7 @@ from hvgui.gui.widgets.question import QuestionDialog
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.settings import SetDvdDrive
+from pool_labs import pool_record
 from small_cluster import small_record, small_vm
 from user_actions import cluster_of, run_command, select_object, visible_widget
 
@@ -209,3 +212,23 @@ def test_a_local_disc_leads_the_answer_and_can_be_ejected(qtbot, furnished):
     assert brief.outcome.endswith("2 virtual machines will move.")
     dialog.apply_fix(dialog.remedy_for(brief))
     qtbot.waitUntil(lambda: "3 VMs will move." in dialog.answer.text)
+
+
+@pytest.mark.thorough
+def test_result_keeps_the_warnings_that_still_hold(qtbot, furnished):
+    app = furnished(pool_record(3, vms=3))
+    dialog = opened(qtbot, app)
+    dialog.buttons.main.click()
+    qtbot.waitUntil(lambda: dialog.job.phase is JobPhase.RUNNING)
+    finish(qtbot, dialog)
+    qtbot.waitUntil(lambda: "are degraded because" in dialog.answer.text)
+    assert dialog.answer.brief.rating is Rating.WARNING
+    assert "Draining NODE1 took" in dialog.answer.text
+
+
+@pytest.mark.thorough
+def test_forecast_says_why_a_vm_is_quick_migrated(qtbot, furnished):
+    vm = replace(small_vm(0, 0), priority=Priority.LOW)
+    dialog = opened(qtbot, furnished(small_record((vm,), nodes=3, profile=PROFILES["2022"])))
+    assert "VM00 has low priority" in dialog.answer.text
+    assert "Raise its priority" in dialog.answer.text

@@ -76,6 +76,8 @@ def _before(job: DrainJob, moves: Sequence[VmMove]) -> Brief:
         brief = extended(_outcome(job, preview, moves), brief.reasons, brief.details)
     if not preview.forecast.consequences.about(Aspect.CLIENTS):
         notes += _troubles(job, moves)
+    # The forecast names the blackouts of quick migrations, but only the check says why and what to do.
+    notes += [Remark(Rating.IN_PROGRESS, str(problem)) for problem in warnings if problem.code == "saved-by-drain"]
     return extended(brief, notes)
 
 

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.results.brief import Brief, Remark, extended
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.brief import Brief, Remark, extended, varied
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import in_seconds
@@ -75,12 +76,25 @@ class DrainDialog(MovesDialog[DrainJob]):
 
     def brief(self) -> Brief:
         if self.job.phase is not JobPhase.DRAFTING:
-            return drain_answer(self.job, self.list.moves)
+            return extended(drain_answer(self.job, self.list.moves), self._lasting_problems())
         brief = drain_answer(self.job, self.job.moves())
         view = self.context.cluster_view
         if view is not None and view.health.caveat:
             brief = extended(brief, [Remark(Rating.IN_PROGRESS, view.health.caveat)])
         return self.with_guesses(brief)
+
+    def _lasting_problems(self) -> list[Remark]:
+        """Return what the forecast has warned of, and the state of the pool, as far as they are problems now."""
+        job = self.job
+        view = self.context.cluster_view
+        aspects = set(job.warned_aspects)
+        if job.cluster.pool.exists:
+            aspects |= {Aspect.POOL, Aspect.POOL_HEALTH}
+        if job.phase is not JobPhase.DONE or view is None or not aspects:
+            return []
+        troubles = (trouble for trouble in view.incidents.assessment().troubles if trouble.aspect in aspects)
+        # Red would say that the drain has failed.
+        return [Remark(Rating.WARNING, trouble.sentence) for trouble in varied(troubles)]
 
     def draw(self) -> None:
         job = self.job

@@ -12,6 +12,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.tasks import Operation, Task
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.vm_lookup import namesakes_in
@@ -91,6 +92,8 @@ class DrainJob(Job[DrainDraft]):
         super().__init__(bridge)
         self.forecast_ns = bridge.time_ns
         """The moment from which the expected courses count."""
+        self.warned_aspects: set[Aspect] = set()
+        """What the forecast of the draft has warned of."""
         self._expected: dict[VmId, tuple[NodeId, MoveCourse]] = {}
         self._expected_for: object = None
         """What `_expected` was forecast for: the requests of the draft, or the user's changes while the job runs."""
@@ -203,11 +206,14 @@ class DrainJob(Job[DrainDraft]):
         self._expected = {task.vm: (task.target, MoveCourse.of_task(task)) for task in own}
         if self.phase is JobPhase.DRAFTING:
             self._expected_for = self.draft.requests
+            worsening = (preview.forecast or preview).consequences
+            self.warned_aspects = {statement.aspect for statement in worsening.troubles}
         else:
             self._expected_for = (user_changes(self.bridge),)
 
     def _forget_forecast(self) -> None:
         self._progress = {}
+        self.warned_aspects = set()
         self._expected = {}
         self._expected_for = None
         self._is_forecast_complete = False
