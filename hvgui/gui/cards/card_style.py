@@ -29,7 +29,7 @@ _SHADES = {
 """The five shades of a value, and the one for none: see `picture`."""
 _SQUARES = {
     "light": "#c6daf7 #9fc1f1 #6b9fe6 #3873cc #174a9c",
-    "dark": "#2c4165 #33568f #4373bb #5f95e4 #a3c8ff",
+    "dark": "#41608f #4873b5 #558ad9 #78aaf2 #b3d2ff",
     "contrast": "#3d6fb0 #4f8fe0 #7fc0ff #c4e2ff #ffffff",
 }
 """Squares of a few pixels need stronger shades to be seen."""

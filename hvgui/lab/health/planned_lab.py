@@ -104,10 +104,10 @@ def _room_sentence(room: VmRoom | None) -> str:
     if room is None:
         return "Any one node can fail."
     if room.vms == 0:
-        return f"Any one node can fail, but there is no room for another VM {room.kind}."
+        return f"Any one node can fail, but there is no room for another VM {room.kind}: {room.limit_text}."
     if room.vms == 1:
-        return f"Any one node can fail, and there is room for 1 more VM {room.kind}."
-    return f"Any one node can fail, and there is room for {room.vms:,} more VMs {room.kind}."
+        return f"Any one node can fail, and there is room for 1 more VM {room.kind}: {room.limit_text}."
+    return f"Any one node can fail, and there is room for {room.vms:,} more VMs {room.kind}: {room.limit_text}."
 
 
 def _health_remarks(cluster: Cluster, *, lacks_reserve: bool) -> Iterator[Remark]:

@@ -113,7 +113,8 @@ class SetNodeMemory(NodeMemoryRequest, frozen=True, tag="set-node-memory"):
             text = f"With {format_bytes(self.memory_bytes)}, {node.name} would have no memory for virtual machines."
             return (Problem("memory", text, "Enter more."),)
         if node.has_power:
-            text = f"Can't change the memory of {node.name} while it's on."
+            verb = "reduce" if self.memory_bytes < node.memory_bytes else "change"
+            text = f"Can't {verb} the memory of {node.name} while it's on."
             return (Problem("must-be-off", text, "Shut it down first."),)
         if cluster.assigned_bytes_on(node.id) or any(task.target == node.id for task in cluster.tasks.values()):
             text = f"The cluster is still handling the virtual machines of {node.name}."

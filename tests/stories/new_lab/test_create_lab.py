@@ -91,6 +91,7 @@ def test_defaults_create_the_busy_cluster_of_the_preview(newcomer: Newcomer) -> 
     newcomer.clicks("welcome create")
     user = Planner(newcomer.qtbot, newcomer.sees(CreateLabDialog))
     assert user.answer().startswith("Any one node can fail, and there is room for ")
+    assert user.answer().endswith(" the limit.")
     assert user.dialog.answer.details.links[0].text() == "Validation: no warnings"
     assert all(card.cpu_percent >= 15 for card in user.dialog.cards.placed.picture.cards)
     assert user.dialog.height() <= 700, "the buttons are on a small screen"

@@ -65,7 +65,7 @@ class NodeMemoryPage(SettingsPage[Node]):
         )
         self.at_once = check_box(
             "at once",
-            tr("&Leave the server running (only possible in the lab)"),
+            tr("&Leave the server running to add memory (only possible in the lab)"),
             True,
             shown=lambda: not self.corrects.value and any(node.has_power for node in self.records),
             tip=tr("A server has to be shut down before it gets more memory. The lab can skip that step."),
@@ -96,7 +96,10 @@ class NodeMemoryPage(SettingsPage[Node]):
             return ""
         after = with_node_memory(self.first, self._entered_bytes(self.memory), self._entered_bytes(self.reserve))
         size = format_bytes(max(0, after.memory_for_vms_bytes))
-        return tr("That leaves {size} of {node} for virtual machines.", size=size, node=after.name)
+        text = tr("That leaves {size} of {node} for virtual machines.", size=size, node=after.name)
+        if not self.reserve.is_changed and after.root_reserve_bytes != self.first.root_reserve_bytes:
+            text += " " + tr("The assumed reserve becomes {size}.", size=format_bytes(after.root_reserve_bytes))
+        return text
 
     def requests_for(self, node: Node) -> Iterator[Request]:
         memory_bytes = self._entered_bytes(self.memory)

@@ -200,7 +200,7 @@ class NewVmPicture(QWidget):
         node = cluster.nodes[vm.owner]
         others_bytes = node.memory_bytes - max(0, cluster.free_bytes_on(node.id)) - vm.assigned_bytes
         own_bytes = vm.assigned_bytes or vm.memory.settings.startup_bytes
-        title = tr("Memory of {node} after the VM starts", node=node.name)
+        title = tr("Memory of {node} with the new VM", node=node.name)
         self.memory_bar.show_room(title, others_bytes, own_bytes, node.memory_bytes)
 
     def _draw_space(self, vm: VirtualMachine, place: StoragePlace) -> None:
