@@ -58,7 +58,6 @@ _MAX_WINDOW_RATIO = 3
 _MAX_ROWS_WITHOUT_GUIDES = 12
 """More rows get lines that lead the eye from a name to its bar, and a second axis below them."""
 _BAND_FILLS = {Rating.GOOD: "green_band", Rating.WARNING: "amber_band", Rating.BAD: "red_band"}
-_BAND_LEGEND = {True: "Can lose a node", False: "Can't lose a node", None: "Unknown"}
 
 
 @dataclass(frozen=True)
@@ -140,6 +139,16 @@ def visible_stretches(can_lose: Sequence[CanLose], scale: NightScale) -> list[Ca
                 continue
         joined.append(stretch)
     return joined
+
+
+def _band_legend_of(stretch: CanLose) -> str:
+    if stretch.nodes is None:
+        return "Unknown"
+    if stretch.nodes == 0:
+        return "Can't lose a node"
+    if stretch.rating is Rating.GOOD:
+        return "Can lose a node"
+    return "Can, at a price"
 
 
 def _severity(stretch: CanLose) -> tuple[int, int]:
@@ -551,8 +560,7 @@ class _ChartBuilder(ChartDrawing):
             if text:
                 self._write(box.x + box.width / 2, y, text, stretch.rating.value, is_bold=is_known, anchor="middle")
             if is_known or text != stretch.label:
-                can_lose_a_node = bool(stretch.nodes) if is_known else None
-                self._band_legend[_BAND_LEGEND[can_lose_a_node]] = stretch
+                self._band_legend[_band_legend_of(stretch)] = stretch
 
     def _add_stretch(self, stretch: CanLose, box: ChartBox, caption_width: float = 0.0) -> None:
         """Draw a part of the band: dashed if it's unknown, and hatched beside its caption if nothing may fail."""

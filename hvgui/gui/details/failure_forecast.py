@@ -35,6 +35,7 @@ from hvgui.requests.verdicts.failure_text import (
 from hvgui.requests.verdicts.failures import FailureVerdicts
 
 _MAX_REASONS = 2
+_LEAVE_VMS_OFFLINE = (ReasonCode.NO_MEMORY, ReasonCode.NO_HOST)
 _DELAY_MS = 500
 """Delay before a trial, so that none starts for VMs that the user only passes with the arrow keys."""
 _MAX_AGE_NS = nanoseconds(60.0)
@@ -54,7 +55,7 @@ def node_forecast_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureText:
     """Describe what the failure of a node does."""
     verdict = _verdict_of(cluster, outcome)
     stated = state_failure(cluster, verdict)
-    why = [stated.sentence if verdict.reasons else ""]
+    why = [_without_condition(cluster, verdict, stated.sentence) if verdict.reasons else ""]
     if verdict.reasons and verdict.reasons[0].code is ReasonCode.NO_HOST and outcome.clustered_down:
         why = [outcome.clustered_down[0].why]  # The verdict's sentence would only repeat its title.
     elif verdict.reasons and (gap := verdict.reasons[0].gap):
@@ -62,8 +63,16 @@ def node_forecast_of(cluster: Cluster, outcome: WhatIfOutcome) -> FailureText:
     elif verdict.value.answer == "yes" and outcome.longest_down_seconds:
         span = format_seconds(max(1, round(outcome.longest_down_seconds)))
         why.append(tr("Its clustered VMs run again within {span}.", span=span))
-    why.append(tr("Simulated on a copy of the lab."))
     return FailureText(stated.rating.value, stated.title, " ".join(filter(None, why)))
+
+
+def _without_condition(cluster: Cluster, verdict: FailureVerdict, sentence: str) -> str:
+    """Return the reason for a no without `If NODE1 fails`, which its title has said."""
+    if verdict.value is VerdictValue.NO:
+        return tr("Afterward, {clauses}.", clauses=reason_clause(cluster, verdict.reasons[0]))
+    if verdict.reasons[0].code is ReasonCode.NOT_CLUSTERED:
+        return tr("Only clustered VMs fail over.")
+    return sentence
 
 
 def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOutcome) -> FailureText:
@@ -92,9 +101,10 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
     certain = [reason for reason in verdict.reasons if reason.gap is None]
     doubt = _doubt_on_restart(cluster, vm, verdict)
     harm = tr("the cluster can't sustain it")
-    if certain and not doubt and certain[0].code is ReasonCode.NO_HOST:
+    if certain and not doubt and certain[0].code in _LEAVE_VMS_OFFLINE:
         harm = state_failure(cluster, verdict).answer  # It names the other VMs, whose fate gives the line its color.
-        del certain[0]
+        if certain[0].code is ReasonCode.NO_HOST:
+            del certain[0]
     clauses = [reason_clause(cluster, reason) for reason in certain[:_MAX_REASONS]]
     is_lost = verdict.value is VerdictValue.NO
     why_parts = (
@@ -103,7 +113,6 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         tr("Afterward, {clauses}.", clauses=", and ".join(clauses)) if clauses else "",
         _low_on_memory(fate.node, outcome),
         lost if fate.connections_lost else "",
-        tr("Simulated on a copy of the lab."),
     )
     title = tr("If {node} fails: restarts on {target} in {span}", node=node, target=target, span=span)
     if doubt:
@@ -187,7 +196,11 @@ class FailureForecast(QObject):
         if isinstance(self._result, str):
             return _unknown(name, self._result)
         text = describe(self._result)
-        return text._replace(why=f"{text.why} {self._view.health.caveat}".strip())
+        report = self._view.health.report
+        basis = tr("Simulated on a copy of the lab.")
+        if report is not None and report.only_in_lab:
+            basis = report.about_real_cluster
+        return text._replace(why=f"{text.why} {basis}".strip())
 
     def _renew(self, node: NodeId) -> None:
         self._node = node

@@ -21,7 +21,8 @@ _MAX_FAILURES = 20
 def progress_text(moves: Sequence[VmMove]) -> str:
     """Return `4 of 16 VMs have moved.`"""
     moved = sum(move.has_arrived for move in moves)
-    due = sum(move.status is None for move in moves)
+    # A VM that stays should have moved too.
+    due = sum(move.status is None or move.status.rating.is_trouble for move in moves)
     return tr("{moved} of {count} VMs have moved.", moved=moved, count=due)
 
 

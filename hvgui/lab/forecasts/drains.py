@@ -15,9 +15,11 @@ from hvgui.cluster.releases.profiles import DrainedDrives
 from hvgui.cluster.results.brief import Brief, Detail, Remark, brief_of, forecast_remarks, rests_on
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import TimeRange, duration_text
+from hvgui.cluster.rules.domain_controllers import may_be_controller
 from hvgui.cluster.rules.gaps import doubts, gap_clause
 from hvgui.cluster.rules.time_ranges import time_range_of, unmeasured_speed_text
 from hvgui.cluster.values.ids import TaskId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.engine import run
 from hvgui.engine.state.world import Recorder, World
@@ -119,6 +121,8 @@ def _message_and_brief(
     remarks += forecast_remarks(draft.consequences)
     if drives_text:
         remarks.append(Remark(Rating.IN_PROGRESS, drives_text))
+    if together := _controllers_text(fork.cluster, draft.tasks):
+        remarks.append(Remark(Rating.IN_PROGRESS, together))
     remarks += (Remark(Rating.UNKNOWN, sentence) for sentence in uncertainties)
 
     basis = rests_on(draft.consequences)
@@ -127,6 +131,21 @@ def _message_and_brief(
     details = (why_these_nodes(draft.consequences), basis)
     brief = with_warnings(brief_of(text, rating, remarks, details), critical_warnings(before, drains))
     return " ".join(filter(None, sentences)), brief
+
+
+def _controllers_text(after: Cluster, moves: Sequence[Task]) -> str:
+    """Return the note that the domain controllers all end on one node. A broken rule has a warning of its own."""
+    moved = (after.vms[task.vm] for task in moves if task.vm in after.vms)
+    if not any(may_be_controller(vm) and not vm.anti_affinity for vm in moved):
+        return ""
+    controllers = [vm for vm in after.vms.values() if vm.is_running and may_be_controller(vm)]
+    if len(controllers) < 2 or len({vm.owner for vm in controllers}) > 1:
+        return ""
+    names = list_names([vm.name for vm in controllers])
+    node = after.nodes[controllers[0].owner].name
+    if all(vm.guest.is_domain_controller for vm in controllers):
+        return f"The domain controllers {names} will run together on {node}."
+    return f"{names} will run together on {node}. By their names, they may be domain controllers."
 
 
 def _drives_text(before: Cluster, after: Cluster) -> str:

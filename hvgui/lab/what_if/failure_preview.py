@@ -156,6 +156,9 @@ def _partition_text(trial: FailureTrial) -> str:
     after = trial.world.cluster
     running = [node.name for node in after.nodes.values() if node.is_up]
     stopped = [node.name for node in trial.before.nodes.values() if node.is_up and not after.nodes[node.id].is_up]
+    already_out = [node.name for node in after.nodes.values() if node.is_member and not node.is_up]
+    if not stopped and already_out:
+        return f"No more nodes will leave the cluster. It still runs without {list_names(already_out)}."
     if not stopped:
         return "All nodes will be in the cluster afterward."
     status = quorum_status(after)

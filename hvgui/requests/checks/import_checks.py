@@ -11,6 +11,7 @@ from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.sources import Input
 from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid
 from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.domain_controllers import may_be_controller
 from hvgui.cluster.rules.vm_hardware import is_imported
 from hvgui.cluster.rules.volume_facts import is_size_known
 from hvgui.cluster.rules.volume_space import StoragePlace
@@ -207,6 +208,10 @@ def _identity_problems(incoming: IncomingVm) -> Iterator[Problem]:
     if vm.guest.is_domain_controller:
         text = f"{vm.name} is a copy of a domain controller, and those have a cloning procedure of their own."
         yield warning("copied-controller", text, "Keep it disconnected, or promote a new server instead.")
+    elif incoming.original is not None and may_be_controller(incoming.original):
+        name = incoming.original.name
+        text = f"By its name, {name} may be a domain controller, and those have a cloning procedure of their own."
+        yield warning("copied-controller", text, "If it is one, promote a new server instead.")
     if incoming.is_twin:
         yield _twin_warning(incoming)
     if vm.tpm_guardians:

@@ -308,9 +308,12 @@ class HealthReport(msgspec.Struct, frozen=True):
     @property
     def caveat(self) -> str:
         """Return the warning for other answers about this lab, if it differs from the real cluster in its findings."""
-        if self.only_in_lab:
-            return f"This is the lab's answer. {self.about_real_cluster}"
-        return ""
+        if not self.only_in_lab:
+            return ""
+        caveat = f"This is the lab's answer. {self.about_real_cluster}"
+        if len(self.only_in_lab) == 1:
+            return f"{caveat.removesuffix('.')}: {self.only_in_lab[0].title}."
+        return caveat
 
     def _summary(self) -> str:
         parts = _nonzero_counts(

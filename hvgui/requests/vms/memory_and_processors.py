@@ -143,7 +143,20 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         problems = tuple(self._value_problems(cluster, vm))
-        return problems or (*self._state_problems(cluster, vm), *self._node_problems(cluster, vm))
+        if problems:
+            return problems
+        return (*self._state_problems(cluster, vm), *self._node_problems(cluster, vm), *self._limit_warnings(vm))
+
+    def _limit_warnings(self, vm: VirtualMachine) -> Iterator[Problem]:
+        limit_percent = self.scheduling.limit_percent
+        busiest_percent = min(100, round(100 * vm.load.cpu.busiest))
+        is_lowered = limit_percent < vm.scheduling.limit_percent
+        if is_lowered and self.vcpus <= vm.vcpus and limit_percent < busiest_percent:
+            text = (
+                f"A limit of {limit_percent} % may slow {vm.name} down, because it's estimated to use up to "
+                f"{busiest_percent} % of its processors."
+            )
+            yield warning("limit-below-load", text, "Enter a higher limit, unless you want that.")
 
     def _value_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         limit = cluster.profile.limits.vcpus_of(vm.generation)

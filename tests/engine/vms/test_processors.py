@@ -210,3 +210,10 @@ def test_replacing_processors_enables_hardware_virtualization() -> None:
     lab = Lab(replace(record, nodes=nodes))
     lab.ask(ReplaceProcessors(NODE2, "xeon-x5650", 2))
     assert [node.hardware_virtualisation for node in lab.world.cluster.nodes.values()] == [False, True]
+
+
+@pytest.mark.parametrize(("limit_percent", "codes"), [(10, ["limit-below-load"]), (25, []), (100, [])])
+def test_limit_below_the_load_has_a_warning(limit_percent: int, codes: list[str]) -> None:
+    lab = Lab(lab_record(guest(0, cpu=LoadCurve(level=0.25))))
+    request = SetProcessors(VM, 2, Scheduling(limit_percent=limit_percent))
+    assert [problem.code for problem in request.check(lab.world.cluster)] == codes

@@ -181,3 +181,10 @@ def test_actual_steps_extend_the_axis_and_are_named() -> None:
     assert chart.scale.end_ns == actual.end_ns
     assert {"47 min, actual 1 h 35 min", "Actual"} <= set(captions(chart))
     assert chart.spots[0][2].text.endswith("Actual: 22:07 to 23:07 (1 h)")
+
+
+def test_legend_tells_a_loss_at_a_price_from_a_plain_yes() -> None:
+    night = made_up_night()
+    first, *others = night.can_lose
+    chart = chart_of(replace(night, can_lose=(replace(first, rating=Rating.WARNING), *others)))
+    assert {"Can lose a node", "Can, at a price"} <= set(captions(chart))

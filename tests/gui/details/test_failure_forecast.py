@@ -4,6 +4,7 @@ import json
 from pathlib import Path
 
 from hvgui import Lab
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
@@ -52,3 +53,12 @@ def test_unaffected_vm_says_what_its_forecast_waits_for_after_a_crash() -> None:
 
     assert card.verdict == "If NODE2 fails: unknown"
     assert card.why == "It depends on where the VMs that are down or waiting now will restart."
+
+
+def test_pages_name_the_vm_for_which_the_memory_is_too_little() -> None:
+    vms = (small_vm(0, 0, gigabytes=12), small_vm(1, 0, gigabytes=12), small_vm(2, 1, gigabytes=12))
+    world = new_world(small_record(vms, 2, PROFILES["2022"]), 3)
+    outcome = run_trial(world, WhatIfCase(WhatIfKind.CRASH, (vms[0].owner,)))
+
+    assert node_forecast_of(world.cluster, outcome).why == "Afterward, the other nodes don't have enough memory."
+    assert failure_forecast_of(world.cluster, vms[0], outcome).verdict.endswith("but VM01 stays offline")

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from engine_world import NODE1, Lab, guest
+from engine_world import NODE1, NODE2, Lab, guest
 from failover_labs import failover_lab
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.engine.saving import saved_world
@@ -79,3 +79,12 @@ def test_drain_beyond_the_forecast_horizon_reports_its_progress() -> None:
     found = forecast(lab.world, DrainNode(NODE1), clock=lambda: float(next(ticks)))
     assert found.result == "unfinished"
     assert found.message.startswith("Will take longer than")
+
+
+@pytest.mark.parametrize(("second_name", "is_said"), [("DC02", True), ("WEB01", False)])
+def test_forecast_says_that_the_domain_controllers_end_on_one_node(second_name: str, is_said: bool) -> None:
+    first = replace(guest(0), name="DC01", possible_owners=(NODE1, NODE2))
+    lab = failover_lab(first, replace(guest(1, NODE2), name=second_name))
+    brief = forecast(lab.world, DrainNode(NODE1)).brief
+    assert brief is not None
+    assert ("DC01 and DC02 will run together on NODE2." in brief.text) == is_said

@@ -14,6 +14,7 @@ from hvgui.cluster.records.past_readings import ClusterAsRead
 from hvgui.cluster.records.vm_settings import Clients, VideoStream
 from hvgui.cluster.values.units import GIB
 from hvgui.lab.health.check import first_look
+from hvgui.lab.health.lab_caveat import lab_caveat
 from hvgui.lab.health.only_in_lab import packed_as_read
 from hvgui.lab.importing.inventory import import_inventory
 from hvgui.lab.running.session import Session
@@ -123,3 +124,8 @@ def test_open_lab_tells_a_finding_of_the_complete_check_until_undo(is_of_earlier
         assert undone.only_in_lab == () and undone.finding(NIGHT) is not None
     finally:
         session.close()
+
+
+def test_caveat_names_a_single_finding(tmp_path: Path) -> None:
+    lab, _ = _fixed(tmp_path)
+    assert lab_caveat(lab.world.cluster).endswith(f"not in the real cluster: {lab.health().only_in_lab[0].title}.")

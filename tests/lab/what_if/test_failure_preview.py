@@ -133,3 +133,11 @@ def test_restarts_that_fill_a_node_are_not_green():
     assert preview.brief.rating is Rating.WARNING
     assert preview.brief.sentence.endswith("None stays offline. NODE2 will be low on memory.")
     assert "Why these nodes?" in [detail.link for detail in preview.brief.details]
+
+
+def test_partition_does_not_count_a_node_that_is_down_as_in_the_cluster():
+    world = _world()
+    run.apply(world, CrashNode(NODE3), Silent())
+    run.advance_to(world, nanoseconds(600.0), Silent())
+    preview = _preview(world, PartitionNetwork(((NODE3,),)))
+    assert preview.brief.outcome == "No more nodes will leave the cluster. It still runs without NODE3."

@@ -22,6 +22,7 @@ from hvgui.requests.core.problems import Problem, Severity
 from hvgui.requests.core.request import Request
 from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter
 from hvgui.requests.vms.create_and_delete import NewVm
+from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
 from hvgui.requests.vms.settings import SetCheckpointType, UpdateVmVersion, checkpoint_type
 from hvgui.requests.vms.snapshots import TakeSnapshot, memory_to_keep
@@ -187,3 +188,14 @@ def test_a_configuration_is_updated_only_without_checkpoints_with_memory() -> No
     for memory_bytes, found in ((0, []), (GIB, ["saved-memory"])):
         taken = Snapshot(1, "Before", 0, vm.disks, vm.vcpus, vm.memory, memory_bytes=memory_bytes)
         assert codes("2022", replace(vm, snapshots=(taken,)), UpdateVmVersion(VM)) == found
+
+
+@pytest.mark.parametrize(
+    ("name", "is_no_controller", "is_warned"), [("DC01", False, True), ("DC01", True, False), ("WEB01", False, False)]
+)
+def test_copy_of_what_may_be_a_domain_controller_has_a_warning(
+    name: str, is_no_controller: bool, is_warned: bool
+) -> None:
+    vm = replace(vm_of(), name=name, guest=Guest(is_no_controller=is_no_controller))
+    request = CloneVm(VM, "COPY", str(UUID(int=7)), generalised=True)
+    assert ("copied-controller" in {problem.code for problem in problems("2022", vm, request)}) == is_warned

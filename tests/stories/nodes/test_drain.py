@@ -78,10 +78,14 @@ def test_a_drain_goes_as_forecast(qtbot, furnished):
 
     send(qtbot, app, dialog)
     assert "0 of 3 VMs have moved." in dialog.answer.text
+    button = app.window.panes.page.header.commands.buttons[0]
+    qtbot.waitUntil(lambda: not button.isEnabled())
+    assert button.command == "node.drain", "a second click doesn't cancel the drain"
     assert [row.status.split()[-1] for row in dialog.list.rows()] == ["left", "s", "s"]
     assert 4 * GIB < dialog.view.chart.curves[0].measured[1][-1] < 6 * GIB
 
     finish(qtbot, dialog)
+    qtbot.waitUntil(lambda: button.command == "node.resume")
     assert {vm.id: vm.owner for vm in cluster.vms.values()} == targets
     assert [row.figures for row in dialog.list.rows()] == figures
     assert dialog.answer.brief.rating is Rating.GOOD
@@ -112,6 +116,7 @@ def test_a_vm_that_cannot_leave_is_named_before_and_after(qtbot, furnished):
     finish(qtbot, dialog)
     assert (dialog.job.phase, dialog.answer.brief.rating) == (JobPhase.FAILED, Rating.BAD)
     assert dialog.list.rows()[-1][:2] == ("VM00", "Stayed")
+    assert "2 of 3 VMs have moved." in dialog.answer.text
     assert dialog.view.chart.curves[0].measured[1][-1] == pytest.approx(2 * GIB)
 
 

@@ -322,8 +322,8 @@ class AddNodeForm(JobForm):
             words = tr("Validation fails with or without this server. {finding}", finding=failed[0])
             remarks.append(Remark(Rating.IN_PROGRESS, words))
         if warned:
-            forms = ("{count} validation test has a warning.", "{count} validation tests have warnings.")
-            remarks.append(Remark(Rating.WARNING, counted(len(warned), *forms)))
+            forms = ("Validation has a warning. {first}", "Validation has {count} warnings. {first}")
+            remarks.append(Remark(Rating.WARNING, counted(len(warned), *forms, first=warned[0])))
         passed = Remark(Rating.GOOD, tr("The cluster passes validation with this server."))
         if self.report.is_in_doubt:
             remarks.append(

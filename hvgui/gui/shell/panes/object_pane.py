@@ -8,6 +8,7 @@ from PySide6.QtCore import QPoint, QSize, Qt, Signal
 from PySide6.QtGui import QResizeEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
+from hvgui.cluster.records.nodes import DrainState
 from hvgui.gui.commands.availability import AvailabilityChecker
 from hvgui.gui.details.pane import DetailsPane
 from hvgui.gui.details.state_line import StateLine, state_line
@@ -139,6 +140,7 @@ class CommandButton(IconButton):
         first, *other = self.data.commands
         # If several objects need different commands, the first one is shown. A paused node can still be drained.
         is_clear = len(self._context.refs) == 1 or not self._checker.verdict(BY_ID[first]).enabled
+        is_clear = is_clear and not self._is_draining(first)
         shows_opposite = bool(other) and is_clear and is_relevant(other[0], first, self._context, self._checker)
         self._shown = 1 if shows_opposite else 0
         command = BY_ID[self.command].as_offered(self._context)
@@ -149,6 +151,13 @@ class CommandButton(IconButton):
             self.setAccessibleName(title)
             self.show_icon(command.icon)
         enable_unless(self, availability.reason, tr(command.explanation) or title)
+
+    def _is_draining(self, command: str) -> bool:
+        """Return whether it's the button of a running drain. As Resume, a second click would cancel that unasked."""
+        if command != "node.drain" or not self._context.has_lab:
+            return False
+        nodes = (self._context.cluster.nodes.get(ref.node) for ref in self._context.refs if ref.kind is Kind.NODE)
+        return any(node is not None and node.drain is DrainState.IN_PROGRESS for node in nodes)
 
     def fit_to_font(self) -> None:
         """Make room for each title in the current size of text."""
