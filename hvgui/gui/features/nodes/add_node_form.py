@@ -14,6 +14,7 @@ from hvgui.cluster.results.brief import Detail, Remark
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.validation import ValidationFinding, ValidationReport, Verdict
 from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
+from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_rate
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.nodes import add_node_draft
@@ -322,8 +323,8 @@ class AddNodeForm(JobForm):
             words = tr("Validation fails with or without this server. {finding}", finding=failed[0])
             remarks.append(Remark(Rating.IN_PROGRESS, words))
         if warned:
-            forms = ("Validation has a warning. {first}", "Validation has {count} warnings. {first}")
-            remarks.append(Remark(Rating.WARNING, counted(len(warned), *forms, first=warned[0])))
+            forms = ("Validation has a warning: {tests}.", "Validation has {count} warnings: {tests}.")
+            remarks.append(Remark(Rating.WARNING, counted(len(warned), *forms, tests=_warned_tests(self.report))))
         passed = Remark(Rating.GOOD, tr("The cluster passes validation with this server."))
         if self.report.is_in_doubt:
             remarks.append(
@@ -336,6 +337,11 @@ class AddNodeForm(JobForm):
 
 def _failures(report: ValidationReport) -> list[ValidationFinding]:
     return [finding for result in report.results for finding in result.findings if finding.verdict is Verdict.FAILED]
+
+
+def _warned_tests(report: ValidationReport) -> str:
+    warned = [test for test in report.results if any(finding.verdict is Verdict.WARNING for finding in test.findings)]
+    return list_names([test.title.removeprefix("Validate ") for test in warned])
 
 
 def _first_findings(report: ValidationReport, verdict: Verdict, known: Iterable[ValidationFinding] = ()) -> list[str]:
