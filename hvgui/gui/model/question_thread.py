@@ -56,4 +56,5 @@ def _calculate(question: Callable[[GiveWay], _T], answer: Future[_T], before: th
         give_way()
         resolve_future(answer, question(give_way))
     except Exception as error:  # noqa: BLE001  handed over to the window, which says it
-        fail_future(answer, error)
+        if not answer.cancelled():
+            fail_future(answer, error)
