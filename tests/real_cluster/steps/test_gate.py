@@ -225,6 +225,7 @@ def test_a_proposal_is_sent_once(connect):
     assert sender.sent == [proposal.id]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("first", "second", "waits"),
     [

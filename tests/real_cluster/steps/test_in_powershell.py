@@ -68,6 +68,7 @@ def test_names_stay_text_and_only_the_chosen_vm_changes(carried, kind):
     assert others.items() <= others_of("import" if kind == "start" else kind, carried.simulated.world.cluster).items()
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("kind", "unseen", "reason"),
     [

@@ -291,6 +291,7 @@ def test_each_other_kind_of_step_is_done_only_when_a_reading_shows_it(admin):
             dialog.close()
 
 
+@pytest.mark.thorough
 def test_example_is_only_imported_on_the_practice_cluster(qtbot, follow, record, stand_ins):
     for is_practice in (False, True):
         admin = Administrator(qtbot, follow, record, stand_ins if is_practice else None, is_practice=is_practice)

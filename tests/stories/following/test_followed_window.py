@@ -161,6 +161,7 @@ def test_silent_node_crash_and_lost_connection_are_shown_and_can_be_looked_at_la
     assert graphs.graphs[2].when_empty == "Not recorded"
 
 
+@pytest.mark.thorough
 def test_notice_of_a_failed_node_has_its_time_keeps_clear_of_the_tasks_and_goes_when_the_node_is_back(
     follow: Follow, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -69,6 +69,7 @@ def _open_task(followed: FollowedWindow, task: int) -> None:
     followed.panes.tasks.opened.emit(Ref(Kind.TASK, task))
 
 
+@pytest.mark.thorough
 def test_migration_by_somebody_else_replaces_the_form_and_keeps_its_forecast(
     qtbot: QtBot, follow: Follow, record: ClusterRecord
 ) -> None:

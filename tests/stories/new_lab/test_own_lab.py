@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
+import pytest
+
 from full_volume import fills_volume, moves_vms_off
 from hvgui.gui.jobs.dialog import JobDialog
 from hvgui.gui.jobs.phase import JobPhase
@@ -44,6 +46,7 @@ def _completes(user: Newcomer, dialog: JobDialog[Any]) -> None:
     user.clicks("cancel", dialog)
 
 
+@pytest.mark.thorough
 def test_own_lab_and_own_vm_go_through_every_job_and_a_full_volume(newcomer: Newcomer) -> None:
     user = newcomer
     user.clicks("welcome create")

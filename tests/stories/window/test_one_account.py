@@ -76,6 +76,7 @@ def test_all_places_agree_on_a_crash_in_a_lab(qtbot, furnished) -> None:
     qtbot.waitUntil(lambda: not app.window.panes.cluster_view.what_happened().incidents)
 
 
+@pytest.mark.thorough
 def test_all_places_agree_on_a_crash_of_the_practice_cluster(qtbot, follow, monkeypatch) -> None:
     followed = follow(RECORD, is_practice=True)
     monkeypatch.setattr(Notifier, "notify", Notifier._show_notice)
