@@ -1,10 +1,16 @@
-"""Places the cards, tiles and volumes of a picture in a given size, and finds what is at a point."""
+"""Places the cards, tiles and volumes of a picture in a given size, and finds what is at a point.
+
+A *card* shows a node, and a *tile* a VM. The tiles lie in the card's *well*, the area that stands for the node's
+memory. On a large card, a tile's area is proportional to its memory. On a small card, tiles are equal squares, whose
+distance is the *pitch*. Lengths are in pixels, and `line` is the height of a line of text. Begin with `lay_out`.
+"""
 
 from __future__ import annotations
 
 import math
 from collections.abc import Callable, Iterator
 from functools import lru_cache
+from typing import NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -23,7 +29,8 @@ _SMALL_WIDTH = 7.0
 _VOLUME_WIDTH = 9.0
 """Minimum widths, in lines of text."""
 _LARGE_HEIGHT = 9.0
-_HIGH = 32
+"""The minimum height of a large card, in lines of text."""
+_TWO_VOLUME_ROWS_HEIGHT = 32
 """At this height and above, in lines of text, volumes may take two rows."""
 _MAX_TILES = 150
 """With more VMs per node, cards are small."""
@@ -37,6 +44,11 @@ that opens changes the height by less."""
 _MAX_KEPT_HEIGHT = 1.5
 """Tiles keep their size while their card shrinks by up to this factor, unless that hides half of its free memory."""
 _GAUGE_WIDTH = 3
+_ABOVE_VOLUMES = 10
+_SMALL_LEFT, _SMALL_RIGHT, _SMALL_BOTTOM = 5, 4, 3
+"""The margins around the well of a small card."""
+_SPARE_SQUARES_FACTOR = 1.1
+"""A new pitch leaves room for this many times as many VMs."""
 _AROUND_NAME = 10
 _ROW_FILL = 0.5
 """The share of a row that names fill. Tiles of different sizes don't share a row."""
@@ -170,56 +182,119 @@ def lay_out(
     grow to show their names.
     """
     cards = picture.cards
-    width = max(size.width(), _LARGE_WIDTH * line)
     if not cards:
         return CardsLayout(picture, size, line)
-    counts = [len(card.tiles) + len(card.resting) for card in cards]
-    fitting = max(1, int((width + GAP) // (_LARGE_WIDTH * line + GAP)))
-    if picture.keeps_one_row:
-        fitting = max(1, int((width + GAP) // (_NARROW_WIDTH * line + GAP)))
-    is_small = _needs_small_cards(cards, fitting) or (picture.keeps_one_row and len(cards) > fitting)
+    width = max(size.width(), _LARGE_WIDTH * line)
+    grid = _grid_for(picture, width, line)
+    row_count = len(grid.rows)
+
+    # Headings, gaps and volumes take the height that they need, and the rows of cards share the rest.
+    is_high = size.height() >= _TWO_VOLUME_ROWS_HEIGHT * line
+    max_volume_rows = 2 if is_high and not grid.is_small else 1
+    volumes, volumes_heading, volumes_height = _volumes(picture.volumes, width, line, max_volume_rows)
+    fixed_height = sum(map(_has_heading, grid.rows)) * grid.heading_height + (row_count - 1) * grid.gap
+    if volumes:
+        fixed_height += _ABOVE_VOLUMES + volumes_height
+    min_card_height = _LARGE_HEIGHT * line
+    if grid.is_small:
+        min_card_height = _min_small_height(_max_vm_count(cards), grid.card_width, line)
+    card_height = math.floor(max(min_card_height, (size.height() - fixed_height) / row_count))
+
+    card_size = QSizeF(math.floor(grid.card_width), card_height)
+    placer = _Placer(cards, card_size, line, grid.is_small, before)
+    placer.name_width = name_width
+    placed_cards, headings, bottom = _place_rows(grid, card_height, placer)
+    volumes_corner = QPointF(0, bottom + _ABOVE_VOLUMES)
+    return CardsLayout(
+        picture=picture,
+        size=size,
+        line=line,
+        is_small=grid.is_small,
+        cards=placed_cards,
+        headings=tuple(headings),
+        volumes=tuple((volume, rect.translated(volumes_corner)) for volume, rect in volumes),
+        volumes_heading=None if volumes_heading is None else volumes_heading.translated(volumes_corner),
+        min_height=math.ceil(fixed_height + row_count * min_card_height),
+        named_height=math.ceil(fixed_height + row_count * max(min_card_height, placer.named_height)),
+    )
+
+
+class _GroupPart(NamedTuple):
+    """The cards of a group that are in one row."""
+
+    group: CardGroup
+    cards: tuple[NodeCard, ...]
+    begins_group: bool
+
+    @property
+    def has_heading(self) -> bool:
+        return self.begins_group and bool(self.group.title)
+
+
+_Row = list[_GroupPart]
+
+
+class _CardGrid(NamedTuple):
+    """The rows of cards, and the measures that don't depend on the picture's height."""
+
+    rows: list[_Row]
+    is_small: bool
+    card_width: float
+    gap: int
+    heading_height: int
+
+
+def _grid_for(picture: ClusterPicture, width: float, line: int) -> _CardGrid:
+    """Choose between large and small cards, and break them into rows."""
+    cards = picture.cards
+    min_width = _NARROW_WIDTH if picture.keeps_one_row else _LARGE_WIDTH
+    max_columns = max(1, _count_across(width, min_width * line, GAP))
+    is_small = _needs_small_cards(cards, max_columns) or (picture.keeps_one_row and len(cards) > max_columns)
     gap = SMALL_GAP if is_small else GAP
     if is_small:
-        fitting = min(int((width + gap) // (_SMALL_WIDTH * line + gap)), max(4, math.ceil(math.sqrt(len(cards)))))
-    rows = _best_rows(picture.groups, max(1, fitting))
-    columns = max(sum(len(part) for _, part, _ in row) for row in rows)
-    card_width = (width + gap) / columns - gap
-    heading = line + 4
-    headed = sum(any(is_first and group.title for group, _, is_first in row) for row in rows)
-    max_rows = 2 if not is_small and size.height() >= _HIGH * line else 1
-    volumes, volumes_heading, volumes_height = _volumes(picture.volumes, width, line, max_rows)
-    taken = headed * heading + (len(rows) - 1) * gap + (volumes_height + 10 if volumes else 0)
-    min_height = _min_small_height(max(counts), card_width, line) if is_small else _LARGE_HEIGHT * line
-    height = math.floor(max(min_height, (size.height() - taken) / len(rows)))
-    placer = _Placer(cards, QSizeF(math.floor(card_width), height), line, is_small, before)
-    placer.name_width = name_width
-    placed: dict[int, PlacedCard] = {}
+        square_columns = max(4, math.ceil(math.sqrt(len(cards))))
+        max_columns = min(_count_across(width, _SMALL_WIDTH * line, gap), square_columns)
+    rows = _best_rows(picture.groups, max(1, max_columns))
+    columns = max(sum(len(part.cards) for part in row) for row in rows)
+    return _CardGrid(rows, is_small, card_width=(width + gap) / columns - gap, gap=gap, heading_height=line + 4)
+
+
+def _place_rows(
+    grid: _CardGrid, card_height: int, placer: _Placer
+) -> tuple[dict[int, PlacedCard], list[tuple[CardGroup, QRectF]], float]:
+    """Return the positioned cards by node, the headings of the groups, and the bottom of the last row."""
+    cards = {}
     headings = []
+    column_width = grid.card_width + grid.gap
     top = 0.0
-    for row in rows:
-        top += heading if any(is_first and group.title for group, _, is_first in row) else 0
+    for row in grid.rows:
+        heading_top = top
+        if _has_heading(row):
+            top += grid.heading_height
         column = 0
-        for group, part, is_first in row:
-            if is_first and group.title:
-                across = len(part) * (card_width + gap) - gap
-                headings.append((group, QRectF(round(column * (card_width + gap)), top - heading, across, heading - 3)))
-            for card in part:
-                placed[card.node] = placer.place(card, QPointF(round(column * (card_width + gap)), top))
+        for part in row:
+            if part.has_heading:
+                left = round(column * column_width)
+                part_width = len(part.cards) * column_width - grid.gap
+                headings.append((part.group, QRectF(left, heading_top, part_width, grid.heading_height - 3)))
+            for card in part.cards:
+                cards[card.node] = placer.place(card, QPointF(round(column * column_width), top))
                 column += 1
-        top += height + gap
-    down = QPointF(0, top - gap + 10)
-    return CardsLayout(
-        picture,
-        size,
-        line,
-        is_small,
-        placed,
-        tuple(headings),
-        tuple((volume, rect.translated(down)) for volume, rect in volumes),
-        None if volumes_heading is None else volumes_heading.translated(down),
-        math.ceil(taken + len(rows) * min_height),
-        math.ceil(taken + len(rows) * max(min_height, placer.named_height)),
-    )
+        top += card_height + grid.gap
+    return cards, headings, top - grid.gap
+
+
+def _has_heading(row: _Row) -> bool:
+    return any(part.has_heading for part in row)
+
+
+def _count_across(width: float, item_width: float, gap: int) -> int:
+    """Return how many items fit side by side, with gaps between them."""
+    return int((width + gap) // (item_width + gap))
+
+
+def _max_vm_count(cards: tuple[NodeCard, ...]) -> int:
+    return max(len(card.tiles) + len(card.resting) for card in cards)
 
 
 def _needs_small_cards(cards: tuple[NodeCard, ...], max_columns: int) -> bool:
@@ -234,10 +309,6 @@ def _needs_small_cards(cards: tuple[NodeCard, ...], max_columns: int) -> bool:
     return vm_count > _MAX_TILES * len(cards)
 
 
-_Row = list[tuple[CardGroup, tuple[NodeCard, ...], bool]]
-"""The parts of groups in one row of cards, and whether each is the beginning of its group."""
-
-
 def _best_rows(groups: tuple[CardGroup, ...], max_columns: int) -> list[_Row]:
     """Return the fewest rows, with as few columns as these need."""
     return min((_rows(groups, columns) for columns in range(1, max_columns + 1)), key=len)
@@ -246,15 +317,16 @@ def _best_rows(groups: tuple[CardGroup, ...], max_columns: int) -> list[_Row]:
 def _rows(groups: tuple[CardGroup, ...], columns: int) -> list[_Row]:
     """Return the rows of cards. A group is placed beside the previous one only if all of it fits there."""
     rows: list[_Row] = []
-    free = 0
+    free_columns = 0
     for group in groups:
-        if 0 < len(group.cards) <= free:
-            rows[-1].append((group, group.cards, True))
-            free -= len(group.cards)
+        if 0 < len(group.cards) <= free_columns:
+            rows[-1].append(_GroupPart(group, group.cards, begins_group=True))
+            free_columns -= len(group.cards)
             continue
-        firsts = range(0, len(group.cards), columns)
-        rows += ([(group, group.cards[first : first + columns], first == 0)] for first in firsts)
-        free = max(0, columns - len(group.cards))
+        for start in range(0, len(group.cards), columns):
+            part = _GroupPart(group, group.cards[start : start + columns], begins_group=start == 0)
+            rows.append([part])
+        free_columns = max(0, columns - len(group.cards))
     return rows
 
 
@@ -264,36 +336,39 @@ def _volumes(
     """Return the volumes' rectangles, the rectangle of their heading if they are gauges, and their height."""
     if not volumes:
         return [], None, 0
-    fitting = max(1, int((width + GAP) // (_VOLUME_WIDTH * line + GAP)))
-    if len(volumes) <= fitting * max_rows:
+    max_columns = max(1, _count_across(width, _VOLUME_WIDTH * line, GAP))
+    if len(volumes) <= max_columns * max_rows:
         left = 0
         gap = GAP
         height = 2 * line + 16
         heading = None
     else:
+        # Too many for cards: each is a narrow gauge, to the right of a common heading.
         left = 4 * line
         gap = 3 if width / len(volumes) >= 12 else 1
         height = line + 4
         heading = QRectF(0, 0, left, height)
-        fitting = max(1, int((width - left + gap) // (_GAUGE_WIDTH + gap)))
-    rows = math.ceil(len(volumes) / fitting)
+        max_columns = max(1, _count_across(width - left, _GAUGE_WIDTH, gap))
+    rows = math.ceil(len(volumes) / max_columns)
     columns = math.ceil(len(volumes) / rows)
-    step = (width - left + gap) / columns
-    down = height + min(gap, 8)
+    column_width = (width - left + gap) / columns
+    row_height = height + min(gap, 8)
     rects = []
     for index, volume in enumerate(volumes):
         row, column = divmod(index, columns)
-        rects.append((volume, QRectF(left + round(column * step), row * down, math.floor(step - gap), height)))
-    return rects, heading, (rows - 1) * down + height
+        rect = QRectF(left + round(column * column_width), row * row_height, math.floor(column_width - gap), height)
+        rects.append((volume, rect))
+    return rects, heading, (rows - 1) * row_height + height
 
 
 def _small_well(size: QSizeF, line: int) -> QRectF:
-    return QRectF(5, line, size.width() - 9, size.height() - line - 3)
+    return QRectF(_SMALL_LEFT, line, size.width() - _SMALL_LEFT - _SMALL_RIGHT, size.height() - line - _SMALL_BOTTOM)
 
 
-def _min_small_height(count: int, width: float, line: int) -> float:
-    columns = max(1, (math.floor(width) - 9) // _MIN_PITCH)
-    return line + 3 + _MIN_PITCH * max(5, math.ceil(count / columns))
+def _min_small_height(vm_count: int, width: float, line: int) -> float:
+    """Return the height at which a small card has room for its VMs at the smallest pitch."""
+    columns = max(1, (math.floor(width) - _SMALL_LEFT - _SMALL_RIGHT) // _MIN_PITCH)
+    return line + _SMALL_BOTTOM + _MIN_PITCH * max(5, math.ceil(vm_count / columns))
 
 
 def _square_count(well: QRectF, pitch: int) -> int:
@@ -301,10 +376,10 @@ def _square_count(well: QRectF, pitch: int) -> int:
 
 
 @lru_cache(maxsize=256)
-def _square_rects(left: int, top: int, pitch: int, down: int, count: int) -> tuple[QRectF, ...]:
-    """Return the squares of a small card, `down` in each column. All cards share them, and they are never changed."""
+def _square_rects(left: int, top: int, pitch: int, rows: int, count: int) -> tuple[QRectF, ...]:
+    """Return the squares of a small card, column by column. All cards share them, and they are never changed."""
     return tuple(
-        QRectF(left + index // down * pitch, top + index % down * pitch, pitch - 1, pitch - 1) for index in range(count)
+        QRectF(left + index // rows * pitch, top + index % rows * pitch, pitch - 1, pitch - 1) for index in range(count)
     )
 
 
@@ -325,17 +400,18 @@ class _Placer:
         self._resting_height = line + 2 if any(card.resting for card in cards) else 0
         self._well_top = 2 * line + 20
         self._well_height = size.height() - self._well_top - PADDING - self._resting_height
-        most = max(len(card.tiles) + len(card.resting) for card in cards)
-        self._scale = self._pitch_for(most) if is_small else self._full_height(cards)
+        self._scale = self._pitch_for(_max_vm_count(cards)) if is_small else self._full_height(cards)
 
     def _full_height(self, cards: tuple[NodeCard, ...]) -> float:
         """Return the height for the largest node's memory. When a pane opens, free memory gives way before tiles."""
         old = next(iter(self._before.values()), None)
         if old is None or old.rect.width() != self._size.width() or old.scale <= self._well_height:
             return self._well_height
-        used = max(sum(tile.size_bytes for tile in card.tiles) / max(1, card.capacity_bytes) for card in cards)
-        most = min(_MAX_KEPT_HEIGHT, (1 + used) / (2 * used or 1))
-        return max(self._well_height, min(old.scale, math.floor(most * self._well_height)))
+        used_share = max(sum(tile.size_bytes for tile in card.tiles) / max(1, card.capacity_bytes) for card in cards)
+        # At this factor, the fullest node's tiles reach halfway into the area of its free memory.
+        half_free_factor = (1 + used_share) / (2 * used_share or 1)
+        max_factor = min(_MAX_KEPT_HEIGHT, half_free_factor)
+        return max(self._well_height, min(old.scale, math.floor(max_factor * self._well_height)))
 
     def _pitch_for(self, count: int) -> int:
         """Return the distance between squares. It stays as long as they fit, and a new one leaves room for more."""
@@ -344,7 +420,8 @@ class _Placer:
         if old is not None and old.well == well and count <= _square_count(well, int(old.scale)):
             return int(old.scale)
         pitches = range(_MAX_PITCH, _MIN_PITCH, -1)
-        roomy = next((pitch for pitch in pitches if _square_count(well, pitch) >= 1.1 * count), _MIN_PITCH)
+        wanted_count = _SPARE_SQUARES_FACTOR * count
+        roomy = next((pitch for pitch in pitches if _square_count(well, pitch) >= wanted_count), _MIN_PITCH)
         if roomy == _MIN_PITCH and _square_count(well, roomy + 1) >= count:
             return roomy + 1
         return roomy
@@ -362,8 +439,8 @@ class _Placer:
         ):
             return replace(old, card=card, rect=rect)
         if self._is_small:
-            return self._small(card, rect, well, old)
-        return self._large(card, rect, well, old)
+            return self._place_small(card, rect, well, old)
+        return self._place_large(card, rect, well, old)
 
     @property
     def named_height(self) -> float:
@@ -387,7 +464,8 @@ class _Placer:
         share = max(_MIN_WELL, card.capacity_bytes / self._largest_bytes)
         return QRectF(PADDING, self._well_top, self._size.width() - 2 * PADDING, round(self._well_height * share))
 
-    def _small(self, card: NodeCard, rect: QRectF, well: QRectF, old: PlacedCard | None) -> PlacedCard:
+    def _place_small(self, card: NodeCard, rect: QRectF, well: QRectF, old: PlacedCard | None) -> PlacedCard:
+        """Return a card with a square for each VM."""
         pitch = int(self._scale)
         vms = [tile.vm for tile in (*card.tiles, *card.resting)]
         if old is not None and (old.scale, old.well) == (pitch, well) and vms == [tile.vm for tile, _ in old.tiles()]:
@@ -395,50 +473,59 @@ class _Placer:
         slots = slots_for(vms, () if old is None else old.slots, _square_count(well, pitch))
         left = int(well.left())
         top = int(well.top())
-        down = max(1, int(well.height() // pitch))
-        squares = _square_rects(left, top, pitch, down, max(len(slots), _square_count(well, pitch)))
+        rows = max(1, int(well.height() // pitch))
+        squares = _square_rects(left, top, pitch, rows, max(len(slots), _square_count(well, pitch)))
         if slots == tuple(vms):
             return PlacedCard(card, rect, well, squares[: len(vms)], slots=slots, scale=pitch)
-        rects = tuple(map(dict(zip(slots, squares, strict=False)).__getitem__, vms))
+        square_by_vm = dict(zip(slots, squares, strict=False))
+        rects = tuple(map(square_by_vm.__getitem__, vms))
         return PlacedCard(card, rect, well, rects, slots=slots, scale=pitch)
 
-    def _large(self, card: NodeCard, rect: QRectF, well: QRectF, old: PlacedCard | None) -> PlacedCard:
-        sizes = {tile.vm: max(1, tile.size_bytes) for tile in card.tiles}
+    def _place_large(self, card: NodeCard, rect: QRectF, well: QRectF, old: PlacedCard | None) -> PlacedCard:
+        """Return a card with rows of tiles whose areas are proportional to their memory."""
+        bytes_by_vm = {tile.vm: max(1, tile.size_bytes) for tile in card.tiles}
+        used_bytes = sum(bytes_by_vm.values())
         # A forecast can put more on a node than it has now: dynamic memory shrinks, or other VMs leave first.
-        whole_bytes = max(1, card.capacity_bytes, sum(sizes.values()))
-        area = well.width() * well.height() * self._scale / self._well_height
-        areas = {vm: area * size / whole_bytes for vm, size in sizes.items()}
-        measure = self.name_width
-        names = {}
+        whole_bytes = max(1, card.capacity_bytes, used_bytes)
+        whole_area = well.width() * well.height() * self._scale / self._well_height
+        areas = {vm: whole_area * size_bytes / whole_bytes for vm, size_bytes in bytes_by_vm.items()}
+
+        name_widths = {}
         row_height = 0
-        if measure is not None:
-            names = {tile.vm: min(well.width(), measure(tile.name) + _AROUND_NAME) for tile in card.tiles}
+        if self.name_width is not None:
+            name_widths = {tile.vm: min(well.width(), self.name_width(tile.name) + _AROUND_NAME) for tile in card.tiles}
             row_height = self._line + 2
-        packer = RowPacker(areas, well.width(), row_height, names)
+        packer = RowPacker(areas, well.width(), row_height, name_widths)
+
         # Free memory stays in view, with its text if there is that much of it.
-        room = well.adjusted(0, 0, 0, -min(row_height, well.height() * (1 - sum(sizes.values()) / whole_bytes)))
-        late = frozenset(tile.vm for tile in card.tiles if tile.is_outline)
-        rows, packed_for = self._rows(packer, late, room, old)
-        tile_rects = packer.rects(rows, room)
-        wanted = [measure(tile.name) + _AROUND_NAME for tile in card.resting] if measure is not None else []
-        width = min(max([4.0 * self._line, *wanted]), well.width() / max(1, len(card.resting)))
-        top = self._size.height() - PADDING - self._line + 1
-        resting = (
-            QRectF(well.left() + index * width, top, width, self._line + 1) for index in range(len(card.resting))
-        )
-        rects = (*(tile_rects[tile.vm] for tile in card.tiles), *resting)
+        free_height = well.height() * (1 - used_bytes / whole_bytes)
+        room = well.adjusted(0, 0, 0, -min(row_height, free_height))
+        outlines = frozenset(tile.vm for tile in card.tiles if tile.is_outline)
+        rows, packed_for = self._tile_rows(packer, outlines, room, old)
+        rect_by_vm = packer.rects(rows, room)
+        rects = (*(rect_by_vm[tile.vm] for tile in card.tiles), *self._resting_rects(card, well))
         return PlacedCard(card, rect, well, rects, rows, packed_for=packed_for, scale=self._scale)
 
-    def _rows(
-        self, packer: RowPacker, late: frozenset[int], room: QRectF, old: PlacedCard | None
+    def _resting_rects(self, card: NodeCard, well: QRectF) -> list[QRectF]:
+        """Return the rectangles of the VMs that use no memory: equally wide, in one row at the card's bottom."""
+        wanted_widths = [4.0 * self._line]
+        if self.name_width is not None:
+            wanted_widths += [self.name_width(tile.name) + _AROUND_NAME for tile in card.resting]
+        width = min(max(wanted_widths), well.width() / max(1, len(card.resting)))
+        top = self._size.height() - PADDING - self._line + 1
+        return [QRectF(well.left() + index * width, top, width, self._line + 1) for index in range(len(card.resting))]
+
+    def _tile_rows(
+        self, packer: RowPacker, outlines: frozenset[int], room: QRectF, old: PlacedCard | None
     ) -> tuple[Rows, tuple[float, float]]:
-        """Return a card's rows and what they are made for. The old ones stay while they suit its size and its VMs."""
+        """Return a card's rows and their `packed_for`. The old rows stay while they suit its size and its VMs."""
         if old is not None:
-            across = room.width() / old.packed_for[0]
-            down = self._scale / old.packed_for[1]
-            if 1 / _SAME_WIDTH < across < _SAME_WIDTH and 1 / _SAME_HEIGHT < down < _SAME_HEIGHT:
-                rows = packer.rows(old.rows, late)
+            old_width, old_scale = old.packed_for
+            is_width_similar = 1 / _SAME_WIDTH < room.width() / old_width < _SAME_WIDTH
+            is_height_similar = 1 / _SAME_HEIGHT < self._scale / old_scale < _SAME_HEIGHT
+            if is_width_similar and is_height_similar:
+                rows = packer.rows(old.rows, outlines)
                 is_tighter = len(rows) > len(old.rows) or self._size.height() < old.rect.height()
                 if not is_tighter or packer.has_room_for_names(rows, room.height()):
                     return rows, old.packed_for
-        return packer.new_rows(room.height(), late), (room.width(), self._scale)
+        return packer.new_rows(room.height(), outlines), (room.width(), self._scale)

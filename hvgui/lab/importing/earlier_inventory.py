@@ -1,4 +1,4 @@
-"""Reads an inventory together with what an earlier lab had read of the parts that it lacks."""
+"""Fills the gaps of a new inventory, such as a node that didn't answer, from an earlier lab of the same cluster."""
 
 from __future__ import annotations
 
@@ -24,24 +24,38 @@ from hvgui.lab.messages.as_read import record_as_read
 
 
 def with_parts_of_lab(imported: ImportedInventory, path: Path, lab: ClusterRecord) -> ImportedInventory:
-    """Return an import whose unread parts are filled in from an earlier lab: as that read them, not as rehearsed."""
-    newer = imported.record
-    own = lab.readings.own
-    if not any(gap.cause is GapCause.FAILED or gap.topic is Topic.NODE for gap in newer.gaps.gaps):
+    """Return `imported`, which was read from `path`, with its unread parts filled in from the earlier `lab`.
+
+    The parts come from the cluster as the lab first imported it, without what was rehearsed since. If the lab can't
+    supply them, `imported` is returned unchanged.
+    """
+    new_record = imported.record
+    is_same_cluster = lab.readings.is_of(new_record.name, new_record.domain)
+    if not is_same_cluster or not _has_unread_parts(new_record):
         return imported
-    if own is None or own.date is None or not lab.readings.is_of(newer.name, newer.domain):
+    lab_reading = lab.readings.own
+    if lab_reading is None or lab_reading.date is None:
         return imported
-    as_read = record_as_read(lab.readings.as_read)
-    if as_read is None or newer.readings.by_date[0].order < own.order:
+    old_record = record_as_read(lab.readings.as_read)
+    if old_record is None:
         return imported
+    new_reading = new_record.readings.by_date[0]
+    if new_reading.order < lab_reading.order:
+        return imported  # The lab was read later than the file, so it isn't an earlier one.
     try:
-        return read_inventory(path, content=merged_inventory(_what_was_read(as_read, own.date), path.read_bytes()))
+        old_inventory = _inventory_without_guesses(old_record, lab_reading.date)
+        return read_inventory(path, content=merged_inventory(old_inventory, path.read_bytes()))
     except (OSError, InventoryError):
-        return imported  # The old parts contradict the new ones, which have their gaps instead.
+        return imported  # The file is gone, or the old parts contradict the new ones. The gaps stay.
 
 
-def _what_was_read(record: ClusterRecord, collected: datetime) -> bytes:
-    """Return the inventory of a cluster without the nodes and VMs that its import had to assume."""
+def _has_unread_parts(record: ClusterRecord) -> bool:
+    """Return whether a query of the collector failed, or a whole node wasn't read."""
+    return any(gap.cause is GapCause.FAILED or gap.topic is Topic.NODE for gap in record.gaps.gaps)
+
+
+def _inventory_without_guesses(record: ClusterRecord, collected: datetime) -> bytes:
+    """Return a cluster as an inventory in JSON, without the nodes and VMs whose memory its import had to assume."""
     cluster = Cluster(record)
     assumed_nodes = {short_name(node.name) for node in record.nodes if is_memory_unread(cluster, node.id)}
     origins = {vm.guid.lower(): origin_of(cluster, Input.VM_MEMORY, vm) for vm in record.vms}

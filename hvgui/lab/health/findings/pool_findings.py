@@ -34,42 +34,63 @@ _MAX_NEW_DRIVES = 12
 
 
 def pool_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
-    """Return the findings on the pool. A missing node or drive stands for the degraded volumes that it causes."""
+    """Yield the findings on the pool. Degraded volumes aren't listed if a missing node or drive explains them."""
     cluster = evidence.cluster
     assessment = evidence.assessment
     for doubt in assessment.about(Aspect.POOL):
-        consequence = "What failures and patch nights do to its volumes may differ from the simulation."
-        fix = HealthFix("Read the cluster again with the current collector, once its pool is healthy.")
-        objects = (of_pool(cluster),)
-        yield HealthFinding(
-            "not-read:pool", WARNING, doubt.title, consequence, objects, fix, details=(doubt.sentence,), is_gap=True
-        )
+        yield _unread_pool_finding(cluster, doubt)
     if not cluster.pool.exists:
         return
-    failed = [_failed_drive_finding(evidence, drive, finding) for drive, finding in failed_drives(cluster)]
-    yield from failed
-    yield from (
-        _weak_drive_finding(evidence, drive) for drive in cluster.pool.weak_drives if drive.node in cluster.nodes
-    )
-    is_explained = any(finding.severity is CRITICAL for finding in failed)
-    is_explained = is_explained or any(not node.is_up for node in evidence.absent)
+
+    drive_failures = [_failed_drive_finding(evidence, drive, finding) for drive, finding in failed_drives(cluster)]
+    yield from drive_failures
+    for drive in cluster.pool.weak_drives:
+        if drive.node in cluster.nodes:
+            yield _weak_drive_finding(evidence, drive)
+
+    has_critical_drive = any(finding.severity is CRITICAL for finding in drive_failures)
+    is_degradation_explained = has_critical_drive or any(not node.is_up for node in evidence.absent)
     for statement in assessment.about(Aspect.POOL_HEALTH):
-        if statement.rating is Rating.BAD or not is_explained:
+        if statement.rating is Rating.BAD or not is_degradation_explained:
             yield _unhealthy_volumes_finding(cluster, statement)
+
     yield from _space_findings(evidence)
-    if not failed:
-        for statement in assessment.about(Aspect.POOL_RESERVE):
-            finding = as_finding(statement, "pool-reserve", (of_pool(cluster),), Urgency.ON_FAILURE)
-            fix = more_drives_fix(cluster, _has_reserve) or finding.fix
-            yield replace(finding, fix=fix, explains=("pool-reserve",))
-    unhealthy = assessment.about(Aspect.POOL_HEALTH)
-    is_offline = any(statement.rating is Rating.BAD for statement in unhealthy)
-    if not (is_explained or is_offline or evidence.without_quorum) and (risk := _risk_sentence(evidence)):
-        # That one more failure takes volumes offline is another fact, which is more serious than their state.
+    if not drive_failures:
+        yield from _reserve_findings(evidence)
+    if not is_degradation_explained:
+        yield from _single_failure_findings(evidence)
+    yield from _two_copies_findings(cluster)
+
+
+def _unread_pool_finding(cluster: Cluster, doubt: Statement) -> HealthFinding:
+    consequence = "What failures and patch nights do to its volumes may differ from the simulation."
+    fix = HealthFix("Read the cluster again with the current collector, once its pool is healthy.")
+    objects = (of_pool(cluster),)
+    return HealthFinding(
+        "not-read:pool", WARNING, doubt.title, consequence, objects, fix, details=(doubt.sentence,), is_gap=True
+    )
+
+
+def _reserve_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
+    """Yield a finding if the pool lacks the free space to rebuild a failed drive."""
+    cluster = evidence.cluster
+    for statement in evidence.assessment.about(Aspect.POOL_RESERVE):
+        finding = as_finding(statement, "pool-reserve", (of_pool(cluster),), Urgency.ON_FAILURE)
+        fix = more_drives_fix(cluster, _has_reserve) or finding.fix
+        yield replace(finding, fix=fix, explains=("pool-reserve",))
+
+
+def _single_failure_findings(evidence: HealthEvidence) -> Iterator[HealthFinding]:
+    """Yield a finding if one more failure takes volumes offline, which is more serious than that they are degraded."""
+    cluster = evidence.cluster
+    unhealthy = evidence.assessment.about(Aspect.POOL_HEALTH)
+    is_already_offline = any(statement.rating is Rating.BAD for statement in unhealthy)
+    if is_already_offline or evidence.without_quorum:
+        return
+    if risk := _risk_sentence(evidence):
         fix = HealthFix(_repair_advice(cluster) if unhealthy else "Add a witness, nodes or drives.")
         title = "The pool can't lose every node or drive"
         yield HealthFinding(POOL_AT_RISK, CRITICAL, title, risk, (of_pool(cluster),), fix, Urgency.ON_FAILURE)
-    yield from _two_copies_findings(cluster)
 
 
 def _unhealthy_volumes_finding(cluster: Cluster, statement: Statement) -> HealthFinding:
@@ -85,7 +106,7 @@ def _unhealthy_volumes_finding(cluster: Cluster, statement: Statement) -> Health
 
 
 def _two_copies_findings(cluster: Cluster) -> Iterator[HealthFinding]:
-    """Return the volumes in use that have two copies, although there are nodes for three."""
+    """Yield a finding if volumes in use have two copies, although there are nodes for three."""
     pool = cluster.pool
     if len(pool.nodes) < 3 or pool.spans_racks or cluster.pool_doubt:
         return

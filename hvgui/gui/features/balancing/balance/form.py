@@ -1,4 +1,8 @@
-"""The left side: the goal of the plan or a recommendation, further options, and the list of migrations."""
+"""The left side of the Balance dialog: the goal, further options, and the list of migrations.
+
+The goal is either a `Policy`, for which the planner makes a plan in the background, or the ID of a `Tip`: a
+recommendation to relieve one node. The options reach the planner as a `Wish`.
+"""
 
 from __future__ import annotations
 
@@ -44,20 +48,20 @@ class BalanceForm(FormPage):
     settings_wanted = Signal()
 
     def __init__(self, job: BalanceJob) -> None:
-        """Call `build` next."""
+        """Create the form without its fields, which `build` adds."""
         super().__init__(tr("Balance {cluster}", cluster=job.cluster.name), "balance")
         self._job = job
         self._plan: BalancePlan | None = None
         self._failure = ""
-        self._asked_with: tuple[Wish, LoadBasis] | None = None
+        self._planned_options: tuple[Wish, LoadBasis] | None = None
         self._expected: ExpectedCluster | None = None
-        self.query = LiveQuery("plan", job.bridge, self, self._ask)
+        self.query = LiveQuery("plan", job.bridge, self, self._request_plan)
         self.query.answered.connect(self._on_plan)
         self.query.failed.connect(self._on_failure)
         self._recheck_timer = DeferredCall("check plan again", self, self._look_for_changes, _RECHECK_MS)
 
     def build(self, cluster_view: ClusterView, tip_id: int | None) -> Iterator[None]:
-        """Create the fields in steps."""
+        """Create the widgets. It yields in between, so that the window stays responsive."""
         yield from self._add_fields(Policy.SPREAD if tip_id is None else tip_id)
         self.heading = WrappedLabel(parent=self, role="strong", name="about")
         self.list = MoveList(self._job.bridge, self)
@@ -71,10 +75,33 @@ class BalanceForm(FormPage):
         cluster_view.refreshed.connect(self._on_refresh)
 
     def _add_fields(self, goal: Policy | int) -> Iterator[None]:
-        tip = tr("Distributes the load evenly, uses as few nodes as possible, or relieves one overloaded node.")
-        self.goal = choice("policy", tr("&Goal"), goal, self._goals(), tip=tip, shown=self._is_drafting)
+        self._create_goal_fields(goal)
+        self._create_limit_fields()
+        self._create_node_and_vm_lists()
+        yield
+        more_rows = (
+            self.most,
+            self.worth,
+            self.least,
+            self.covers,
+            Label(tr("Nodes to empty"), role="section"),
+            self.emptied,
+            Label(tr("Keep on their nodes"), role="section"),
+            self.stay,
+        )
+        self.more = Section(tr("&More options"), "more wishes", more_rows)
+        self.summary = Explanation(self._options_text, name="wishes said")
+        self.add_rows((self.goal, self.loads, self.more, self.summary))
+
+    def _create_goal_fields(self, goal: Policy | int) -> None:
+        """Create the choices of the goal, and of the loads that a plan is based on."""
+        tooltip = tr("Distributes the load evenly, uses as few nodes as possible, or relieves one overloaded node.")
+        self.goal = choice("policy", tr("&Goal"), goal, self._goals(), tip=tooltip, shown=self._is_drafting)
         loads = {LoadBasis.USUAL: tr("Average load"), LoadBasis.NOW: tr("Current load")}
         self.loads = choice("loads", tr("Based &on"), LoadBasis.USUAL, loads, shown=self._is_planning)
+
+    def _create_limit_fields(self) -> None:
+        """Create the limits of a plan: most migrations, what each must be worth, fewest nodes, and N-1 cover."""
         self.most = number(
             "most moves",
             tr("Most migrations"),
@@ -82,7 +109,7 @@ class BalanceForm(FormPage):
             (0, _MAX_MOVES),
             least=tr("No limit"),
             tip=tr("Limits the plan to this many migrations. The most effective ones are used."),
-            shown=self._spreads,
+            shown=self._is_spreading,
         )
         self.worth = decimal(
             "worth of a second",
@@ -91,28 +118,22 @@ class BalanceForm(FormPage):
             (0.0, 1.0),
             decimals=4,
             tip=tr("How much a migration must improve the score for each second that it takes."),
-            shown=self._spreads,
+            shown=self._is_spreading,
         )
         node_count = max(1, len(self._job.cluster.nodes))
-        least = min(Wish().least_nodes, node_count)
-        self.least = number("least nodes", tr("Active nodes"), least, (1, node_count), shown=self._packs)
-        tip = tr("Makes no move that would leave too little capacity for the failure of a node.")
-        self.covers = check_box("keeps cover", tr("Keep N-1 capacity"), True, tip=tip, shown=self._spreads)
+        default_count = min(Wish().least_nodes, node_count)
+        self.least = number("least nodes", tr("Active nodes"), default_count, (1, node_count), shown=self._is_packing)
+        tooltip = tr("Makes no move that would leave too little capacity for the failure of a node.")
+        self.covers = check_box("keeps cover", tr("Keep N-1 capacity"), True, tip=tooltip, shown=self._is_spreading)
+
+    def _create_node_and_vm_lists(self) -> None:
+        """Create the lists of the nodes to be emptied, and of the VMs that must stay where they are."""
         self.emptied = node_check_list("emptied nodes", tr("Nodes to empty"), self._job.cluster, ())
         self.emptied.setMaximumHeight(_NODE_LIST_PIXELS)
         self.stay = text_listing("staying VMs", tr("Virtual machines to keep on their nodes"))
         self.stay.setToolTip(tr("Right-click a migration to add its VM. Clear a check box to let it move again."))
         self.stay.setFixedHeight(_VM_LIST_PIXELS)
         self.stay.itemChanged.connect(self._release_unchecked)
-        yield
-        rows = (
-            *(self.most, self.worth, self.least, self.covers),
-            *(Label(tr("Nodes to empty"), role="section"), self.emptied),
-            *(Label(tr("Keep on their nodes"), role="section"), self.stay),
-        )
-        self.more = Section(tr("&More options"), "more wishes", rows)
-        self.summary = Explanation(self._options_text, name="wishes said")
-        self.add_rows((self.goal, self.loads, self.more, self.summary))
 
     def _goals(self) -> dict[Policy | int, str]:
         """Return the titles of the two policies, and of each recommendation by its ID."""
@@ -126,26 +147,27 @@ class BalanceForm(FormPage):
         return self._job.phase is JobPhase.DRAFTING
 
     def _is_planning(self) -> bool:
+        """Return whether the options can be edited and the goal needs the planner, as a recommendation doesn't."""
         return self._is_drafting() and isinstance(self.goal.value, Policy)
 
-    def _spreads(self) -> bool:
+    def _is_spreading(self) -> bool:
         return self.goal.value is Policy.SPREAD
 
-    def _packs(self) -> bool:
+    def _is_packing(self) -> bool:
         return self.goal.value is Policy.PACK
 
     def _options_text(self) -> str:
-        """Say what is set in the section while that is closed."""
+        """Return a summary of what is set under "More options", which may be collapsed."""
         if not self._is_planning():
             return ""
         parts = []
-        if self.most.value and self._spreads():
+        if self.most.value and self._is_spreading():
             parts.append(counted(self.most.value, "at most {count} migration", "at most {count} migrations"))
         if self.emptied.value:
             parts.append(counted(len(self.emptied.value), "{count} node to empty", "{count} nodes to empty"))
         if self.stay.count():
             parts.append(counted(self.stay.count(), "{count} VM not moved", "{count} VMs not moved"))
-        if not self.covers.value and self._spreads():
+        if not self.covers.value and self._is_spreading():
             parts.append(tr("N-1 capacity not required"))
         return ", ".join(parts)
 
@@ -163,7 +185,7 @@ class BalanceForm(FormPage):
     def wish(self) -> Wish:
         """Return the options for the planner."""
         return Wish(
-            policy=Policy.PACK if self._packs() else Policy.SPREAD,
+            policy=Policy.PACK if self._is_packing() else Policy.SPREAD,
             score_per_second=self.worth.value,
             most_moves=self.most.value or None,
             keep_covered=self.covers.value,
@@ -195,7 +217,10 @@ class BalanceForm(FormPage):
     # The draft
 
     def read_draft(self) -> BalanceDraft:
-        """Return the recommendation or the plan. The last plan stays in view while the next one is being made."""
+        """Update the fields, start planning if the options have changed, and return the recommendation or the plan.
+
+        The last plan stays in view while the next one is being made.
+        """
         cluster = self._job.cluster
         self.goal.offer(self._goals())
         self.refresh()
@@ -203,13 +228,7 @@ class BalanceForm(FormPage):
         if self.tip is not None:
             self.query.watch(is_wanted=False)
             return draft_of_tip(self.tip, cluster)
-        options = self.wish(), self.loads.value
-        self.query.watch(is_wanted=True)
-        if options != self._asked_with:
-            is_first = self._asked_with is None
-            self._asked_with = options
-            self._failure = ""
-            self.query.ask(at_once=is_first)
+        self._plan_if_options_changed()
         if self._failure:
             return BalanceDraft(failure=self._failure, obstacle=self._failure)
         if self._plan is None:
@@ -218,7 +237,16 @@ class BalanceForm(FormPage):
             return BalanceDraft(moves=self._plan.moves, plan=self._plan, is_checking=True)
         return draft_of_plan(self._plan, cluster)
 
-    def _ask(self) -> Future[BalancePlan]:
+    def _plan_if_options_changed(self) -> None:
+        options = self.wish(), self.loads.value
+        self.query.watch(is_wanted=True)
+        if options != self._planned_options:
+            is_first = self._planned_options is None
+            self._planned_options = options
+            self._failure = ""
+            self.query.ask(at_once=is_first)
+
+    def _request_plan(self) -> Future[BalancePlan]:
         self._expected = ExpectedCluster(self._job.cluster)
         return self._job.bridge.session.plan(self.wish(), self.loads.value)
 
@@ -237,6 +265,7 @@ class BalanceForm(FormPage):
             self._recheck_timer.start()
 
     def _look_for_changes(self) -> None:
+        """Mark the plan as outdated if the cluster differs from the one it was made for. Otherwise, show it anew."""
         is_settled = self._is_planning() and self.query.is_current
         if is_settled and self._expected is not None and self._expected.differences(self._job.cluster):
             self.query.outdate()
@@ -246,7 +275,7 @@ class BalanceForm(FormPage):
     def plan_anew(self) -> None:
         """Forget the plan that was run."""
         self._plan = None
-        self._asked_with = None
+        self._planned_options = None
 
     # What is shown
 
@@ -259,7 +288,7 @@ class BalanceForm(FormPage):
             self.stop_work()
 
     def show_job(self) -> None:
-        """Say how far the plan is, and what automatic balancing does."""
+        """Show the current round of the plan, and what automatic balancing does."""
         job = self._job
         self.heading.setText(tr("Round {round} of {rounds}", round=job.round, rounds=job.draft.rounds))
         self.list.empty_text = tr("Planning...") if job.draft.is_checking else tr("No migrations")
