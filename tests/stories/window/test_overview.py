@@ -23,6 +23,7 @@ from hvgui.gui.features.overview.small_graphs import Total
 from hvgui.gui.features.overview.tab import OverviewTab
 from hvgui.gui.features.overview.verdicts import assess
 from hvgui.gui.jobs.dialog import JobDialog
+from hvgui.gui.model import health
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.lab.running.engine_loop import EngineLoop
@@ -235,6 +236,9 @@ def test_a_paused_lab_wakes_no_timer_and_no_thread(story: Story, monkeypatch: py
         assert (awake(), story.app.bridge._followed, turns[-1]) == ([], [], None)
 
     monkeypatch.setattr(EngineLoop, "turn", counted)
+    # Health looks once more after the clock has stopped. That wait must not depend on the computer's speed.
+    monkeypatch.setattr(health, "_AFTER_TIME_MS", 1_000)
+    monkeypatch.setattr(health, "_PAUSE_FACTOR", 0)
     story.session.submit(DrainNode(NodeId(0)))
     story.run_until(lambda: story.cards.routes and story.cards.routes[0].migration.copied_share > 0, speed=10.0)
     story.qtbot.waitUntil(sleeps)
