@@ -18,7 +18,7 @@ site.addsitedir(str(Path(__file__).parents[1] / "harness"))
 from measuring import say, sized
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QApplication, QMainWindow
+from PySide6.QtWidgets import QApplication, QMainWindow, QScrollArea
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import Controller, DiskContents, DiskKind, Partition, PartitionStyle, VirtualDisk
@@ -144,11 +144,12 @@ def window(whole: ClusterRecord) -> None:
         managements.append(dialog)
 
     timed("Disk Management of 250 disks opened", managed, 5)
-    bars = managements[-1].bars
+    (area,) = (area for area in managements[-1].findChildren(QScrollArea) if area.widget() is managements[-1].bars)
+    scroll_bar = area.verticalScrollBar()
 
     def scrolled() -> None:
-        bars.verticalScrollBar().setValue((bars.verticalScrollBar().value() + 777) % bars.verticalScrollBar().maximum())
-        bars.viewport().repaint()
+        scroll_bar.setValue((scroll_bar.value() + 777) % scroll_bar.maximum())
+        area.viewport().repaint()
 
     timed("Disk Management scrolled", scrolled)
     for dialog in (*dialogs, *managements):
