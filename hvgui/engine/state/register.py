@@ -160,14 +160,10 @@ def _has_same_settings(before: VirtualMachine, vm: VirtualMachine) -> bool:
 
 def _has_same_memory_file(before: VirtualMachine, after: VirtualMachine) -> bool:
     """Return whether nothing has changed that the size and place of a VM's memory file depend on."""
-    return (
-        before.state is after.state
-        and before.disks is after.disks
-        and before.automatic is after.automatic
-        and before.assigned_bytes == after.assigned_bytes
-        and before.saved_bytes == after.saved_bytes
-        and before.memory is after.memory
-    )
+    has_same_settings = before.automatic is after.automatic and before.memory is after.memory
+    has_same_size = before.assigned_bytes == after.assigned_bytes and before.saved_bytes == after.saved_bytes
+    has_same_place = before.disks is after.disks
+    return before.state is after.state and has_same_settings and has_same_size and has_same_place
 
 
 def _update_motion(world: World, vm: VirtualMachine) -> None:

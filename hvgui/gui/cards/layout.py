@@ -45,7 +45,9 @@ _MAX_KEPT_HEIGHT = 1.5
 """Tiles keep their size while their card shrinks by up to this factor, unless that hides half of its free memory."""
 _GAUGE_WIDTH = 3
 _ABOVE_VOLUMES = 10
-_SMALL_LEFT, _SMALL_RIGHT, _SMALL_BOTTOM = 5, 4, 3
+_SMALL_LEFT = 5
+_SMALL_RIGHT = 4
+_SMALL_BOTTOM = 3
 """The margins around the well of a small card."""
 _SPARE_SQUARES_FACTOR = 1.1
 """A new pitch leaves room for this many times as many VMs."""
