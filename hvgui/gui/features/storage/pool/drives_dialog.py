@@ -15,7 +15,6 @@ from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
-from hvgui.gui.features.storage.pool.drive_cards import DriveCards, cards_of
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.live_chart import Curve
 from hvgui.gui.jobs.form import JobForm
@@ -25,6 +24,7 @@ from hvgui.gui.jobs.request_job import RequestJob, step_state_of
 from hvgui.gui.jobs.views import GraphView, forecast_line, plain_curve, work_span
 from hvgui.gui.model.labels.pool_states import pool_text, repair_share, repair_text
 from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.space.drive_cards import DriveCards, cards_of
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import choice, decimal, number

@@ -12,10 +12,10 @@ from hvgui.cluster.rules.pool_health import (
     present_outage,
 )
 from hvgui.gui.features.storage.pool.capacity_bar import PoolCapacityBar, capacity_parts, room_text
-from hvgui.gui.features.storage.pool.drive_cards import DriveCards, cards_of
 from hvgui.gui.features.storage.pool.outlook_table import OutlookTable, outlook_rows
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.pool_states import LOSS_TITLES
+from hvgui.gui.space.drive_cards import DriveCards, cards_of
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import ElidedLabel, Label, WrappedLabel, hbox, spring, vbox
