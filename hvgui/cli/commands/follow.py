@@ -230,7 +230,7 @@ class _Following:
         self._is_partial = update.record.gaps.is_partial
         if status.progress_text != self._printed_progress:
             self._printed_progress = status.progress_text
-            first = (*first, f"{status.progress_text or 'The first full reading has ended'}.")
+            first = (*first, f"{status.progress_text or 'Reading the settings has ended'}.")
         try:
             if self._as_json:
                 self._waiting.put_nowait(reading_for_programs(update, follower, status))

@@ -38,7 +38,7 @@ from hvgui.simulation import Lab
 from hvgui.simulation.answers import WHAT_IF_HEADS, what_if_row
 
 _MAX_LISTED_VMS = 12
-"""Maximum VMs listed per scenario. --json lists all."""
+"""Maximum VMs listed per case. --json lists all."""
 
 
 def add_what_if_arguments(parser: argparse.ArgumentParser) -> None:
@@ -105,7 +105,7 @@ def _parse_workers(text: str) -> int:
 
 
 def run_what_if(options: argparse.Namespace) -> int:
-    """Run all scenarios. Returns 1 with `--strict` if the cluster can't sustain a failure. Raises BadInputError."""
+    """Run all cases. Returns 1 with `--strict` if the cluster can't sustain a failure. Raises BadInputError."""
     if options.html is not None:
         check_output(options.html, overwrite=options.force)
     try:

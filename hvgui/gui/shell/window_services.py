@@ -198,9 +198,7 @@ class WindowServices(QObject):
 
     def table_dialog(self) -> None:
         """Ask for a table of VMs and plan a cluster for them."""
-        ask_file(
-            self._window, tr("Plan a cluster from RVTools"), (_table_files(),), self._open_table, name="open table"
-        )
+        ask_file(self._window, tr("Size a cluster"), (_table_files(),), self._open_table, name="open table")
 
     def _open_table(self, path: str) -> None:
         self.open_requested.emit(WhatToOpen(path=Path(path), as_table=True))

@@ -28,7 +28,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.reports.what_if_report import what_if_html
 from hvgui.gui.details.failure_forecast import failure_forecast_of, node_forecast_of
-from hvgui.gui.features.health.what_if.answer import badness_of, rating_of, scenario_brief
+from hvgui.gui.features.health.what_if.answer import badness_of, case_brief, rating_of
 from hvgui.gui.features.overview import top_line
 from hvgui.gui.model.votes import count_votes
 from hvgui.lab.capacity.report import capacity_report
@@ -188,7 +188,7 @@ def quick_places(lab: Lab) -> dict[str, Shown]:
 def what_if_brief(report: WhatIfReport, cluster: Cluster) -> Brief:
     """Return the answer with which What if opens: that on the worst failure of one node."""
     crashes = (outcome for outcome in report.outcomes if outcome.case.kind is WhatIfKind.CRASH)
-    return scenario_brief(max(crashes, key=badness_of), cluster, report)
+    return case_brief(max(crashes, key=badness_of), cluster, report)
 
 
 def disagreements(lab: Lab) -> Iterator[str]:
@@ -239,7 +239,7 @@ def _of_each_node(lab: Lab, report: WhatIfReport) -> Iterator[str]:
         assert asked is not None
         colors = {"its page": Rating(page.tone), "its confirmation": asked.rating}
         colors["its row in What if"] = rating_of(outcome)
-        colors["What if it fails"] = scenario_brief(outcome, cluster, report).rating
+        colors["What if it fails"] = case_brief(outcome, cluster, report).rating
         for vm in (cluster.vms[vm] for vm in cluster.vms_on(node.id) if cluster.vms[vm].is_running):
             colors[f"the page of {vm.name}"] = Rating(failure_forecast_of(cluster, vm, outcome).tone)
         yield from (

@@ -47,4 +47,4 @@ def test_a_site_fails_and_is_restored_from_the_tree(
     qtbot.waitUntil(lambda: cluster.sans[SanId(0)].up)
     run_command(app, "cluster.what-if")
     what_if = visible_widget(app, WhatIfPanel)
-    qtbot.waitUntil(lambda: what_if.scenario.currentText() == "The site South fails")
+    qtbot.waitUntil(lambda: what_if.case_box.currentText() == "The site South fails")

@@ -21,8 +21,8 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.failures.dialog import FailureDialog
+from hvgui.gui.features.health.what_if.cases import CaseKind
 from hvgui.gui.features.health.what_if.panel import WhatIfPanel
-from hvgui.gui.features.health.what_if.scenarios import ScenarioKind
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.worker_thread import FileWork
@@ -62,12 +62,12 @@ def _open(app: Application, ref: Ref, command: str) -> WhatIfPanel:
 
 
 def _answer(qtbot: QtBot, panel: WhatIfPanel) -> str:
-    """Wait for the last scenario, and return the sentence."""
+    """Wait for the last case, and return the sentence."""
     qtbot.waitUntil(lambda: bool(panel.answer.brief.details) and not panel.run.is_busy)
     return panel.answer.brief.sentence
 
 
-def _choose(panel: WhatIfPanel, kind: ScenarioKind) -> None:
+def _choose(panel: WhatIfPanel, kind: CaseKind) -> None:
     panel.kind.choose(kind)
     panel.kind.activated.emit(panel.kind.currentIndex())
 
@@ -92,8 +92,8 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
     assert cards[0].state == "Down"
     assert all(drawn[fate.vm] == fate.node != 0 for fate in panel.shown.fates)
 
-    qtbot.keyClick(panel.scenario, Qt.Key.Key_Down)
-    assert panel.answer.text.startswith(f"If {panel.scenario.currentText()}, ")
+    qtbot.keyClick(panel.case_box, Qt.Key.Key_Down)
+    assert panel.answer.text.startswith(f"If {panel.case_box.currentText()}, ")
     assert panel.shown.case.nodes != (0,)
     panel.picture.switch.click()
     fate = panel.picture.table.rows[0]
@@ -108,9 +108,7 @@ def test_first_card_opens_on_its_own_verdict_and_leads_to_each_vm(qtbot: QtBot, 
 
 
 @pytest.mark.thorough
-def test_scenarios_are_counted_as_unknown_if_a_vm_may_be_running(
-    qtbot: QtBot, furnished: Furnish, tmp_path: Path
-) -> None:
+def test_cases_are_counted_as_unknown_if_a_vm_may_be_running(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     inventory = drawn_inventory(0, node_count=2, flaws=())
     OMISSIONS["without the state of one VM"](inventory)
     panel = _open(furnished(lab_of(inventory, tmp_path).world.cluster.record()), node_ref(0), "cluster.what-if")
@@ -123,9 +121,9 @@ def test_two_nodes_open_on_one_failing_and_follow_the_lab(qtbot: QtBot, furnishe
     app = furnished(small_record((small_vm(0, 0), small_vm(1, 1)), 2))
     panel = _open(app, node_ref(1), "cluster.what-if")
     _answer(qtbot, panel)
-    assert [choice.title for choice in panel.scenario.choices] == ["NODE2 fails", "NODE1 fails"]
-    assert panel.scenario.currentText() == "NODE2 fails"
-    assert [choice.value for choice in panel.kind.choices if choice.reason] == [ScenarioKind.PLACE]
+    assert [choice.title for choice in panel.case_box.choices] == ["NODE2 fails", "NODE1 fails"]
+    assert panel.case_box.currentText() == "NODE2 fails"
+    assert [choice.value for choice in panel.kind.choices if choice.reason] == [CaseKind.PLACE]
 
     panel.try_it.click()
     dialog = visible_widget(app, FailureDialog)
@@ -134,7 +132,7 @@ def test_two_nodes_open_on_one_failing_and_follow_the_lab(qtbot: QtBot, furnishe
     dialog.buttons.main.click()
     dialog.reject()
     qtbot.waitUntil(lambda: not cluster_of(app).nodes[NodeId(1)].is_up)
-    qtbot.waitUntil(lambda: panel.scenario.count() == 1)
+    qtbot.waitUntil(lambda: panel.case_box.count() == 1)
     assert _answer(qtbot, panel) == "If NODE1 fails, the cluster loses quorum."
 
     app.window.context.submit((CrashNode(NodeId(0)),))
@@ -143,16 +141,16 @@ def test_two_nodes_open_on_one_failing_and_follow_the_lab(qtbot: QtBot, furnishe
 
 
 @pytest.mark.thorough
-def test_all_scenarios_of_a_pool_are_listed_worst_first_and_saved(
+def test_all_cases_of_kind_a_pool_are_listed_worst_first_and_saved(
     qtbot: QtBot, furnished: Furnish, browser: Browser, tmp_path: Path
 ) -> None:
     app = furnished(pool_record(3, Resiliency.TWO_WAY, 6))
     panel = _open(app, Ref(Kind.CLUSTER), "cluster.what-if")
     panel.percent.setValue(25)
-    _choose(panel, ScenarioKind.ANY)
+    _choose(panel, CaseKind.ANY)
     assert "Volume1 and Volume2 go offline" in _answer(qtbot, panel)
-    titles = [choice.title for choice in panel.scenario.choices]
-    assert (len(titles), panel.scenario.currentIndex()) == (5 * 3 + 1, 0)
+    titles = [choice.title for choice in panel.case_box.choices]
+    assert (len(titles), panel.case_box.currentIndex()) == (5 * 3 + 1, 0)
     assert {"Drive 1 of NODE2 fails", "NODE1 is drained", "The load rises by 25 %"} < set(titles)
     export = panel.export
     for action, name, file in (
@@ -181,15 +179,15 @@ def test_all_scenarios_of_a_pool_are_listed_worst_first_and_saved(
 def test_cancel_keeps_the_results_and_leaving_ends_the_work(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(generate_cluster(40, 320, PROFILES["2022"]))
     panel = _open(app, Ref(Kind.CLUSTER), "cluster.what-if")
-    _choose(panel, ScenarioKind.TWO_NODES)
+    _choose(panel, CaseKind.TWO_NODES)
     qtbot.waitUntil(lambda: panel.shown is not None)
     assert " of 780" in panel.status.whole_text()
     panel.cancel.click()
     _answer(qtbot, panel)
-    assert panel.answer.brief.remarks[0].text == "You canceled the simulation. Other scenarios may end worse."
+    assert panel.answer.brief.remarks[0].text == "You canceled the simulation. Other cases may end worse."
     assert 0 < len(panel.run.outcomes) < 780
-    qtbot.keyClick(panel.scenario, Qt.Key.Key_End)
-    assert panel.answer.text == "You canceled the simulation before it reached this scenario."
+    qtbot.keyClick(panel.case_box, Qt.Key.Key_End)
+    assert panel.answer.text == "You canceled the simulation before it reached this case."
 
     panel.again.click()
     qtbot.waitUntil(lambda: bool(panel.run.outcomes))

@@ -228,13 +228,13 @@ class HealthPage(QWidget):
 
     def open_what_if(self, node: NodeId | None = None, *, of_places: bool = False) -> None:
         """Show what the failure of a node does: of this one, or else the worst. `of_places`: of a site or rack."""
-        from hvgui.gui.features.health.what_if.scenarios import ScenarioKind  # noqa: PLC0415
+        from hvgui.gui.features.health.what_if.cases import CaseKind  # noqa: PLC0415
 
         panel = self.build_what_if()
         self.show_part(HealthPart.WHAT_IF)
         cases = (button.card.case for button in self.cards.cards if button.card.key == "node")
         likely_worst = next((case.nodes[0] for case in cases if case is not None), None)
-        panel.open(ScenarioKind.PLACE if of_places else ScenarioKind.NODE, node, likely_worst=likely_worst)
+        panel.open(CaseKind.PLACE if of_places else CaseKind.NODE, node, likely_worst=likely_worst)
         self._order_tab_stops()
 
     def _back_to_findings(self) -> None:

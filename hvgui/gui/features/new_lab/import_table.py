@@ -68,7 +68,7 @@ class TableDialog(FormDialog):
         header = QWidget()
         header.setLayout(vbox(self.steps, margins=(14, 12, 14, 0)))
         super().__init__(self.columns, parent, header)
-        self.setWindowTitle(tr("Plan a cluster for the VMs in {file}", file=opened.title))
+        self.setWindowTitle(tr("Size a cluster for the VMs in {file}", file=opened.title))
         for page in self._pages[1:]:
             for part in (page, page.answer):
                 part.setParent(self)

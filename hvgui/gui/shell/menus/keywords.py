@@ -21,6 +21,7 @@ KEYWORDS: dict[str, tuple[str, ...]] = {
     "vm.snapshot": ("checkpoint", "Selected snapshot"),
     "vm.merge-snapshots": ("Merge snapshots now", "delete checkpoint"),
     "vm.revert": ("roll back", "rollback", "apply checkpoint"),
+    "file.table": ("Plan a cluster from RVTools",),
     "file.connect": ("practice cluster",),
     "vm.connect": ("console", "vmconnect"),
     "vm.turn-off": ("power off",),

@@ -282,7 +282,7 @@ FILE_COMMANDS = (
     ),
     Command(
         "file.table",
-        "Plan a cluster from RVTools...",
+        "Size a cluster...",
         FILE_MENU,
         icon="columns-3",
         run=lambda context: services_of(context).table_dialog(),

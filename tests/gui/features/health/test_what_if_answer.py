@@ -1,4 +1,4 @@
-"""The sentence and the color of scenarios that have no verdict, and which scenario What if shows first."""
+"""The sentence and the color of cases that have no verdict, and which case What if shows first."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.what_if import VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.values.ids import NodeId, VmId
-from hvgui.gui.features.health.what_if.answer import badness_of, scenario_brief
-from hvgui.gui.features.health.what_if.scenarios import ScenarioKind, scenarios_of
+from hvgui.gui.features.health.what_if.answer import badness_of, case_brief
+from hvgui.gui.features.health.what_if.cases import CaseKind, cases_of_kind
 from hvgui.lab.health.check import first_look
 from hvgui.lab.what_if.analysis import cases_of, run_study
 from hvgui.lab.what_if.failure_preview import preview_failure
@@ -62,22 +62,22 @@ def three_nodes() -> Cluster:
     ],
 )
 def test_sentence_names_the_worst_consequence(outcome: WhatIfOutcome, rating: Rating, sentence: str) -> None:
-    brief = scenario_brief(outcome, three_nodes())
+    brief = case_brief(outcome, three_nodes())
     assert (brief.rating, brief.sentence) == (rating, sentence)
 
 
-def test_all_choices_together_are_the_scenarios_of_the_command_line() -> None:
+def test_all_choices_together_are_the_cases_of_kind_the_command_line() -> None:
     cluster = three_nodes()
     cluster.put(replace(cluster.nodes[N2], state=NodeState.DOWN))
-    assert tuple(scenarios_of(ScenarioKind.ANY, cluster, 10)) == cases_of(cluster, 2)
+    assert tuple(cases_of_kind(CaseKind.ANY, cluster, 10)) == cases_of(cluster, 2)
 
 
 @pytest.mark.thorough
 def test_lost_site_is_red_in_every_trial_and_only_amber_as_a_finding() -> None:
     world = Lab.sample("medium-business").world
     card = next(card for card in first_look(world.cluster).cards if card.key == "site")
-    report = run_study(world, scenarios_of(ScenarioKind.PLACE, world.cluster, 10))
+    report = run_study(world, cases_of_kind(CaseKind.PLACE, world.cluster, 10))
     worst = max(report.outcomes, key=badness_of)
-    assert (worst.case, scenario_brief(worst, world.cluster, report).rating) == (card.case, Rating.BAD)
+    assert (worst.case, case_brief(worst, world.cluster, report).rating) == (card.case, Rating.BAD)
     assert preview_failure(world, [FailPlace(worst.case.failure.place)], lambda: None).brief.rating is Rating.BAD
     assert card.rating is Rating.WARNING

@@ -1,4 +1,4 @@
 """What if: the part of Health that simulates all failures of one kind, and shows the worst.
 
-Begin with `panel.py`. `scenarios.py` lists the failures, `run.py` simulates them, and `answer.py` words the result.
+Begin with `panel.py`. `cases.py` lists the failures, `run.py` simulates them, and `answer.py` words the result.
 """

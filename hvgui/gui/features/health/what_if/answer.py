@@ -1,4 +1,4 @@
-"""The answer for one scenario: how bad it is, its sentence, and its remarks.
+"""The answer for one case: how bad it is, its sentence, and its remarks.
 
 The failure of nodes or of a place has a verdict, whose words and color are shown as they are. Drains, drives and a
 higher load have none, and are judged here by the same four values.
@@ -21,7 +21,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.what_if_report import fate_sentences, repair_text
-from hvgui.gui.features.health.what_if.scenarios import scenario_clause
+from hvgui.gui.features.health.what_if.cases import case_clause
 from hvgui.gui.model.labels.sources import with_guesses
 from hvgui.gui.style.translate import counted, tr
 from hvgui.requests.core.problems import capitalized, vm_names
@@ -35,7 +35,7 @@ _COVERED_BY_VERDICT = (Aspect.PROCESSORS, Aspect.RULES, Aspect.NETWORK)
 
 
 def value_of(outcome: WhatIfOutcome) -> VerdictValue:
-    """Return whether the cluster sustains a scenario. As in a verdict, only a no stands if facts weren't read."""
+    """Return whether the cluster sustains a case. As in a verdict, only a no stands if facts weren't read."""
     if outcome.verdict is not None:
         return outcome.verdict.value
     if outcome.refused:
@@ -53,14 +53,14 @@ def value_of(outcome: WhatIfOutcome) -> VerdictValue:
 
 
 def rating_of(outcome: WhatIfOutcome) -> Rating:
-    """Return the color of a scenario."""
+    """Return the color of a case."""
     if outcome.verdict is not None:
         return outcome.verdict.rating
     return value_of(outcome).rating
 
 
 def badness_of(outcome: WhatIfOutcome) -> tuple[float, ...]:
-    """Return the key by which the worst scenario is the greatest. Verdicts keep the order that they have elsewhere."""
+    """Return the key by which the worst case is the greatest. Verdicts keep the order that they have elsewhere."""
     verdict = outcome.verdict
     rank = value_of(outcome).rank
     # The failure of one node comes before that of two which ends no worse, because it's more likely.
@@ -80,10 +80,10 @@ def only_low_on_memory(outcome: WhatIfOutcome) -> set[NodeId | None]:
     return {trouble.node for trouble in outcome.troubles if trouble.aspect is Aspect.MEMORY} - busy
 
 
-def scenario_brief(outcome: WhatIfOutcome, cluster: Cluster, report: WhatIfReport | None = None) -> Brief:
+def case_brief(outcome: WhatIfOutcome, cluster: Cluster, report: WhatIfReport | None = None) -> Brief:
     """Return the answer. Its remarks have their own colors, and never change that of the verdict."""
     rating = rating_of(outcome)
-    sentence = scenario_sentence(outcome, cluster)
+    sentence = case_sentence(outcome, cluster)
     is_single = outcome.case.kind is WhatIfKind.CRASH and len(outcome.case.nodes) == 1
     if is_single and report and report.is_complete:
         statement = report.node_failure
@@ -92,29 +92,29 @@ def scenario_brief(outcome: WhatIfOutcome, cluster: Cluster, report: WhatIfRepor
             sentence = statement.sentence
     remarks = [*_further_reasons(outcome, cluster, rating), *_troubles(outcome), *_notes(outcome)]
     if report is not None and not report.is_complete:
-        remarks.insert(0, Remark(Rating.WARNING, tr("You canceled the simulation. Other scenarios may end worse.")))
+        remarks.insert(0, Remark(Rating.WARNING, tr("You canceled the simulation. Other cases may end worse.")))
     return Brief(sentence, rating, tuple(dict.fromkeys(remarks)))
 
 
 def report_details(report: WhatIfReport, cluster: Cluster) -> tuple[Detail, ...]:
-    """Return the links below the answer: what all scenarios together show, and the assumptions."""
+    """Return the links below the answer: what all cases together show, and the assumptions."""
     has_failures = any(outcome.case.kind not in (WhatIfKind.DRAIN, WhatIfKind.LOAD) for outcome in report.outcomes)
     conclusion = sentences_of(report.conclusion) if has_failures else ()
     details = (Detail("Summary", (*conclusion, *report.main_warnings)), rests_on(report.assessment))
     return tuple(detail for detail in with_guesses(Brief("", details=details), cluster).details if detail.lines)
 
 
-def scenario_sentence(outcome: WhatIfOutcome, cluster: Cluster) -> str:
-    """Return what a scenario does, with its worst consequence."""
+def case_sentence(outcome: WhatIfOutcome, cluster: Cluster) -> str:
+    """Return what a case does, with its worst consequence."""
     if outcome.verdict is not None:
         return failure_sentence(cluster, outcome.verdict)
-    scenario = scenario_clause(outcome.case, cluster)
+    clause = case_clause(outcome.case, cluster)
     if outcome.refused:
-        return tr("The lab can't simulate that {scenario}. {why}", scenario=scenario, why=outcome.refused)
+        return tr("The lab can't simulate that {case}. {why}", case=clause, why=outcome.refused)
     if value_of(outcome) is VerdictValue.UNKNOWN:
-        return tr("It isn't known what happens if {scenario}: {why}.", scenario=scenario, why=outcome.doubt)
+        return tr("It isn't known what happens if {case}: {why}.", case=clause, why=outcome.doubt)
     consequence = _harm(outcome, cluster) or _price(outcome, cluster) or _good_end(outcome)
-    return tr("If {scenario}, {consequence}.", scenario=scenario, consequence=consequence)
+    return tr("If {case}, {consequence}.", case=clause, consequence=consequence)
 
 
 def _harm(outcome: WhatIfOutcome, cluster: Cluster) -> str:

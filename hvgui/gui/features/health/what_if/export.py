@@ -1,4 +1,4 @@
-"""The Save button of What if: a report, a table of the scenarios, or a picture of the answer."""
+"""The Save button of What if: a report, a table of the cases, or a picture of the answer."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from hvgui.exchange.files.atomic_write import write_text_atomically
 from hvgui.exchange.reports.what_if_report import what_if_html
 from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.health.what_if.answer import scenario_sentence, value_of
+from hvgui.gui.features.health.what_if.answer import case_sentence, value_of
+from hvgui.gui.features.health.what_if.cases import case_title
 from hvgui.gui.features.health.what_if.run import StudyRun
-from hvgui.gui.features.health.what_if.scenarios import scenario_title
 from hvgui.gui.graphs.export import save_picture
 from hvgui.gui.model.labels.validation import view_report
 from hvgui.gui.style.translate import tr
@@ -29,7 +29,7 @@ from hvgui.lab.workers.pacing import DutyCycle
 from hvgui.requests.core.request import node_name
 
 _FIELDS: Fields = {
-    "case": lambda cluster, outcome: scenario_title(outcome.case, cluster),
+    "case": lambda cluster, outcome: case_title(outcome.case, cluster),
     "outcome": lambda _, outcome: value_of(outcome).value,
     "stay_down": lambda _, outcome: str(len(outcome.stays_down)),
     "longest_down_seconds": lambda _, outcome: f"{outcome.longest_down_seconds:.6g}",
@@ -37,7 +37,7 @@ _FIELDS: Fields = {
     "clients_notice": lambda _, outcome: str(outcome.clients),
     "overloaded_nodes": lambda cluster, outcome: " ".join(node_name(cluster, node) for node in outcome.overloaded),
     "seconds": lambda _, outcome: f"{outcome.seconds:.6g}",
-    "in_words": lambda cluster, outcome: scenario_sentence(outcome, cluster),
+    "in_words": lambda cluster, outcome: case_sentence(outcome, cluster),
 }
 
 
@@ -55,7 +55,7 @@ class StudyExport(QObject):
         self.button = push_button(tr("Save"), "save what-if", parent=parent)
         menu = QMenu(self.button)
         self.report = menu.addAction(tr("&Report (HTML)..."), self._ask_report)
-        self.table = menu.addAction(tr("&Table of the scenarios (CSV)..."), self._ask_table)
+        self.table = menu.addAction(tr("&Table of the cases (CSV)..."), self._ask_table)
         self.picture = menu.addAction(tr("&Picture (PNG or SVG)..."), self._ask_picture)
         menu.addSeparator()
         self.view = menu.addAction(tr("&View report in the browser"), self._view)

@@ -19,18 +19,18 @@ from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.health.what_if.answer import badness_of, report_details, scenario_brief, value_of
-from hvgui.gui.features.health.what_if.export import StudyExport
-from hvgui.gui.features.health.what_if.picture import ScenarioPicture
-from hvgui.gui.features.health.what_if.run import StudyRun
-from hvgui.gui.features.health.what_if.scenario_box import ScenarioBox
-from hvgui.gui.features.health.what_if.scenarios import (
-    ScenarioKind,
+from hvgui.gui.features.health.what_if.answer import badness_of, case_brief, report_details, value_of
+from hvgui.gui.features.health.what_if.case_box import CaseBox
+from hvgui.gui.features.health.what_if.cases import (
+    CaseKind,
+    cases_of_kind,
     failing_objects,
     kind_choices,
-    scenarios_of,
     why_not,
 )
+from hvgui.gui.features.health.what_if.export import StudyExport
+from hvgui.gui.features.health.what_if.picture import CasePicture
+from hvgui.gui.features.health.what_if.run import StudyRun
 from hvgui.gui.model.bridge import WantedRehearsal
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.scheduling import Slices
@@ -65,7 +65,7 @@ _MIN_ESTIMATE_SECONDS = 10.0
 
 
 class WhatIfPanel(ScrollArea):
-    """Simulates all scenarios of the chosen kind, and shows the worst until the user selects another."""
+    """Simulates all cases of the chosen kind, and shows the worst until the user selects another."""
 
     close_wanted = Signal()
 
@@ -78,12 +78,12 @@ class WhatIfPanel(ScrollArea):
         self._health = cluster_view.health
         self.shown: WhatIfOutcome | None = None
         self._node: NodeId | None = None
-        """The node that the user asked about. Its scenarios are shown rather than worse ones of other nodes."""
+        """The node that the user asked about. Its cases are shown rather than worse ones of other nodes."""
         self._first_node: NodeId | None = None
-        """The node whose scenarios are simulated first."""
+        """The node whose cases are simulated first."""
         self._selected: WhatIfCase | None = None
         self._keys: dict[WhatIfCase, tuple[float, ...]] = {}
-        """For each simulated scenario, the key by which the one to show first is the greatest."""
+        """For each simulated case, the key by which the one to show first is the greatest."""
         self._values = Counter[VerdictValue]()
         self._details: tuple[Detail, ...] = ()
         self._drawing = Slices("draw what-if", self, steps=1)
@@ -92,7 +92,7 @@ class WhatIfPanel(ScrollArea):
         context.window.theme.changed.connect(self._recolor_icons)
         self.kind.activated.connect(self._choose_kind)
         self.percent.valueChanged.connect(self.run.start_soon)
-        self.scenario.activated.connect(self._select)
+        self.case_box.activated.connect(self._select)
         self.picture.vm_opened.connect(context.window.reveal)
         self.run.began.connect(self._begin)
         self.run.outcomes_arrived.connect(self._add_outcomes)
@@ -106,10 +106,10 @@ class WhatIfPanel(ScrollArea):
         body = QWidget(self)
         self.set_content(body)
         choices = kind_choices(self._bridge.cluster)
-        self.kind = with_name(ChoiceBox(choices, ScenarioKind.NODE), "scenario kind", tr("What if"))
-        self.scenario = ScenarioBox()
+        self.kind = with_name(ChoiceBox(choices, CaseKind.NODE), "case kind", tr("What if"))
+        self.case_box = CaseBox()
         self.kind.setMinimumContentsLength(max(len(choice.title) for choice in choices) - 2)
-        for box in (self.kind, self.scenario):
+        for box in (self.kind, self.case_box):
             box.setMinimumWidth(_NARROWEST_BOX)
         self.percent = with_name(QSpinBox(body), "percent", tr("Additional load"))
         self.percent.setRange(*_LOAD_PERCENTS)
@@ -123,7 +123,7 @@ class WhatIfPanel(ScrollArea):
         self.cancel = push_button(tr("Cancel"), "cancel", self._cancel, body)
         self.again = link_button(tr("Run again"), "run again", self.run.start)
         self.try_it = push_button(tr("Try in the lab..."), "try in the lab", self._try_in_lab, body)
-        self.picture = ScenarioPicture(body)
+        self.picture = CasePicture(body)
         self.answer = AnswerView(body, "what-if answer", self.picture, max_lines=6)
         self.answer.setAccessibleName(tr("What if"))
         self.answer.column.setSpacing(7)
@@ -132,7 +132,7 @@ class WhatIfPanel(ScrollArea):
         self.answer.details.row.insertWidget(0, self.again)
         buttons = self._buttons = (self.cancel, self.try_it, self.export.button)
         keep_space(*buttons, self.again, self.picture.switch)
-        choice = (Label(tr("What if"), body, role="heading"), self.kind, self.scenario, self.percent)
+        choice = (Label(tr("What if"), body, role="heading"), self.kind, self.case_box, self.percent)
         top = hbox(*choice, (self.status, 1), self.bar, *buttons, spacing=8)
         body.setLayout(vbox(top, (self.answer, 1), margins=0, spacing=8))
 
@@ -143,12 +143,12 @@ class WhatIfPanel(ScrollArea):
         details = self.answer.details
         pictures = (nodes.before, nodes.after, nodes.cards, self.picture.list)
         links = (self.again, self.picture.switch, self.answer.findings.more, *details.links)
-        return [self.kind, self.scenario, self.percent, *self._buttons, *pictures, *links]
+        return [self.kind, self.case_box, self.percent, *self._buttons, *pictures, *links]
 
     # What the user chooses
 
-    def open(self, kind: ScenarioKind, node: NodeId | None = None, *, likely_worst: NodeId | None = None) -> None:
-        """Show the worst scenario of a kind, or the worst with one node."""
+    def open(self, kind: CaseKind, node: NodeId | None = None, *, likely_worst: NodeId | None = None) -> None:
+        """Show the worst case of a kind, or the worst with one node."""
         self._node = node
         self._first_node = likely_worst if node is None else node
         self.kind.choose(kind)
@@ -165,12 +165,12 @@ class WhatIfPanel(ScrollArea):
         self.run.start()
 
     def _cases(self) -> list[WhatIfCase]:
-        cases = scenarios_of(self.kind.chosen, self._bridge.cluster, self.percent.value())
+        cases = cases_of_kind(self.kind.chosen, self._bridge.cluster, self.percent.value())
         return sorted(cases, key=lambda case: self._first_node not in case.nodes)
 
     def _select(self) -> None:
-        self._selected = self.scenario.chosen
-        self._show_scenario()
+        self._selected = self.case_box.chosen
+        self._show_case()
 
     def _cancel(self) -> None:
         self.cancel.setEnabled(False)
@@ -198,7 +198,7 @@ class WhatIfPanel(ScrollArea):
         self._details = ()
         self._keys = {}
         self._values = Counter()
-        self.scenario.show_cases((), self._bridge.cluster)
+        self.case_box.show_cases((), self._bridge.cluster)
         self.picture.clear()
         self.cancel.setEnabled(False)
         self.answer.show_sentence(tr("Simulating on a copy of the lab..."))
@@ -207,19 +207,19 @@ class WhatIfPanel(ScrollArea):
     def _begin(self) -> None:
         self._first_node = self._node
         self.kind.offer(kind_choices(self._bridge.cluster))
-        self.scenario.show_cases(self.run.cases, self._bridge.cluster)
-        self.scenario.choose(self._selected)
+        self.case_box.show_cases(self.run.cases, self._bridge.cluster)
+        self.case_box.choose(self._selected)
         self.cancel.setEnabled(True)
         self._show_controls()
 
     def _add_outcomes(self, outcomes: tuple[WhatIfOutcome, ...]) -> None:
         for outcome in outcomes:
-            # Of scenarios that are equally bad, the first is the one that the other places name.
-            place = self.scenario.row_of(outcome.case)
+            # Of cases that are equally bad, the first is the one that the other places name.
+            place = self.case_box.row_of(outcome.case)
             self._keys[outcome.case] = (self._node in outcome.case.nodes, *badness_of(outcome), -place)
             self._values[value_of(outcome)] += 1
-        self.scenario.show_outcomes(outcomes)
-        self._show_scenario()
+        self.case_box.show_outcomes(outcomes)
+        self._show_case()
 
     def _end(self) -> None:
         if self.run.report is None:
@@ -234,20 +234,20 @@ class WhatIfPanel(ScrollArea):
             self._details = report_details(run.report, run.cluster)
             yield
             worst_first = sorted(run.cases, key=lambda case: self._keys.get(case, (0, -1))[1:], reverse=True)
-            self.scenario.show_cases(worst_first, run.cluster)
+            self.case_box.show_cases(worst_first, run.cluster)
             for first in range(0, len(run.report.outcomes), _MARKED_AT_ONCE):
                 yield
-                self.scenario.show_outcomes(run.report.outcomes[first : first + _MARKED_AT_ONCE])
-            self._show_scenario()
+                self.case_box.show_outcomes(run.report.outcomes[first : first + _MARKED_AT_ONCE])
+            self._show_case()
 
     # What is shown
 
-    def _show_scenario(self) -> None:
+    def _show_case(self) -> None:
         run = self.run
         before = self.shown
         worst = max(self._keys, key=self._keys.__getitem__, default=None)
         case = self._selected if self._selected in run.cases else worst
-        self.scenario.choose(case)
+        self.case_box.choose(case)
         self.shown = None if case is None else run.outcomes.get(case)
         if self.shown is None:
             self.picture.clear()
@@ -259,7 +259,7 @@ class WhatIfPanel(ScrollArea):
         self._show_controls()
 
     def _show_brief(self, outcome: WhatIfOutcome) -> None:
-        brief = scenario_brief(outcome, self.run.cluster, self.run.report)
+        brief = case_brief(outcome, self.run.cluster, self.run.report)
         # The line that counts what is fixed only in the lab is hidden with the findings.
         caveat = (Remark(Rating.WARNING, self._health.caveat),) if self._health.caveat else ()
         brief = replace(brief, remarks=(*caveat, *brief.remarks), details=self._details)
@@ -277,16 +277,16 @@ class WhatIfPanel(ScrollArea):
         if not self.run.cases:
             return why_not(self.kind.chosen, self._bridge.cluster) or tr("The pool has no drive that can fail.")
         if self.run.is_busy:
-            return tr("This scenario hasn't been simulated yet.")
-        return tr("You canceled the simulation before it reached this scenario.")
+            return tr("This case hasn't been simulated yet.")
+        return tr("You canceled the simulation before it reached this case.")
 
     def _show_controls(self) -> None:
         run = self.run
         kind = self.kind.chosen
         is_busy = run.is_busy
         is_complete = run.report is not None and run.report.is_complete
-        self.scenario.setVisible(kind is not ScenarioKind.LOAD)
-        self.percent.setVisible(kind in (ScenarioKind.LOAD, ScenarioKind.ANY))
+        self.case_box.setVisible(kind is not CaseKind.LOAD)
+        self.percent.setVisible(kind in (CaseKind.LOAD, CaseKind.ANY))
         self.bar.setRange(0, max(1, len(run.cases)))
         self.bar.setValue(len(run.outcomes))
         for part in (self.bar, self.cancel):
@@ -295,7 +295,7 @@ class WhatIfPanel(ScrollArea):
         self.export.button.setVisible(not is_busy and run.report is not None and bool(run.outcomes))
         why = self._context.past_reason
         if not why and not self.shown:
-            why = tr("No scenario has been simulated yet.")
+            why = tr("No case has been simulated yet.")
         self.try_it.setVisible(not is_busy)
         enable_unless(self.try_it, why, tr("Lets this happen in the lab. You can undo it."))
         self.status.show_message(self._status_text())
@@ -318,7 +318,7 @@ class WhatIfPanel(ScrollArea):
         return tr("{done} of {whole}, about {span} left", span=format_seconds(round(seconds / step) * step), **counts)
 
     def _recolor_icons(self) -> None:
-        self.scenario.show_outcomes(self.run.outcomes.values())
+        self.case_box.show_outcomes(self.run.outcomes.values())
 
     # Qt functions
 

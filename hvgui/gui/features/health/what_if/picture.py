@@ -1,4 +1,4 @@
-"""The picture of a scenario: the nodes before and after it, or instead the list of the VMs that it affects."""
+"""The picture of a case: the nodes before and after it, or instead the list of the VMs that it affects."""
 
 from __future__ import annotations
 
@@ -27,11 +27,12 @@ _MAX_TOOLTIPS = 1_000
 """Wording what becomes of more VMs would hold up the window. The list has them all."""
 _MAX_NODES_WITH_WORDS = 32
 """More cards are too small to name a warning. Their frame shows it, and the remarks explain it."""
-_Scenario = tuple[Cluster, WhatIfKind]
+_TableContext = tuple[Cluster, WhatIfKind]
+"""What the columns of the list need besides a row."""
 
 
-class ScenarioPicture(QStackedWidget):
-    """The nodes before and after a scenario, or the list of its VMs. Its owner places the link `switch`."""
+class CasePicture(QStackedWidget):
+    """The nodes before and after a case, or the list of its VMs. Its owner places the link `switch`."""
 
     vm_opened = Signal(object)
     """Emitted with the Ref of a VM that was double-clicked."""
@@ -50,13 +51,13 @@ class ScenarioPicture(QStackedWidget):
         self.clear()
 
     def clear(self) -> None:
-        """Show no scenario."""
+        """Show no case."""
         self._fates = ()
         self.nodes.show_change(None)
         self._show_page()
 
     def show_outcome(self, outcome: WhatIfOutcome, cluster: Cluster) -> None:
-        """Show a scenario that was simulated on this cluster."""
+        """Show a case that was simulated on this cluster."""
         self._fates = outcome.fates
         self.table.world = (cluster, outcome.case.kind)
         self.table.show_rows(())
@@ -95,9 +96,9 @@ def change_of(cluster: Cluster, outcome: WhatIfOutcome) -> ClusterChange:
     troubles = {fate.vm: (hindered, "warning") for fate in outcome.left_behind if fate.vm not in targets}
     troubles |= dict.fromkeys((fate.vm for fate in outcome.cut_off), (tr("No network"), "bad"))
     troubles |= dict.fromkeys((fate.vm for fate in outcome.stays_down), (tr("Offline"), "bad"))
-    scenario = cluster, outcome.case.kind
+    context = cluster, outcome.case.kind
     tooltips = {
-        vm_ref(fate.vm): f"{_result(scenario, fate)}\n{_clients(fate)}" for fate in outcome.fates[:_MAX_TOOLTIPS]
+        vm_ref(fate.vm): f"{_result(context, fate)}\n{_clients(fate)}" for fate in outcome.fates[:_MAX_TOOLTIPS]
     }
     dress = partial(_changed_card, outcome, targets, len(cluster.nodes) <= _MAX_NODES_WITH_WORDS)
     return ClusterChange(cluster.nodes, cluster.vms, targets, dress, troubles, tooltips)
@@ -153,7 +154,7 @@ def _downtime_text(seconds: float) -> str:
     return format_seconds(seconds) if seconds else ""
 
 
-def _icon(_scenario: _Scenario, fate: VmFate) -> tuple[str, str]:
+def _icon(_context: _TableContext, fate: VmFate) -> tuple[str, str]:
     if fate.down_seconds is None or fate.is_cut_off:
         return "circle-x", "bad"
     if fate.why or fate.clients_notice:
@@ -161,8 +162,8 @@ def _icon(_scenario: _Scenario, fate: VmFate) -> tuple[str, str]:
     return ("circle-check", "good")
 
 
-def _result(scenario: _Scenario, fate: VmFate) -> str:
-    cluster, kind = scenario
+def _result(context: _TableContext, fate: VmFate) -> str:
+    cluster, kind = context
     if fate.why or fate.node is None:
         return fate.why
     node = node_name(cluster, fate.node)
@@ -186,7 +187,7 @@ _FATE_TABLE = TableKind(
     id="affected vms",
     rows="Affected virtual machines",
     columns=(
-        Column("vm", "Virtual machine", lambda scenario, fate: vm_name(scenario[0], fate.vm), 18, icon=_icon),
+        Column("vm", "Virtual machine", lambda context, fate: vm_name(context[0], fate.vm), 18, icon=_icon),
         Number("down", "Downtime", lambda _, fate: _downtime(fate), 12, _downtime_text),
         Column("result", "Result", _result, 44, takes_rest=True, tip=_result),
         Column("clients", "Clients", lambda _, fate: _clients(fate), 22, tip=lambda _, fate: _clients(fate)),

@@ -1,4 +1,4 @@
-"""Simulates scenarios in the session's worker processes, and again whenever the lab has changed."""
+"""Simulates cases in the session's worker processes, and again whenever the lab has changed."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ _DEBOUNCE_MS = 300
 
 
 class StudyRun(QObject):
-    """Runs one study at a time. `cases` returns its scenarios for the lab as it is then."""
+    """Runs one study at a time. `cases` returns its cases for the lab as it is then."""
 
     outdated = Signal()
-    """Emitted when the results are gone, because the lab has changed or other scenarios are wanted."""
+    """Emitted when the results are gone, because the lab has changed or other cases are wanted."""
     began = Signal()
     outcomes_arrived = Signal(object)
     """Emitted with the outcomes that are new."""
@@ -64,14 +64,14 @@ class StudyRun(QObject):
 
     @property
     def seconds_left(self) -> float | None:
-        """An estimate from the scenarios so far, or None if there are too few."""
+        """An estimate from the cases so far, or None if there are too few."""
         if self._study is None or len(took := self._study.took) < 2:
             return None
         mean_seconds = sum(seconds for _, seconds in took) / len(took)
         return mean_seconds * (len(self.cases) - len(took)) / self._study.workers
 
     def start(self) -> None:
-        """Start over at once, because other scenarios are wanted."""
+        """Start over at once, because other cases are wanted."""
         self.start_soon()
         self._query.hurry()
 

@@ -1,4 +1,4 @@
-"""The drop-down list of the scenarios, each with the color of its result."""
+"""The drop-down list of the cases, each with the color of its result."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from PySide6.QtGui import QIcon
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.what_if import WhatIfCase, WhatIfOutcome
 from hvgui.gui.features.health.what_if.answer import rating_of
-from hvgui.gui.features.health.what_if.scenarios import scenario_title
+from hvgui.gui.features.health.what_if.cases import case_title
 from hvgui.gui.style.icons import TONE_ICONS, icon
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import with_name
@@ -21,18 +21,18 @@ _MIN_LETTERS, _MAX_LETTERS = 18, 40
 _ACCESSIBLE_TEXTS = {"good": "OK", "warning": "Warning", "bad": "Error", "muted": "Not known"}
 
 
-class ScenarioBox(ChoiceBox[WhatIfCase | None]):
-    """The drop-down list of the scenarios. One that hasn't been simulated yet has an hourglass."""
+class CaseBox(ChoiceBox[WhatIfCase | None]):
+    """The drop-down list of the cases. One that hasn't been simulated yet has an hourglass."""
 
     def __init__(self) -> None:
         super().__init__((), None)
-        with_name(self, "scenario", tr("Scenario"))
+        with_name(self, "case", tr("Case"))
         self.setMaxVisibleItems(_VISIBLE_ROWS)
         self._rows: dict[WhatIfCase, int] = {}
 
     def show_cases(self, cases: Sequence[WhatIfCase], cluster: Cluster) -> None:
-        """List scenarios without results."""
-        self.offer(tuple(Choice(case, scenario_title(case, cluster)) for case in cases))
+        """List cases without results."""
+        self.offer(tuple(Choice(case, case_title(case, cluster)) for case in cases))
         if cases:
             longest = max(len(choice.title) for choice in self.choices)
             self.setMinimumContentsLength(min(_MAX_LETTERS, max(_MIN_LETTERS, longest)))
@@ -41,11 +41,11 @@ class ScenarioBox(ChoiceBox[WhatIfCase | None]):
             self._mark(row, icon("hourglass", "muted"), tr("Not simulated yet"))
 
     def row_of(self, case: WhatIfCase) -> int:
-        """Return the place of a scenario in the list."""
+        """Return the place of a case in the list."""
         return self._rows[case]
 
     def show_outcomes(self, outcomes: Iterable[WhatIfOutcome]) -> None:
-        """Give some scenarios the icon of their result."""
+        """Give some cases the icon of their result."""
         for outcome in outcomes:
             tone = rating_of(outcome).value
             self._mark(self._rows[outcome.case], icon(TONE_ICONS[tone], tone), tr(_ACCESSIBLE_TEXTS[tone]))

@@ -1,4 +1,4 @@
-"""What the user can choose to happen, and the scenarios that each choice stands for."""
+"""The choices of What if, such as "a node fails", and the cases of each, such as "HOST1 fails"."""
 
 from __future__ import annotations
 
@@ -18,8 +18,8 @@ from hvgui.requests.core.request import node_name
 from hvgui.requests.verdicts.failures import place_failure
 
 
-class ScenarioKind(enum.Enum):
-    """A kind of scenario. Its value completes "What if"."""
+class CaseKind(enum.Enum):
+    """A kind of case. Its value completes "What if"."""
 
     NODE = "a node fails"
     TWO_NODES = "two nodes fail"
@@ -31,51 +31,51 @@ class ScenarioKind(enum.Enum):
     ANY = "any of these happens"
 
 
-_OF_POOL = {ScenarioKind.DRIVE: WhatIfKind.DRIVE, ScenarioKind.NODE_AND_DRIVE: WhatIfKind.NODE_AND_DRIVE}
+_OF_POOL = {CaseKind.DRIVE: WhatIfKind.DRIVE, CaseKind.NODE_AND_DRIVE: WhatIfKind.NODE_AND_DRIVE}
 
 
-def kind_choices(cluster: Cluster) -> tuple[Choice[ScenarioKind], ...]:
+def kind_choices(cluster: Cluster) -> tuple[Choice[CaseKind], ...]:
     """Return the choices for a cluster. Those on drives are left out unless it has a pool."""
-    offered = (kind for kind in ScenarioKind if cluster.pool.exists or kind not in _OF_POOL)
+    offered = (kind for kind in CaseKind if cluster.pool.exists or kind not in _OF_POOL)
     return tuple(Choice(kind, tr(kind.value), reason=why_not(kind, cluster)) for kind in offered)
 
 
-def why_not(kind: ScenarioKind, cluster: Cluster) -> str:
-    """Return why a choice has no scenarios in a cluster, or an empty string."""
+def why_not(kind: CaseKind, cluster: Cluster) -> str:
+    """Return why a choice has no cases in a cluster, or an empty string."""
     up_count = len(up_nodes(cluster))
     if not up_count:
         return tr("No node is up, so there is nothing to simulate. Start a node first.")
-    if up_count < 2 and kind in (ScenarioKind.TWO_NODES, ScenarioKind.NODE_AND_DRIVE, ScenarioKind.DRAIN):
+    if up_count < 2 and kind in (CaseKind.TWO_NODES, CaseKind.NODE_AND_DRIVE, CaseKind.DRAIN):
         return tr("At least two nodes must be up.")
-    if kind is ScenarioKind.PLACE and not fault_domain_cases(cluster):
+    if kind is CaseKind.PLACE and not fault_domain_cases(cluster):
         return tr("No node or storage system has a site or rack.")
     return ""
 
 
-def scenarios_of(kind: ScenarioKind, cluster: Cluster, load_percent: int) -> list[WhatIfCase]:
-    """Return the scenarios of a choice, for the nodes that are up. `load_percent`: by how much the load rises."""
+def cases_of_kind(kind: CaseKind, cluster: Cluster, load_percent: int) -> list[WhatIfCase]:
+    """Return the cases of a choice, for the nodes that are up. `load_percent`: by how much the load rises."""
     if why_not(kind, cluster):
         return []
-    if kind is ScenarioKind.ANY:
-        others = (other for other in ScenarioKind if other is not ScenarioKind.ANY)
-        return [case for other in others for case in scenarios_of(other, cluster, load_percent)]
+    if kind is CaseKind.ANY:
+        others = (other for other in CaseKind if other is not CaseKind.ANY)
+        return [case for other in others for case in cases_of_kind(other, cluster, load_percent)]
     if kind in _OF_POOL:
-        cases = drive_cases(cluster, with_nodes=kind is ScenarioKind.NODE_AND_DRIVE)
+        cases = drive_cases(cluster, with_nodes=kind is CaseKind.NODE_AND_DRIVE)
         return [case for case in cases if case.kind is _OF_POOL[kind]]
-    if kind is ScenarioKind.DRAIN:
+    if kind is CaseKind.DRAIN:
         return [WhatIfCase(WhatIfKind.DRAIN, (node,)) for node in up_nodes(cluster)]
-    if kind is ScenarioKind.LOAD:
+    if kind is CaseKind.LOAD:
         return [WhatIfCase(WhatIfKind.LOAD, load_factor=1.0 + load_percent / 100.0)]
-    if kind is ScenarioKind.PLACE:
+    if kind is CaseKind.PLACE:
         failures = fault_domain_cases(cluster)
     else:
-        count = 2 if kind is ScenarioKind.TWO_NODES else 1
+        count = 2 if kind is CaseKind.TWO_NODES else 1
         failures = crashes_of(up_nodes(cluster), count)
     return list(failures)
 
 
 def failing_objects(case: WhatIfCase, cluster: Cluster) -> tuple[Ref, ...]:
-    """Return what fails in a scenario. Nothing does in a drain, or under a higher load."""
+    """Return what fails in a case. Nothing does in a drain, or under a higher load."""
     if case.kind.is_place:
         return tuple(place_ref(place) for place in places(cluster) if place_failure(cluster, place) == case.failure)
     refs = []
@@ -86,7 +86,7 @@ def failing_objects(case: WhatIfCase, cluster: Cluster) -> tuple[Ref, ...]:
     return tuple(refs)
 
 
-def scenario_clause(case: WhatIfCase, cluster: Cluster) -> str:
+def case_clause(case: WhatIfCase, cluster: Cluster) -> str:
     """Return what follows "If": `NODE1 and NODE2 fail`, or `the site North fails`."""
     if case.kind is WhatIfKind.LOAD:
         return tr("the load rises by {percent} %", percent=round((case.load_factor - 1.0) * 100))
@@ -100,8 +100,8 @@ def scenario_clause(case: WhatIfCase, cluster: Cluster) -> str:
     return tr("{names} fails" if len(names) == 1 else "{names} fail", names=list_names(names))
 
 
-def scenario_title(case: WhatIfCase, cluster: Cluster) -> str:
+def case_title(case: WhatIfCase, cluster: Cluster) -> str:
     """Return the same to stand alone. The name of a node keeps its spelling."""
-    clause = scenario_clause(case, cluster)
+    clause = case_clause(case, cluster)
     begins_with_node = case.kind in (WhatIfKind.CRASH, WhatIfKind.NODE_AND_DRIVE, WhatIfKind.DRAIN)
     return clause if begins_with_node else capitalized(clause)
