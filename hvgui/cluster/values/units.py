@@ -90,11 +90,12 @@ def parse_duration(text: str | float) -> float:
 
 
 _BYTE_UNITS = [(unit, float(1 << 10 * power)) for power, unit in enumerate(("B", "KB", "MB", "GB", "TB", "PB"))]
-_NEXT_UNIT_FROM = [999.5 * unit_bytes for _, unit_bytes in _BYTE_UNITS[:-1]]
+_NEXT_UNIT_FROM = [1023.5 * unit_bytes for _, unit_bytes in _BYTE_UNITS[:-1]]
+"""Up to there, a size keeps its unit: beside `980 GB`, `0.98 TB` would look the same."""
 
 
 def format_bytes(size_bytes: float) -> str:
-    """Format a size with three significant figures: `4 GB`, `1.46 GB`, `512 MB`."""
+    """Format a size with about three significant figures: `4 GB`, `1.46 GB`, `512 MB`, `1000 GB`."""
     unit, unit_bytes = _BYTE_UNITS[bisect_right(_NEXT_UNIT_FROM, abs(size_bytes))]
     return f"{_three_figures(float(size_bytes) / unit_bytes)} {unit}"
 
@@ -116,15 +117,6 @@ def format_compared_bytes(first_bytes: float, second_bytes: float) -> tuple[str,
         if first != second:
             break
     return first, second
-
-
-def format_whole_bytes(whole_bytes: float, part_bytes: float) -> str:
-    """Format the size that a part is compared with: `1,000 GB` beside `980 GB`, where `0.98 TB` would look the same."""
-    unit, unit_bytes = _BYTE_UNITS[bisect_right(_NEXT_UNIT_FROM, abs(part_bytes))]
-    in_unit = whole_bytes / unit_bytes
-    if part_bytes < whole_bytes and 999.5 <= in_unit < 1024:
-        return f"{in_unit:,.0f} {unit}"
-    return format_bytes(whole_bytes)
 
 
 def format_rate(bytes_per_second: float) -> str:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Collection
 from functools import partial
 from typing import Any, Generic, TypeVar, cast
 
@@ -21,6 +22,7 @@ from hvgui.gui.jobs.job import Job
 from hvgui.gui.jobs.keys import HistoryKeys
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.copy_powershell import NO_COMMANDS
 from hvgui.gui.widgets.dialogs import Page, anyway
 from hvgui.gui.widgets.graph_dialog import FORM_WIDTH, GraphDialog
 from hvgui.gui.widgets.guess_line import GuessLine
@@ -29,6 +31,8 @@ from hvgui.requests.conditions.condition import Fix
 from hvgui.requests.core.request import Request, vm_name
 
 J = TypeVar("J", bound=Job[Any])
+
+_COMMANDS_UNKNOWN = "The commands are only known for what you have started since the lab was opened."
 
 
 class JobDialog(GraphDialog, Generic[J]):
@@ -47,6 +51,7 @@ class JobDialog(GraphDialog, Generic[J]):
         self._is_open = False
         self._vm_names = [vm_name(job.cluster, vm) for vm in job.vms[:1]]
         self._shown_draft: Draft | None = None
+        self._shown_commands: Collection[str] | None = None
         self._what_was_checked = Detail("", ())
         self._rating = Rating.UNKNOWN
         self._rated: tuple[object, ...] = ()
@@ -163,8 +168,14 @@ class JobDialog(GraphDialog, Generic[J]):
         self.buttons.show_states(self.button_states())
         if is_drafting and self.job.draft is not self._shown_draft:
             self._describe_draft(self.job.draft)
-        has_sent_commands = self.job.phase.is_over and self.job.draft is self._shown_draft
-        self.buttons.powershell.setVisible(is_drafting or has_sent_commands)
+        if self.job.phase.is_over and self.job.sent_commands is not self._shown_commands:
+            self._show_commands(self.job.sent_commands, _COMMANDS_UNKNOWN)
+        # While it runs, Cancel and Skip ahead need the room.
+        self.buttons.powershell.setVisible(not self.job.phase.is_active)
+
+    def _show_commands(self, commands: Collection[str], why_none: str = NO_COMMANDS) -> None:
+        self._shown_commands = commands
+        self.buttons.powershell.show_commands(commands, self.job.backend.for_pasting(), why_none)
 
     def _rate_draft(self) -> None:
         """An answer takes too long to word it for each frame."""
@@ -179,7 +190,7 @@ class JobDialog(GraphDialog, Generic[J]):
     def _describe_draft(self, draft: Draft) -> None:
         self._shown_draft = draft
         self._fixes.clear()
-        self.buttons.powershell.show_commands(draft.commands(self.job.cluster), self.job.backend.for_pasting())
+        self._show_commands(draft.commands(self.job.cluster))
         if not draft.is_checking:  # Or the link would flicker with each key.
             self._what_was_checked = draft.what_was_checked(self.job.cluster)
 

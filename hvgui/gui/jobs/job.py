@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, ClassVar, Generic, Self, TypeVar
 
@@ -82,6 +82,8 @@ class Job(QObject, Generic[D]):
         self.draft = self.empty_draft
         self.parts: tuple[JobPart, ...] = ()
         """One for each of the draft's requests, once they are sent."""
+        self.sent_commands: Collection[str] = ()
+        """The PowerShell of what was sent, with the names of that moment. Empty if that isn't known."""
         self.began_ns: int | None = None
         self.ended_ns: int | None = None
         self.bytes_left = NotedLine()
@@ -200,6 +202,7 @@ class Job(QObject, Generic[D]):
     def begin(self, draft: D) -> None:
         """Leave the draft behind. The backend calls this as it sends the requests."""
         self.draft = draft
+        self.sent_commands = draft.commands(self.cluster)
         self.parts = tuple(map(self._part_for, draft.requests))
         self.began_ns = self.bridge.time_ns
         self.forecast.hold(self.now_seconds)
@@ -216,18 +219,19 @@ class Job(QObject, Generic[D]):
         """Follow a task that was started elsewhere, such as by a drag, a drain or another administrator."""
         part = JobPart(None, task.vm, "")
         part.update_from_task(task, self.bridge.task_log.vm_name_of(task))
-        self._follow_part(part, task.asked_ns)
+        self._follow_part(part, task)
 
     def adopt_operation(self, operation: Operation) -> None:
         """Follow an operation that was started elsewhere."""
         part = JobPart(None, operation.vm, operation.subject)
         part.update_from_operation(operation)
-        self._follow_part(part, operation.asked_ns)
+        self._follow_part(part, operation)
 
-    def _follow_part(self, part: JobPart, began_ns: int) -> None:
+    def _follow_part(self, part: JobPart, work: Task | Operation) -> None:
         self.draft = self.empty_draft
         self.parts = (part,)
-        self.began_ns = began_ns
+        self.sent_commands = self.bridge.commands_of_work.get(work.id, ())
+        self.began_ns = work.asked_ns
         self.forecast.ask(None)
         self.update()
 

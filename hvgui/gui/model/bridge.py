@@ -157,6 +157,8 @@ class Bridge(QObject):
         self.account = ShownAccount(self)
         self._followed: list[tuple[Future[Any], weakref.WeakMethod[Callable[[Future[Any]], None]]]] = []
         self._sent: list[tuple[Future[Receipt], Submission]] = []
+        self.commands_of_work: dict[int, tuple[str, ...]] = {}
+        """The PowerShell of the tasks and operations that this window has asked for, by their IDs."""
         self._to_send: deque[tuple[Request, object, bool]] = deque()
         self._sending = Slices("send requests", self)
         self._silent: set[Future[Receipt]] = set()
@@ -336,6 +338,7 @@ class Bridge(QObject):
         self.revision += 1
         self.cluster = Cluster(opening.record)
         self.latest = None
+        self.commands_of_work = {}  # After an undo, other work gets the same IDs.
         self.task_log = TaskLog(self.cluster, opening.ended, opening.events)
         self.opening_events = opening.events
         self.opening_ended = opening.ended
@@ -356,7 +359,13 @@ class Bridge(QObject):
             if sentences:
                 self.request_refused.emit(Refusal(submission, sentences))
             else:
+                self._keep_commands(future.result(), submission)
                 self.request_accepted.emit(submission)
+
+    def _keep_commands(self, receipt: Receipt, submission: Submission) -> None:
+        for work_id in (receipt.task, receipt.operation):
+            if work_id is not None:
+                self.commands_of_work[work_id] = (submission.powershell,)
 
     def _call_followers(self) -> None:
         done = self._pop_done(self._followed)

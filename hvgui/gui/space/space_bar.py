@@ -12,7 +12,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.cluster.rules.volume_space import SpaceLedger, StoragePlace
 from hvgui.cluster.values.ids import VmId
-from hvgui.cluster.values.units import format_bytes, format_whole_bytes
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.card_style import CENTER, LEFT, RIGHT, box, dashed_box, faded, text_width, write
 from hvgui.gui.cards.painted_chart import PaintedChart, PictureSpot
 from hvgui.gui.model.objects import vm_ref
@@ -116,7 +116,7 @@ class SpaceBar(PaintedChart):
             return self.width() * position_bytes / max(1, picture.taken_bytes)
         size_bytes = max(1, picture.size.size_bytes)
         volume_share = max(_MIN_VOLUME_SHARE, size_bytes / max(1, picture.taken_bytes + picture.growth_bytes))
-        label_width = text_width(self.inks.small_bold, format_whole_bytes(size_bytes, picture.size.used_bytes)) + 8
+        label_width = text_width(self.inks.small_bold, format_bytes(size_bytes)) + 8
         volume_width = min(volume_share * self.width(), self.width() - label_width)
         return min(self.width(), volume_width * position_bytes / size_bytes)
 
@@ -169,7 +169,7 @@ class SpaceBar(PaintedChart):
                 unlabeled.append(f"{part.label}: {part.size_text}")
         if size is not None:
             self._paint_growth(painter, whole.right())
-            self._paint_end(painter, whole, size.size_bytes, size.used_bytes)
+            self._paint_end(painter, whole, size.size_bytes)
         below = QRectF(0, self.height() - inks.line, self.width(), inks.line)
         write(painter, below, self.caption, inks.small, inks.muted, RIGHT)
         below.setWidth(below.width() - text_width(inks.small, self.caption) - 12)
@@ -235,11 +235,11 @@ class SpaceBar(PaintedChart):
             strip = QRectF(from_x, self._hatch_top, to_x - from_x, _HATCH_HEIGHT)
             painter.fillRect(strip, QBrush(faded(color, 0.75), Qt.BrushStyle.BDiagPattern))
 
-    def _paint_end(self, painter: QPainter, whole: QRectF, size_bytes: int, used_bytes: int) -> None:
+    def _paint_end(self, painter: QPainter, whole: QRectF, size_bytes: int) -> None:
         inks = self.inks
         painter.setPen(QPen(inks.text, 1.5))
         painter.drawLine(QLineF(whole.right(), 0, whole.right(), self._hatch_top + _HATCH_HEIGHT + 2))
         # A part that doesn't fit on the volume has its own label there.
         if self.picture.taken_bytes <= size_bytes:
             beside = QRectF(whole.right() + 6, whole.top(), self.width(), whole.height())
-            write(painter, beside, format_whole_bytes(size_bytes, used_bytes), inks.small_bold, inks.text, LEFT)
+            write(painter, beside, format_bytes(size_bytes), inks.small_bold, inks.text, LEFT)

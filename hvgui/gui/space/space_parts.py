@@ -5,7 +5,7 @@ from __future__ import annotations
 import enum
 import heapq
 from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from operator import attrgetter
 
 from hvgui.cluster.cluster import Cluster
@@ -129,19 +129,16 @@ def space_picture(
         unexplained_bytes -= booked_bytes
     else:
         attached_bytes = booked_bytes
-    if not attached_bytes:
+    if not attached_bytes or is_counted_for_vms:
         growth_bytes += max(0, change.max_bytes - change.added_bytes)
 
-    # Memory files are only calculated. Even if the used space doesn't include them, a named VM has its whole size.
+    # Memory files are only calculated. Even if the used space doesn't include them, each VM has its whole size.
     excess_bytes = max(0, min(-unexplained_bytes, memory_bytes))
     without_vm = list(_parts_without_vm(use, unexplained_bytes, whole_bytes))
     if focus is None:
         parts = [*_largest_vms(cluster, use.vms, min_share * whole_bytes), *without_vm]
     else:
         others, own = _others_and_focus(cluster, use.vms, frozenset(focus), attached_bytes, change)
-        if excess_bytes < others.size_bytes:
-            others = replace(others, size_bytes=others.size_bytes - excess_bytes)
-            excess_bytes = 0
         parts = [others, *without_vm, own]
     parts = [part for part in parts if part.size_bytes > 0 or (part.is_minimum and part.vm is not None)]
     if change.added_bytes or change.max_bytes:

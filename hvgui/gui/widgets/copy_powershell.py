@@ -15,7 +15,7 @@ from hvgui.requests.core.cmdlet_modules import qualified
 from hvgui.requests.core.request import Request
 
 _MAX_LINES = 3
-_NOTHING = "There are no commands yet."
+NO_COMMANDS = "There are no commands yet."
 
 
 @dataclass(frozen=True)
@@ -55,7 +55,9 @@ class CopyPowerShellButton(QPushButton):
         """The commands that it copies."""
         return qualified("\n".join(map(self._rewrite, self._commands)))
 
-    def show_commands(self, commands: Collection[str], rewrite: Callable[[str], str] = str) -> None:
+    def show_commands(
+        self, commands: Collection[str], rewrite: Callable[[str], str] = str, why_none: str = NO_COMMANDS
+    ) -> None:
         """Set the commands, one per line. There can be thousands, so `rewrite` only gets them when they are needed."""
         self._commands = commands
         self._rewrite = rewrite
@@ -64,7 +66,7 @@ class CopyPowerShellButton(QPushButton):
         lines = [rewrite(command) for command in islice(commands, _MAX_LINES)]
         if more > 0:
             lines.append(tr("and {count} more", count=more))
-        self.setToolTip(qualified("\n".join(lines)) or tr(_NOTHING))
+        self.setToolTip(qualified("\n".join(lines)) or tr(why_none))
 
     def copy(self) -> None:
         """Copy the commands to the clipboard."""

@@ -66,6 +66,11 @@ def test_invalid_duration_gives_a_clear_error(text: str) -> None:
         units.parse_duration(text)
 
 
+@pytest.mark.parametrize(("gigabytes", "text"), [(999, "999 GB"), (1000, "1000 GB"), (1023.6, "1 TB")])
+def test_size_keeps_its_unit_until_it_has_a_whole_one_of_the_next(gigabytes: float, text: str) -> None:
+    assert units.format_bytes(gigabytes * units.GIB) == text
+
+
 @given(st.integers(min_value=0, max_value=2**50))
 def test_a_shown_size_is_read_back_within_half_a_percent(size_bytes: int) -> None:
     assert units.parse_bytes(units.format_bytes(size_bytes)) == pytest.approx(size_bytes, rel=0.0051, abs=1)

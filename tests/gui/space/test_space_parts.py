@@ -112,7 +112,8 @@ def test_vm_keeps_its_size_if_the_used_space_lacks_the_memory_files(focus):
     add_foreign_files(cluster, -3)
     picture = _picture(cluster, SpaceChange(), focus)
     assert [part.size_bytes for part in picture.parts if part.vm == 0] == [100 * GIB]
-    assert picture.excess_bytes == (0 if focus else 3 * GIB)
+    assert 300 * GIB in [part.size_bytes for part in picture.parts], "so does the other one"
+    assert picture.excess_bytes == 3 * GIB
     assert sum(part.size_bytes for part in picture.parts) - picture.excess_bytes == picture.size.size_bytes
 
 
@@ -120,11 +121,12 @@ def test_vm_keeps_its_size_if_the_used_space_lacks_the_memory_files(focus):
 def test_target_of_a_move_looks_the_same_before_and_during_it(foreign_gigabytes):
     cluster = cluster_with(guest_of(0, 100), guest_of(1, 300, VOLUME2))
     add_foreign_files(cluster, foreign_gigabytes)
-    before = _picture(cluster, SpaceChange(300 * GIB), ())
+    before = _picture(cluster, SpaceChange(300 * GIB, 400 * GIB), ())
     world = new_world(cluster.record())
     run.apply(world, MoveStorage(1, VOLUME1), Silent())
-    change = SpaceChange(300 * GIB, is_booked=True, late_bytes=cluster.vms[1].memory_bytes)
-    assert _gigabytes(_picture(world.cluster, change, ())) == _gigabytes(before)
+    change = SpaceChange(300 * GIB, 400 * GIB, is_booked=True, late_bytes=cluster.vms[1].memory_bytes)
+    during = _picture(world.cluster, change, ())
+    assert (_gigabytes(during), during.growth_bytes) == (_gigabytes(before), before.growth_bytes)
 
 
 def test_file_whose_size_was_not_read_is_not_called_empty_or_left_over(tmp_path):

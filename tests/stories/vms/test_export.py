@@ -107,7 +107,7 @@ def test_insufficient_space_is_reported_beforehand(
     monkeypatch.setattr(export_form, "free_bytes", lambda _folder: 1000)
     page = _open(qtbot, app, 0)
     page.form.folder.value = into
-    assert "0.98 KB is available, and about" in page.brief().sentence
+    assert "1000 B is available, and about" in page.brief().sentence
     assert not main_button(page).isEnabled()
     press(qtbot, page, "cancel")
 

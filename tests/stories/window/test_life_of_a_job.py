@@ -339,6 +339,7 @@ def test_job_goes_through_every_phase(user, qtbot):
 
     # In the background, and back from its chip, its task and its VM's status line.
     task = user.sends()
+    commands = user.dialog.buttons.powershell.commands
     assert user.dialog.buttons.cancel.text() == "Run in &background"
     user.presses(Qt.Key.Key_Escape)
     assert not user.has_dialog
@@ -364,6 +365,8 @@ def test_job_goes_through_every_phase(user, qtbot):
         user.opens_task(task)
     assert user.dialog.job is job
     assert user.rating in user.case.ratings
+    assert user.dialog.buttons.powershell.isVisible()
+    assert user.dialog.buttons.powershell.commands == commands
 
     # Esc leaves the past before it closes anything.
     app.window.context.past.look_at(job.began_ns + NANOSECONDS)
@@ -399,6 +402,8 @@ def test_job_without_lab_time_shows_its_result_and_returns_to_its_form(user, qtb
     user.presses(Qt.Key.Key_Escape)
     user.opens_task(user.app.bridge.cluster.operations.ended[-1])
     assert user.dialog.job is job
+    assert user.dialog.buttons.powershell.isVisible()
+    assert user.dialog.buttons.powershell.commands
     user.dialog.buttons.main.click()
     assert job.phase is JobPhase.DRAFTING
     assert user.dialog.form.first_field().isVisible()
@@ -547,6 +552,22 @@ def test_job_opens_after_the_lab_was_reopened(qtbot, furnished, record, name):
         assert user.waits_for_end(user.dialog.job) is JobPhase.DONE
         qtbot.waitUntil(lambda: user.dialog.job.parts[0].vm_name in user.dialog.answer.text)
         assert app.bridge.cluster.vms[task.vm].is_running
+
+
+@pytest.mark.thorough
+def test_result_of_a_job_without_a_form_has_its_commands_or_says_why_not(qtbot, furnished, record):
+    user = JobUser(qtbot, furnished(record), JobCase("vm.show-job", prepare=_standard_checkpoints))
+    user.case.prepare(user)
+    user.app.bridge.submit(TakeSnapshot(user.vm))
+    qtbot.waitUntil(lambda: user.record.task is not None)
+    task = user.app.bridge.cluster.tasks[user.record.task]
+    user.opens_task(task)
+    user.waits_for_end(user.dialog.job)
+    assert "Checkpoint-VM" in user.dialog.buttons.powershell.commands
+    user.reopens_lab()
+    user.opens_task(task)
+    assert not user.dialog.buttons.powershell.isEnabled()
+    assert "since the lab was opened" in user.dialog.buttons.powershell.toolTip()
 
 
 def test_memory_change_without_restart_opens_after_the_lab_was_reopened(qtbot, furnished, record):

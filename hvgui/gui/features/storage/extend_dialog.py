@@ -11,7 +11,7 @@ from hvgui.cluster.records.tasks import Operation
 from hvgui.cluster.results.brief import sentences_of
 from hvgui.cluster.rules.volume_space import StoragePlace
 from hvgui.cluster.values.ids import LunId, VolumeId
-from hvgui.cluster.values.units import GIB, format_bytes, format_whole_bytes
+from hvgui.cluster.values.units import GIB, format_bytes
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import Steps
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
@@ -200,7 +200,6 @@ def _about(now: LunExtension) -> str:
     size = format_bytes(now.old_bytes)
     sentences = [tr("{name} has {size}.", name=now.name, size=size)]
     if now.volume is not None:
-        size = format_whole_bytes(now.old_bytes, now.volume.used_bytes)
         used = format_bytes(now.volume.used_bytes)
         sentences = [tr("{name} has {size}, of which {used} are used.", name=now.name, size=size, used=used)]
     if largest_bytes := _largest_bytes(now):

@@ -11,7 +11,7 @@ from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import WEEK_HOURS, CurveKind, LoadCurve
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.dynamic_memory import MemoryStatus
-from hvgui.cluster.values.units import format_bytes, format_rate, format_whole_bytes
+from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
@@ -160,7 +160,7 @@ def size_or_dash(size_bytes: float) -> str:
 def part_of(part_bytes: float, whole_bytes: float) -> str:
     """Return `6.2 of 10 TB`, or `512 GB of 10 TB` if the units differ."""
     part = format_bytes(part_bytes)
-    total = format_whole_bytes(whole_bytes, part_bytes)
+    total = format_bytes(whole_bytes)
     unit = total[total.index(" ") :]
     return tr("{part} of {whole}", part=part.removesuffix(unit), whole=total)
 

@@ -26,5 +26,5 @@ def test_shown_and_further_findings_add_up_to_those_of_health() -> None:
 
 
 def test_size_just_below_the_next_unit_has_the_unit_of_its_part() -> None:
-    assert part_of(980 * _GB, 1000 * _GB) == "980 of 1,000 GB"
+    assert part_of(980 * _GB, 1000 * _GB) == "980 of 1000 GB"
     assert part_of(512 * _GB, 10240 * _GB) == "512 GB of 10 TB"

@@ -12,7 +12,7 @@ from hvgui.cluster.rules.unread_sizes import has_unread_file_size
 from hvgui.cluster.rules.volume_space import StoragePlace, place_size
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import format_percent
-from hvgui.gui.features.storage.move_storage.job import MoveStorageJob
+from hvgui.gui.features.storage.move_storage.job import MoveStorageJob, moved_bytes
 from hvgui.gui.jobs.phase import JobPhase
 from hvgui.gui.space.space_bar import SpaceBar
 from hvgui.gui.space.space_parts import NO_CHANGE, SpaceChange
@@ -87,7 +87,11 @@ class MovePicture(QWidget):
             return _PlaceRow(target, size_bytes, change, [])
         # A volume reserves the space for a file from the start.
         done_share = sum(part.done_share for part in job.parts) / len(job.parts)
-        change = replace(change, done_share=done_share)
+        # The bar already has the growth of the VMs that have arrived.
+        growth_bytes = moved_bytes(job.cluster, [move for move in job.moves if move.vm in job.cluster.vms]).growth[
+            target
+        ]
+        change = replace(change, max_bytes=size_bytes + growth_bytes, done_share=done_share)
         if target.volume is not None:
             change = replace(change, is_booked=True, late_bytes=job.memory_bytes_bound_for(target))
         return _PlaceRow(target, 0, change, [])
