@@ -25,7 +25,7 @@ def add_capacity_arguments(parser: argparse.ArgumentParser) -> None:
             """\
             examples:
               hvgui capacity inherited-cluster --html capacity.html
-              hvgui capacity small-business --growth 15 --new-vms 4
+              hvgui capacity small-business-2 --growth 15 --new-vms 4
 
             JSON keys:
               cluster, today, verdict, rating (good, unknown, warning, bad), remarks, rests_on, node_failure
