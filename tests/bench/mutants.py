@@ -66,7 +66,7 @@ SUBJECTS = {
         ("requests/failover_rules/restarts.py", "requests/failover_rules/n_minus_1.py"),
         ("tests/requests/failover_rules",),
     ),
-    "quorum": Subject(("cluster/rules/quorum.py",), ("tests/cluster/rules",)),
+    "quorum": Subject(("cluster/rules/quorum.py", "cluster/rules/fault_domains.py"), ("tests/cluster/rules",)),
     "pool": Subject(("cluster/rules/pool_health.py",), ("tests/cluster/rules",)),
     "runbook": Subject(
         tuple(f"exchange/runbook/{name}.py" for name in ("checks", "request_checks", "vm_checks", "plan")),

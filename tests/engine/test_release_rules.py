@@ -14,8 +14,8 @@ from hvgui.cluster.records.vm_settings import DeviceKind, Guest, HostDevice, Mem
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.releases.profiles import PROFILES, Transport
 from hvgui.cluster.results.validation import Verdict
+from hvgui.cluster.rules.fault_domains import fault_domains
 from hvgui.cluster.rules.live_migration import migration_timings, transport_of
-from hvgui.cluster.rules.quorum import fault_domains
 from hvgui.cluster.rules.versions import usual_generation
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import GIB

@@ -38,7 +38,7 @@ class VerdictValue(WordedState):
 
     @property
     def answer(self) -> Answer:
-        """Return it without the price, as the key `n_minus_1` has it."""
+        """Return the value for the key `n_minus_1`, in which "yes at a price" counts as "yes"."""
         return _ANSWERS[self.rank]
 
 

@@ -2,4 +2,5 @@
 
 Begin with `connectivity.py`, `quorum.py` and `storage_access.py`. For an imported cluster, `sources.py` and `gaps.py`
 tell what was read and what is assumed. `health_checks.py` is the table of all that Health checks.
+Sites and racks are in `fault_domains.py`.
 """

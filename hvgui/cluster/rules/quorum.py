@@ -1,7 +1,8 @@
-"""Quorum status: which nodes continue as the cluster after a failure, and which sites and racks fail together.
+"""Quorum: which nodes continue as the cluster after a failure.
 
-Begin with `quorum_status` and `quorum_status_among`. A "side" is a group of nodes that can all communicate with each
-other (see `connectivity.sides`). The arithmetic of votes, which needs no cluster, is in `records/quorum.py`.
+Begin with `quorum_status` and `quorum_status_among`. Then come the votes, dynamic quorum, and the witness. A "side" is
+a group of nodes that can all communicate with each other (see `connectivity.sides`). The arithmetic of votes, which
+needs no cluster, is in `records/quorum.py`.
 """
 
 from __future__ import annotations
@@ -16,15 +17,26 @@ from hvgui.cluster.records.failover import isolation_end_ns, isolation_seconds
 from hvgui.cluster.records.network import Network, NetworkRole
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, Tally, dynamic_votes, needed_of, recommended_model
-from hvgui.cluster.records.storage import LunUse, San
+from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.connectivity import Side, has_network, is_alive, sides
 from hvgui.cluster.rules.own_shares import is_share_on_any_node, node_with_share, without_domain
 from hvgui.cluster.rules.storage_access import reaches_lun
-from hvgui.cluster.values.ids import LunId, NodeId, SanId
+from hvgui.cluster.values.ids import LunId, NodeId
 
-_Domain = tuple[str, str, str, int]
-"""A fault domain as site, rack, chassis and node ID. The ID is -1 unless the node is a domain of its own."""
+# Programs for 0.3 import these names from here.
+# ruff: noqa: PLC0414
+from hvgui.cluster.rules.fault_domains import (  # isort: skip
+    FaultDomain as FaultDomain,
+    fault_domains as fault_domains,
+    has_witness as has_witness,
+    nodes_in as nodes_in,
+    places as places,
+    sans_in as sans_in,
+    sans_of as sans_of,
+    storage_site as storage_site,
+    witness_site as witness_site,
+)
 
 
 class QuorumStatus(msgspec.Struct, frozen=True, gc=False):
@@ -42,6 +54,136 @@ class QuorumStatus(msgspec.Struct, frozen=True, gc=False):
     """Whether they are the half that continues in a split without a witness."""
 
 
+def quorum_status(cluster: Cluster) -> QuorumStatus:
+    """Return which nodes currently form the cluster, even if it hasn't detected a change yet."""
+    return quorum_status_among(cluster, (node for node in cluster.nodes if is_alive(cluster, node)))
+
+
+def shown_quorum_status(cluster: Cluster) -> QuorumStatus:
+    """Like `quorum_status`, but count the votes of the waiting nodes if all nodes stopped after losing quorum."""
+    status = quorum_status(cluster)
+    if status.active or any(is_alive(cluster, node) for node in cluster.nodes):
+        return status
+    waiting = [node.id for node in cluster.nodes.values() if node.is_member and node.state is NodeState.ISOLATED]
+    if not waiting:
+        return status
+    waiting_status = quorum_status_among(cluster, waiting)
+    return QuorumStatus(waiting_status.model, (), waiting_status.tally, waiting_status.has_witness)
+
+
+def quorum_status_among(cluster: Cluster, nodes: Iterable[NodeId], *, is_running: bool = True) -> QuorumStatus:
+    """Return which of these nodes continue as the cluster: the side with quorum, or nodes that were forced to start.
+
+    With `is_running` False, they are about to form the cluster, which takes a real majority. A node that is up but not
+    among them is taken to have failed, with a witness share on it or on its VMs.
+    """
+    all_sides = sides(cluster, nodes)
+    witness_holder: Side = ()
+    if not _lacks_witness_node(cluster, all_sides):
+        witness_holder = witness_side(cluster, all_sides)
+    best_side: Side = ()
+    best = tally_of(cluster, (), with_witness=False)
+    for side in all_sides:
+        has_witness_vote = side == witness_holder
+        votes = tally_of(cluster, side, with_witness=has_witness_vote)
+        if votes.has_quorum:
+            return QuorumStatus(model_of(cluster), side, votes, has_witness_vote)
+        if votes.present > best.present:
+            best_side, best = side, votes
+    # No side has a majority. There are three exceptions: all members together, a tie, and a forced start.
+    if _is_whole_cluster(cluster, all_sides) and best.present:
+        return QuorumStatus(model_of(cluster), all_sides[0], Tally(best.present, best.present), has_witness=False)
+    half = _continues_in_split(cluster, all_sides, witness_holder) if is_running else ()
+    if half:
+        half_votes = sum(cluster.nodes[node].has_vote for node in half)
+        votes = Tally(half_votes, 2 * half_votes - 1)  # The other half counts as one vote short.
+        return QuorumStatus(model_of(cluster), half, votes, has_witness=False, by_tie=True)
+    for side in all_sides:
+        if any(node in cluster.quorum.forced for node in side):
+            has_witness_vote = side == witness_holder
+            votes = tally_of(cluster, side, with_witness=has_witness_vote)
+            return QuorumStatus(model_of(cluster), side, votes, has_witness_vote, forced=True)
+    return QuorumStatus(model_of(cluster), (), best, bool(witness_holder) and best_side == witness_holder)
+
+
+def _lacks_witness_node(cluster: Cluster, all_sides: Sequence[Side]) -> bool:
+    """Return whether the node with the witness share is up, but left out of the sides, and so is taken to fail."""
+    node = witness_node(cluster)
+    return node is not None and is_alive(cluster, node.id) and not any(node.id in side for side in all_sides)
+
+
+def _is_whole_cluster(cluster: Cluster, all_sides: Sequence[Side]) -> bool:
+    """Return whether all members are together, and so can do without a dynamic witness whatever their last votes were.
+
+    Otherwise a witness on a clustered VM could keep the cluster from ever starting that VM.
+    """
+    is_dynamic = cluster.profile.failures.dynamic_witness and model_of(cluster) is not QuorumModel.DISK_ONLY
+    return is_dynamic and len(all_sides) == 1 and set(all_sides[0]) == set(members(cluster))
+
+
+def _continues_in_split(cluster: Cluster, all_sides: Sequence[Side], witness_holder: Side) -> Side:
+    """Return the half that continues after an even split in which neither has the witness. Empty: it's no such split.
+
+    That is the half with the preferred site, or else with the lowest node number. `LowerQuorumPriorityNodeID` names a
+    node whose half stops. A node without any network doesn't count as a half.
+    """
+    if witness_holder or len(all_sides) != 2 or not cluster.profile.failures.dynamic_witness:
+        return ()
+    if model_of(cluster) is QuorumModel.DISK_ONLY or not all(has_network(cluster, side[0]) for side in all_sides):
+        return ()
+    first_votes, second_votes = (sum(cluster.nodes[node].has_vote for node in side) for side in all_sides)
+    all_votes = sum(cluster.nodes[node].has_vote for node in members(cluster))
+    if not first_votes or first_votes != second_votes or first_votes + second_votes != all_votes:
+        return ()
+    return min(all_sides, key=lambda side: (-_count_in_preferred_site(cluster, side), side))
+
+
+def _count_in_preferred_site(cluster: Cluster, side: Side) -> int:
+    """Return how many of these nodes are in the preferred site."""
+    site = cluster.quorum.preferred_site
+    return sum(bool(site) and cluster.nodes[node].site == site for node in side)
+
+
+def knows_configuration(cluster: Cluster, nodes: Iterable[NodeId]) -> bool:
+    """Return whether nodes that would form the cluster have its latest configuration.
+
+    They do if one of them was a member until the end, or if they hold a disk witness, which has a copy. A file share or
+    cloud witness only records which node was last.
+    """
+    informed = set(cluster.quorum.informed).intersection(members(cluster))
+    return not informed or model_of(cluster).needs_disk or any(node in informed for node in nodes)
+
+
+def may_leave(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether the cluster would keep quorum without a node, even if another vote was lost then.
+
+    With dynamic quorum, nodes that leave in an orderly way lose their votes, so only the remaining nodes count. With
+    the disk-only model, two nodes that can access the disk are required.
+    """
+    status = quorum_status(cluster)
+    remaining = [member for member in status.active if member != node]
+    if node not in status.active or status.forced or len(remaining) < 2:
+        return False
+    if status.model is QuorumModel.DISK_ONLY:
+        return sum(reaches_witness(cluster, member) for member in remaining) >= 2
+    if cluster.profile.features.dynamic_quorum:
+        voting, witness = _votes_among(cluster, remaining)
+        votes = len(voting) + int(witness)
+        return votes - 1 >= needed_of(votes)
+    return tally_of(cluster, remaining, with_witness=status.has_witness).spare >= 1
+
+
+def stays_until_ns(cluster: Cluster, vm: VirtualMachine) -> int | None:
+    """Return the time until which a VM stays on its isolated node, or None if the node isn't isolated."""
+    since_ns = cluster.nodes[vm.owner].isolated_since_ns
+    if since_ns is None:
+        return None
+    # The level was already applied when the node was isolated.
+    seconds = isolation_seconds(cluster.profile, cluster.resiliency, vm.resiliency_seconds, cause_is_known=True)
+    return isolation_end_ns(cluster.profile, since_ns, seconds)
+
+
+# Members and their votes
 def model_of(cluster: Cluster) -> QuorumModel:
     """Return the quorum model in use: the selected one, or the recommended one."""
     if cluster.quorum.model is not None:
@@ -64,23 +206,111 @@ def voters(cluster: Cluster, among: Iterable[NodeId]) -> list[NodeId]:
     return [node for node in among if cluster.nodes[node].may_vote]
 
 
-# The witness
-def witness_lun(cluster: Cluster) -> LunId | None:
-    """Return the disk witness, or the LUN that would become one."""
-    chosen = cluster.quorum.witness_lun
-    if chosen is not None and chosen in cluster.luns:
-        return chosen
-    return _lun_for_witness(cluster)
-
-
-@remembered
-def _lun_for_witness(cluster: Cluster) -> LunId | None:
-    return next((lun.id for lun in cluster.luns.values() if lun.use is LunUse.WITNESS), None)
-
-
 @remembered
 def _voting_members(cluster: Cluster) -> frozenset[NodeId]:
     return frozenset(node for node in members(cluster) if cluster.nodes[node].has_vote)
+
+
+def tally_of(cluster: Cluster, side: Iterable[NodeId], *, with_witness: bool) -> Tally:
+    """Return how many votes these nodes have, out of all votes."""
+    model = model_of(cluster)
+    if model is QuorumModel.DISK_ONLY:
+        return Tally(int(with_witness), 1)
+    voting = _voting_members(cluster)
+    witness_votes = int(model.has_witness and cluster.quorum.witness_votes)
+    present_votes = len(voting.intersection(side))
+    if with_witness:
+        present_votes += witness_votes
+    return Tally(present_votes, len(voting) + witness_votes)
+
+
+# Dynamic quorum, which gives and takes votes
+def with_assigned_votes(cluster: Cluster) -> Cluster:
+    """Return the cluster with the votes that dynamic quorum gives its nodes and its witness.
+
+    A simulation keeps them up to date, but the records of an import or a sample don't have them yet.
+    """
+    if any(node.is_unnoticed or node.silent_since_ns is not None for node in cluster.nodes.values()):
+        return cluster  # No vote changes while heartbeats are being missed.
+    records = assigned_votes(cluster, quorum_status(cluster).active)
+    assigned = cluster.fork() if records else cluster
+    for record in records:
+        assigned.put(record)
+    return assigned
+
+
+def assigned_votes(cluster: Cluster, among: Collection[NodeId]) -> tuple[Node | QuorumSettings, ...]:
+    """Return the node records that change when dynamic quorum distributes the votes among these nodes."""
+    if not among or not cluster.profile.features.dynamic_quorum:
+        return ()
+    voting, witness = _votes_among(cluster, among)
+    changed: list[Node | QuorumSettings] = [
+        replace(cluster.nodes[node], has_vote=node in voting)
+        for node in members(cluster)
+        if cluster.nodes[node].has_vote != (node in voting)
+    ]
+    if cluster.quorum.witness_votes != witness:
+        changed.append(replace(cluster.quorum, witness_votes=witness))
+    return tuple(changed)
+
+
+def _votes_among(cluster: Cluster, among: Collection[NodeId]) -> tuple[frozenset[NodeId], bool]:
+    """Return which of these nodes would have a vote as the cluster, and whether the witness would.
+
+    A witness that failed has none until the cluster has tried it again.
+    """
+    can_reach_witness = model_of(cluster).has_witness and any(reaches_witness(cluster, node) for node in among)
+    voting = frozenset(node for node in members(cluster) if cluster.nodes[node].has_vote)
+    present_voters = voters(cluster, among)
+    all_voters = voters(cluster, members(cluster))
+    has_working_witness = can_reach_witness and cluster.quorum.witness_failed_ns is None
+    if not present_voters and not has_working_witness:
+        return voting, cluster.quorum.witness_votes  # No node is left that could get a vote.
+    is_dynamic_witness = can_reach_witness and cluster.profile.failures.dynamic_witness
+    if is_dynamic_witness and len(present_voters) == 1 and _is_last_pair(cluster, present_voters, voting):
+        return voting, True
+    site = cluster.quorum.preferred_site
+    return dynamic_votes(
+        present_voters,
+        has_witness=has_working_witness,
+        others_down=cluster.profile.failures.dynamic_witness and len(present_voters) < len(all_voters),
+        preferred=[node for node in present_voters if site and cluster.nodes[node].site == site],
+        yielding=cluster.quorum.yields_vote,
+    )
+
+
+def _is_last_pair(cluster: Cluster, among: Collection[NodeId], voting: frozenset[NodeId]) -> bool:
+    """Return whether one node is left of two that voted alongside the witness.
+
+    Their votes are kept: with fewer than three, the loss of one would stop the cluster anyway, and either node can
+    start it again.
+    """
+    return len(voting) == 2 and voting.issuperset(among) and cluster.quorum.witness_failed_ns is None
+
+
+def is_pair_without_witness(cluster: Cluster) -> bool:
+    """Return whether dynamic quorum leaves the only vote to one of two nodes."""
+    pair = [node for node in voters(cluster, members(cluster)) if cluster.nodes[node].is_up]
+    is_dynamic = cluster.profile.features.dynamic_quorum and model_of(cluster) is not QuorumModel.DISK_ONLY
+    return is_dynamic and len(pair) == 2 and not any(reaches_witness(cluster, node) for node in pair)
+
+
+# The witness
+def witness_side(cluster: Cluster, found: Sequence[Side]) -> Side:
+    """Return the side that keeps the witness. Empty: no node can access it, or there is none.
+
+    That is the side with the disk's owner, or else the largest that can access it. The preferred site breaks a tie.
+    """
+    reaching = [side for side in found if any(reaches_witness(cluster, node) for node in side)]
+    if not reaching:
+        return ()
+    lun = witness_lun(cluster) if model_of(cluster).needs_disk else None
+    owner = cluster.luns[lun].owner if lun is not None else None
+    if owner is not None:
+        for side in reaching:
+            if owner in side and reaches_witness(cluster, owner):
+                return side
+    return min(reaching, key=lambda side: (-len(side), -_count_in_preferred_site(cluster, side), side))
 
 
 def reaches_witness(cluster: Cluster, node: NodeId) -> bool:
@@ -100,13 +330,20 @@ def has_lost_witness(cluster: Cluster) -> bool:
     return bool(up) and model_of(cluster).has_witness and not any(reaches_witness(cluster, node) for node in up)
 
 
-def is_pair_without_witness(cluster: Cluster) -> bool:
-    """Return whether dynamic quorum leaves the only vote to one of two nodes."""
-    pair = [node for node in voters(cluster, members(cluster)) if cluster.nodes[node].is_up]
-    is_dynamic = cluster.profile.features.dynamic_quorum and model_of(cluster) is not QuorumModel.DISK_ONLY
-    return is_dynamic and len(pair) == 2 and not any(reaches_witness(cluster, node) for node in pair)
+def witness_lun(cluster: Cluster) -> LunId | None:
+    """Return the disk witness, or the LUN that would become one."""
+    chosen = cluster.quorum.witness_lun
+    if chosen is not None and chosen in cluster.luns:
+        return chosen
+    return _lun_for_witness(cluster)
 
 
+@remembered
+def _lun_for_witness(cluster: Cluster) -> LunId | None:
+    return next((lun.id for lun in cluster.luns.values() if lun.use is LunUse.WITNESS), None)
+
+
+# The file share witness, and the server that has it
 def is_share_served(cluster: Cluster) -> bool:
     """Return whether the server of the file share witness runs, be it outside, a node, or one of the cluster's VMs."""
     if not cluster.quorum.share_up:
@@ -118,6 +355,44 @@ def is_share_served(cluster: Cluster) -> bool:
     owner = cluster.nodes[vm.owner]
     # A clustered VM stops when its node leaves the cluster, or is paused without its volumes.
     return vm.is_running and (owner.is_up if vm.highly_available else owner.has_power)
+
+
+def _reaches_share(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether a node can access the file share witness, which is in a network for clients.
+
+    In a partition, the share is on the side of its site, else of the nodes without a group, or of the first group. A
+    cloud witness is on no side: every node with a link to such a network can access it.
+    """
+    wanted = cluster.quorum.share_network
+    is_in_cloud = model_of(cluster) is QuorumModel.NODE_AND_CLOUD
+    if not cluster.networks:
+        return True
+    server = witness_node(cluster)
+    for network in cluster.networks.values():
+        leads_to_share = network.id == wanted if wanted is not None else network.role is NetworkRole.CLUSTER_AND_CLIENT
+        if not leads_to_share or not _is_linked(cluster, node, network):
+            continue
+        if server is not None and not _is_linked(cluster, server.id, network):
+            continue
+        if is_in_cloud or not network.partition or network.group_of(node) == _group_of_share(cluster, network):
+            return True
+    return False
+
+
+def _is_linked(cluster: Cluster, node: NodeId, network: Network) -> bool:
+    link = cluster.links.get((node, network.id))
+    return link is not None and link.goodput_bytes_per_second > 0.0
+
+
+def _group_of_share(cluster: Cluster, network: Network) -> int:
+    """Return the group of a partitioned network that the share is in. -1 stands for the nodes without a group."""
+    site = witness_site(cluster)
+    host = witness_node(cluster)
+    beside = host or next((node for node in cluster.nodes.values() if site and node.site == site), None)
+    if beside is not None:
+        return network.group_of(beside.id)
+    grouped = {member for group in network.partition for member in group}
+    return -1 if set(cluster.nodes) - grouped else 0
 
 
 def witness_host(cluster: Cluster) -> Node | None:
@@ -162,370 +437,13 @@ def is_witness_name(cluster: Cluster, name: str) -> bool:
 
 
 def _witness_server(cluster: Cluster) -> str:
+    """Return the server in the path of the file share witness, in lower case and without its domain."""
     if cluster.quorum.model is not QuorumModel.NODE_AND_SHARE:
         return ""
     return without_domain(cluster.quorum.witness_share.strip("\\").partition("\\")[0].casefold())
-
-
-def witness_site(cluster: Cluster) -> str:
-    """Return the site whose failure takes down the file share witness.
-
-    Empty if there is no witness or it has no site.
-    """
-    if cluster.quorum.model is QuorumModel.NODE_AND_SHARE:
-        return cluster.quorum.witness_site
-    return ""
 
 
 def has_witness_without_site(cluster: Cluster) -> bool:
     """Return whether there is a file share witness whose site is unknown."""
     is_share = model_of(cluster) is QuorumModel.NODE_AND_SHARE
     return is_share and not witness_site(cluster) and witness_node(cluster) is None
-
-
-def _reaches_share(cluster: Cluster, node: NodeId) -> bool:
-    """Return whether a node can access the file share witness, which is in a network for clients.
-
-    In a partition, the share is on the side of its site, else of the nodes without a group, or of the first group. A
-    cloud witness is on no side: every node with a link to such a network can access it.
-    """
-    wanted = cluster.quorum.share_network
-    is_in_cloud = model_of(cluster) is QuorumModel.NODE_AND_CLOUD
-    if not cluster.networks:
-        return True
-    server = witness_node(cluster)
-    for network in cluster.networks.values():
-        leads_to_share = network.id == wanted if wanted is not None else network.role is NetworkRole.CLUSTER_AND_CLIENT
-        if not leads_to_share or not _is_linked(cluster, node, network):
-            continue
-        if server is not None and not _is_linked(cluster, server.id, network):
-            continue
-        if is_in_cloud or not network.partition or network.group_of(node) == _group_of_share(cluster, network):
-            return True
-    return False
-
-
-def _is_linked(cluster: Cluster, node: NodeId, network: Network) -> bool:
-    link = cluster.links.get((node, network.id))
-    return link is not None and link.goodput_bytes_per_second > 0.0
-
-
-def _group_of_share(cluster: Cluster, network: Network) -> int:
-    site = witness_site(cluster)
-    host = witness_node(cluster)
-    beside = host or next((node for node in cluster.nodes.values() if site and node.site == site), None)
-    if beside is not None:
-        return network.group_of(beside.id)
-    grouped = {member for group in network.partition for member in group}
-    return -1 if set(cluster.nodes) - grouped else 0
-
-
-def witness_side(cluster: Cluster, found: Sequence[Side]) -> Side:
-    """Return the side that keeps the witness. Empty: no node can access it, or there is none.
-
-    That is the side with the disk's owner, or else the largest that can access it. The preferred site breaks a tie.
-    """
-    reaching = [side for side in found if any(reaches_witness(cluster, node) for node in side)]
-    if not reaching:
-        return ()
-    lun = witness_lun(cluster) if model_of(cluster).needs_disk else None
-    owner = cluster.luns[lun].owner if lun is not None else None
-    if owner is not None:
-        for side in reaching:
-            if owner in side and reaches_witness(cluster, owner):
-                return side
-    return min(reaching, key=lambda side: (-len(side), -_count_in_preferred_site(cluster, side), side))
-
-
-# Votes, and which side continues
-def _continues_in_split(cluster: Cluster, all_sides: Sequence[Side], holder: Side) -> Side:
-    """Return the half that continues after an even split in which neither has the witness. Empty: it's no such split.
-
-    That is the half with the preferred site, or else with the lowest node number. `LowerQuorumPriorityNodeID` names a
-    node whose half stops. A node without any network doesn't count as a half.
-    """
-    if holder or len(all_sides) != 2 or not cluster.profile.failures.dynamic_witness:
-        return ()
-    if model_of(cluster) is QuorumModel.DISK_ONLY or not all(has_network(cluster, side[0]) for side in all_sides):
-        return ()
-    voting = [frozenset(node for node in side if cluster.nodes[node].has_vote) for side in all_sides]
-    all_votes = sum(cluster.nodes[node].has_vote for node in members(cluster))
-    if not voting[0] or len(voting[0]) != len(voting[1]) or 2 * len(voting[0]) != all_votes:
-        return ()
-    return min(all_sides, key=lambda side: (-_count_in_preferred_site(cluster, side), side))
-
-
-def _count_in_preferred_site(cluster: Cluster, side: Side) -> int:
-    """Return how many of these nodes are in the preferred site."""
-    site = cluster.quorum.preferred_site
-    return sum(bool(site) and cluster.nodes[node].site == site for node in side)
-
-
-def tally_of(cluster: Cluster, side: Iterable[NodeId], *, with_witness: bool) -> Tally:
-    """Return how many votes these nodes have, out of all votes."""
-    model = model_of(cluster)
-    if model is QuorumModel.DISK_ONLY:
-        return Tally(int(with_witness), 1)
-    voting = _voting_members(cluster)
-    witness = int(model.has_witness and cluster.quorum.witness_votes)
-    return Tally(len(voting.intersection(side)) + witness * int(with_witness), len(voting) + witness)
-
-
-def with_assigned_votes(cluster: Cluster) -> Cluster:
-    """Return the cluster with the votes that dynamic quorum gives its nodes and its witness.
-
-    A simulation keeps them up to date, but the records of an import or a sample don't have them yet.
-    """
-    if any(node.is_unnoticed or node.silent_since_ns is not None for node in cluster.nodes.values()):
-        return cluster  # No vote changes while heartbeats are being missed.
-    records = assigned_votes(cluster, quorum_status(cluster).active)
-    assigned = cluster.fork() if records else cluster
-    for record in records:
-        assigned.put(record)
-    return assigned
-
-
-def quorum_status_among(cluster: Cluster, nodes: Iterable[NodeId], *, is_running: bool = True) -> QuorumStatus:
-    """Return which of these nodes continue as the cluster: the side with quorum, or nodes that were forced to start.
-
-    With `is_running` False, they are about to form the cluster, which takes a real majority. A node that is up but not
-    among them is taken to have failed, with a witness share on it or on its VMs.
-    """
-    all_sides = sides(cluster, nodes)
-    holder = () if _lacks_witness_node(cluster, all_sides) else witness_side(cluster, all_sides)
-    best_side: Side = ()
-    best = tally_of(cluster, (), with_witness=False)
-    for side in all_sides:
-        votes = tally_of(cluster, side, with_witness=side == holder)
-        if votes.has_quorum:
-            return QuorumStatus(model_of(cluster), side, votes, side == holder)
-        if votes.present > best.present:
-            best_side, best = side, votes
-    # No side has a majority. There are three exceptions: all members together, a tie, and a forced start.
-    if _is_whole_cluster(cluster, all_sides) and best.present:
-        return QuorumStatus(model_of(cluster), all_sides[0], Tally(best.present, best.present), has_witness=False)
-    half = _continues_in_split(cluster, all_sides, holder) if is_running else ()
-    if half:
-        voting = sum(cluster.nodes[node].has_vote for node in half)
-        return QuorumStatus(model_of(cluster), half, Tally(voting, 2 * voting - 1), has_witness=False, by_tie=True)
-    for side in all_sides:
-        if any(node in cluster.quorum.forced for node in side):
-            votes = tally_of(cluster, side, with_witness=side == holder)
-            return QuorumStatus(model_of(cluster), side, votes, side == holder, forced=True)
-    return QuorumStatus(model_of(cluster), (), best, bool(holder) and best_side == holder)
-
-
-def _lacks_witness_node(cluster: Cluster, all_sides: Sequence[Side]) -> bool:
-    node = witness_node(cluster)
-    return node is not None and is_alive(cluster, node.id) and not any(node.id in side for side in all_sides)
-
-
-def _is_whole_cluster(cluster: Cluster, all_sides: Sequence[Side]) -> bool:
-    """Return whether all members are together, and so can do without a dynamic witness whatever their last votes were.
-
-    Otherwise a witness on a clustered VM could keep the cluster from ever starting that VM.
-    """
-    is_dynamic = cluster.profile.failures.dynamic_witness and model_of(cluster) is not QuorumModel.DISK_ONLY
-    return is_dynamic and len(all_sides) == 1 and set(all_sides[0]) == set(members(cluster))
-
-
-def assigned_votes(cluster: Cluster, among: Collection[NodeId]) -> tuple[Node | QuorumSettings, ...]:
-    """Return the node records that change when dynamic quorum distributes the votes among these nodes."""
-    if not among or not cluster.profile.features.dynamic_quorum:
-        return ()
-    voting, witness = _votes_among(cluster, among)
-    changed: list[Node | QuorumSettings] = [
-        replace(cluster.nodes[node], has_vote=node in voting)
-        for node in members(cluster)
-        if cluster.nodes[node].has_vote != (node in voting)
-    ]
-    if cluster.quorum.witness_votes != witness:
-        changed.append(replace(cluster.quorum, witness_votes=witness))
-    return tuple(changed)
-
-
-def _votes_among(cluster: Cluster, among: Collection[NodeId]) -> tuple[frozenset[NodeId], bool]:
-    """Return which of these nodes would have a vote as the cluster, and whether the witness would.
-
-    A witness that failed has none until the cluster has tried it again.
-    """
-    holds = model_of(cluster).has_witness and any(reaches_witness(cluster, node) for node in among)
-    voting = frozenset(node for node in members(cluster) if cluster.nodes[node].has_vote)
-    present_voters = voters(cluster, among)
-    all_voters = voters(cluster, members(cluster))
-    has_witness = holds and cluster.quorum.witness_failed_ns is None
-    if not present_voters and not has_witness:
-        return voting, cluster.quorum.witness_votes  # No node is left that could get a vote.
-    is_dynamic_witness = holds and cluster.profile.failures.dynamic_witness
-    if is_dynamic_witness and len(present_voters) == 1 and _is_last_pair(cluster, present_voters, voting):
-        return voting, True
-    site = cluster.quorum.preferred_site
-    return dynamic_votes(
-        present_voters,
-        has_witness=has_witness,
-        others_down=cluster.profile.failures.dynamic_witness and len(present_voters) < len(all_voters),
-        preferred=[node for node in present_voters if site and cluster.nodes[node].site == site],
-        yielding=cluster.quorum.yields_vote,
-    )
-
-
-def _is_last_pair(cluster: Cluster, among: Collection[NodeId], voting: frozenset[NodeId]) -> bool:
-    """Return whether one node is left of two that voted alongside the witness.
-
-    Their votes are kept: with fewer than three, the loss of one would stop the cluster anyway, and either node can
-    start it again.
-    """
-    return len(voting) == 2 and voting.issuperset(among) and cluster.quorum.witness_failed_ns is None
-
-
-def knows_configuration(cluster: Cluster, nodes: Iterable[NodeId]) -> bool:
-    """Return whether nodes that would form the cluster have its latest configuration.
-
-    They do if one of them was a member until the end, or if they hold a disk witness, which has a copy. A file share or
-    cloud witness only records which node was last.
-    """
-    informed = set(cluster.quorum.informed).intersection(members(cluster))
-    return not informed or model_of(cluster).needs_disk or any(node in informed for node in nodes)
-
-
-def may_leave(cluster: Cluster, node: NodeId) -> bool:
-    """Return whether the cluster would keep quorum without a node, even if another vote was lost then.
-
-    With dynamic quorum, nodes that leave in an orderly way lose their votes, so only the remaining nodes count. With
-    the disk-only model, two nodes that can access the disk are required.
-    """
-    status = quorum_status(cluster)
-    left = [member for member in status.active if member != node]
-    if node not in status.active or status.forced or len(left) < 2:
-        return False
-    if status.model is QuorumModel.DISK_ONLY:
-        return sum(reaches_witness(cluster, member) for member in left) >= 2
-    if cluster.profile.features.dynamic_quorum:
-        voting, witness = _votes_among(cluster, left)
-        votes = len(voting) + int(witness)
-        return votes - 1 >= needed_of(votes)
-    return tally_of(cluster, left, with_witness=status.has_witness).spare >= 1
-
-
-def quorum_status(cluster: Cluster) -> QuorumStatus:
-    """Return which nodes currently form the cluster, even if it hasn't detected a change yet."""
-    return quorum_status_among(cluster, (node for node in cluster.nodes if is_alive(cluster, node)))
-
-
-def shown_quorum_status(cluster: Cluster) -> QuorumStatus:
-    """Like `quorum_status`, but count the votes of the waiting nodes if all nodes stopped after losing quorum."""
-    status = quorum_status(cluster)
-    if status.active or any(is_alive(cluster, node) for node in cluster.nodes):
-        return status
-    waiting = [node.id for node in cluster.nodes.values() if node.is_member and node.state is NodeState.ISOLATED]
-    if not waiting:
-        return status
-    waiting_status = quorum_status_among(cluster, waiting)
-    return QuorumStatus(waiting_status.model, (), waiting_status.tally, waiting_status.has_witness)
-
-
-# Fault domains: sites, racks and chassis
-class FaultDomain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, order=True):
-    """A site, a rack or a chassis, described by the names that everything in it has in common."""
-
-    site: str = ""
-    rack: str = ""
-    chassis: str = ""
-
-    @property
-    def name(self) -> str:
-        """Return the name of the chassis, or failing that, the rack or the site."""
-        return self.chassis or self.rack or self.site
-
-    @property
-    def kind(self) -> str:
-        """Return `site`, `rack` or `chassis`."""
-        if self.chassis:
-            return "chassis"
-        if self.rack:
-            return "rack"
-        return "site"
-
-    def holds(self, record: Node | San) -> bool:
-        """Return whether a node or SAN is in it. A SAN is never in a chassis."""
-        chassis = record.chassis if isinstance(record, Node) else ""
-        pairs = ((self.site, record.site), (self.rack, record.rack), (self.chassis, chassis))
-        return bool(self.name) and all(not wanted or wanted == has for wanted, has in pairs)
-
-
-def places(cluster: Cluster) -> tuple[FaultDomain, ...]:
-    """Return every site, then every rack, then every chassis that contains a node, a SAN or the witness."""
-    members = [node for node in cluster.nodes.values() if node.is_member]
-    named: list[Node | San] = [*members, *cluster.sans.values()]
-    sites = {FaultDomain(record.site) for record in named if record.site}
-    sites |= {FaultDomain(site) for site in (witness_site(cluster),) if site}
-    racks = {FaultDomain(record.site, record.rack) for record in named if record.rack}
-    chassis = {FaultDomain(node.site, node.rack, node.chassis) for node in members if node.chassis}
-    return (*sorted(sites), *sorted(racks), *sorted(chassis))
-
-
-def nodes_in(cluster: Cluster, place: FaultDomain) -> tuple[NodeId, ...]:
-    """Return the servers in a site, rack or chassis, by id."""
-    return tuple(sorted(node.id for node in cluster.nodes.values() if place.holds(node)))
-
-
-def sans_in(cluster: Cluster, place: FaultDomain) -> tuple[SanId, ...]:
-    """Return the SANs in a site or rack, by id."""
-    return tuple(sorted(san.id for san in cluster.sans.values() if place.holds(san)))
-
-
-def has_witness(cluster: Cluster, place: FaultDomain) -> bool:
-    """Return whether the file share witness fails along with a place. This is only known for whole sites."""
-    return place.kind == "site" and bool(place.site) and place.site == witness_site(cluster)
-
-
-def sans_of(cluster: Cluster, vm: VirtualMachine) -> tuple[San, ...]:
-    """Return the SANs that hold disks of a VM, starting with the SAN of its first disk."""
-    sans: dict[SanId, None] = {}
-    for disk in vm.disks:
-        lun: LunId | None = cluster.volumes[disk.volume].lun if disk.volume is not None else disk.lun
-        if lun is not None:
-            sans[cluster.luns[lun].san] = None
-    return tuple(cluster.sans[san] for san in sans)
-
-
-def storage_site(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return the site of a VM's storage; empty: it is in none, or in all of them."""
-    if _has_storage_sites(cluster):
-        return next((san.site for san in sans_of(cluster, vm) if san.site), "")
-    return ""
-
-
-@remembered
-def _has_storage_sites(cluster: Cluster) -> bool:
-    return any(san.site for san in cluster.sans.values())
-
-
-def fault_domains(cluster: Cluster) -> dict[NodeId, _Domain]:
-    """Return the fault domain of each node, to be compared with others.
-
-    That is its site. Where the sites of all nodes are the same it is the rack, then the chassis, then the node itself.
-    """
-    nodes = cluster.nodes.values()
-    if len({node.site for node in nodes}) > 1:
-        return {node.id: (node.site, "", "", -1) if node.site else _alone(node) for node in nodes}
-    if len({node.rack for node in nodes}) > 1:
-        return {node.id: (node.site, node.rack, "", -1) if node.rack else _alone(node) for node in nodes}
-    if len({node.chassis for node in nodes}) > 1:
-        return {node.id: (node.site, node.rack, node.chassis, -1) if node.chassis else _alone(node) for node in nodes}
-    return {node.id: _alone(node) for node in nodes}
-
-
-def _alone(node: Node) -> _Domain:
-    return "", "", "", node.id
-
-
-# Isolation
-def stays_until_ns(cluster: Cluster, vm: VirtualMachine) -> int | None:
-    """Return the time until which a VM stays on its isolated node, or None if the node isn't isolated."""
-    since_ns = cluster.nodes[vm.owner].isolated_since_ns
-    if since_ns is None:
-        return None
-    # The level was already applied when the node was isolated.
-    seconds = isolation_seconds(cluster.profile, cluster.resiliency, vm.resiliency_seconds, cause_is_known=True)
-    return isolation_end_ns(cluster.profile, since_ns, seconds)

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 import msgspec
 
 from hvgui.cluster.records.network import VirtualSwitch
-from hvgui.cluster.rules.quorum import nodes_in, sans_in
+from hvgui.cluster.rules.fault_domains import nodes_in, sans_in
 from hvgui.cluster.rules.switches import every_switch, vms_on_switch
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import (

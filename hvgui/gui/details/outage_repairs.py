@@ -14,7 +14,7 @@ from hvgui.cluster.records.failover import ends_by_itself
 from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.records.storage import Lun
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.quorum import FaultDomain, nodes_in, places, sans_in
+from hvgui.cluster.rules.fault_domains import FaultDomain, nodes_in, places, sans_in
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.details.status import SHOW_OBJECT, StatusAction, joined, listed
 from hvgui.gui.model.labels.vms import node_name

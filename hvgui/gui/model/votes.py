@@ -11,6 +11,7 @@ from hvgui.cluster.records.quorum import QuorumModel, losses_in_turn, recommende
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.rules.connectivity import is_alive
+from hvgui.cluster.rules.fault_domains import witness_site
 from hvgui.cluster.rules.gaps import doubts
 from hvgui.cluster.rules.quorum import (
     QuorumStatus,
@@ -23,7 +24,6 @@ from hvgui.cluster.rules.quorum import (
     tally_of,
     voters,
     witness_lun,
-    witness_site,
 )
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.model.labels.following import is_unanswered

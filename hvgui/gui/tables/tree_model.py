@@ -25,7 +25,7 @@ from PySide6.QtCore import (
 from PySide6.QtGui import QStandardItem, QStandardItemModel
 
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.quorum import places
+from hvgui.cluster.rules.fault_domains import places
 from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.labels.vms import BRANCHES

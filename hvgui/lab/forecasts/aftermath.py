@@ -19,7 +19,8 @@ from hvgui.cluster.results.verdict import (
     ReasonCode,
 )
 from hvgui.cluster.results.what_if import WhatIfCase
-from hvgui.cluster.rules.quorum import quorum_status, sans_of
+from hvgui.cluster.rules.fault_domains import sans_of
+from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import VmId
 from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import World

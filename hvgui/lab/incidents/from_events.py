@@ -24,7 +24,7 @@ from hvgui.cluster.results.incident import (
     VmRecovery,
     WhatHappened,
 )
-from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.names import list_names, plural
 from hvgui.cluster.values.units import in_seconds

@@ -11,7 +11,7 @@ from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails, EventReason
-from hvgui.cluster.rules.quorum import FaultDomain, places
+from hvgui.cluster.rules.fault_domains import FaultDomain, places
 
 
 def reason_of(event: Event) -> EventReason | None:

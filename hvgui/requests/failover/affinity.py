@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule
 from hvgui.cluster.releases.profiles import capabilities
-from hvgui.cluster.rules.quorum import fault_domains
+from hvgui.cluster.rules.fault_domains import fault_domains
 from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.requests.core.powershell import comment, quoted, quoted_list, role_name, steps, where_name_is
 from hvgui.requests.core.problems import Problem, lun_name, member_names, vm_names, volume_name, warning

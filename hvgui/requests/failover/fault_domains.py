@@ -10,7 +10,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.storage import San
 from hvgui.cluster.rules.effects import Effect, failing_over
-from hvgui.cluster.rules.quorum import FaultDomain, has_witness, has_witness_without_site, nodes_in, places, sans_in
+from hvgui.cluster.rules.fault_domains import FaultDomain, has_witness, nodes_in, places, sans_in
+from hvgui.cluster.rules.quorum import has_witness_without_site
 from hvgui.cluster.values.ids import VmId
 from hvgui.requests.checks.pool_checks import offline_warnings
 from hvgui.requests.checks.site_checks import fault_domain_release_problems, place_name_problems, sites_of

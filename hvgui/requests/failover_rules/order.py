@@ -12,7 +12,8 @@ from functools import partial
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.quorum import members, storage_site
+from hvgui.cluster.rules.fault_domains import storage_site
+from hvgui.cluster.rules.quorum import members
 from hvgui.cluster.values.ids import NodeId, VmId
 
 Sites = tuple[str, ...]

@@ -29,7 +29,7 @@ from hvgui.cluster.rules.dynamic_memory import (
     takes_part,
     target_bytes,
 )
-from hvgui.cluster.rules.quorum import sans_of
+from hvgui.cluster.rules.fault_domains import sans_of
 from hvgui.cluster.rules.storage_access import reaches_lun
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.requests.checks.migration_checks import own_luns

@@ -32,8 +32,8 @@ from hvgui.cluster.results.verdict import (
     Reason,
 )
 from hvgui.cluster.rules import pool_capacity
+from hvgui.cluster.rules.fault_domains import has_witness, nodes_in, places, sans_in
 from hvgui.cluster.rules.gaps import doubts, gap_clause
-from hvgui.cluster.rules.quorum import has_witness, nodes_in, places, sans_in
 from hvgui.cluster.rules.sources import origin_of
 from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.rules.volume_facts import is_size_known

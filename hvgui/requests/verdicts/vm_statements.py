@@ -14,9 +14,7 @@ from hvgui.cluster.results.assessment import Aspect, Statement
 from hvgui.cluster.results.rating import Rating
 from hvgui.cluster.results.time_range import blackout_text
 from hvgui.cluster.rules.blackout import notice_verb
-from hvgui.cluster.rules.quorum import (
-    fault_domains,
-)
+from hvgui.cluster.rules.fault_domains import fault_domains
 from hvgui.cluster.rules.time_ranges import range_of_task
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.names import list_names, plural

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.gui.features.failures.dialog import FailureDialog
 from hvgui.gui.features.nodes.drain.dialog import DrainDialog
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, san_ref, vm_ref

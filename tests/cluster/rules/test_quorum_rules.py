@@ -14,8 +14,9 @@ from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, Tally
 from hvgui.cluster.records.storage import Lun, LunUse, San, VirtualDisk
-from hvgui.cluster.rules import quorum
-from hvgui.cluster.rules.quorum import FaultDomain, QuorumStatus, quorum_status
+from hvgui.cluster.rules import fault_domains, quorum
+from hvgui.cluster.rules.fault_domains import FaultDomain
+from hvgui.cluster.rules.quorum import QuorumStatus, quorum_status
 from hvgui.cluster.values.ids import LunId, SanId
 from hvgui.cluster.values.units import GIB, nanoseconds
 from small_cluster import CLIENTS, MIGRATION
@@ -86,7 +87,7 @@ def test_server_of_the_share_only_counts_in_its_model() -> None:
 )
 def test_only_a_share_has_a_site(model: QuorumModel, settings: dict[str, str], site: str, is_unknown: bool) -> None:
     cluster = voting(2, model, **settings)
-    assert (quorum.witness_site(cluster), quorum.has_witness_without_site(cluster)) == (site, is_unknown)
+    assert (fault_domains.witness_site(cluster), quorum.has_witness_without_site(cluster)) == (site, is_unknown)
 
 
 def test_share_is_on_a_network_for_clients_unless_one_is_chosen() -> None:
@@ -284,8 +285,8 @@ def two_sites() -> Cluster:
 
 def test_places_are_sites_then_racks_then_chassis_with_what_is_in_them(two_sites: Cluster) -> None:
     found = [
-        (place.kind, place.name, quorum.nodes_in(two_sites, place), quorum.sans_in(two_sites, place))
-        for place in quorum.places(two_sites)
+        (place.kind, place.name, fault_domains.nodes_in(two_sites, place), fault_domains.sans_in(two_sites, place))
+        for place in fault_domains.places(two_sites)
     ]
     assert found == [
         ("site", "A", (1, 2), ()),
@@ -297,24 +298,32 @@ def test_places_are_sites_then_racks_then_chassis_with_what_is_in_them(two_sites
         ("rack", "7", (), (1,)),
         ("chassis", "x", (0,), ()),
     ]
-    assert quorum.places(two_sites)[-3:] == (FaultDomain("B", "1"), FaultDomain("S", "7"), FaultDomain("B", "1", "x"))
-    assert quorum.places(cluster_of()) == quorum.nodes_in(two_sites, FaultDomain()) == ()
+    assert fault_domains.places(two_sites)[-3:] == (
+        FaultDomain("B", "1"),
+        FaultDomain("S", "7"),
+        FaultDomain("B", "1", "x"),
+    )
+    assert fault_domains.places(cluster_of()) == fault_domains.nodes_in(two_sites, FaultDomain()) == ()
 
 
 def test_witness_only_fails_with_its_whole_site(two_sites: Cluster) -> None:
     asked = (FaultDomain("W"), FaultDomain("A"), FaultDomain("W", "1"))
-    assert [quorum.has_witness(two_sites, place) for place in asked] == [True, False, False]
-    assert not quorum.has_witness(voting(2, SHARE), FaultDomain())
+    assert [fault_domains.has_witness(two_sites, place) for place in asked] == [True, False, False]
+    assert not fault_domains.has_witness(voting(2, SHARE), FaultDomain())
 
 
 def test_storage_of_a_vm_is_in_the_site_of_its_first_san_that_has_one(two_sites: Cluster) -> None:
     two_sites.put(Lun(LunId(2), "Far", SanId(1), GIB))
     local, far = VirtualDisk("local", GIB, local_node=NODE1), VirtualDisk("far", GIB, lun=LunId(2))
     vm = replace(vm_on(NODE1), disks=(local, *vm_on(NODE1).disks, far, far))
-    assert [san.name for san in quorum.sans_of(two_sites, vm)] == ["SAN", "Far"]
-    assert quorum.storage_site(two_sites, vm) == "B"
-    assert quorum.storage_site(change(two_sites, two_sites.sans[0], site=""), vm) == "S"
-    assert quorum.storage_site(two_sites, vm_on(NODE1)) == quorum.storage_site(cluster_of(), vm_on(NODE1)) == ""
+    assert [san.name for san in fault_domains.sans_of(two_sites, vm)] == ["SAN", "Far"]
+    assert fault_domains.storage_site(two_sites, vm) == "B"
+    assert fault_domains.storage_site(change(two_sites, two_sites.sans[0], site=""), vm) == "S"
+    assert (
+        fault_domains.storage_site(two_sites, vm_on(NODE1))
+        == fault_domains.storage_site(cluster_of(), vm_on(NODE1))
+        == ""
+    )
 
 
 @pytest.mark.parametrize(
@@ -330,7 +339,7 @@ def test_fault_domain_is_the_largest_place_in_which_nodes_differ(
     places: dict[str, str], together: list[list[int]]
 ) -> None:
     groups: dict[object, list[int]] = {}
-    for node, domain in quorum.fault_domains(spread(cluster_of(nodes=4), **places)).items():
+    for node, domain in fault_domains.fault_domains(spread(cluster_of(nodes=4), **places)).items():
         groups.setdefault(domain, []).append(node)
     assert list(groups.values()) == together
 

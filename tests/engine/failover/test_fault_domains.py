@@ -9,7 +9,7 @@ from engine_world import NODE1, VM, Lab
 from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.quorum import FaultDomain, fault_domains, places, storage_site
+from hvgui.cluster.rules.fault_domains import FaultDomain, fault_domains, places, storage_site
 from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.engine.balancing.reach import Reach
 from hvgui.requests.core.problems import blockers

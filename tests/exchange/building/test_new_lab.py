@@ -18,7 +18,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import beyond_limits, inconsistencies
-from hvgui.cluster.rules.quorum import storage_site
+from hvgui.cluster.rules.fault_domains import storage_site
 from hvgui.cluster.rules.workloads import WORKLOADS
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.building.lab_plan import ARTICLE, LARGER, LabPlan, NetworkPlan, PlanPart, VmGroup, typical_vm_mix

@@ -16,7 +16,7 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
-from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.gui.commands.availability import verdict
 from hvgui.gui.commands.opens import Calls, Opens, import_named

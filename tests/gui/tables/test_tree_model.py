@@ -9,7 +9,7 @@ from PySide6.QtTest import QAbstractItemModelTester
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.features.health.votes_panel import VotesPanel
 from hvgui.gui.features.network.map_tab import NetworkMap

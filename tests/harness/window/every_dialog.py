@@ -23,7 +23,7 @@ from PySide6.QtWidgets import (
 from shiboken6 import isValid
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.quorum import places
+from hvgui.cluster.rules.fault_domains import places
 from hvgui.cluster.rules.switches import every_switch
 from hvgui.gui.cards.painted_chart import PaintedChart
 from hvgui.gui.commands.availability import verdict

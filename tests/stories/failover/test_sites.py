@@ -8,7 +8,7 @@ from pytestqt.qtbot import QtBot
 
 from failure_dialog import simulate_failure
 from hvgui.cluster.records.changes import ClusterRecord
-from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import SanId
 from hvgui.gui.details.object_tabs import PAGES
 from hvgui.gui.details.properties import properties

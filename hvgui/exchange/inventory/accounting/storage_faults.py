@@ -9,9 +9,9 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.gaps import BadState, ReportedFault
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.storage_pool import DriveState, Health
+from hvgui.cluster.rules.fault_domains import places
 from hvgui.cluster.rules.pool_capacity import has_room_for_repair
 from hvgui.cluster.rules.pool_health import health
-from hvgui.cluster.rules.quorum import places
 from hvgui.cluster.rules.storage_access import luns_outside_pool
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.inventory.accounting.parts import ImportedParts

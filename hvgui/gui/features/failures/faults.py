@@ -9,7 +9,8 @@ from itertools import product
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import NetworkRole
-from hvgui.cluster.rules.quorum import model_of, nodes_in, places, witness_lun
+from hvgui.cluster.rules.fault_domains import nodes_in, places
+from hvgui.cluster.rules.quorum import model_of, witness_lun
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
 from hvgui.cluster.values.names import list_names
 from hvgui.gui.model.labels.vms import ref_name

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage_pool import DriveState
-from hvgui.cluster.rules.quorum import places
+from hvgui.cluster.rules.fault_domains import places
 from hvgui.gui.model.objects import Kind, Ref, drive_ref, link_ref, node_ref, place_ref
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.fault_domains import RestorePlace

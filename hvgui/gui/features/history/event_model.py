@@ -11,7 +11,7 @@ from PySide6.QtCore import QObject
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import NO_DETAILS, Event, EventDetails, Level, event_help, help_for
-from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.labels.vms import ref_name

@@ -13,8 +13,9 @@ from hvgui.cluster.records.settings import NodeOutcome, PlanStep
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.rules.blackout import is_long_blackout
 from hvgui.cluster.rules.connectivity import can_communicate
+from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured, lacks_domain
-from hvgui.cluster.rules.quorum import FaultDomain, quorum_status
+from hvgui.cluster.rules.quorum import quorum_status
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.model.labels.states import NODE_ICONS, NODE_STATES

@@ -17,8 +17,8 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QAbstractListModel, QModelIndex, QObject, QPersistentModelIndex, Qt
 from PySide6.QtGui import QColor, QIcon
 
+from hvgui.cluster.rules.fault_domains import places
 from hvgui.cluster.rules.pool_health import drive_name
-from hvgui.cluster.rules.quorum import places
 from hvgui.cluster.rules.switches import every_switch
 from hvgui.cluster.rules.vm_lookup import namesakes_in
 from hvgui.gui.commands.command import Command, CommandPage, MenuEntry

@@ -15,7 +15,7 @@ from PySide6.QtWidgets import (
     QWidget,
 )
 
-from hvgui.cluster.rules.quorum import places
+from hvgui.cluster.rules.fault_domains import places
 from hvgui.gui.model.labels.vms import BRANCHES
 from hvgui.gui.model.objects import Kind, Ref, place_ref, tree_key
 from hvgui.gui.shell.panes.tree_view import Tree

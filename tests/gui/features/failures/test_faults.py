@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.cluster.rules.fault_domains import FaultDomain
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine import run
 from hvgui.engine.new_world import new_world
