@@ -4,8 +4,9 @@ Readings arrive on any thread and are queued. The session's thread passes them t
 sends the window frames like those of a lab. Questions, such as forecasts, are answered on a simulation that is made
 from the moment that is shown. Slow work has threads of its own: reading the recording, forecasts, and incidents.
 
-The parts of the class are, in order: its life cycle, what the real steps use, the handling of readings, incidents,
-frames for the window, questions, and the past.
+A *full reading* has the cluster's settings, and a *light reading* only its states and loads. Begin with `_on_message`,
+which receives both. The class has these parts, in order: its life cycle, what real steps use, the session's thread,
+connecting, readings, clocks, incidents, frames for the window, questions, and the past.
 """
 
 from __future__ import annotations
@@ -33,10 +34,7 @@ from hvgui.exchange.inventory.format.powershell_json import InventoryError
 from hvgui.exchange.recording.clock_history import ClockHistory
 from hvgui.exchange.recording.errors import RecordingError
 from hvgui.exchange.recording.happenings import Happening
-from hvgui.exchange.recording.identity import ClusterIdentity
 from hvgui.exchange.recording.live_readings import FullReading, LightReading, LogReading
-from hvgui.exchange.recording.own_file import own_file
-from hvgui.exchange.recording.recorder import RecordingWriter
 from hvgui.exchange.recording.recording import Recording
 from hvgui.exchange.recording.source import (
     ClockSet,
@@ -85,16 +83,20 @@ from hvgui.real_cluster.following.moment_lab import record_for_lab, world_of_mom
 from hvgui.real_cluster.following.past import KEPT_EVENTS, Moment, RecordedPast
 from hvgui.real_cluster.following.record_changes import changes_between
 from hvgui.real_cluster.following.recording_clock import RecordingClock
+from hvgui.real_cluster.following.session_recorder import RecordingPlace, SessionRecorder
 from hvgui.real_cluster.following.stable_ids import StableIds
 
 LOST_AFTER_MS = 30_000
 """After this long without a light reading, the connection counts as lost. A cluster that is slow gets more time."""
-_REAL_TIME = Pace(True, 1.0, 1.0)
+_LONGEST_PATIENCE_MS = 10 * LOST_AFTER_MS
+_MISSED_READINGS = 3
+"""A slow cluster counts as lost after this many times the interval between its last two readings."""
+_TICK_SECONDS = 1.0
+"""The session's thread wakes up this often without a message, to advance the window's clock."""
+_REAL_TIME = Pace(playing=True, wanted_speed=1.0, effective_speed=1.0)
+_ONLY_BRANCH = 0
 _T = TypeVar("_T")
 _log = logging.getLogger(__name__)
-
-RecordingPlace = Callable[[ReadingOrigin], Path]
-"""Returns where to record a cluster. It's a function because the cluster's name is only known after a reading."""
 
 
 class _ShownState(NamedTuple):
@@ -102,6 +104,13 @@ class _ShownState(NamedTuple):
 
     record: ClusterRecord
     time_ns: int
+
+
+class _Simulation(NamedTuple):
+    """The world on which questions are answered, with the record that it was made from."""
+
+    record: ClusterRecord
+    world: World
 
 
 class FollowedSession(ClusterSession):
@@ -132,42 +141,50 @@ class FollowedSession(ClusterSession):
         self.logs = FollowedLogs()
         """What is known of Windows' logs. Only the session's thread may change it."""
         self._source = source
-        self._recording_place = recording
         self._listener = listener
         is_practice = source is not None and source.origin.is_practice
-        self._status = FollowingStatus(name, is_practice, source is None)
+        self._status = FollowingStatus(name, is_practice=is_practice, is_replay=source is None)
+
+        # Threads
         self._inbox: queue.SimpleQueue[Callable[[], None] | None] = queue.SimpleQueue()
+        """The work for the session's thread. None only wakes it up."""
         self._thread: threading.Thread | None = None
-        self._has_begun = False
-        self._is_closed = False
-        self._ids = StableIds()
-        self._follower: Follower | None = None
-        self._recorder: RecordingWriter | None = None
-        self._identity: ClusterIdentity | None = None
-        self._clock: RecordingClock | None = None
-        self._early_jump_ms = 0
-        """By how much the computer's clock was set before the first full reading."""
-        self._past: RecordedPast | None = None
+        """None if the session is stepped with `work` instead."""
         self._past_thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-recording")
         self._forecast_thread = ThreadPoolExecutor(1, thread_name_prefix="hvgui-fixed-forecasts")
+        self._has_begun = False
+        self._is_closed = False
+
+        # The parts. Most of them need the first full reading, and are None until then.
+        self._ids = StableIds()
+        self._recorder = SessionRecorder(recording)
+        self._follower: Follower | None = None
+        self._clock: RecordingClock | None = None
+        self._past: RecordedPast | None = None
         self._incidents: FollowedIncidents | None = None
         self._calibration: LiveCalibration | None = None
-        self._running_work: Sequence[Happening] = ()
-        """The work in progress at the last reading, in one value for other threads."""
-        self._look_requests = NewestOnly()
+
+        # What has arrived
+        self._early_jump_ms = 0
+        """By how much the computer's clock was set before the first full reading."""
         self._early_reading: LightReading | None = None
         """The newest light reading before the first full one."""
-        self._last_reading_ms = self._reading_interval_ms = 0
-        """When the last light reading came, and how long after the one before it."""
+        self._last_reading_ms = 0
+        self._reading_interval_ms = 0
+        """The time between the last two light readings."""
+        self._running_work: Sequence[Happening] = ()
+        """The work in progress at the last reading, in one value for other threads."""
         self._events: deque[Event] = deque(maxlen=KEPT_EVENTS)
-        self._ended: deque[EndedTask] = deque(maxlen=KEPT_EVENTS)
+        self._ended_tasks: deque[EndedTask] = deque(maxlen=KEPT_EVENTS)
+
+        # What the window shows
         self._opening = Opening(ClusterRecord(), 0, (), name)
         self._shown = _ShownState(self._opening.record, 0)
         self._is_in_past = False
+        self._look_requests = NewestOnly()
         self._last_moment: Moment | None = None
         """The last moment of an opened recording."""
-        self._world: tuple[ClusterRecord, World] | None = None
-        """The simulation for questions, with the record that it was made from."""
+        self._simulation: _Simulation | None = None
 
     @property
     def following(self) -> FollowingStatus:
@@ -247,7 +264,7 @@ class FollowedSession(ClusterSession):
     @property
     def has_clock_just_jumped(self) -> bool:
         """Return whether the last reading may be older than it seems."""
-        self.now_ms()
+        self.now_ms()  # Reading the clock is what detects a jump.
         return self._clock is not None and self._clock.has_just_jumped
 
     def read_vm(self, node: str, vm: str = "", name: str = "") -> None:
@@ -259,9 +276,9 @@ class FollowedSession(ClusterSession):
             self.read_fully(is_urgent=True)
 
     def record_step(self, record: StepRecord) -> str:
-        """Write a record to the disk, and return why that has failed, or nothing. Only for the session's thread."""
-        if self._recorder is None:
-            return self._status.why_not_recording or f"{self.name} isn't being recorded."
+        """Record a step, and return why that has failed, or an empty string."""
+        if not self._recorder.is_open:
+            return self._recorder.why_not_recording or f"{self.name} isn't being recorded."
         self._recorder.add(record)
         return self._recorder.why_not_recording
 
@@ -284,7 +301,7 @@ class FollowedSession(ClusterSession):
         while not self._is_closed:
             self._process_inbox(message)
             try:
-                message = self._inbox.get(timeout=1.0)
+                message = self._inbox.get(timeout=_TICK_SECONDS)
             except queue.Empty:
                 message = None
         self._end()
@@ -294,8 +311,7 @@ class FollowedSession(ClusterSession):
         if self._source is not None:
             self._source.close()
         self._record_logs(self.logs.pop_unrecorded())
-        if self._recorder is not None:
-            self._recorder.close()
+        self._recorder.close()
         if self._incidents is not None:
             self._incidents.close()
 
@@ -312,6 +328,7 @@ class FollowedSession(ClusterSession):
             self.on_news()
 
     def _run_guarded(self, step: Callable[[], None] | None) -> None:
+        """Run a function so that an error only becomes a sentence in the status, and report each new sentence."""
         earlier_troubles = self._troubles()
         try:
             if step is not None:
@@ -319,7 +336,7 @@ class FollowedSession(ClusterSession):
         except (InventoryError, RecordingError, LabError) as error:
             self._fail(str(error))
         except Exception as error:  # noqa: BLE001 - one bad reading must not end the following
-            _log.exception("a reading wasn't taken")
+            _log.exception("a reading was left out")
             self._fail(f"A poll was left out after an internal error ({type(error).__name__}: {error}).")
         for sentence in self._troubles():
             if sentence and sentence not in earlier_troubles:
@@ -333,11 +350,16 @@ class FollowedSession(ClusterSession):
         if not self.connected.done():
             fail_future(self.connected, LabError(sentence))
 
+    # Connecting
+
     def _begin(self) -> None:
-        """Start the source, or open the recording if there is none."""
-        if self._source is not None:
+        if self._source is None:
+            self._open_recording()
+        else:
             self._source.start(lambda message: self._inbox.put(partial(self._on_message, message)))
-            return
+
+    def _open_recording(self) -> None:
+        """Show the last moment of a recording."""
         with Recording.open(self.path) as recording:
             self._create_follower(recording.origin, recording.first_ms, recording.clock_history(), self.path)
             self._begin_incidents(recording.last_ms)
@@ -349,6 +371,36 @@ class FollowedSession(ClusterSession):
         self._last_moment = moment
         self._status = replace(self._status, read_ns=moment.opening.time_ns)
         self._open_with(moment)
+
+    def _begin_following(self, full: FullReading) -> None:
+        """Set up all that depends on the first full reading: the recording, the clock, and then the follower."""
+        if self._source is None:
+            return
+        origin = self._source.origin
+        path = self._recorder.open(origin, full)
+        if path is None:
+            self._publish_recorder_status()
+        else:
+            self.notice = self._recorder.notice
+        clocks = ClockHistory.constant(origin.utc_offset_minutes)
+        first_ms = 0
+        end_ms = 0
+        recorded_ms = 0
+        if path is not None:
+            with Recording.open(path) as recording:
+                recorded_ms = recording.last_ms
+                clocks = recording.clock_history()
+                first_ms = recording.first_ms
+                end_ms = recording.end_ms
+                self.logs = FollowedLogs(recording.recent_log_excerpts())
+        if isinstance(self._source, LogSource):
+            self._source.read_logs_after(self.logs.excerpts())
+        self._clock = RecordingClock(self._source.now_ms, clocks, full.time_ms, end_ms)
+        time_ms = self._clock.convert_full(full).time_ms
+        if self._early_jump_ms:
+            self._clock.on_jump(self._early_jump_ms, time_ms)
+        self._create_follower(origin, first_ms or time_ms, self._clock.history, path)
+        self._begin_incidents(recorded_ms)
 
     def _create_follower(
         self, origin: ReadingOrigin, first_ms: int, clocks: ClockHistory, recording: Path | None
@@ -374,6 +426,8 @@ class FollowedSession(ClusterSession):
             wait((result,))
         return result
 
+    # Readings
+
     def _on_message(self, message: SourceMessage) -> None:
         if self.connected.done() and self._opening.record.nodes == ():
             return  # Connecting has failed or was canceled.
@@ -398,111 +452,43 @@ class FollowedSession(ClusterSession):
                 self._on_light_reading(message)
 
     def _on_full_reading(self, full: FullReading) -> None:
-        """Merge a full reading into what is known, import and record the result, and pass it to the follower."""
+        """Apply a full reading. The first one also sets up the session, and takes over what was recorded earlier."""
         is_first = self._follower is None
         if is_first:
-            self._begin_recording(full)
-        else:
-            self._check_identity(full)
+            self._begin_following(full)
+        elif self._recorder.close_if_other_cluster(self.name, full):
+            self._publish_recorder_status()
         if self._clock is not None:
             full = self._clock.convert_full(full)
             self._publish_clock_changes()
-        follower = self.follower
-        if is_first and self._past is not None:
-            follower.continue_from(*self._ask_past(RecordedPast.last_known).result())
-        delivered = full
-        known = merged(follower.known, full)
-        full = known.configuration or full
-        if self._past is None:
-            record = import_full_reading(full).record
-        else:
-            record = self._past_thread.submit(self._past.imported, full).result()
-        follower.known = known  # Not before the import, which may refuse the reading.
-        follower.on_full_reading(record, delivered.time_ms, delivered.extent)
-        if delivered.extent is None:
-            self._status = replace(self._status, why_settings_unread="")
-        if self._calibration is not None:
-            self._calibration.after_full_reading()
-        if self._recorder is not None:
-            self._recorder.add(full)
-        if is_first and self._past is not None:
-            events, ended = follower.add_recorded(self._ask_past(RecordedPast.latest_happenings).result())
+        continues_recording = is_first and self._past is not None
+        if continues_recording:
+            self.follower.continue_from(*self._ask_past(RecordedPast.last_known).result())
+        self._apply_full_reading(full)
+        if continues_recording:
+            events, ended = self.follower.add_recorded(self._ask_past(RecordedPast.latest_happenings).result())
             self._events.extend(events)
-            self._ended.extend(ended)
+            self._ended_tasks.extend(ended)
         if self._early_reading is not None:
             early, self._early_reading = self._early_reading, None
             self._on_light_reading(early)
 
-    def _begin_recording(self, full: FullReading) -> None:
-        """Set up all that depends on the first full reading: the recording, the clock, and then the follower."""
-        if self._source is None:
-            return
-        origin = self._source.origin
-        self._identity = ClusterIdentity.of(full)
-        path = self._open_recorder(origin, self._identity)
-        clocks = ClockHistory.constant(origin.utc_offset_minutes)
-        first_ms = 0
-        end_ms = 0
-        recorded_ms = 0
-        if path is not None:
-            with Recording.open(path) as recording:
-                recorded_ms = recording.last_ms
-                clocks = recording.clock_history()
-                first_ms = recording.first_ms
-                end_ms = recording.end_ms
-                self.logs = FollowedLogs(recording.recent_log_excerpts())
-        if isinstance(self._source, LogSource):
-            self._source.read_logs_after(self.logs.excerpts())
-        self._clock = RecordingClock(self._source.now_ms, clocks, full.time_ms, end_ms)
-        time_ms = self._clock.convert_full(full).time_ms
-        if self._early_jump_ms:
-            self._clock.on_jump(self._early_jump_ms, time_ms)
-        self._create_follower(origin, first_ms or time_ms, self._clock.history, path)
-        self._begin_incidents(recorded_ms)
-
-    def _open_recorder(self, origin: ReadingOrigin, identity: ClusterIdentity) -> Path | None:
-        place = self._recording_place
-        if place is None:
-            return None
-        path = place if isinstance(place, Path) else own_file(place(origin), origin, identity)
-        try:
-            self._recorder = RecordingWriter.open(path, origin, identity=identity)
-        except RecordingError as error:
-            if isinstance(place, Path):
-                raise
-            self._status = replace(self._status, why_not_recording=str(error))
-            return None
-        self.notice = self._recorder.notice
-        return path
-
-    def _check_identity(self, full: FullReading) -> None:
-        # A name can lead to another cluster, such as after a change of the VPN.
-        if self._recorder is None or self._identity is None:
-            return
-        if difference := ClusterIdentity.of(full).difference_from(self._identity):
-            self._recorder.close()
-            self._recorder = None
-            why = f"The name {self.name} now leads to another cluster, {difference}. Connect again."
-            self._status = replace(self._status, why_not_recording=why)
-        elif not self._identity.id and full.extent is None:
-            self._identity = ClusterIdentity.of(full)  # An outline doesn't have the cluster's ID.
-
-    def _on_clock_jump(self, jump_ms: int) -> None:
-        if self._clock is None:
-            self._early_jump_ms += jump_ms
+    def _apply_full_reading(self, full: FullReading) -> None:
+        """Merge a full reading into what is known, import and record the result, and pass it to the follower."""
+        follower = self.follower
+        known = merged(follower.known, full)
+        configuration = known.configuration or full
+        if self._past is None:
+            record = import_full_reading(configuration).record
         else:
-            self._clock.on_jump(jump_ms, (self._last_reading_ms or self.now_ms()) + 1)
-
-    def _publish_clock_changes(self) -> None:
-        """Record and show what has changed about the computer's clock and the cluster's offset."""
-        if self._clock is None:
-            return
-        if settings := self._clock.pop_unrecorded():
-            self.follower.clock.history = self._clock.history
-            self._status = replace(self._status, local_time=self.follower.clock.local_time)
-            if self._recorder is not None:
-                self._recorder.add_all(settings)
-        self._status = replace(self._status, about_clock=self._clock.remark)
+            record = self._past_thread.submit(self._past.imported, configuration).result()
+        follower.known = known  # Not before the import, which may refuse the reading.
+        follower.on_full_reading(record, full.time_ms, full.extent)
+        if full.extent is None:
+            self._status = replace(self._status, why_settings_unread="")
+        if self._calibration is not None:
+            self._calibration.after_full_reading()
+        self._recorder.add(configuration)
 
     def _on_light_reading(self, reading: LightReading, *, is_real: bool = True) -> None:
         """Pass a light reading to the follower, the recording and the window.
@@ -527,36 +513,59 @@ class FollowedSession(ClusterSession):
         self._record(update, is_real=is_real)
         self._running_work = follower.work.running()
         self._events.extend(update.events)
-        self._ended.extend(update.ended)
+        self._ended_tasks.extend(update.ended)
         status = replace(self._status, is_connected=reading.cluster_answers)
         if reading.cluster_answers:
             status = replace(status, read_ns=follower.clock.in_ns(reading.time_ms), trouble="")
         self._status = status
         if update.needs_full_reading:
             self.read_fully()
+        self._publish_update(update, follower.clock.in_ns(reading.time_ms))
+        if self._calibration is not None:
+            self._calibration.after_light_reading()
+
+    def _publish_update(self, update: Update, time_ns: int) -> None:
+        """Pass an update to the window, unless that shows the past, or else to the listener."""
         if not self.connected.done():
             self._open_with(self._present())
         elif self._listener is None and not self._is_in_past:
             self._send(update)
         self.on_update(update)
         if self._listener is not None:
-            self._shown = _ShownState(update.record, follower.clock.in_ns(reading.time_ms))
+            self._shown = _ShownState(update.record, time_ns)
             self._listener(update)
-        if self._calibration is not None:
-            self._calibration.after_light_reading()
 
     def _record(self, update: Update, *, is_real: bool) -> None:
-        if self._recorder is None:
-            return
         if is_real:
             self._recorder.add(update.reading)
         for happening in update.happenings:
             self._recorder.add(happening)
-        self._status = replace(self._status, why_not_recording=self._recorder.why_not_recording)
+        self._publish_recorder_status()
 
     def _record_logs(self, reading: LogReading) -> None:
-        if self._recorder is not None and reading.excerpts:
+        if reading.excerpts:
             self._recorder.add(reading)
+
+    def _publish_recorder_status(self) -> None:
+        self._status = replace(self._status, why_not_recording=self._recorder.why_not_recording)
+
+    # Clocks
+
+    def _on_clock_jump(self, jump_ms: int) -> None:
+        if self._clock is None:
+            self._early_jump_ms += jump_ms
+        else:
+            self._clock.on_jump(jump_ms, (self._last_reading_ms or self.now_ms()) + 1)
+
+    def _publish_clock_changes(self) -> None:
+        """Record and show what has changed about the computer's clock and the cluster's offset."""
+        if self._clock is None:
+            return
+        if settings := self._clock.pop_unrecorded():
+            self.follower.clock.history = self._clock.history
+            self._status = replace(self._status, local_time=self.follower.clock.local_time)
+            self._recorder.add_all(settings)
+        self._status = replace(self._status, about_clock=self._clock.remark)
 
     def _advance_clock(self) -> None:
         """Detect a lost connection, and keep the window's clock running between readings."""
@@ -564,13 +573,16 @@ class FollowedSession(ClusterSession):
             return
         now_ms = self.now_ms()
         self._publish_clock_changes()
-        patience_ms = min(max(LOST_AFTER_MS, 3 * self._reading_interval_ms), 10 * LOST_AFTER_MS)
+        patience_ms = max(LOST_AFTER_MS, _MISSED_READINGS * self._reading_interval_ms)
+        patience_ms = min(patience_ms, _LONGEST_PATIENCE_MS)
         if self._status.is_connected and now_ms - self._last_reading_ms > patience_ms:
             self._on_light_reading(without_answers(now_ms), is_real=False)
-        if self._listener is None and not self._is_in_past:
-            self._outbox.publish(self._present_ns(), _REAL_TIME, Changes())
-        elif self._listener is None:
+        if self._listener is not None:
+            return
+        if self._is_in_past:
             self._outbox.timeline(self._timeline())
+        else:
+            self._outbox.publish(self._present_ns(), _REAL_TIME, Changes())
 
     # Incidents
 
@@ -579,6 +591,7 @@ class FollowedSession(ClusterSession):
             self._incidents = FollowedIncidents(self.follower.clock.midnight_ms, self._status.recording, recorded_ms)
 
     def _update_incidents(self) -> None:
+        """Have the incidents found again if that is due, and show the result of the last search."""
         incidents = self._incidents
         if incidents is None or not self._opening.record.nodes:
             return
@@ -607,20 +620,22 @@ class FollowedSession(ClusterSession):
 
     def _timeline(self) -> Timeline:
         if self._is_in_past:
-            return Timeline(0, self.name, self._present_ns(), self._shown.time_ns, 0)
-        return Timeline(0, self.name, self._present_ns(), None, None)
+            return Timeline(_ONLY_BRANCH, self.name, self._present_ns(), self._shown.time_ns, _ONLY_BRANCH)
+        return Timeline(_ONLY_BRANCH, self.name, self._present_ns())
 
     def _present(self) -> Moment:
+        """Return the moment of the last light reading, or the end of an opened recording."""
         last = self.follower.last
         if last is None:
             if self._last_moment is None:
                 raise LabError("The cluster hasn't been read yet.")
             return self._last_moment
         time_ns = self.follower.clock.in_ns(last.reading.time_ms)
-        opening = Opening(last.record, time_ns, tuple(self._events), self.name, tuple(self._ended))
+        opening = Opening(last.record, time_ns, tuple(self._events), self.name, tuple(self._ended_tasks))
         return Moment(opening, measured_sample(last.record, last.reading, time_ns), last.migrations, last.work)
 
     def _open_with(self, moment: Moment) -> None:
+        """Complete connecting, with the first moment that the window shows."""
         self._opening = moment.opening
         self._shown = _ShownState(moment.opening.record, moment.opening.time_ns)
         self.measured_work = moment.work
@@ -666,9 +681,9 @@ class FollowedSession(ClusterSession):
         return self._submit(self._reader, partial(self._answer, question, *self._shown))
 
     def _answer(self, question: Callable[[World], _T], record: ClusterRecord, time_ns: int) -> _T:
-        if self._world is None or self._world[0] is not record:
-            self._world = (record, world_of_moment(record, time_ns // NANOSECONDS))
-        return question(self._world[1])
+        if self._simulation is None or self._simulation.record is not record:
+            self._simulation = _Simulation(record, world_of_moment(record, time_ns // NANOSECONDS))
+        return question(self._simulation.world)
 
     def record_for_lab(self, fates: Mapping[NodeId, NodeFate] | None = None) -> Future[ClusterRecord]:
         """Return the cluster for a lab of the moment that is shown, with the fates that the user has chosen."""
@@ -690,9 +705,9 @@ class FollowedSession(ClusterSession):
         """Return nothing, because a simulation doesn't know how far a real drain or failover has got."""
         return self._submit(self._reader, lambda: Milestones({}, {}))
 
-    def _submit(self, thread: Executor, work: Callable[[], _T]) -> Future[_T]:
+    def _submit(self, executor: Executor, work: Callable[[], _T]) -> Future[_T]:
         try:
-            return thread.submit(work)
+            return executor.submit(work)
         except RuntimeError:  # The session has been closed.
             canceled: Future[_T] = Future()
             canceled.cancel()
