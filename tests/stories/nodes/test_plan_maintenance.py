@@ -22,7 +22,7 @@ from hvgui.cluster.values.calendar import DAY_NS, MINUTE_NS
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.exchange.reports.runbook_report import is_another_page
 from hvgui.gui.features.nodes.maintenance.dialog import MaintenanceDialog
-from hvgui.gui.features.nodes.maintenance.form import OTHER_CHOICES
+from hvgui.gui.features.nodes.maintenance.other_choices import OTHER_CHOICES
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.finding_list import FindingLine, FindingList

@@ -159,7 +159,7 @@ def import_dialog(context: CommandContext, path: str = "", node: NodeId | None =
     page = ImportPage(context, bridge)
     yield page
     form = page.form
-    yield from form.building()
+    yield from form.build()
     with form.filling():
         form.node.value = node
         if len(volumes) == 1:
@@ -179,7 +179,7 @@ def dialog_of_job(job: ImportJob, context: CommandContext) -> Steps:
     """Build the dialog for an import that is running or has ended."""
     page = ImportPage(context, job.bridge)
     yield page
-    yield from page.form.building()
+    yield from page.form.build()
     return ImportDialog(context, job, page)
 
 

@@ -1,4 +1,8 @@
-"""The form. It proposes a name, a node and a volume, and plans again after every change."""
+"""The form of Import with new ID.
+
+Its *source* is an export or a VM of the cluster. After every change, the form proposes values for the fields that the
+user hasn't edited, and makes a `CopyPlan`: the name, node and volume of each copy. `read_draft` passes it on.
+"""
 
 from __future__ import annotations
 
@@ -11,13 +15,13 @@ from PySide6.QtWidgets import QAbstractButton, QWidget
 
 from hvgui.cluster.records.vms import VirtualMachine, VmState, first_memory_file_bytes
 from hvgui.cluster.rules.guests import is_linux
-from hvgui.cluster.rules.switches import possible_switches
 from hvgui.cluster.rules.unread_sizes import has_unread_file_size
 from hvgui.cluster.values.ids import NetworkId, NodeId
 from hvgui.cluster.values.names import list_names
 from hvgui.exchange.export.plan import safe_file_name
 from hvgui.exchange.imports.found_vms import MAX_VCPUS, FoundVm
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.vms.import_vm.choices import network_choices, network_for_switch, node_choices
 from hvgui.gui.features.vms.import_vm.job import ImportDraft, draft_of
 from hvgui.gui.features.vms.import_vm.names import first_free, free_names, names_of
 from hvgui.gui.features.vms.import_vm.places import place_options
@@ -33,31 +37,28 @@ from hvgui.gui.features.vms.import_vm.plan import (
 from hvgui.gui.features.vms.import_vm.source import SourceField
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import Refresh
-from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.scheduling import Slices, timer
 from hvgui.gui.space.volume_chooser import VolumeChooser, volume_field
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import Explanation, push_button
-from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, text
 from hvgui.gui.widgets.forms.form_page import FormPage, add_row, rows_layout
 from hvgui.gui.widgets.forms.section import Section
-from hvgui.gui.widgets.rating_texts import stars_text
 from hvgui.requests.checks.new_vm_checks import LONGEST_NAME
 from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
 
 MAX_COPIES = 500
-_TYPING_MS = 60
-_FOLLOW_MS = 1_000
+_DEBOUNCE_MS = 60
+_REPLAN_MS = 1_000
 """In a busy cluster, some VM is always changing. Planning again once a second is enough."""
-_NARROWEST_LIST = 120
+_MIN_LIST_WIDTH = 120
 _NAMES_SHOWN = 6
 
 
 class ImportForm(FormPage):
-    """The form of Import. It's empty until `building` has run, and plans once its `source` has been chosen."""
+    """The form of Import. It's empty until `build` has run, and plans once its `source` has been chosen."""
 
     def __init__(self, context: CommandContext, bridge: Bridge) -> None:
         super().__init__(tr("Import with new ID"), "import form")
@@ -65,9 +66,10 @@ class ImportForm(FormPage):
         self._bridge = bridge
         self.plan = CopyPlan()
         self._is_plan_outdated = True
-        self._is_resting = False
+        self._is_stopped = False
+        """Whether planning is off, because the job was sent or the dialog closes."""
         self._guids = Guids()
-        self._entered: set[Field[Any]] = set()
+        self._edited_fields: set[Field[Any]] = set()
         """The fields that the user has changed. The others follow the proposals."""
         self._cpu_shares = None
         if bridge.latest is not None:
@@ -80,10 +82,10 @@ class ImportForm(FormPage):
 
     # The rows
 
-    def building(self) -> Iterator[None]:
+    def build(self) -> Iterator[None]:
         """Create the rows in steps."""
         # The main rows depend on these options.
-        self.more = Section(tr("More options"), "more options", (*self._rare_rows(), *self._export_rows()))
+        self.more = Section(tr("More options"), "more options", (*self._more_rows(), *self._export_rows()))
         self.more.setParent(self)
         yield
         self.add_rows((self.source, *self._name_rows(), *self._place_rows()))
@@ -91,11 +93,11 @@ class ImportForm(FormPage):
         self.add_rows((*self._guest_rows(), self.more))
         self.column.addStretch(1)
         for field in (self.name, self.first, self.switch, self.keeps_places):
-            self._note_entries(field)
+            self._watch_for_edits(field)
         self._offer_nodes()
         self.source.changed.connect(self._on_source_changed)
         if self._context.cluster_view is not None:
-            self._context.cluster_view.refreshed.connect(self._follow_cluster)
+            self._context.cluster_view.refreshed.connect(self._on_cluster_refreshed)
 
     def _name_rows(self) -> tuple[QWidget, ...]:
         self.name = text(
@@ -104,7 +106,7 @@ class ImportForm(FormPage):
             "",
             most=LONGEST_NAME,
             tip=tr("For several copies, each # is replaced by a digit: WEB## becomes WEB01, WEB02 and so on."),
-            disabled_reason=self._why_unchanged,
+            disabled_reason=self._why_identity_is_kept,
             shown=self._has_one_source,
             codes=("name", "name-taken"),
         )
@@ -113,18 +115,18 @@ class ImportForm(FormPage):
             tr("Copi&es"),
             1,
             (1, MAX_COPIES),
-            disabled_reason=self._why_only_one,
+            disabled_reason=self._why_only_one_copy,
             shown=self._has_one_source,
         )
-        return (self.name, self.count, Explanation(self._names_text, name="copy names"))
+        return (self.name, self.count, Explanation(self._copy_names_text, name="copy names"))
 
     def _place_rows(self) -> tuple[QWidget, ...]:
         self.node: Field[NodeId | None] = choice("copy node", tr("N&ode"), None, ())
         self.switch: Field[NetworkId | None] = choice(
             "copy switch", tr("Switc&h"), None, (), shown=lambda: len(self._switch_names()) == 1
         )
-        self.node.control.setMinimumWidth(_NARROWEST_LIST)
-        self.switch.control.setMinimumWidth(_NARROWEST_LIST)
+        self.node.control.setMinimumWidth(_MIN_LIST_WIDTH)
+        self.switch.control.setMinimumWidth(_MIN_LIST_WIDTH)
         self.volumes = VolumeChooser(max_rows=3)
         self.place = volume_field(
             "copy place", tr("Store on, &best first"), self.volumes, disabled_reason=self._why_no_place
@@ -139,7 +141,7 @@ class ImportForm(FormPage):
             tr("&Generalize the guest (Sysprep)"),
             is_lab,
             tip=tr("Gives the guest its own computer name, and Windows its own SID, before it's connected."),
-            disabled_reason=self._why_unchanged,
+            disabled_reason=self._why_identity_is_kept,
         )
         self.connect_anyway = check_box(
             "copy connect anyway",
@@ -153,7 +155,7 @@ class ImportForm(FormPage):
         )
         return (self.generalised, self.connect_anyway, self.then_start)
 
-    def _rare_rows(self) -> tuple[QWidget, ...]:
+    def _more_rows(self) -> tuple[QWidget, ...]:
         self.first = number("copy first", tr("&First number"), 1, (0, 99_999), disabled_reason=self._why_no_number)
         self.processors = number("copy processors", tr("Pro&cessors"), 0, (0, MAX_VCPUS), least=tr("Unchanged"))
         self.keeps_places = check_box("copy keeps places", tr("Use the original's &volumes"), False)
@@ -179,7 +181,7 @@ class ImportForm(FormPage):
             "import without memory",
             tr("Disc&ard the saved memory"),
             False,
-            disabled_reason=self._why_no_memory,
+            disabled_reason=self._why_no_memory_to_discard,
             shown=self._has_export,
         )
         self.by_switch: dict[str, Field[NetworkId | None]] = {}
@@ -189,12 +191,12 @@ class ImportForm(FormPage):
         self.contents_button = push_button(tr("Show con&tents"), "show contents")
         return (self.restore, self.duplicates, self.without_memory, switches, self.contents_button)
 
-    def _note_entries(self, field: Field[Any]) -> None:
-        field.changed.connect(partial(self._note_entry, field))
+    def _watch_for_edits(self, field: Field[Any]) -> None:
+        field.changed.connect(partial(self._on_edited, field))
 
-    def _note_entry(self, field: Field[Any]) -> None:
+    def _on_edited(self, field: Field[Any]) -> None:
         if not self._is_filling:
-            self._entered.add(field)
+            self._edited_fields.add(field)
 
     # Which rows apply, and why not
 
@@ -212,9 +214,13 @@ class ImportForm(FormPage):
 
     @property
     def _copy_count(self) -> int:
-        if self._why_only_one() or not self._has_one_source():
+        if self._why_only_one_copy() or not self._has_one_source():
             return 1
         return self.count.value
+
+    @property
+    def _will_start(self) -> bool:
+        return self.then_start.value and not self._why_no_start()
 
     def _has_export(self) -> bool:
         return self.source.scan is not None
@@ -229,18 +235,18 @@ class ImportForm(FormPage):
                 names += filter(None, source.networks)
         return list(dict.fromkeys(names))
 
-    def _names_text(self) -> str:
+    def _copy_names_text(self) -> str:
         names = self.plan.choices.names
         if len(names) == 1 and "#" not in self.name.value:
             return ""
         return list_names(names, _NAMES_SHOWN, commas_only=True)
 
-    def _why_unchanged(self) -> str:
+    def _why_identity_is_kept(self) -> str:
         if self._restores:
             return tr("A restored virtual machine keeps its name and its guest.")
         return ""
 
-    def _why_only_one(self) -> str:
+    def _why_only_one_copy(self) -> str:
         if self._restores:
             return tr("A unique ID can only be in the cluster once.")
         if self._is_in_place:
@@ -271,7 +277,7 @@ class ImportForm(FormPage):
                 return tr("{vm} is already in this cluster, with the same unique ID.", vm=vm.name)
         return ""
 
-    def _why_no_memory(self) -> str:
+    def _why_no_memory_to_discard(self) -> str:
         if not any(vm.state is VmState.SAVED for vm in self._originals):
             return tr("None of the virtual machines has saved memory.")
         if self.generalised.value and not self._restores:
@@ -282,7 +288,7 @@ class ImportForm(FormPage):
 
     def _on_source_changed(self) -> None:
         """Start over with the proposals for another source."""
-        self._entered -= {self.name, self.first, *self.by_switch.values()}
+        self._edited_fields -= {self.name, self.first, *self.by_switch.values()}
         with self.filling():
             self.name.value = ""
             self.processors.value = 0
@@ -299,11 +305,8 @@ class ImportForm(FormPage):
         return tr("&Generalize the guest (Sysprep)")
 
     def _offer_switches(self) -> None:
+        """Show a list for each switch of the export: in the main rows if it has one, and else under More options."""
         cluster = self._bridge.cluster
-        offered: dict[NetworkId | None, str] = {network.id: network.name for network in cluster.networks.values()}
-        offered[None] = tr("Not connected")
-        by_name = {switch.name.casefold(): switch.network for switch in possible_switches(cluster)}
-        by_name |= {network.name.casefold(): network.id for network in cluster.networks.values()}
         while self._switch_rows.rowCount():
             self._switch_rows.removeRow(0)
         names = self._switch_names()
@@ -313,69 +316,55 @@ class ImportForm(FormPage):
             self.by_switch = {name: self._add_switch_row(name) for name in names}
         for name, field in self.by_switch.items():
             field.details["tip"] = tr("In the export, it was connected to {switch}.", switch=name)
-            field.offer(offered)
-            field.value = by_name.get(name.casefold())
+            field.offer(network_choices(cluster))
+            field.value = network_for_switch(cluster, name)
 
     def _add_switch_row(self, name: str) -> Field[NetworkId | None]:
         caption = tr("For {switch}", switch=escape_mnemonic(name))
         field: Field[NetworkId | None] = choice(f"switch for {name}", caption, None, ())
         field.changed.connect(self.emit_changed)
-        self._note_entries(field)
+        self._watch_for_edits(field)
         add_row(self._switch_rows, field)
         self.more.set_open(True)
         return field
 
-    def _propose(self, taken_names: set[str]) -> None:
+    def _fill_in_proposals(self, taken_names: set[str]) -> None:
+        """Fill the fields that the user hasn't edited. `taken_names` has the cluster's VMs in lower case."""
         originals = self._originals
         if self._why_no_restore():
             self.restore.value = False
-        if len(originals) == 1 and (self.name not in self._entered or self._restores):
+        if len(originals) == 1 and (self.name not in self._edited_fields or self._restores):
             name = safe_file_name(originals[0].name).replace("#", "_")
             if name.casefold() in taken_names:
                 name = free_names(name, 1, taken_names)[0]
             if name != self.name.value:  # Or the text would lose its selection.
                 self.name.value = name
-        if self.first not in self._entered:
+        if self.first not in self._edited_fields:
             self.first.value = first_free(self.name.value, self._copy_count, taken_names)
-        if self.keeps_places not in self._entered:
+        if self.keeps_places not in self._edited_fields:
             self.keeps_places.value = self._restores or self._is_in_place
         self._offer_places(originals)
 
     def _offer_places(self, originals: Sequence[VirtualMachine]) -> None:
+        """Offer the volumes, rated by the space that all copies need."""
+        cluster = self._bridge.cluster
         disks = [disk for vm in originals for disk in vm.disks]
-        profile = self._bridge.cluster.profile
-        will_start = self.then_start.value and not self._why_no_start()
-        memory_bytes = sum(first_memory_file_bytes(profile, vm, will_start=will_start) for vm in originals)
+        memory_bytes = sum(
+            first_memory_file_bytes(cluster.profile, vm, will_start=self._will_start) for vm in originals
+        )
         needed_bytes = self._copy_count * (sum(map(files_bytes, originals)) + memory_bytes)
         max_bytes = self._copy_count * sum(disk.size_bytes for disk in disks)
         # The copy of a VM can only get onto a local disk by staying where the original is.
         offers_local = self._has_export() or all(disk.local_node is not None for disk in disks)
-        cluster = self._bridge.cluster
-        is_unread = not self._has_export() and any(has_unread_file_size(cluster, vm) for vm in originals)
         options = place_options(cluster, needed_bytes, max_bytes, offers_local=offers_local)
-        self.volumes.offer(options, may_need_more=is_unread)
+        is_size_unread = not self._has_export() and any(has_unread_file_size(cluster, vm) for vm in originals)
+        self.volumes.offer(options, may_need_more=is_size_unread)
 
     def _offer_nodes(self) -> None:
-        cluster = self._bridge.cluster
-        offered: list[Choice[NodeId | None]] = [Choice(None, self._best_node_text())]
         for target in self.plan.targets:
-            title = f"{node_name(cluster, target.node)}: {stars_text(target.stars)}"
-            if target.is_suitable:
-                offered.append(Choice(target.node, title))
-            else:
-                offered.append(Choice(target.node, title, reason=target.explanation))
             if target.node == self.plan.copies[0].vm.owner:
                 self.node.details["tip"] = target.explanation
-        if not self.plan.targets:
-            offered += [Choice(node.id, node.name) for node in cluster.nodes.values()]
-        self.node.offer(offered)
-
-    def _best_node_text(self) -> str:
-        if len(self.plan.copies) > 1:
-            return tr("Best nodes")
-        if self.plan.targets and self.plan.targets[0].is_suitable:
-            return tr("{node} (best)", node=node_name(self._bridge.cluster, self.plan.targets[0].node))
-        return tr("Best node")
+        self.node.offer(node_choices(self._bridge.cluster, self.plan))
 
     # From the fields to the draft
 
@@ -383,35 +372,36 @@ class ImportForm(FormPage):
         """Plan again once the user has stopped typing."""
         self._is_plan_outdated = True
         self._planning.stop()
-        self._plan_timer.start(_TYPING_MS)
+        self._plan_timer.start(_DEBOUNCE_MS)
         super().recheck()
 
-    def _follow_cluster(self, refresh: Refresh) -> None:
+    def _on_cluster_refreshed(self, refresh: Refresh) -> None:
         changes = (refresh.vms, refresh.removed_vms, refresh.nodes, refresh.things, refresh.replaced)
-        if self._is_resting or self._plan_timer.isActive() or not any(changes):
+        if self._is_stopped or self._plan_timer.isActive() or not any(changes):
             return
         if not self._bridge.pace.playing:
             self._plan_timer.start(0)
         elif not self._planning.is_busy:
             # With thousands of VMs, planning is slow and has to be rarer.
-            self._plan_timer.start(max(_FOLLOW_MS, len(self._bridge.cluster.vms)))
+            self._plan_timer.start(max(_REPLAN_MS, len(self._bridge.cluster.vms)))
 
     def plan_now(self) -> None:
         """Plan for the cluster as it is. Many VMs take several slices."""
         self._plan_timer.stop()
-        if self._is_resting:
+        if self._is_stopped:
             return
         self._planning.begin(self._make_plan(), at_once=len(self._bridge.cluster.vms) <= FEW_VMS)
         if self._planning.is_busy:
             self.changed.emit()
 
     def _make_plan(self) -> Iterator[None]:
+        """Make and show the plan. Each `yield` lets the window handle its events."""
         vms = self._bridge.cluster.vms.values()
         taken_names = {vm.name.casefold() for vm in vms}
-        if self._guids[0] in {vm.guid for vm in vms}:  # They were used, perhaps by a redo.
+        if self._guids[0] in {vm.guid for vm in vms}:  # The new IDs are taken, perhaps by a redo.
             self._guids = Guids()
         with self.filling():
-            self._propose(taken_names)
+            self._fill_in_proposals(taken_names)
         planning = CopyPlanning(self._choices(taken_names), self._bridge.cluster, self._guids, self._cpu_shares)
         yield
         yield from planning.steps()
@@ -439,9 +429,9 @@ class ImportForm(FormPage):
             connect_anyway=self.connect_anyway.value,
             without_memory=self.without_memory.value,
             processors=self.processors.value or None,
-            then_start=self.then_start.value and not self._why_no_start(),
+            then_start=self._will_start,
             place=place,
-            networks={name: field.value for name, field in self.by_switch.items() if field in self._entered},
+            networks={name: field.value for name, field in self.by_switch.items() if field in self._edited_fields},
             node=self.node.value,
             shown_node=shown_node,
         )
@@ -468,7 +458,10 @@ class ImportForm(FormPage):
         return draft
 
     def _path_on_the_node(self) -> str:
-        """A share has the same path on the node. Any other folder only does if this computer is that node."""
+        """Return the export's path on a real node, or an empty string if the user has to enter it.
+
+        A share or a Cluster Shared Volume has the same path there. Other folders only do if this computer is that node.
+        """
         if self.source.is_example:
             return "C:\\ClusterStorage\\Volume1\\Example"
         if self.source.path.casefold().startswith(("\\\\", "c:\\clusterstorage\\")):
@@ -478,7 +471,7 @@ class ImportForm(FormPage):
     # From the dialog to the fields
 
     def fill_from(self, request: ImportVm | CloneVm) -> None:
-        """Take over what a remedy has changed in one of the planned requests."""
+        """Set the fields to what a fix has changed in one of the planned requests."""
         incoming = request.incoming(self._bridge.cluster)
         for copy in self.plan.copies:
             if copy.vm.guid != incoming.vm.guid:
@@ -493,21 +486,21 @@ class ImportForm(FormPage):
         self.then_start.value = request.then_start
 
     def resume(self, *, was_done: bool) -> None:
-        """Plan again after a job. If that `was_done`, the next free names are proposed."""
-        self._is_resting = False
+        """Plan again after a job. If the job `was_done`, propose new IDs and the next free names."""
+        self._is_stopped = False
         self._is_plan_outdated = True
         if was_done:
             self._guids = Guids()
-            self._entered.discard(self.first)
+            self._edited_fields.discard(self.first)
             if "#" not in self.name.value:
-                self._entered.discard(self.name)
+                self._edited_fields.discard(self.name)
         if not self.source.text:
             self.source.choose_default()
         self.plan_now()
 
     def stop_work(self) -> None:
         """Stop planning and reading, because the job was sent or the dialog closes."""
-        self._is_resting = True
+        self._is_stopped = True
         self._plan_timer.stop()
         self._planning.stop()
         self.source.stop_work()

@@ -1,0 +1,46 @@
+"""The entries of the form's lists of nodes and of virtual switches."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.switches import possible_switches
+from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.gui.features.vms.import_vm.plan import CopyPlan
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.rating_texts import stars_text
+
+
+def node_choices(cluster: Cluster, plan: CopyPlan) -> list[Choice[NodeId | None]]:
+    """Return "Best node", whose value is None, and then each node, with its stars if the plan has rated it."""
+    choices: list[Choice[NodeId | None]] = [Choice(None, _best_node_text(cluster, plan))]
+    for target in plan.targets:
+        title = f"{node_name(cluster, target.node)}: {stars_text(target.stars)}"
+        why_disabled = "" if target.is_suitable else target.explanation
+        choices.append(Choice(target.node, title, reason=why_disabled))
+    if not plan.targets:
+        choices += [Choice(node.id, node.name) for node in cluster.nodes.values()]
+    return choices
+
+
+def _best_node_text(cluster: Cluster, plan: CopyPlan) -> str:
+    if len(plan.copies) > 1:
+        return tr("Best nodes")
+    if plan.targets and plan.targets[0].is_suitable:
+        return tr("{node} (best)", node=node_name(cluster, plan.targets[0].node))
+    return tr("Best node")
+
+
+def network_choices(cluster: Cluster) -> dict[NetworkId | None, str]:
+    """Return the networks that an adapter can be connected to."""
+    choices: dict[NetworkId | None, str] = {network.id: network.name for network in cluster.networks.values()}
+    choices[None] = tr("Not connected")
+    return choices
+
+
+def network_for_switch(cluster: Cluster, switch_name: str) -> NetworkId | None:
+    """Return the network for a switch of an export: the one with its name, or else that of the switch with its name."""
+    by_name = {switch.name.casefold(): switch.network for switch in possible_switches(cluster)}
+    by_name |= {network.name.casefold(): network.id for network in cluster.networks.values()}
+    return by_name.get(switch_name.casefold())
