@@ -27,6 +27,7 @@ MAX_NETWORKS = 256
 MAX_SWITCHES = 4_096
 """The limit for switches and for adapters, which are compared by name. A real cluster has a handful of each."""
 _MAX_BYTES_PER_SECOND = 1e12
+_FIRST_METRIC = 1_000
 _FIRST_METRIC_WITH_GATEWAY = 10_000
 """2008 R2 numbers networks with a gateway from 10,000 on and the others from 1,000."""
 
@@ -51,20 +52,14 @@ class InventoryNetworks:
         listed = list(root.objects("networks"))
         if len(listed) > MAX_NETWORKS:
             raise InventoryError(f"The inventory contains {len(listed):,} networks, but the maximum is {MAX_NETWORKS}.")
-        self._ids: dict[str, NetworkId] = {}
         interfaces = list(root.objects("networkInterfaces"))
         named = self._networks_by_name(listed)
-        for row, name in enumerate(named):
-            self._ids[name.lower()] = NetworkId(row)
-        self._has_any_role = any(entry.text("Role").replace(" ", "").lower() in _ROLE_TEXTS for entry in named.values())
+        self._ids = {name.lower(): NetworkId(row) for row, name in enumerate(named)}
+        self._has_any_role = any(map(_has_known_role, named.values()))
         with_gateway = self._gateways(interfaces)
-        self._down = {
-            NetworkId(row)
-            for row, entry in enumerate(named.values())
-            if entry.has("State") and entry.one_of(NETWORK_UP, "State") is False
-        }
+        self._down = {self._ids[name.lower()] for name, entry in named.items() if _is_down(entry)}
         self.records = [
-            self._network(NetworkId(row), name, entry, with_gateway) for row, (name, entry) in enumerate(named.items())
+            self._network(self._ids[name.lower()], name, entry, with_gateway) for name, entry in named.items()
         ]
         if not self.records:
             findings.missing(
@@ -170,7 +165,7 @@ class InventoryNetworks:
         is_partitioned = entry.text("State").lower() in ("2", "partitioned")
         if is_partitioned:
             self._findings.fault(name, "It's partitioned. Its nodes were assumed to communicate where links are up.")
-        metric = 1000 if metric is None else metric
+        metric = _FIRST_METRIC if metric is None else metric
         return Network(network, name, role, gateway, metric, address, is_reported_partitioned=is_partitioned)
 
     def _adapters_by_address(self) -> dict[tuple[NodeId, str], PsObject]:
@@ -190,7 +185,9 @@ class InventoryNetworks:
         networks: set[str] = set()
         for interface in interfaces:
             node = self._nodes.find(interface.text("Node"))
-            adapter = self._adapters.get((node, interface.text("Address"))) if node is not None else None
+            if node is None:
+                continue
+            adapter = self._adapters.get((node, interface.text("Address")))
             if adapter is not None and adapter.names("DefaultIPGateway"):
                 networks.add(interface.text("Network").lower())
         return networks
@@ -226,7 +223,8 @@ class InventoryNetworks:
         network = self._ids.get(interface.text("Network").lower())
         name = interface.text("Name") or interface.where
         if node is None or network is None:
-            lacking = f"node {interface.text('Node')!r}" if node is None else f"network {interface.text('Network')!r}"
+            unlisted = "Node" if node is None else "Network"
+            lacking = f"{unlisted.lower()} {interface.text(unlisted)!r}"
             self._findings.unsure(
                 Topic.NETWORKS,
                 interface.where,
@@ -254,10 +252,20 @@ class InventoryNetworks:
         return link
 
 
+def _has_known_role(network: PsObject) -> bool:
+    return network.text("Role").replace(" ", "").lower() in _ROLE_TEXTS
+
+
+def _is_down(network: PsObject) -> bool:
+    return network.has("State") and network.one_of(NETWORK_UP, "State") is False
+
+
 def _speed(adapter: PsObject | None) -> float | None:
     """Return bytes per second. Windows reports bits, and 2^63 - 1 or 0 for a disconnected cable."""
-    bits = adapter.number("Speed") if adapter is not None else None
-    return bits / 8 if bits is not None and 0 < bits / 8 <= _MAX_BYTES_PER_SECOND else None
+    bits = None if adapter is None else adapter.number("Speed")
+    if bits is None or not 0 < bits / 8 <= _MAX_BYTES_PER_SECOND:
+        return None
+    return bits / 8
 
 
 def _ids_in(text: str) -> tuple[str, ...]:
@@ -294,9 +302,10 @@ class InventorySwitches:
                 findings.unsure(Topic.SWITCHES, host.text("ComputerName") or key, text)
 
     def _add(self, node: NodeId, entry: PsObject) -> None:
+        """Add a node's switch, or add the node to the switch of that name that other nodes have."""
         name = entry.text("Name")
-        before = self._by_name.get(name)
-        if not name or (before is None and len(self._by_name) >= MAX_SWITCHES):
+        known = self._by_name.get(name)
+        if not name or (known is None and len(self._by_name) >= MAX_SWITCHES):
             self._findings.unsure(
                 Topic.SWITCHES,
                 self._node_names[node],
@@ -305,21 +314,21 @@ class InventorySwitches:
             )
             return
         kind = entry.one_of(SWITCH_KINDS, "SwitchType") or self._assumed_kind(node, entry)
-        if before is None:
+        if known is None:
             self._by_name[name] = self._new_switch(name, kind, entry, node)
             return
-        if before.kind is not kind:
-            text = f"The virtual switch {name} is {label(kind)} on this node and {label(before.kind)} on another node."
-            if SwitchKind.EXTERNAL in (kind, before.kind):
+        if known.kind is not kind:
+            text = f"The virtual switch {name} is {label(kind)} on this node and {label(known.kind)} on another node."
+            if SwitchKind.EXTERNAL in (kind, known.kind):
                 # The record describes the external ones. Each other node gets a fault: see `node_faults`.
                 self._findings.note(self._node_names[node], text)
             else:
                 self._findings.note(
-                    self._node_names[node], f"{text} It was assumed to be {label(before.kind)} on all nodes."
+                    self._node_names[node], f"{text} It was assumed to be {label(known.kind)} on all nodes."
                 )
             if kind is SwitchKind.EXTERNAL:
-                before = replace(self._new_switch(name, kind, entry, node), nodes=before.nodes)
-        self._by_name[name] = replace(before, nodes=(*(before.nodes or ()), node))
+                known = replace(self._new_switch(name, kind, entry, node), nodes=known.nodes)
+        self._by_name[name] = replace(known, nodes=(*(known.nodes or ()), node))
 
     def _compare_spellings(self, name: str, entries: list[tuple[NodeId, PsObject]]) -> None:
         """Report a switch whose name differs between nodes before it's trimmed. A VM finds its switch by that name."""
@@ -358,11 +367,11 @@ class InventorySwitches:
         return VirtualSwitch(
             name,
             kind,
-            self._networks.of_switch(name, name) if is_external else None,
-            (node,),
-            members if len(members) > 1 else (),
-            not is_external or entry.flag("AllowManagementOS") is not False,
-            entry.count("VlanId", most=HIGHEST_VLAN) or 0,
+            network=self._networks.of_switch(name, name) if is_external else None,
+            nodes=(node,),
+            team=members if len(members) > 1 else (),
+            host_shares=not is_external or entry.flag("AllowManagementOS") is not False,
+            host_vlan=entry.count("VlanId", most=HIGHEST_VLAN) or 0,
         )
 
     @property

@@ -11,7 +11,6 @@ from collections import Counter
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import NamedTuple
 
-import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
@@ -53,47 +52,6 @@ _QUARANTINED = 2
 """Flags of StatusInformation, the only property that shows that a node is isolated or quarantined."""
 _TRADE_MARKS = re.compile(r"\((?:r|tm|c)\)", re.IGNORECASE)
 
-_PROFILE_BY_LEVEL = {7: "2012 R2", 8: "2012 R2", 9: "2016", 10: "2019", 11: "2022", 12: "2025"}
-"""Get-Cluster's ClusterFunctionalLevel, integer part (2019 is 10.x); 7 is 2012, which has no profile of its own."""
-
-_PROFILE_BY_BUILD = (
-    (7600, "2008 R2"),
-    (7601, "2008 R2 SP1"),
-    (9200, "2012 R2"),
-    (9600, "2012 R2"),
-    (14393, "2016"),
-    (17763, "2019"),
-    (20348, "2022"),
-    (26100, "2025"),
-)
-"""The first build of Windows of each profile; 9200 is 2012."""
-
-_FIRST_BUILD_OF_HYPER_V_R2 = 7600
-_FIRST_VM_VERSION = 5.0
-"""That of 2012 R2."""
-
-_MAX_SYSTEMS = 1_000
-_MAX_FAULT_DOMAIN_DEPTH = 8
-"""It ends a cycle. A real tree has four levels: site, rack, chassis and node."""
-
-_WHOLE_COUNT = "AssignableDevices"
-_PARTITION_COUNT = "GpuPartitions"
-_ASSIGNED_DEVICES = "AssignedDevices"
-_DISMOUNTED = "DismountedDevices"
-_PARTITIONABLE = "PartitionableGpus"
-_MAX_DEVICES = 64
-_OLD_WINDOWS = "6."
-"""Releases up to 2012 R2, which can't assign devices to VMs."""
-_GPU = "GPU"
-_DISPLAY = "03"
-"""The PCI class of graphics processors."""
-_OTHER_DEVICES = {"01": "Storage controller", "02": "Network adapter", "FF": "Device"}
-"""Names of other devices by the PCI class."""
-_VENDORS = {"10DE": "NVIDIA", "1002": "AMD", "8086": "Intel"}
-_GPU_VENDORS = ("10DE", "1002")
-"""Vendors whose devices count as GPUs if the class isn't specified."""
-_VENDOR = re.compile(r"VEN_([0-9A-F]{4})", re.IGNORECASE)
-
 
 def short_name(name: str) -> str:
     """Return a computer's name as a key: `NODE1.corp.example` and `node1` are the same."""
@@ -110,14 +68,7 @@ class InventoryNodes:
         listed = self._by_name(root, "nodes", ("Name", "NodeName"))
         names = {key: entry.text("Name", "NodeName") for key, entry in listed.items()}
         if listed:
-            for key, host in self.hosts.items():
-                if key not in listed:
-                    findings.unsure(
-                        Topic.NODES,
-                        host.where,
-                        f"{host.text('ComputerName', 'Name')} isn't a node of the cluster and was left out.",
-                        Level.ERROR,
-                    )
+            self._report_hosts_outside_cluster(listed)
         else:
             names = self._names_without_cluster(vms)
         if len(names) > MAX_NODES:
@@ -126,18 +77,17 @@ class InventoryNodes:
         domain = root.child("cluster").text("Domain")
         empty_entry = PsObject({}, "nodes", findings)
         described = [
-            self._node(
-                self._ids[key],
-                name,
-                listed.get(key, empty_entry),
-                self.hosts.get(key, empty_entry),
-                domain,
-                bool(self.hosts),
-            )
+            self._node(self._ids[key], name, listed.get(key, empty_entry), self.hosts.get(key, empty_entry), domain)
             for key, name in names.items()
         ]
         self.records = [self._completed_from_others(node, described) for node in described]
         self._report_unknown_processors(described)
+
+    def _report_hosts_outside_cluster(self, members: Mapping[str, PsObject]) -> None:
+        for key, host in self.hosts.items():
+            if key not in members:
+                text = f"{host.text('ComputerName', 'Name')} isn't a node of the cluster and was left out."
+                self._findings.unsure(Topic.NODES, host.where, text, Level.ERROR)
 
     def _report_unknown_processors(self, described: Sequence[Node]) -> None:
         """Report processors with unknown features. That only matters if the nodes have different models."""
@@ -203,8 +153,9 @@ class InventoryNodes:
             )
         return names
 
-    def _node(self, node: NodeId, name: str, member: PsObject, host: PsObject, domain: str, any_hosts: bool) -> Node:
-        if any_hosts and not host.property_names():
+    def _node(self, node: NodeId, name: str, member: PsObject, host: PsObject, domain: str) -> Node:
+        """Create a node from its entries in `nodes` (`member`) and in `hosts`. Either may be empty."""
+        if self.hosts and not host.property_names():
             self._findings.missing(name, "The collector couldn't read this node. Its hardware was assumed.")
         isolation_flags = _isolation_flags(member)
         state = NodeState.ISOLATED if isolation_flags else _state(member)
@@ -217,17 +168,17 @@ class InventoryNodes:
         own_domain = system.text("Domain") or domain
         is_drain_failed = state is NodeState.PAUSED and has_failed_drain(member)
         return Node(
-            node,
-            name.split(".", maxsplit=1)[0] if name else name,
-            state,
-            self._processor(name, host),
-            installed,
-            _assumed_reserve(installed),
-            _vm_host(host).count("MaximumVirtualMachineMigrations", most=1_000),
-            own_domain,
-            (host.child("OperatingSystem").text("SystemDrive") or "C:")[:2],
-            member.text("Manufacturer") or system.text("Manufacturer"),
-            member.text("Model") or system.text("Model"),
+            id=node,
+            name=name.split(".", maxsplit=1)[0],
+            state=state,
+            processor=self._processor(name, host),
+            memory_bytes=installed,
+            root_reserve_bytes=_assumed_reserve(installed),
+            live_migrations=_vm_host(host).count("MaximumVirtualMachineMigrations", most=1_000),
+            domain=own_domain,
+            system_drive=(host.child("OperatingSystem").text("SystemDrive") or "C:")[:2],
+            manufacturer=member.text("Manufacturer") or system.text("Manufacturer"),
+            model=member.text("Model") or system.text("Model"),
             drain=DrainState.FAILED if is_drain_failed else DrainState.NONE,
             installation=_installation(host),
             # Both periods restart when the lab is created, because no cmdlet reports when they began.
@@ -239,11 +190,11 @@ class InventoryNodes:
         """Fill in a node's missing values from another node, since the servers of a cluster are usually identical."""
         if node.processor.model == _UNKNOWN:
             known = (other.processor for other in described if other.processor.model != _UNKNOWN)
-            like = next(known, Processor())
+            processor = next(known, Processor())
             logical = node.processor.logical
-            if logical > 1 and logical != like.logical:
-                like = Processor(like.model, like.vendor, 1, logical, 1, like.features, like.slat)
-            node = msgspec.structs.replace(node, processor=like)
+            if logical > 1 and logical != processor.logical:
+                processor = replace(processor, sockets=1, cores_per_socket=logical, threads_per_core=1)
+            node = replace(node, processor=processor)
         if not node.installation.system:
             known_installations = (other.installation for other in described if other.installation.system)
             partial = node.installation
@@ -277,7 +228,7 @@ class InventoryNodes:
             self._findings.assumed(
                 "The node's processors aren't specified. The processors of another node were assumed.", name
             )
-            return Processor(_UNKNOWN, "", 1, logical or 1, 1, ())
+            return Processor(_UNKNOWN, "", sockets=1, cores_per_socket=logical or 1, threads_per_core=1, features=())
         first = sockets[0]
         model = " ".join(_TRADE_MARKS.sub("", first.text("Name")).split())
         vendor = processor_vendor(first.text("Manufacturer"), model)
@@ -310,7 +261,11 @@ class InventoryNodes:
 
 def isolation_table(node: Node) -> dict[str, Value]:
     """Return the inventory properties of an isolated or quarantined node. Empty for other nodes."""
-    flags = _ISOLATED * (node.isolated_since_ns is not None) | _QUARANTINED * (node.quarantined_until_ns is not None)
+    flags = 0
+    if node.isolated_since_ns is not None:
+        flags |= _ISOLATED
+    if node.quarantined_until_ns is not None:
+        flags |= _QUARANTINED
     return {"StatusInformation": flags} if flags else {}
 
 
@@ -322,12 +277,17 @@ def has_failed_drain(member: PsObject) -> bool:
 
 def _isolation_flags(member: PsObject) -> int:
     """Return whether a node is isolated or in quarantine, as flags."""
-    flags = member.raw("StatusInformation")
-    number = as_number(flags)
-    flag_names = clean_text(flags).lower()
+    status = member.raw("StatusInformation")
+    number = as_number(status)
     if number is not None:
         return int(number) & (_ISOLATED | _QUARANTINED)
-    return _ISOLATED * ("isolated" in flag_names) | _QUARANTINED * ("quarantined" in flag_names)
+    flag_names = clean_text(status).lower()
+    flags = 0
+    if "isolated" in flag_names:
+        flags |= _ISOLATED
+    if "quarantined" in flag_names:
+        flags |= _QUARANTINED
+    return flags
 
 
 def _state(member: PsObject) -> NodeState:
@@ -340,16 +300,16 @@ def _installation(host: PsObject) -> Installation:
 
     The firmware's virtualization setting can't be queried once Hyper-V runs, because the hypervisor hides it.
     """
-    about = host.child("OperatingSystem")
+    system = host.child("OperatingSystem")
     updates = {update.text("HotFixID").upper() for update in host.objects("Updates")}
-    sku = about.count("OperatingSystemSKU", most=100_000)
-    bits = about.text("OSArchitecture")
-    kind = about.text("InstallationType").lower()
+    sku = system.count("OperatingSystemSKU", most=100_000)
+    bits = system.text("OSArchitecture")
+    kind = system.text("InstallationType").lower()
     # From 2012 on, the number is the same with and without a desktop, so the registry value decides.
     is_core = "core" in kind if kind else sku in _CORE_EDITIONS
     return Installation(
-        system=about.text("Caption").removeprefix("Microsoft ").strip(),
-        service_pack=about.text("CSDVersion"),
+        system=system.text("Caption").removeprefix("Microsoft ").strip(),
+        service_pack=system.text("CSDVersion"),
         option=InstallationOption.CORE if is_core else InstallationOption.FULL,
         architecture="x86" if bits.startswith("32") else "x64",
         updates=tuple(sorted(update for update in updates if update.startswith("KB")))[:_MAX_UPDATES],
@@ -425,10 +385,33 @@ def _with_enough_memory(node: Node, assigned: int, findings: Findings) -> Node:
 
 
 def _with_memory(node: Node, installed: int, reserve: int) -> Node:
-    return msgspec.structs.replace(node, memory_bytes=installed, root_reserve_bytes=reserve)
+    return replace(node, memory_bytes=installed, root_reserve_bytes=reserve)
 
 
 # The release of Windows
+
+_PROFILE_BY_LEVEL = {7: "2012 R2", 8: "2012 R2", 9: "2016", 10: "2019", 11: "2022", 12: "2025"}
+"""Get-Cluster's ClusterFunctionalLevel, integer part (2019 is 10.x); 7 is 2012, which has no profile of its own."""
+
+_PROFILE_BY_BUILD = (
+    (7600, "2008 R2"),
+    (7601, "2008 R2 SP1"),
+    (9200, "2012 R2"),
+    (9600, "2012 R2"),
+    (14393, "2016"),
+    (17763, "2019"),
+    (20348, "2022"),
+    (26100, "2025"),
+)
+"""The first build of Windows of each profile; 9200 is 2012."""
+
+_LEVEL_OF_2012 = 7
+_BUILD_OF_2012 = 9200
+_FIRST_BUILD_OF_HYPER_V_R2 = 7600
+_FIRST_VM_VERSION = 5.0
+"""That of 2012 R2."""
+
+
 def profile_of(
     cluster: PsObject, versions: dict[str, str], modern_files: bool, findings: Findings, vm_version: float = 0.0
 ) -> Profile:
@@ -441,7 +424,7 @@ def profile_of(
     if level is not None:
         name = _PROFILE_BY_LEVEL.get(int(level))
         if name is not None:
-            return _profile_with_note(name, int(level) == 7, findings)
+            return _profile_with_note(name, int(level) == _LEVEL_OF_2012, findings)
         findings.note(
             cluster.where, f"ClusterFunctionalLevel {level:g} is unknown. The version of Windows is used instead."
         )
@@ -454,7 +437,7 @@ def profile_of(
                 "The nodes run different releases of Windows. The oldest release is used.",
             )
         build = min(builds.values())
-        return _profile_with_note(_profile_name(build), build == 9200, findings)
+        return _profile_with_note(_profile_name(build), build == _BUILD_OF_2012, findings)
     profile = profile_named("2012 R2") if modern_files else DEFAULT_PROFILE
     if vm_version > max(profile.vm_version, _FIRST_VM_VERSION):
         # An older release would refuse to run the VMs that it has.
@@ -494,6 +477,12 @@ def first_build(profile: Profile) -> int:
 
 
 # Fault domains, and the storage systems in them
+
+_MAX_SYSTEMS = 1_000
+_MAX_FAULT_DOMAIN_DEPTH = 8
+"""It ends a cycle. A real tree has four levels: site, rack, chassis and node."""
+
+
 def with_fault_domains(nodes: Sequence[Node], root: PsObject) -> tuple[Node, ...]:
     """Return the nodes with their site, rack and chassis."""
     domains = {entry.text("Name").lower(): entry for entry in root.objects("faultDomains")}
@@ -534,40 +523,50 @@ def with_storage_systems(
 ) -> tuple[tuple[San, ...], tuple[Lun, ...]]:
     """Return the storage systems that the inventory names, and the LUNs on them. `san` has all others."""
     places = {name.lower(): name for domain in root.objects("faultDomains") if (name := domain.text("Name"))}
-    listed = {lun.name.lower() for lun in luns}
-    by_name: dict[str, int] = {}
+    lun_names = {lun.name.lower() for lun in luns}
     sans = [san]
+    index_by_disk: dict[str, int] = {}
     for system in list(root.objects("storageSystems"))[:_MAX_SYSTEMS]:
+        # Places get the spelling that the nodes' fault domains have.
         site, rack = (places.get(place.lower(), place) for place in (system.text("Site"), system.text("Rack")))
-        name = system.text("Name") or f"SAN {site or len(sans)}"
+        listed_san = replace(san, name=system.text("Name") or f"SAN {site or len(sans)}", site=site, rack=rack)
         disks = system.names("ClusterDisks")
-        for kind, place in (("site", site), ("rack", rack)):
-            if place and place.lower() not in places:
-                text = f"No node is in the {kind} '{place}' of the storage system {name}. Check its spelling."
-                findings.unsure(Topic.FAULT_DOMAINS, system.where, text)
+        _report_unknown_places(listed_san, system.where, places, findings)
         for disk in disks:
-            if disk.lower() in listed:
-                continue
-            text = f"The cluster disk '{disk}' isn't listed in this inventory. It was ignored."
-            if site or rack:
-                findings.unsure(Topic.FAULT_DOMAINS, system.where, text)
-            else:
-                findings.note(system.where, text)
-        by_name.update(dict.fromkeys((disk.lower() for disk in disks), len(sans)))
-        sans.append(replace(san, name=name, site=site, rack=rack))
-    placed = [by_name.get(lun.name.lower(), 0) for lun in luns]
-    rows = {number: SanId(row) for row, number in enumerate(sorted(set(placed)))}
-    for number, unused in enumerate(sans):
-        if number and number not in rows:
-            text = f"The storage system {unused.name} has none of the cluster disks in this inventory. It was left out."
-            if unused.site or unused.rack:
-                findings.unsure(Topic.FAULT_DOMAINS, "storageSystems", text, Level.ERROR)
-            else:
-                findings.note("storageSystems", text)
+            index_by_disk[disk.lower()] = len(sans)
+            if disk.lower() not in lun_names:
+                text = f"The cluster disk '{disk}' isn't listed in this inventory. It was ignored."
+                if site or rack:
+                    findings.unsure(Topic.FAULT_DOMAINS, system.where, text)
+                else:
+                    findings.note(system.where, text)
+        sans.append(listed_san)
+
+    # Only the systems that have a LUN are kept, and they are numbered without gaps.
+    index_of_luns = [index_by_disk.get(lun.name.lower(), 0) for lun in luns]
+    id_by_index = {index: SanId(row) for row, index in enumerate(sorted(set(index_of_luns)))}
+    for index in range(1, len(sans)):
+        if index not in id_by_index:
+            _report_unused_system(sans[index], findings)
     return (
-        tuple(replace(sans[number], id=row) for number, row in rows.items()),
-        tuple(replace(lun, san=rows[number]) for lun, number in zip(luns, placed, strict=True)),
+        tuple(replace(sans[index], id=san_id) for index, san_id in id_by_index.items()),
+        tuple(replace(lun, san=id_by_index[index]) for lun, index in zip(luns, index_of_luns, strict=True)),
     )
+
+
+def _report_unknown_places(san: San, where: str, places: Mapping[str, str], findings: Findings) -> None:
+    for kind, place in (("site", san.site), ("rack", san.rack)):
+        if place and place.lower() not in places:
+            text = f"No node is in the {kind} '{place}' of the storage system {san.name}. Check its spelling."
+            findings.unsure(Topic.FAULT_DOMAINS, where, text)
+
+
+def _report_unused_system(san: San, findings: Findings) -> None:
+    text = f"The storage system {san.name} has none of the cluster disks in this inventory. It was left out."
+    if san.site or san.rack:
+        findings.unsure(Topic.FAULT_DOMAINS, "storageSystems", text, Level.ERROR)
+    else:
+        findings.note("storageSystems", text)
 
 
 def storage_systems_table(record: ClusterRecord) -> list[Value]:
@@ -590,6 +589,26 @@ def storage_systems_table(record: ClusterRecord) -> list[Value]:
 
 
 # GPUs and other devices for VMs
+
+_WHOLE_COUNT = "AssignableDevices"
+_PARTITION_COUNT = "GpuPartitions"
+_ASSIGNED_DEVICES = "AssignedDevices"
+_DISMOUNTED = "DismountedDevices"
+_PARTITIONABLE = "PartitionableGpus"
+_MAX_DEVICES = 64
+_OLD_WINDOWS = "6."
+"""Releases up to 2012 R2, which can't assign devices to VMs."""
+_GPU = "GPU"
+_DISPLAY = "03"
+"""The PCI class of graphics processors."""
+_OTHER_DEVICES = {"01": "Storage controller", "02": "Network adapter", "FF": "Device"}
+"""Names of other devices by the PCI class."""
+_VENDORS = {"10DE": "NVIDIA", "1002": "AMD", "8086": "Intel"}
+_GPU_VENDORS = ("10DE", "1002")
+"""Vendors whose devices count as GPUs if the class isn't specified."""
+_VENDOR = re.compile(r"VEN_([0-9A-F]{4})", re.IGNORECASE)
+
+
 class _Gpus(NamedTuple):
     """The GPUs that a node offers to VMs."""
 
@@ -674,7 +693,9 @@ def _gpus_of(host: PsObject, vms: list[PsObject], profile: Profile, findings: Fi
     partitionable = list(_partitionable_gpus(host))
     has_partition = any(vm.count(_PARTITION_COUNT, most=_MAX_DEVICES) for vm in vms)
     gives_partitions = profile.functional_level >= first_level_of(DeviceKind.PARTITION, is_clustered=True)
-    if not partitionable or not (has_partition or (gives_partitions and not dismounted.number)):
+    # A node of the lab offers either whole GPUs or partitions.
+    prefers_partitions = has_partition or (gives_partitions and not dismounted.number)
+    if not partitionable or not prefers_partitions:
         return dismounted
     if dismounted.number:
         where = host.text("ComputerName", "Name")

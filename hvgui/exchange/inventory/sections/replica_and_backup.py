@@ -58,11 +58,20 @@ class InventoryProtection:
         self._collected = as_datetime(root.raw("collected"))
         self._has_events = root.has("checkpointEvents")
         self._failures: dict[str, datetime] = {}
+        """When a checkpoint last failed, by the ID of the VM."""
+        self._certificates: dict[str, list[CertificateCopy]] = {}
+        """The nodes' copies of each replication certificate, by its thumbprint."""
+        self._read_checkpoint_failures(root)
+        self._read_certificates(root, nodes)
+        self._without_checkpoints = _vms_with_unread_checkpoints(root)
+
+    def _read_checkpoint_failures(self, root: PsObject) -> None:
         for event in root.objects("checkpointEvents"):
             if moment := event.moment("TimeCreated"):
                 for guid in map(str.lower, event.names("VmIds")):
                     self._failures[guid] = max(moment, self._failures.get(guid, moment))
-        self._certificates: dict[str, list[CertificateCopy]] = {}
+
+    def _read_certificates(self, root: PsObject, nodes: InventoryNodes) -> None:
         for entry in root.objects("replicaCertificates"):
             node = nodes.find(entry.text("ComputerName"))
             is_present = entry.flag("IsPresent")
@@ -73,12 +82,6 @@ class InventoryProtection:
                     valid_seconds = round((expires - self._collected).total_seconds())
                 copies = self._certificates.setdefault(entry.text("Thumbprint").lower(), [])
                 copies.append(CertificateCopy(nodes.records[node].name, is_present, valid_seconds))
-        queries = (
-            query for problem in root.quiet_objects("problems") for query in failed_queries(problem.text("where"))
-        )
-        self._without_checkpoints = {
-            query.names["vm"].casefold() for query in queries if query.pattern in _CHECKPOINT_QUERIES
-        }
 
     def added_to(self, vms: Sequence[VirtualMachine], listed: Mapping[VmId, PsObject]) -> list[VirtualMachine]:
         """Return the VMs, each with what its entry says of its protection."""
@@ -160,6 +163,12 @@ class InventoryProtection:
         )
 
 
+def _vms_with_unread_checkpoints(root: PsObject) -> set[str]:
+    """Return the names of the VMs whose checkpoints the collector failed to read, in lower case."""
+    queries = (query for problem in root.quiet_objects("problems") for query in failed_queries(problem.text("where")))
+    return {query.names["vm"].casefold() for query in queries if query.pattern in _CHECKPOINT_QUERIES}
+
+
 def _without_contradiction(replication: Replication) -> Replication:
     """Correct a replication that Get-VM calls not started although it has replicated, as some hosts do."""
     if replication.state is not ReplicationState.NOT_STARTED or replication.age_seconds is None:
@@ -210,9 +219,10 @@ def _chains(
         )
         parents = [clean_text(path, LONGEST_PATH) for path in as_list(drive.raw("ParentPaths", "ParentPath"))]
         files = [disk.path, *filter(None, parents)]
-        # Of an older file with only the first parent, the oldest checkpoint can still show what is below it.
-        oldest = [other.path for held in below[-1:] for other in held.disks if other.slot == disk.slot]
-        unlisted = max(sum(map(_is_checkpoint_file, files)) - checkpoint_count, sum(map(_is_checkpoint_file, oldest)))
+        surplus_files = sum(map(_is_checkpoint_file, files)) - checkpoint_count
+        # An older inventory has only the first parent. The oldest checkpoint's disk can still show an unlisted file.
+        oldest_paths = [other.path for oldest in below[-1:] for other in oldest.disks if other.slot == disk.slot]
+        unlisted = max(surplus_files, sum(map(_is_checkpoint_file, oldest_paths)))
         unlisted = drive.count("UnlistedFiles") or (unlisted if is_settled else 0)
         hidden = drive.count("HiddenLinks") or max(unlisted, len(files) - 1 - checkpoint_count)
         missing = drive.text("MissingParent", longest=LONGEST_PATH)
@@ -231,7 +241,7 @@ def _iso_time_before(collected: datetime, seconds: int | None) -> str | None:
 def protection_table(vm: VirtualMachine, collected: datetime) -> dict[str, Value]:
     """Return a VM's replication and last backup in inventory format, as old as they were when they were read."""
     protection = vm.protection
-    replication = vm.protection.replication
+    replication = protection.replication
     table: dict[str, Value] = {"ReplicationMode": "None"} if protection.is_unreplicated else {}
     if protection.backup_age_seconds is not None:
         table["LastSuccessfulBackupTime"] = _iso_time_before(collected, protection.backup_age_seconds)
@@ -240,7 +250,9 @@ def protection_table(vm: VirtualMachine, collected: datetime) -> dict[str, Value
     if replication is None:
         return table
     left_out = replication.unreplicated
-    replicated = [] if left_out is None else [disk.slot for disk in vm.disks if disk.slot not in left_out]
+    replicated: list[Slot] = []
+    if left_out is not None:
+        replicated = [disk.slot for disk in vm.disks if disk.slot not in left_out]
     is_primary = replication.role is ReplicationRole.PRIMARY
     details: dict[str, Value] = {
         "LastReplicationTime": _iso_time_before(collected, replication.age_seconds),

@@ -1,7 +1,7 @@
 """Reads and writes the failover settings of an inventory.
 
 The parts of this module are: roles, heartbeats, affinity rules and group sets (the start order), and the settings for
-migration, resiliency and balancing.
+migration, resiliency and balancing. A parameter `about` is the inventory's section `cluster`.
 """
 
 from __future__ import annotations
@@ -54,23 +54,10 @@ _UNSET_THRESHOLD = 4_294_967_295
 _UNSET_PERIOD = 4_294_967_295
 """What an unset FailoverThreshold or ResiliencyPeriod is written as (-1 as an unsigned number)."""
 _MAX_FAILURES = 1_000_000
+_LONGEST_NAME = 100
+_LONGEST_SECONDS = 7 * 86_400
 _LONGEST_HOURS = 10_000.0
 _GUID = re.compile(r"\{?([0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12})\}?", re.IGNORECASE)
-
-K = TypeVar("K", VmId, VolumeId)
-_LONGEST_NAME = 100
-_ALL_GROUPS = 4_294_967_295
-"""How the cluster writes a StartupCount of all groups."""
-
-_OTHER_ROLES = "It lists roles that aren't virtual machines in this inventory. These roles were left out."
-
-T = TypeVar("T")
-_BANDWIDTH_PARTS = 10_000
-"""SMBBandwidthLimitFactor divides a node's link bandwidth into this many parts."""
-_LONGEST_SECONDS = 7 * 86_400
-
-_TRANSPORT = "VirtualMachineMigrationPerformanceOption"
-_STORAGE_MIGRATIONS = "MaximumStorageMigrations"
 
 
 # Roles
@@ -93,6 +80,7 @@ class Role(msgspec.Struct):
     certain: bool = True
     """False: the group's type isn't specified, so it might not be a VM."""
     matched: bool = False
+    """Whether a node has reported its VM."""
     is_failed: bool = False
     configuration_owners: tuple[str, ...] = ()
     """The possible owners of its resource of the type Virtual Machine Configuration."""
@@ -149,17 +137,17 @@ class InventoryRoles:
             )
             return
         self._roles[name.lower()] = Role(
-            name,
-            group.where,
-            guid_in(group.text("VmId")),
-            group.text("OwnerNode"),
-            bool(group.one_of(GROUP_ONLINE, "State")),
-            group.one_of(PRIORITIES, "Priority") if group.has("Priority") else None,
-            group.names("PreferredOwners"),
+            name=name,
+            where=group.where,
+            vm_guid=guid_in(group.text("VmId")),
+            owner=group.text("OwnerNode"),
+            online=bool(group.one_of(GROUP_ONLINE, "State")),
+            priority=group.one_of(PRIORITIES, "Priority") if group.has("Priority") else None,
+            preferred_owners=group.names("PreferredOwners"),
             anti_affinity=tuple(dict.fromkeys(group.names("AntiAffinityClassNames"))),
             failover=self._failover(group),
             resiliency_seconds=_resiliency_seconds(group),
-            preferred_site=next(iter(group.names("PreferredSite")), "")[:100],
+            preferred_site=next(iter(group.names("PreferredSite")), "")[:_LONGEST_NAME],
             certain=kind is not None,
             is_failed=group.text("State").lower() in ("2", "failed"),
         )
@@ -183,11 +171,12 @@ class InventoryRoles:
             period = None
         period_hours = usual.period_hours if period is None else float(period)
         hours = [group.number(name) for name in ("FailbackWindowStart", "FailbackWindowEnd")]
-        window = [int(hour) for hour in hours if hour is not None and 0 <= hour < 24]
+        valid_hours = [int(hour) for hour in hours if hour is not None and 0 <= hour < 24]
         if not group.has("AutoFailbackType") or not group.one_of(FAILBACK_TYPES, "AutoFailbackType"):
             return FailoverPolicy(most_failures, period_hours, Failback.PREVENT, 0, 0)
-        if len(window) == 2:
-            return FailoverPolicy(most_failures, period_hours, Failback.BETWEEN_HOURS, window[0], window[1])
+        if len(valid_hours) == len(hours):
+            from_hour, to_hour = valid_hours
+            return FailoverPolicy(most_failures, period_hours, Failback.BETWEEN_HOURS, from_hour, to_hour)
         return FailoverPolicy(most_failures, period_hours, Failback.IMMEDIATELY, 0, 0)
 
     def _add_resource(self, resource: PsObject) -> None:
@@ -219,14 +208,16 @@ def _resiliency_seconds(group: PsObject) -> float:
     """Return a role's own period. 0 means the cluster's period, which also applies after a reset to -1."""
     if group.number("ResiliencyPeriod") in (-1, _UNSET_PERIOD):
         return 0.0
-    return float(group.count("ResiliencyPeriod", most=7 * 86_400) or 0)
+    return float(group.count("ResiliencyPeriod", most=_LONGEST_SECONDS) or 0)
 
 
 def _is_vm_group(group: PsObject) -> bool:
     """Return whether a group is a VM. Roles of other types are ignored without a finding."""
     number = as_number(group.raw("GroupType"))
-    text = group.text("GroupType").replace(" ", "").lower() if number is None else f"{number:.0f}"
-    return any(str(key) == text for key in VM_GROUP)
+    vm_types = {str(key) for key in VM_GROUP}
+    if number is None:
+        return group.text("GroupType").replace(" ", "").lower() in vm_types
+    return f"{number:.0f}" in vm_types
 
 
 def core_groups(root: PsObject) -> frozenset[str]:
@@ -271,6 +262,14 @@ def heartbeat_of(about: PsObject, profile: Profile, findings: Findings) -> Heart
 
 
 # Affinity rules and group sets
+
+K = TypeVar("K", VmId, VolumeId)
+_ALL_GROUPS = 4_294_967_295
+"""How the cluster writes a StartupCount of all groups."""
+
+_OTHER_ROLES = "It lists roles that aren't virtual machines in this inventory. These roles were left out."
+
+
 def with_rules(record: ClusterRecord, root: PsObject, findings: Findings) -> ClusterRecord:
     """Return the cluster with its affinity rules and sets, limited to objects that exist."""
     features = capabilities(record.profile).features
@@ -326,13 +325,13 @@ def _rules(
             continue
         members = [member.strip("{}").lower() for member in entry.names("Groups")]
         vms = tuple(dict.fromkeys(roles[member] for member in members if member in roles))
-        named = tuple(dict.fromkeys(volume for member in members for volume in volumes.get(member, ())))
+        volume_ids = tuple(dict.fromkeys(volume for member in members for volume in volumes.get(member, ())))
         if any(member not in roles and member not in volumes for member in members):
             if vms and entry.flag("Enabled") is not False:
                 findings.unsure(Topic.AFFINITY_RULES, name, _OTHER_ROLES)
             else:
                 findings.assumed(_OTHER_ROLES, name)
-        yield AffinityRule(name, kind, vms, named, entry.flag("Enabled") is not False)
+        yield AffinityRule(name, kind, vms, volume_ids, entry.flag("Enabled") is not False)
 
 
 def _sets(root: PsObject, roles: Mapping[str, VmId], findings: Findings) -> Iterator[GroupSet]:
@@ -351,11 +350,11 @@ def _sets(root: PsObject, roles: Mapping[str, VmId], findings: Findings) -> Iter
         yield GroupSet(
             name,
             vms,
-            entry.names("ProviderNames", "Providers"),
-            startup or usual.startup,
-            count if count < len(vms) else 0,
-            usual.startup_delay_seconds if delay is None else float(delay),
-            bool(entry.flag("IsGlobal")),
+            after=entry.names("ProviderNames", "Providers"),
+            startup=startup or usual.startup,
+            startup_count=count if count < len(vms) else 0,  # 0: all of them
+            startup_delay_seconds=usual.startup_delay_seconds if delay is None else float(delay),
+            is_global=bool(entry.flag("IsGlobal")),
         )
 
 
@@ -391,11 +390,12 @@ def _are_global(known: Mapping[str, GroupSet], names: Sequence[str]) -> bool:
 
 
 def _set_in_cycle(after: Mapping[str, Sequence[str]]) -> list[str]:
-    """Return one set in a dependency cycle, or an empty value if every set can start."""
+    """Return a list with one set of a dependency cycle, or an empty list if every set can start."""
     try:
         TopologicalSorter(after).prepare()
     except CycleError as error:
-        return [error.args[1][0]]
+        _, cycle = error.args
+        return [cycle[0]]
     return []
 
 
@@ -436,6 +436,15 @@ def _existing_names(members: Sequence[K], names: Mapping[K, str]) -> list[Value]
 
 
 # Other settings of the cluster and of VMs
+
+T = TypeVar("T")
+_BANDWIDTH_PARTS = 10_000
+"""SMBBandwidthLimitFactor divides a node's link bandwidth into this many parts."""
+
+_TRANSPORT = "VirtualMachineMigrationPerformanceOption"
+_STORAGE_MIGRATIONS = "MaximumStorageMigrations"
+
+
 def migration_of(root: PsObject, profile: Profile, findings: Findings) -> MigrationSettings:
     """Return the cluster's own settings and those that all its hosts share. Platform defaults stay None."""
     about = root.child("cluster")
@@ -460,11 +469,11 @@ def migration_of(root: PsObject, profile: Profile, findings: Findings) -> Migrat
     if limit is not None and is_limited is not None:
         share = limit / _BANDWIDTH_PARTS if is_limited else 0.0
     return MigrationSettings(
-        _unless_default(transports[0] if transports else None, profile.transport),
-        _unless_default(at_once, profile.live_migrations_per_node),
-        _unless_default(min(storage_limits, default=None), profile.storage_migrations_per_node),
-        _unless_default(share, profile.smb_limit_share),
-        _unless_default(about.count("MoveTypeThreshold", most=10_000), profile.move_type_threshold),
+        transport=_unless_default(next(iter(transports), None), profile.transport),
+        simultaneous=_unless_default(at_once, profile.live_migrations_per_node),
+        storage_simultaneous=_unless_default(min(storage_limits, default=None), profile.storage_migrations_per_node),
+        smb_limit_share=_unless_default(share, profile.smb_limit_share),
+        move_type_threshold=_unless_default(about.count("MoveTypeThreshold", most=10_000), profile.move_type_threshold),
     )
 
 
@@ -507,8 +516,9 @@ def resiliency_of(about: PsObject) -> ResiliencySettings:
     level = about.one_of(RESILIENCY_LEVELS, "ResiliencyLevel")
     period = about.count("ResiliencyDefaultPeriod", most=_LONGEST_SECONDS)
     threshold = about.count("QuarantineThreshold", most=1_000)
-    is_endless = about.number("QuarantineDuration") == UNTIL_CLEARED_SECONDS
-    duration = UNTIL_CLEARED_SECONDS if is_endless else about.count("QuarantineDuration", most=_LONGEST_SECONDS)
+    duration: float | None = UNTIL_CLEARED_SECONDS
+    if about.number("QuarantineDuration") != UNTIL_CLEARED_SECONDS:
+        duration = about.count("QuarantineDuration", most=_LONGEST_SECONDS)
     return ResiliencySettings(
         level or usual.level,
         usual.default_period_seconds if period is None else float(period),

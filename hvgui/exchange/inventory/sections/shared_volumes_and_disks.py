@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import msgspec
+from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.gaps import Topic
@@ -82,12 +83,12 @@ class InventoryStorage:
         """Return the location of a file, as seen from the node that owns its VM."""
         key = path.lower().replace("/", "\\")
         parts = key.split("\\")
-        if _SHARED_FOLDER in parts[1:3] and len(parts) > 3:
+        if _SHARED_FOLDER in parts[1:3] and len(parts) > 3:  # C:\ClusterStorage\Volume1\file
             folder = path.replace("/", "\\").split("\\")[parts.index(_SHARED_FOLDER) + 1]
             return FileLocation(volume=self._volume_in_folder(folder, where))
         if key.startswith("\\\\?\\volume{"):
             return self._by_volume_path("\\".join(parts[:4]), owner, where, clustered)
-        if key.startswith("\\\\") and len(parts) > 4 and parts[2] not in ("?", "."):
+        if key.startswith("\\\\") and len(parts) > 4 and parts[2] not in ("?", "."):  # \\server\share\file
             return FileLocation(volume=self._file_share_volume(parts[2], parts[3], where))
         lun = self._mounted_lun(parts)
         if lun is None:
@@ -128,7 +129,7 @@ class InventoryStorage:
     def in_use(self, lun: LunId) -> None:
         """Mark a LUN as used by VMs."""
         if self.luns[lun].use is LunUse.AVAILABLE:
-            self.luns[lun] = msgspec.structs.replace(self.luns[lun], use=LunUse.VM)
+            self.luns[lun] = replace(self.luns[lun], use=LunUse.VM)
 
     def _add_shared_volume(self, entry: PsObject) -> None:
         owner = self._owner(entry)
@@ -157,7 +158,7 @@ class InventoryStorage:
         volume = self._add_volume(name, size, used, owner, _volume_state(part, online), entry.text("Name"))
         self.listed[volume] = entry
         file_system = _file_system(partition.text("FileSystem"))
-        self.volumes[volume] = msgspec.structs.replace(self.volumes[volume], file_system=file_system)
+        self.volumes[volume] = replace(self.volumes[volume], file_system=file_system)
         for path in (partition.text("Name"), part.text("VolumeName")):
             if path.lower().startswith("\\\\?\\volume{"):
                 self._volume_at.setdefault(path.lower().rstrip("\\"), volume)
@@ -172,14 +173,16 @@ class InventoryStorage:
                 name, "The size of this cluster disk isn't specified. 100 GB was assumed.", Topic.DISK_SIZES
             )
             size = 100 * GIB
-        use = LunUse.WITNESS if entry.flag("IsWitness") or name.lower() == self._witness else LunUse.AVAILABLE
-        if use is LunUse.AVAILABLE and group and group.lower() not in self._core_groups:
+        use = LunUse.AVAILABLE
+        if entry.flag("IsWitness") or name.lower() == self._witness:
+            use = LunUse.WITNESS
+        elif group and group.lower() not in self._core_groups:
             use = LunUse.VM
         lun = self._add_lun(name, size, use, self._owner(entry))
         if entry.one_of(RESOURCE_ONLINE, "State") is False:
             is_unused = use is LunUse.AVAILABLE or (use is LunUse.VM and group.lower() in self._offline_roles)
             if not is_unused or bad_states(entry, "disks.State") != ["Offline"]:
-                self.luns[lun] = msgspec.structs.replace(self.luns[lun], up=False)
+                self.luns[lun] = replace(self.luns[lun], up=False)
         for start in dict.fromkeys(path.lower().replace("/", "\\").rstrip("\\") for path in entry.names("Paths")):
             if start in self._lun_at:
                 self._findings.unsure(
@@ -221,7 +224,7 @@ class InventoryStorage:
                 where, f"It has a file on the file share {key}, whose size isn't specified. 1 TB was assumed."
             )
             volume = self._add_volume(f"{server}-{share}", TIB, 0, NodeId(0), VolumeState.DIRECT)
-            self.volumes[volume] = msgspec.structs.replace(self.volumes[volume], share=key)
+            self.volumes[volume] = replace(self.volumes[volume], share=key)
             self._findings.came_from(Input.VOLUME_SIZE, volume, _UNSIZED)
             self._volume_at[key] = volume
         return volume
@@ -281,7 +284,7 @@ def with_storage_speed(record: ClusterRecord, findings: Findings) -> ClusterReco
             origin = Origin(Source.ESTIMATED, "from the kind and number of its drives")
         elif rate > san.bytes_per_second or iops > san.iops:
             origin = Origin(Source.ESTIMATED, "twice the measured peak of the VMs")
-            sans[san.id] = msgspec.structs.replace(
+            sans[san.id] = replace(
                 san,
                 bytes_per_second=float(round(max(rate, san.bytes_per_second))),
                 iops=float(round(max(iops, san.iops))),
@@ -293,7 +296,7 @@ def with_storage_speed(record: ClusterRecord, findings: Findings) -> ClusterReco
     if speeds and not record.pool.exists:
         text = f"Inventories don't include storage speed. One SAN with {speeds[0] / 1e6:,.0f} MB/s was assumed."
         findings.note("storage", text)
-    return msgspec.structs.replace(record, sans=tuple(sans))
+    return replace(record, sans=tuple(sans))
 
 
 def volume_folder(part: PsObject) -> str:

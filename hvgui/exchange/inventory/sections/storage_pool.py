@@ -51,7 +51,7 @@ REPAIR_JOB = re.compile(r"(?:(.*)-)?(Repair|Regeneration)", re.IGNORECASE)
 """The name of a job that restores copies, which may begin with its virtual disk. Other jobs only move data."""
 
 _POOL = SanId(0)
-_DRIVE_BYTES = (GIB, 10**15)
+_MIN_DRIVE_BYTES = GIB
 _MAX_BYTES = 10**15
 _TOLERANCE = 0.9
 """Sizes that should agree may differ by metadata and rounding."""
@@ -207,10 +207,7 @@ class _PoolReader:
                 )
             counts[node] += 1
             drives.append(self._drive(entry, node, counts[node]))
-        cache = {drive.media for drive in drives if drive.is_cache}
-        cache -= {drive.media for drive in drives if not drive.is_cache and drive.state is not DriveState.RETIRED}
-        # The usage of a retired drive no longer says that it was a cache.
-        drives = [replace(drive, is_cache=drive.is_cache or drive.media in cache) for drive in drives]
+        drives = _with_retired_caches(drives)
         if all(drive.is_cache for drive in drives):
             self._in_maintenance.clear()
             return ()
@@ -219,9 +216,9 @@ class _PoolReader:
     def _drive(self, entry: PsObject, node: NodeId, number: int) -> Drive:
         name = f"drive {number} of {self._names[node]}"
         size = entry.size("Size") or 0
-        if not _DRIVE_BYTES[0] <= size <= _DRIVE_BYTES[1]:
+        if not _MIN_DRIVE_BYTES <= size <= _MAX_BYTES:
             self._note_assumption(f"The size of {name} is missing or implausible. It was assumed to add no room.")
-            size = _DRIVE_BYTES[0]
+            size = _MIN_DRIVE_BYTES
         media = entry.one_of(enumerations.DRIVE_MEDIA, "MediaType")
         if entry.text("BusType").lower() in ("nvme", "17"):
             media = Media.NVME
@@ -238,7 +235,9 @@ class _PoolReader:
         warning = ", ".join(dict.fromkeys(_WARNINGS[word] for word in _status_words(entry) if word in _WARNINGS))
         if warning:
             self._findings.fault("pool", f"The state of {name} is '{warning}'.")
-        return Drive(node, number, media or Media.HDD, size, usage == "cache", state, None, model, serial, warning)
+        return Drive(
+            node, number, media or Media.HDD, size, usage == "cache", state, model=model, serial=serial, warning=warning
+        )
 
     def _state(self, entry: PsObject, node: NodeId, name: str) -> DriveState:
         """Return whether a drive works. The drives of a node that is down are expected to return with it."""
@@ -247,10 +246,12 @@ class _PoolReader:
         if not states and is_healthy is None:
             self._note_assumption("The state of some drives isn't known. They were assumed to work.")
             return DriveState.OK
-        is_explained = states - {"works"} and "failed" not in states and ("lost" not in states or node in self._away)
-        if is_explained or (states <= {"works"} and is_healthy is not False):
-            return DriveState.OK
-        return DriveState.FAILED
+        if "failed" in states or ("lost" in states and node not in self._away):
+            return DriveState.FAILED
+        # Another state, such as maintenance mode, would explain why it isn't healthy.
+        if states <= {"works"} and is_healthy is False:
+            return DriveState.FAILED
+        return DriveState.OK
 
     def _usual_drives(self, count: int, size_bytes: int = USUAL_DRIVE_BYTES) -> tuple[Drive, ...]:
         return tuple(drive for node in self._members for drive in pool_capacity.node_drives(node, count, size_bytes))
@@ -262,8 +263,10 @@ class _PoolReader:
         reserve_drives = min(nodes, pool_capacity.MAX_RESERVE_DRIVES)
         usable_drives = USUAL_DRIVES * nodes * (1.0 - pool_capacity.METADATA_SHARE) - reserve_drives
         multiple = max(1, math.ceil(footprint / usable_drives / USUAL_DRIVE_BYTES))
-        size = min(_DRIVE_BYTES[1], USUAL_DRIVE_BYTES * multiple)
-        volumes = "" if is_described else f", with each volume as a {pool_capacity.usual_resiliency(nodes).value}"
+        size = min(_MAX_BYTES, USUAL_DRIVE_BYTES * multiple)
+        volumes = ""
+        if not is_described:
+            volumes = f", with each volume as a {pool_capacity.usual_resiliency(nodes).value}"
         self._note_assumption(
             f"The inventory doesn't list its drives. {USUAL_DRIVES} working SSDs of {size / 1e12:g} TB per node were "
             f"assumed{volumes}. Run the current collector to read the real pool.",
@@ -409,6 +412,10 @@ class _PoolReader:
         }
         if jobs and len(written_repairs) == len(jobs):
             return tuple(written_repairs.values())
+        return _with_sizes(pool, volume, self._inferred_repairs(pool, volume, jobs), jobs)
+
+    def _inferred_repairs(self, pool: StoragePool, volume: PoolVolume, jobs: list[_Job]) -> list[Repair]:
+        """Return a repair, without a size, for each node or drive that is missing. If none is, a node is assumed."""
         away = [node for node in pool.nodes if node in self._away or node in self._in_maintenance]
         lost = [drive for drive in pool.drives if drive.state is not DriveState.OK]
         repairs = [Repair(node) for node in away]
@@ -419,19 +426,7 @@ class _PoolReader:
             repairs.append(Repair(present[0], is_assumed=True))
             text = f"This volume is being repaired, but Windows doesn't say for which node. {self._names[present[0]]}"
             self._findings.fault(self._luns[volume.lun].name, f"{text} was assumed.")
-        # A repair and its regeneration are two jobs for the same bytes.
-        job = max(jobs, key=lambda job: job.left_bytes, default=None)
-        if job is not None and job.total_bytes:
-            return tuple(
-                _sized(repair, job.total_bytes / len(repairs), job.left_bytes / len(repairs)) for repair in repairs
-            )
-        # No job gives a size. So a rebuild, or a repair without a known cause, is assumed to copy all of its data.
-        complete_repairs = []
-        for repair in repairs:
-            if repair.is_rebuild or repair.is_assumed:
-                size = _bytes_on(pool, volume, repair)
-                complete_repairs.append(_sized(repair, size, size))
-        return tuple(complete_repairs)
+        return repairs
 
     # Contradictions
 
@@ -471,6 +466,13 @@ class _PoolReader:
                 )
 
 
+def _with_retired_caches(drives: list[Drive]) -> list[Drive]:
+    """Mark retired drives as caches if the others of their type are. Their own usage is only `Retired`."""
+    cache_media = {drive.media for drive in drives if drive.is_cache}
+    cache_media -= {drive.media for drive in drives if not drive.is_cache and drive.state is not DriveState.RETIRED}
+    return [replace(drive, is_cache=drive.is_cache or drive.media in cache_media) for drive in drives]
+
+
 def _status_words(drive: PsObject) -> list[str]:
     """Return the parts of a drive's OperationalStatus, in lower case without blanks."""
     return [word.replace(" ", "").lower() for text in drive.names("OperationalStatus") for word in text.split(",")]
@@ -502,6 +504,23 @@ def _resiliency_of(part: PsObject, nodes: int) -> Resiliency:
 
 def _footprint(pool: StoragePool, resiliency: Resiliency, size_bytes: int, share: float = USUAL_MIRROR_SHARE) -> int:
     return min(pool_capacity.footprint_bytes(pool, resiliency, size_bytes, share), _MAX_BYTES)
+
+
+def _with_sizes(pool: StoragePool, volume: PoolVolume, repairs: list[Repair], jobs: list[_Job]) -> tuple[Repair, ...]:
+    """Return the repairs with equal shares of the bytes that the jobs report."""
+    # A repair and its regeneration are two jobs for the same bytes.
+    job = max(jobs, key=lambda job: job.left_bytes, default=None)
+    if job is not None and job.total_bytes:
+        return tuple(
+            _sized(repair, job.total_bytes / len(repairs), job.left_bytes / len(repairs)) for repair in repairs
+        )
+    # No job gives a size. So a rebuild, or a repair without a known cause, is assumed to copy all of its data.
+    complete_repairs = []
+    for repair in repairs:
+        if repair.is_rebuild or repair.is_assumed:
+            size = _bytes_on(pool, volume, repair)
+            complete_repairs.append(_sized(repair, size, size))
+    return tuple(complete_repairs)
 
 
 def _sized(repair: Repair, total_bytes: float, left_bytes: float) -> Repair:
@@ -592,6 +611,7 @@ def _virtual_disk(cluster: Cluster, volume: PoolVolume, state: Health) -> dict[s
     tiers: list[Value] = [
         part | {"Size": size} for part, size in zip(parts, (mirror, lun.size_bytes - mirror), strict=False)
     ]
+    health_status, operational_status = _HEALTH[state]
     is_thin = volume.is_thin or volume.footprint_bytes < _TOLERANCE * _MIN_COPIES[volume.resiliency] * lun.size_bytes
     return {
         "FriendlyName": pool_volume_name(cluster, lun.id),
@@ -599,8 +619,8 @@ def _virtual_disk(cluster: Cluster, volume: PoolVolume, state: Health) -> dict[s
         "Size": lun.size_bytes,
         "FootprintOnPool": volume.footprint_bytes,
         "ProvisioningType": "Thin" if is_thin else "Fixed",
-        "HealthStatus": _HEALTH[state][0],
-        "OperationalStatus": [_HEALTH[state][1]],
+        "HealthStatus": health_status,
+        "OperationalStatus": [operational_status],
         **({"Tiers": tiers} if len(parts) > 1 else parts[0]),
         **({"FaultDomainAwareness": "StorageRack"} if volume.spans_racks else {}),
         **({"FaultDomainAwareness": "PhysicalDisk"} if volume.is_unprotected else {}),

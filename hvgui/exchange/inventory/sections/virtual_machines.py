@@ -72,32 +72,14 @@ from hvgui.requests.vms.settings import LONGEST_DELAY_SECONDS, START_IN_POWERSHE
 
 MAX_VMS = 100_000
 _ASSUMED_MEMORY = 2 * GIB
+_DEFAULT_WEIGHT = 5_000
+_WEIGHT_PER_PRIORITY = 100
+"""PowerShell's Priority goes from 0 to 100, and the weight to 10,000."""
+_DEFAULT_BUFFER_PERCENT = 20
+_MIN_BUFFER_PERCENT = 5
 _UNSPECIFIED = Origin(Source.ASSUMED, "the inventory doesn't specify it")
 _NAMESPACE = uuid.UUID("6f0d6e2e-9d0b-4f0e-8f6e-2f5f0c9d7b11")
 """VMs without an ID get one derived from this namespace and their position in the file."""
-
-MAX_DISKS_PER_VM = 1_024
-LONGEST_PATH = 1_024
-_LAST_LOCATION = 63
-_MAC = re.compile(r"(?:[0-9A-F]{2}[-:. ]?){5}[0-9A-F]{2}", re.IGNORECASE)
-
-MAX_CHECKPOINTS = 200
-"""Maximum per VM. Hyper-V supports 50."""
-
-_BY_GUID = {service.guid: service for service in IntegrationService}
-_SERVICES: dict[str, IntegrationService | None] = {
-    **{service.value.casefold(): service for service in IntegrationService},
-    "herunterfahren": IntegrationService.SHUTDOWN,
-    "zeitsynchronisierung": IntegrationService.TIME,
-    "austausch von schlüsselwertepaaren".casefold(): IntegrationService.KEY_EXCHANGE,
-    "takt": IntegrationService.HEARTBEAT,
-    "guest service interface": None,
-    "gastdienstschnittstelle": None,
-}
-"""By their English and German names, for inventories without IDs. None: it isn't simulated."""
-
-_ACTION = "AutomaticCriticalErrorAction"
-_TIMEOUT = "AutomaticCriticalErrorActionTimeout"
 
 
 class InventoryVms:
@@ -160,7 +142,9 @@ class InventoryVms:
             if other is None:
                 chosen[guid] = entry
                 continue
-            keep, drop = (entry, other) if self._is_better_entry(guid, entry, other) else (other, entry)
+            keep, drop = other, entry
+            if self._is_better_entry(guid, entry, other):
+                keep, drop = entry, other
             chosen[guid] = keep
             kept_on = keep.text("ComputerName") or "the other node"
             text = f"The VM {drop.text('Name')} ({guid}) is listed twice. The one on {kept_on} was used."
@@ -183,6 +167,21 @@ class InventoryVms:
         """Create a VM from its entry and its role. Whatever is missing is assumed, with a finding."""
         name = self._name(entry)
         role = self._roles.of(guid, name)
+        assumed_sizes_before = self._devices.assumed_sizes
+        machine = self._vm_of_entry(vm, guid, name, entry, role)
+        if role is not None:
+            machine = _with_policies(machine, role)
+            self.roles[vm] = role
+        if not machine.disks or self._devices.assumed_sizes > assumed_sizes_before:
+            self._findings.came_from(Input.DISK_SIZES, vm, _UNSPECIFIED)
+        machine = with_host_needs(machine, entry, self._nodes.records[machine.owner], self._devices.storage)
+        self._report_lab_differences(machine, entry)
+        if role is not None and role.is_failed and machine.state in (VmState.OFF, VmState.CRITICAL):
+            machine = self._left_failed(machine)
+        return with_checkpoints(with_coded_doubt(machine), entry, self._devices, self._findings)
+
+    def _vm_of_entry(self, vm: VmId, guid: str, name: str, entry: PsObject, role: Role | None) -> VirtualMachine:
+        """Create a VM with its state, hardware and settings. Its policies and checkpoints are added afterward."""
         owner = self._owner(entry, name, role)
         clustered = self._is_clustered(entry, name, role)
         state = self._state(vm, entry, name, owner, role)
@@ -192,9 +191,9 @@ class InventoryVms:
             assigned = entry.memory("MemoryAssigned") or settings.startup_bytes
         processor = self._nodes.records[owner].processor
         booted = state not in (VmState.OFF, VmState.CRITICAL)
-        may_be_running = state is VmState.RUNNING or self.assumed_off[-1:] == [vm]
-        assumed_sizes = self._devices.assumed_sizes
-        machine = VirtualMachine(
+        is_assumed_off = self.assumed_off[-1:] == [vm]  # `_state` has just added it in that case.
+        may_be_running = state is VmState.RUNNING or is_assumed_off
+        return VirtualMachine(
             id=vm,
             name=name,
             guid=guid,
@@ -208,10 +207,7 @@ class InventoryVms:
             adapters=self._devices.adapters(entry, name),
             guest=self._guest(entry, state),
             clients=assumed_clients(KnownGuest(settings.startup_bytes, running=may_be_running)),
-            processor_compatibility=bool(
-                entry.child("Processor").flag("CompatibilityForMigrationEnabled")
-                or entry.flag("CompatibilityForMigrationEnabled")
-            ),
+            processor_compatibility=_has_processor_compatibility(entry),
             minimum_features=entry.child("Processor").text("CompatibilityForMigrationMode") == "MinimumFeatureSet",
             scheduling=_scheduling(entry.child("Processor")),
             seen_features=processor.features if booted else (),
@@ -231,16 +227,6 @@ class InventoryVms:
             devices=devices_of(entry),
             is_replica=self._is_replica(entry, name, state),
         )
-        if role is not None:
-            machine = _with_policies(machine, role)
-            self.roles[vm] = role
-        if not machine.disks or self._devices.assumed_sizes > assumed_sizes:
-            self._findings.came_from(Input.DISK_SIZES, vm, _UNSPECIFIED)
-        machine = with_host_needs(machine, entry, self._nodes.records[owner], self._devices.storage)
-        self._report_lab_differences(machine, entry)
-        if role is not None and role.is_failed and state in (VmState.OFF, VmState.CRITICAL):
-            machine = self._left_failed(machine)
-        return with_checkpoints(with_coded_doubt(machine), entry, self._devices, self._findings)
 
     def _generation(self, entry: PsObject) -> int:
         """Return a VM's generation. If it's missing, only SCSI disks mean 2, because generation 1 starts from IDE."""
@@ -417,7 +403,7 @@ class InventoryVms:
         if dynamic is None:
             dynamic = bool(table.flag("DynamicMemoryEnabled"))
         priority = table.count("Priority", most=100)
-        weight = 5_000 if priority is None else priority * 100
+        weight = _DEFAULT_WEIGHT if priority is None else priority * _WEIGHT_PER_PRIORITY
         if not dynamic:
             return MemorySettings(startup, weight=weight)
         buffer = table.count("Buffer", most=2_000)
@@ -426,7 +412,7 @@ class InventoryVms:
             min(startup, entry.memory("MemoryMinimum") or table.memory("Minimum") or 0),
             max(startup, entry.memory("MemoryMaximum") or table.memory("Maximum") or 0),
             dynamic=True,
-            buffer_percent=20 if buffer is None else max(5, buffer),
+            buffer_percent=_DEFAULT_BUFFER_PERCENT if buffer is None else max(_MIN_BUFFER_PERCENT, buffer),
             weight=weight,
         )
 
@@ -445,12 +431,14 @@ class InventoryVms:
 
     def _possible_owners(self, role: Role | None, name: str) -> tuple[NodeId, ...] | None:
         # Only the nodes count that both the VM's resource and that of its configuration allow.
-        lists = () if role is None else (role.possible_owners, role.configuration_owners)
-        limits = [nodes for names in lists if (nodes := self._nodes.find_all(names, name))]
-        if len(limits) < sum(map(bool, lists)):
+        if role is None:
+            return None
+        name_lists = [names for names in (role.possible_owners, role.configuration_owners) if names]
+        limits = [nodes for names in name_lists if (nodes := self._nodes.find_all(names, name))]
+        if len(limits) < len(name_lists):
             text = "None of its possible owners is a node of the cluster. All nodes were assumed."
             self._findings.unsure(Topic.POSSIBLE_OWNERS, name, text)
-        if role is None or not limits:
+        if not limits:
             return None
         allowed = tuple(node for node in limits[0] if node in limits[-1])
         if len(allowed) == len(self._nodes.records):
@@ -474,6 +462,11 @@ def _heartbeat(vm: PsObject) -> int | str:
 
 def _startup_bytes(entry: PsObject) -> int | None:
     return entry.memory("MemoryStartup") or entry.child("Memory").memory("Startup") or entry.memory("MemoryAssigned")
+
+
+def _has_processor_compatibility(entry: PsObject) -> bool:
+    name = "CompatibilityForMigrationEnabled"
+    return bool(entry.child("Processor").flag(name) or entry.flag(name))
 
 
 def _with_policies(vm: VirtualMachine, role: Role) -> VirtualMachine:
@@ -504,6 +497,15 @@ def _scheduling(table: PsObject) -> Scheduling:
 
 
 # Disks and network adapters
+
+_Position = tuple[Controller, int, int]
+"""A disk's type of controller, the number of that controller, and the location on it."""
+MAX_DISKS_PER_VM = 1_024
+LONGEST_PATH = 1_024
+_LAST_LOCATION = 63
+_MAC = re.compile(r"(?:[0-9A-F]{2}[-:. ]?){5}[0-9A-F]{2}", re.IGNORECASE)
+
+
 class InventoryDevices:
     """Reads disks and adapters, and ensures that no file or MAC address belongs to two VMs."""
 
@@ -531,7 +533,7 @@ class InventoryDevices:
             raise InventoryError(f"The VM {name} has {len(drives):,} disks, but the maximum is {MAX_DISKS_PER_VM:,}.")
         if not drives:
             self._findings.assumed("The inventory lists no disks for this VM. It was imported without disks.", name)
-        taken: set[tuple[Controller, int, int]] = set()
+        taken: set[_Position] = set()
         return tuple(self._disk(drive, name, owner, clustered, taken) for drive in drives)
 
     def adapters(self, vm: PsObject, name: str) -> tuple[NetworkAdapter, ...]:
@@ -555,9 +557,7 @@ class InventoryDevices:
         """Return whether a role has a cluster disk, which fails over with it."""
         return role.lower() in self.storage.roles_with_disks
 
-    def _disk(
-        self, drive: PsObject, vm: str, owner: NodeId, clustered: bool, taken: set[tuple[Controller, int, int]]
-    ) -> VirtualDisk:
+    def _disk(self, drive: PsObject, vm: str, owner: NodeId, clustered: bool, taken: set[_Position]) -> VirtualDisk:
         path = drive.text("Path", longest=LONGEST_PATH)
         controller, number, location = self._position(drive, vm, taken)
         size = drive.size("Size")
@@ -567,7 +567,9 @@ class InventoryDevices:
             size = ASSUMED_DISK_BYTES
             self.assumed_sizes += 1
         if is_passed_through:
-            name = f"Disk {drive.text('DiskNumber')} of {vm}" if drive.has("DiskNumber") else f"{path[:40]} of {vm}"
+            name = f"{path[:40]} of {vm}"
+            if drive.has("DiskNumber"):
+                name = f"Disk {drive.text('DiskNumber')} of {vm}"
             self._findings.note(vm, f"{name} is a pass-through disk. A dedicated LUN was assumed.")
             lun = self.storage.own_lun(name, size, owner)
             return VirtualDisk(name, size, DiskKind.PHYSICAL, 0, "", controller, number, location, lun=lun)
@@ -580,18 +582,20 @@ class InventoryDevices:
         # A VHD Set is always shared, whatever the flag of its drive says.
         is_for_sharing = bool(drive.flag("SupportPersistentReservations")) or path.lower().endswith(".vhds")
         shared = is_for_sharing and place.volume is not None
+        if file_bytes is None:
+            file_bytes = size if kind is DiskKind.FIXED else 0
         return VirtualDisk(
-            name,
-            size,
-            kind,
-            size if file_bytes is None and kind is DiskKind.FIXED else file_bytes or 0,
-            path if shared else self._claim_path(path, place, vm),
-            controller,
-            number,
-            location,
-            place.volume,
-            place.lun,
-            place.local_node,
+            name=name,
+            size_bytes=size,
+            kind=kind,
+            file_bytes=file_bytes,
+            path=path if shared else self._claim_path(path, place, vm),
+            controller=controller,
+            controller_number=number,
+            controller_location=location,
+            volume=place.volume,
+            lun=place.lun,
+            local_node=place.local_node,
             shared=shared,
         )
 
@@ -624,9 +628,7 @@ class InventoryDevices:
             self._findings.fault(vm, text)
         return ""
 
-    def _position(
-        self, drive: PsObject, vm: str, taken: set[tuple[Controller, int, int]]
-    ) -> tuple[Controller, int, int]:
+    def _position(self, drive: PsObject, vm: str, taken: set[_Position]) -> _Position:
         controller = drive.one_of(CONTROLLERS, "ControllerType") or Controller.SCSI
         number = drive.count("ControllerNumber", most=_LAST_LOCATION)
         location = drive.count("ControllerLocation", most=_LAST_LOCATION)
@@ -656,7 +658,7 @@ class InventoryDevices:
         return mac
 
 
-def _free_position(controller: Controller, taken: set[tuple[Controller, int, int]]) -> tuple[Controller, int, int]:
+def _free_position(controller: Controller, taken: set[_Position]) -> _Position:
     return next(
         (controller, number, location)
         for number in range(MAX_DISKS_PER_VM)
@@ -666,6 +668,11 @@ def _free_position(controller: Controller, taken: set[tuple[Controller, int, int
 
 
 # Checkpoints
+
+MAX_CHECKPOINTS = 200
+"""Maximum per VM. Hyper-V supports 50."""
+
+
 def with_checkpoints(
     vm: VirtualMachine, entry: PsObject, devices: InventoryDevices, findings: Findings
 ) -> VirtualMachine:
@@ -689,28 +696,7 @@ def with_checkpoints(
         )
     snapshots: dict[str, Snapshot] = {}
     for guid, checkpoint in ordered.items():
-        parent = snapshots.get(guid_in(checkpoint.text("ParentSnapshotId")))
-        disks = (
-            devices.disks(checkpoint, vm.name, vm.owner, clustered=vm.highly_available)
-            if checkpoint.has("HardDrives")
-            else ()
-        )
-        has_memory = checkpoint.one_of(VM_STATES, "State") not in (None, VmState.OFF)
-        snapshots[guid] = Snapshot(
-            len(snapshots) + 1,
-            checkpoint.text("Name") or f"Checkpoint {len(snapshots) + 1}",
-            0,
-            _based_on(disks, parent, snapshots),
-            checkpoint.count("ProcessorCount", most=10_000) or vm.vcpus,
-            vm.memory,
-            parent.id if parent else 0,
-            vm.memory.settings.startup_bytes if has_memory else 0,
-            vm.seen_features if has_memory else (),
-            vm.processor_compatibility,
-            taken_of=TakenOf.SAVED if has_memory else TakenOf.OFF,
-            created=moment.isoformat() if (moment := checkpoint.moment("CreationTime")) else "",
-            purpose=checkpoint.one_of(CHECKPOINT_PURPOSES, "SnapshotType"),
-        )
+        snapshots[guid] = _checkpoint(vm, checkpoint, snapshots, devices)
     findings.assumed(
         "Only processor settings are read from checkpoints. The VM's current settings were used for the rest.", vm.name
     )
@@ -721,6 +707,36 @@ def with_checkpoints(
         snapshots=tuple(snapshots.values()),
         current_snapshot=base.id if base else 0,
         last_snapshot=len(snapshots),
+    )
+
+
+def _checkpoint(
+    vm: VirtualMachine, entry: PsObject, earlier: dict[str, Snapshot], devices: InventoryDevices
+) -> Snapshot:
+    """Create one checkpoint. `earlier` has those before it by their IDs, among them its parent."""
+    number = len(earlier) + 1
+    parent = earlier.get(guid_in(entry.text("ParentSnapshotId")))
+    disks: tuple[VirtualDisk, ...] = ()
+    if entry.has("HardDrives"):
+        disks = devices.disks(entry, vm.name, vm.owner, clustered=vm.highly_available)
+    has_memory = entry.one_of(VM_STATES, "State") not in (None, VmState.OFF)
+    name = entry.text("Name") or f"Checkpoint {number}"
+    vcpus = entry.count("ProcessorCount", most=10_000) or vm.vcpus
+    created = entry.moment("CreationTime")
+    return Snapshot(
+        id=number,
+        name=name,
+        taken_ns=0,
+        disks=_based_on(disks, parent, earlier),
+        vcpus=vcpus,
+        memory=vm.memory,
+        parent=parent.id if parent else 0,
+        memory_bytes=vm.memory.settings.startup_bytes if has_memory else 0,
+        seen_features=vm.seen_features if has_memory else (),
+        processor_compatibility=vm.processor_compatibility,
+        taken_of=TakenOf.SAVED if has_memory else TakenOf.OFF,
+        created=created.isoformat() if created else "",
+        purpose=entry.one_of(CHECKPOINT_PURPOSES, "SnapshotType"),
     )
 
 
@@ -758,14 +774,33 @@ def _based_on(
     known = {disk.path: disk for snapshot in tree.values() for disk in snapshot.disks}
 
     def based(disk: VirtualDisk) -> VirtualDisk:
+        if not _is_of_checkpoint(disk) or not below.get(disk.slot):
+            return disk
         disk = replace(disk, kind=DiskKind.DIFFERENCING, parent=below[disk.slot])
         # A guest first overwrites its hot data. Otherwise a file that is years old would grow as fast as a new one.
         return replace(disk, rewritten_bytes=min(disk.file_bytes, math.ceil(hot_bytes(base_disk(known, disk)))))
 
-    return tuple(based(disk) if _is_of_checkpoint(disk) and below.get(disk.slot) else disk for disk in disks)
+    return tuple(map(based, disks))
 
 
 # Automatic actions and integration services
+
+_BY_GUID = {service.guid: service for service in IntegrationService}
+_SERVICES: dict[str, IntegrationService | None] = {
+    **{service.value.casefold(): service for service in IntegrationService},
+    "herunterfahren": IntegrationService.SHUTDOWN,
+    "zeitsynchronisierung": IntegrationService.TIME,
+    "austausch von schlüsselwertepaaren".casefold(): IntegrationService.KEY_EXCHANGE,
+    "takt": IntegrationService.HEARTBEAT,
+    "guest service interface": None,
+    "gastdienstschnittstelle": None,
+}
+"""By their English and German names, for inventories without IDs. None: it isn't simulated."""
+
+_ACTION = "AutomaticCriticalErrorAction"
+_TIMEOUT = "AutomaticCriticalErrorActionTimeout"
+
+
 def automatic_actions_of(vm: PsObject, *, clustered: bool) -> AutomaticActions:
     """Return the VM's automatic actions.
 
