@@ -199,7 +199,7 @@ def _carries_traffic(link: Link | None) -> bool:
     return link is not None and link.goodput_bytes_per_second > 0.0
 
 
-def _subnets_differ(cluster: Cluster, network: NetworkId, one: NodeId, other: NodeId) -> bool:
-    addresses = [cluster.links[(node, network)].address for node in (one, other)]
+def _subnets_differ(cluster: Cluster, network: NetworkId, first: NodeId, second: NodeId) -> bool:
+    addresses = [cluster.links[(node, network)].address for node in (first, second)]
     parts = [address.split(".")[:3] for address in addresses]
     return all(len(part) == 3 for part in parts) and parts[0] != parts[1]

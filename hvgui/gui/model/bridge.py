@@ -299,7 +299,7 @@ class Bridge(QObject):
             self._replace_world(frame.opening)
         if frame.samples:
             self.latest = frame.samples[-1]
-        self.task_log.take(frame)
+        self.task_log.on_frame(frame)
         if frame.changes:
             self.cluster.apply(frame.changes)
             self.cluster.drain_changes()

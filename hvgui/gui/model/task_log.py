@@ -33,7 +33,7 @@ class TaskLog:
         self._balanced_ns: dict[VmId, int] = {}
         self._note_events(events)
 
-    def take(self, frame: Frame) -> None:
+    def on_frame(self, frame: Frame) -> None:
         """Note the tasks that end in a frame. Call it before its changes are applied, which may remove their VMs."""
         for task in frame.ended_tasks:
             self._keep(EndedTask(task, self.vm_name_of(task)))

@@ -48,10 +48,10 @@ class UndoController(QObject):
     """Emitted when the timeline has changed, or when a longer operation starts or ends."""
     failed = Signal(str)
     """Emitted with a sentence if a command failed."""
-    told = Signal(str)
-    """Emitted with a sentence when a command was completed."""
+    announced = Signal(str)
+    """Emitted with a sentence when a command was completed or canceled."""
     warned = Signal(str)
-    """Emitted instead of `told` if the command led to a moment that differs from the stored history."""
+    """Emitted instead of `announced` if the command led to a moment that differs from the stored history."""
 
     def __init__(self, bridge: Bridge, parent: QObject | None = None) -> None:
         super().__init__(parent)
@@ -185,12 +185,12 @@ class UndoController(QObject):
         sentence = _why_not(future)
         self._end_busy()
         if sentence:
-            signal = self.told if _is_cancelled(future) else self.failed
+            signal = self.announced if _is_cancelled(future) else self.failed
             signal.emit(f"{asked.what}: {sentence}")
         elif warnings := _warnings(future):
             self.warned.emit(f"{asked.done} {warnings}".lstrip())
         elif asked.done and not future.cancelled():
-            self.told.emit(asked.done)
+            self.announced.emit(asked.done)
 
     def _load_wanted_moment(self) -> None:
         if self._look is not None or self._wanted is None:
@@ -212,7 +212,7 @@ class UndoController(QObject):
         self._loading_ns = None
         self._end_busy()
         if error is not None:
-            signal = self.told if isinstance(error, RestoreCanceledError) else self.failed
+            signal = self.announced if isinstance(error, RestoreCanceledError) else self.failed
             signal.emit(str(error) or type(error).__name__)
 
     def _on_timeline_changed(self, _timeline: Timeline) -> None:

@@ -113,7 +113,7 @@ class LabControls(QObject):
             self.following = FollowingControls(self._window, panes, past)
         past.changed.connect(self._show_past)
         past.failed.connect(self._warn)
-        past.told.connect(self._window.show_message)
+        past.announced.connect(self._window.show_message)
         past.warned.connect(self._warn)
         panes.inventory.offer(self.registry.actions, self._is_offered)
         self._window.stack.addWidget(panes.area)

@@ -66,9 +66,9 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
         del vm
         return self.on_azure_local
 
-    def with_arc_warning(self, cluster: Cluster, vm: VirtualMachine, found: Iterable[Problem]) -> tuple[Problem, ...]:
+    def with_arc_warning(self, cluster: Cluster, vm: VirtualMachine, checked: Iterable[Problem]) -> tuple[Problem, ...]:
         """Return the problems of a request on a VM, with the warning of `arc_limit` unless it's refused anyway."""
-        problems = tuple(found)
+        problems = tuple(checked)
         if blockers(problems):
             return problems
         return (*problems, *arc_problems(cluster, vm, self.arc_limit(vm)))

@@ -2,4 +2,6 @@
 
 Everything here follows `resources/collector/FORMAT.md` and imports nothing of hvgui, so that it can't share a mistake
 with the reader.
+
+Begin with `cluster.py`, which describes such a cluster, and `sections.py`, which turns it into an inventory.
 """

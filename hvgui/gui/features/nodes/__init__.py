@@ -1,1 +1,4 @@
-"""Nodes: adding, draining, maintenance, upgrades, GPUs and random failures."""
+"""Nodes: adding, draining, maintenance, upgrades and shutting down.
+
+Begin with `commands.py`. The larger dialogs are `drain`, `maintenance` and `add_node_dialog.py`.
+"""

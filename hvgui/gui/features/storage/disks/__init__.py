@@ -1,1 +1,4 @@
-"""The disks of a VM: adding and removing them, and the guest's Disk Management."""
+"""The disks of a VM: adding and removing them, and the guest's Disk Management.
+
+Begin with `commands.py` and `tab.py`. The two jobs are `add_disk` and `expand_disk`.
+"""
